@@ -139,7 +139,7 @@ pub fn ballot_balances(state: &State) -> BallotBalances {
 }
 
 /// Why a station's key is reported.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyIrregularity {
     /// The key is beyond the station's seats or machines. Before rules version 5 the definition has no seats, so this
@@ -152,7 +152,7 @@ pub enum KeyIrregularity {
 }
 
 /// A station's key that is not one of those first registered for its seats and machines.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyNote {
     /// The station that the key signs for.
     pub station: u32,

@@ -33,16 +33,22 @@ mod standing;
 pub mod statements;
 mod succession;
 
+// These released functions add the assessment's doubts to the results. Nothing in this module calls them.
+#[doc(inline)]
+pub use crate::assessment::{certain_result, certain_results, certain_results_under};
 #[doc(hidden)]
 pub use crate::compat::tally::*;
 #[doc(hidden)]
 pub use certain::counting;
 pub use certain::{
     BaseKind, Bound, Cause, CertainResult, Effect, FrozenCell, FrozenContest, FrozenResults, FrozenUnit, Outcome,
-    Reason, Remedy, ShareBase, TerritoryCounts, TerritoryResult, Turnout, UnitBallots, certain_result,
-    certain_result_by, certain_results, certain_results_by, certain_results_under, territory_results,
+    Reason, Remedy, ShareBase, TerritoryCounts, TerritoryResult, Turnout, UnitBallots, certain_result_by,
+    certain_results_by, territory_results,
 };
-pub(crate) use certain::{certainly_succeeds, majority_line, results_without_doubts, share_base};
+pub(crate) use certain::{
+    Contribution, Interval, IntervalShift, Scenarios, Shift, TallyUnits, certainly_succeeds, majority_line,
+    results_without_doubts, share_base,
+};
 #[doc(hidden)]
 pub use difference::ballots_counted_differently;
 pub use difference::{Difference, differences};
@@ -328,7 +334,8 @@ fn convert_certain(
 #[must_use]
 pub fn result_of(state: &State, constituency: &Constituency, legal: &Legal) -> ConstituencyResult {
     if state.has_rules_4() {
-        return convert_certain(state, constituency, legal, &certain_result(state, constituency, legal));
+        let certain = certain_result_by(state, constituency, legal, Revision::for_ledger(state));
+        return convert_certain(state, constituency, legal, &certain);
     }
     let number = constituency.number;
     let mut result = ConstituencyResult {
@@ -426,7 +433,7 @@ fn own_counts<'a>(state: &State, unit: &'a UnitState, constituency: u32, basis: 
     }
 }
 
-fn add(sum: &mut [u64], counts: &[u64]) {
+pub(crate) fn add(sum: &mut [u64], counts: &[u64]) {
     for (sum, count) in sum.iter_mut().zip(counts) {
         *sum += count;
     }

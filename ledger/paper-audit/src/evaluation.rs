@@ -13,7 +13,7 @@ use crate::{MILLION, majority_line, saturate};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tamga_ledger::irregularities::Guard;
-use tamga_ledger::kinds::{BallotCondition, Basis};
+use tamga_ledger::kinds::BallotCondition;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{FrozenContest, Legal, PaperAudit, ProtocolInForce, RecordedAuditCount, State};
 
@@ -199,19 +199,11 @@ fn find_standing<'a>(state: &State, audit: &'a PaperAudit, batch: &Batch<'_>, co
         return CountsInForce::First(observation);
     }
     let Some(second) = counts.next() else { return CountsInForce::new(observation, None, [false; 2]) };
-    let recount = find_ordered_recount(state, batch.unit, first.leaf);
+    let recount = state.ordered_recount_after(batch.unit, first.leaf);
     let is_upheld = |count: &RecordedAuditCount| {
         recount.is_some_and(|recount| has_same_figures(state, audit, recount, batch, constituency, count))
     };
     CountsInForce::new(observation, Some(observe(state, second, batch, constituency)), [first, second].map(is_upheld))
-}
-
-/// Returns the unit's hand protocol, if it is an unblocked recount that an act ordered and that follows entry `leaf`.
-pub(crate) fn find_ordered_recount(state: &State, unit: UnitId, leaf: u64) -> Option<&ProtocolInForce> {
-    state
-        .unit(unit)?
-        .protocol(Basis::Hand)
-        .filter(|protocol| protocol.rank > 1 && !protocol.blocked && protocol.leaf > leaf)
 }
 
 /// Returns whether `recount` states what the board found. For a hidden cell, the board must have reported a match, and

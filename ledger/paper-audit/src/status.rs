@@ -7,7 +7,7 @@ use crate::report::{AuditCoverage, AuditStatus, Decision};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::definition::{Base, Definition};
 use tamga_ledger::state::{PaperAudit, State};
-use tamga_ledger::tally::{CertainResult, Outcome, certain_results_under};
+use tamga_ledger::tally::{CertainResult, Outcome, Revision, certain_results_by};
 
 /// Computes the state of the paper audit, or returns `None` if none has been planned. Constituencies whose vote was
 /// annulled after the plan are left out.
@@ -16,7 +16,7 @@ use tamga_ledger::tally::{CertainResult, Outcome, certain_results_under};
 #[must_use]
 pub fn status(state: &State) -> Option<AuditStatus> {
     state.paper_audits().first()?;
-    status_from_certain(state, &certain_results_under(state, &state.legal()))
+    status_from_certain(state, &certain_results_by(state, &state.legal(), Revision::for_ledger(state)))
 }
 
 /// Like [`status`], for a caller that has already computed the certain results of `state` under the acts in force.

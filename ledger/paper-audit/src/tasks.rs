@@ -1,7 +1,7 @@
 //! Lists what an audit asks people to do next: the piles that boards count, and the recounts that a commission orders.
 
 use crate::changes::find_refiled_units;
-use crate::evaluation::{Evaluation, find_ordered_recount};
+use crate::evaluation::Evaluation;
 use crate::population::Population;
 use crate::report::{AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit};
 use serde::{Deserialize, Serialize};
@@ -85,7 +85,7 @@ pub fn recounts_called_for(state: &State, status: &AuditStatus) -> Vec<Recount> 
         for (unit, count) in report.discrepancies().filter_map(|one| Some((one.unit, one.count.as_ref()?))) {
             let is_dealt_with = legal.is_annulled(unit)
                 || state.awaits_recount(unit, &legal)
-                || find_ordered_recount(state, unit, count.leaf).is_some()
+                || state.ordered_recount_after(unit, count.leaf).is_some()
                 || is_corrected(state, audit, unit, report.constituency);
             if !is_dealt_with {
                 let new = || Recount { unit, constituencies: Vec::new(), finding: count.finding };
@@ -113,7 +113,7 @@ fn can_use_second_count(state: &State, audit: &PaperAudit, sampled: &SampledUnit
         return false;
     };
     sampled.needs_second_count
-        || (count.finding != Finding::Matches && find_ordered_recount(state, sampled.unit, count.leaf).is_some())
+        || (count.finding != Finding::Matches && state.ordered_recount_after(sampled.unit, count.leaf).is_some())
 }
 
 /// Returns the units whose first count could still confirm the outcome, whether or not the plan requires it.

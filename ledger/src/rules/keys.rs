@@ -70,7 +70,7 @@ body!(KeyRevocation, KeyRevocation);
 
 tamga_proof::numbered! {
     /// The role of a key's holder.
-    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum HolderClass: u8 {
         /// An organisation's record key, or a key that it has delegated. A [`KeyGrant`] cannot register one.

@@ -134,7 +134,7 @@ guards! {
     KeyReport = "key-report", since 1;
     /// Hidden counts are never described as compared, or as too few if they are not.
     HiddenLabels = "hidden-labels", since 1;
-    /// A result of an earlier version lists the doubts that would leave it undecided under version 5.
+    /// A result is disputed if the other accounts of its units could change it.
     Doubts = "doubts", since 1;
     /// Under earlier versions, nodes turn away the records that later guards would reject, as far as they can.
     Admission = "admission", since 1;

@@ -31,6 +31,7 @@ use std::sync::Arc;
 use tamga_platform::disk::DiskFile;
 use tamga_proof::genesis::Election;
 
+mod account_log;
 mod collision_log;
 mod key_register;
 mod records;
@@ -183,6 +184,9 @@ pub struct State {
     /// The records that stated outcomes, and what they depend on (rules version 6).
     #[n(37)]
     pub(crate) outcomes: Option<OutcomeRegister>,
+    /// The accounts of units' ballots that the rules forget. No verdict depends on them.
+    #[n(39)]
+    pub(crate) account_log: Option<BTreeMap<UnitId, account_log::UnitHistory>>,
 }
 
 /// The part of the state that concerns stated outcomes.

@@ -1,12 +1,13 @@
 //! The estimate from the copies of a parallel count's random sample of stations.
 
-use super::{WHOLE, share, share_base};
+use super::{WHOLE, add, share, share_base};
 use crate::definition::Base;
 use crate::kinds::{Basis, Constituency, Station};
 use crate::record::UnitId;
 use crate::rules::parallel::draw_stations;
 use crate::rules::versions::Guard;
 use crate::state::State;
+use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
 /// The half-width of a 95% confidence interval, in standard errors.
@@ -33,6 +34,23 @@ pub fn estimate_ratio(votes: &[u64], ballots: &[u64], sampled_fraction: f64) -> 
     let squares: f64 = votes.iter().zip(ballots).map(|(a, m)| (*a as f64 - share * *m as f64).powi(2)).sum();
     let variance = (1.0 - sampled_fraction) * squares / (stations * (stations - 1.0) * mean_ballots.powi(2));
     (share, (ballots.len() >= 2).then_some(variance))
+}
+
+/// Returns whether enough of a sample's `drawn` stations are `counted` for an estimate: four in five. The first copies
+/// come from small or nearby stations, or from one partner's regions, so they are no random sample.
+#[must_use]
+pub const fn sample_supports_estimate(counted: usize, drawn: usize) -> bool {
+    counted > 0 && counted >= drawn - drawn / 5
+}
+
+/// Why a constituency's estimate is not shown.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NoEstimate {
+    /// Too few of the drawn stations are counted.
+    TooFewCopies,
+    /// The count itself is now more precise, or rules an estimated share out.
+    Overtaken,
 }
 
 /// The status of a parallel count's sample.
@@ -64,8 +82,11 @@ pub struct SampleEstimate {
     pub drawn: Vec<u32>,
     /// The drawn stations that are not counted. The margins assume that these are missing at random.
     pub missing: Vec<u32>,
-    /// The estimate for each constituency in which a drawn station is counted.
+    /// The estimate for each constituency whose sample supports one, until the count overtakes it.
     pub constituencies: Vec<ConstituencyEstimate>,
+    /// The other constituencies, each with the reason why it has no estimate.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub withheld: Vec<(u32, NoEstimate)>,
 }
 
 /// The estimated shares in one constituency. They leave out ballots that were cast for it at other stations.
@@ -106,8 +127,9 @@ pub fn sample_status(state: &State) -> SampleStatus {
     let drawn = draw_stations(definition, &seed, size);
     let is_counted = |number: u32| definition.station(number).and_then(|one| counted_copy(state, one)).is_some();
     let missing = drawn.iter().copied().filter(|number| !is_counted(*number)).collect();
-    let constituencies = definition.constituencies().iter().filter_map(|one| estimate(state, one, &drawn)).collect();
-    SampleStatus::Revealed(SampleEstimate { leaf, drawn, missing, constituencies })
+    let estimate_one = |one: &Constituency| estimate(state, one, &drawn).map_err(|reason| (one.number, reason));
+    let (constituencies, withheld) = definition.constituencies().iter().map(estimate_one).partition_result();
+    SampleStatus::Revealed(SampleEstimate { leaf, drawn, missing, constituencies, withheld })
 }
 
 fn counted_copy<'a>(state: &'a State, station: &Station) -> Option<&'a [u64]> {
@@ -115,12 +137,15 @@ fn counted_copy<'a>(state: &'a State, station: &Station) -> Option<&'a [u64]> {
     unit.protocol(Basis::Hand).filter(|copy| !copy.blocked).map(|copy| &copy.counts[..])
 }
 
-fn estimate(state: &State, constituency: &Constituency, drawn: &[u32]) -> Option<ConstituencyEstimate> {
+fn estimate(state: &State, constituency: &Constituency, drawn: &[u32]) -> Result<ConstituencyEstimate, NoEstimate> {
     let definition = state.definition();
     let is_own = |station: &&Station| definition.constituency_shown_by(station) == constituency.number;
     let own: Vec<&Station> = definition.stations().values().filter(is_own).collect();
     let sampled = own.iter().filter(|station| drawn.binary_search(&station.number).is_ok());
-    let copies: Vec<&[u64]> = sampled.filter_map(|station| counted_copy(state, station)).collect();
+    let copies: Vec<&[u64]> = sampled.clone().filter_map(|station| counted_copy(state, station)).collect();
+    if !sample_supports_estimate(copies.len(), sampled.count()) {
+        return Err(NoEstimate::TooFewCopies);
+    }
     let valid_positions = constituency.positions() - 1;
     let base_positions = valid_positions + usize::from(*share_base(definition) == Base::AllBallots);
     let ballots: Vec<u64> = copies.iter().map(|counts| counts.iter().take(base_positions).sum()).collect();
@@ -132,10 +157,40 @@ fn estimate(state: &State, constituency: &Constituency, drawn: &[u32]) -> Option
             margin_hundredths: variance.map(|variance| (Z_95 * variance.sqrt() * f64::from(WHOLE)).ceil() as u32),
         })
     };
-    Some(ConstituencyEstimate {
+    let shares =
+        (0..valid_positions).map(estimate_share).collect::<Option<Vec<_>>>().ok_or(NoEstimate::TooFewCopies)?;
+    let mut counts = vec![0; base_positions];
+    let mut uncounted = 0;
+    for station in &own {
+        match counted_copy(state, station) {
+            Some(copy) => add(&mut counts, copy),
+            None => uncounted += definition.ceiling(station.number),
+        }
+    }
+    let intervals: Vec<_> = shares.iter().map(|one| (one.hundredths, one.margin_hundredths)).collect();
+    if count_overtakes_estimate(&counts, uncounted, &intervals) {
+        return Err(NoEstimate::Overtaken);
+    }
+    Ok(ConstituencyEstimate {
         constituency: constituency.number,
         stations: copies.len() as u32,
         is_reliable: copies.len() >= RELIABLE_STATIONS_MIN,
-        shares: (0..valid_positions).map(estimate_share).collect::<Option<_>>()?,
+        shares,
     })
+}
+
+/// Returns whether the count leaves less open than the widest margin of error, or rules an interval out.
+///
+/// `counts` add up to the base of the shares so far, and may lack `uncounted` ballots. `intervals` has each position's
+/// estimate and margin, in hundredths of a per cent.
+#[must_use]
+pub fn count_overtakes_estimate(counts: &[u64], uncounted: u64, intervals: &[(u32, Option<u32>)]) -> bool {
+    let base = counts.iter().copied().fold(uncounted, u64::saturating_add);
+    let to_share = |votes: u64| share(votes, base).unwrap_or(0);
+    let is_ruled_out = |(&(estimate, margin), &votes): (&(u32, Option<u32>), &u64)| {
+        let nearest = estimate.max(to_share(votes)).min(to_share(votes.saturating_add(uncounted)));
+        margin.is_some_and(|margin| nearest.abs_diff(estimate) > margin)
+    };
+    let widest = intervals.iter().filter_map(|(_, margin)| *margin).max().unwrap_or(0);
+    to_share(uncounted) <= widest || intervals.iter().zip(counts).any(is_ruled_out)
 }

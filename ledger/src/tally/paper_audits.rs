@@ -4,7 +4,7 @@ use super::{CertainResult, FrozenContest, FrozenUnit, Outcome, majority_line};
 use crate::kinds::BallotCondition;
 use crate::record::UnitId;
 use crate::rules::versions::Guard;
-use crate::state::{Legal, PaperAudit, RecordedAuditCount, State};
+use crate::state::{Legal, PaperAudit, ProtocolInForce, RecordedAuditCount, State};
 
 impl CertainResult {
     /// Returns whether ballots have decided this result, by a rule that paper audits support.
@@ -37,6 +37,13 @@ impl State {
             .find(|audit| self.has_standing_discrepancy(audit, result.constituency))
             .or_else(|| self.latest_audit(|contest| contest.has_outcome_of(result) && is_current(contest)))
             .or_else(|| self.latest_audit(|contest| contest.has_outcome_of(result)))
+    }
+
+    /// Returns the unit's hand protocol, if it is an unblocked recount that an act ordered, filed after entry `leaf`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn ordered_recount_after(&self, unit: UnitId, leaf: u64) -> Option<&ProtocolInForce> {
+        self.hand_protocol(unit).filter(|protocol| protocol.rank > 1 && !protocol.blocked && protocol.leaf > leaf)
     }
 
     fn latest_audit(&self, is_wanted: impl Fn(&FrozenContest) -> bool) -> Option<&PaperAudit> {

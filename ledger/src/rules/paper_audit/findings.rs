@@ -68,8 +68,12 @@ impl PaperAudit {
     /// Iterates over the counts of a unit's pile for one of the plan's constituencies, oldest first. There are at most
     /// two.
     pub fn counts_of(&self, unit: UnitId, constituency: u32) -> impl Iterator<Item = &RecordedAuditCount> {
-        let counts = self.counts.get(&unit).into_iter().chain(self.later_counts_of(unit));
-        counts.filter(move |count| count.covers(constituency))
+        self.counts_of_unit(unit).filter(move |count| count.covers(constituency))
+    }
+
+    /// Iterates over the counts of any of a unit's piles, oldest first.
+    pub(crate) fn counts_of_unit(&self, unit: UnitId) -> impl Iterator<Item = &RecordedAuditCount> {
+        self.counts.get(&unit).into_iter().chain(self.later_counts_of(unit))
     }
 
     /// Iterates over all counts in ascending order of unit, and oldest first for each unit.

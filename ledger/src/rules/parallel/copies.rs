@@ -55,7 +55,8 @@ pub enum CopyStatus {
     Missing,
     /// Most copies have no counts, because the station has too few ballots to show them.
     WithoutCounts,
-    /// The counts that most copies have are in the count.
+    /// The counts that most copies have are in the count. Since rules version 6, so is what slightly different copies
+    /// have in common.
     Counted,
     /// No counts are held by more than half of the organisations that have a copy.
     Disputed,
@@ -85,6 +86,17 @@ impl CopyStatus {
 pub const fn withdrawn_copy() -> Countersign {
     let finding = CountersignFinding::Copy as u8;
     Countersign { target: Maybe(None), finding, lines: Vec::new(), counts: Vec::new(), photo: Maybe(None) }
+}
+
+/// Returns whether two honest readings of `ballots` can differ by `difference` ballots: by one, or by 2 % up to ten.
+pub(crate) fn is_slight_difference(difference: u64, ballots: u64) -> bool {
+    difference <= (ballots / 50).clamp(1, 10)
+}
+
+/// Returns the least count at each position. The result is empty if any of the lists is.
+pub(crate) fn find_common_counts<'a>(mut all: impl Iterator<Item = &'a [u64]>) -> Vec<u64> {
+    let first = all.next().unwrap_or_default().to_vec();
+    all.fold(first, |common, counts| common.iter().zip(counts).map(|(least, count)| *least.min(count)).collect())
 }
 
 impl State {
@@ -133,6 +145,9 @@ impl State {
         let agreeing = |counts: &[u64]| copies.iter().copied().filter(|copy| copy.counts == counts).collect::<Vec<_>>();
         let is_majority = |group: &Vec<_>| 2 * group.len() > copies.len() || !self.enforces(Guard::AgreeingCopies);
         let Some(group) = copies.iter().rev().map(|copy| agreeing(&copy.counts)).find(is_majority) else {
+            if self.find_agreed_part(&copies).is_some() {
+                return (CopyStatus::Counted, copies.first().copied());
+            }
             let latest = copies.iter().copied().rfind(|copy| !copy.counts.is_empty());
             return (if copies.is_empty() { CopyStatus::Missing } else { CopyStatus::Disputed }, latest);
         };
@@ -147,6 +162,24 @@ impl State {
         };
         let is_plausible = group.len() > 1 || count_ballots(&sound.counts) <= self.definition.ceiling(station);
         (if is_plausible { CopyStatus::Counted } else { CopyStatus::AboveCeiling }, Some(sound))
+    }
+
+    /// Returns the counts that all copies have in common, and the most further ballots on any of them. Returns `None`
+    /// unless the copies are sound, lack a majority and differ only slightly (since rules version 6).
+    fn find_agreed_part(&self, copies: &[&FiledCopy]) -> Option<(Vec<u64>, u64)> {
+        let all = || copies.iter().map(|copy| &copy.counts[..]);
+        let has_majority = all().any(|counts| 2 * all().filter(|other| *other == counts).count() > copies.len());
+        let most = all().map(count_ballots).max().filter(|_| self.has_rules_6() && !has_majority)?;
+        let common = find_common_counts(all());
+        let contested = most - count_ballots(&common);
+        let are_sound = || !common.is_empty() && !copies.iter().any(|copy| self.breaks_hard_relation(copy));
+        (is_slight_difference(contested, most) && are_sound()).then_some((common, contested))
+    }
+
+    /// Returns the ballots that are left out of a counted station, because its copies disagree about them.
+    pub(crate) fn contested_copy_ballots(&self, unit: UnitId) -> u64 {
+        let agreed = self.parallel.as_ref().and_then(|_| self.find_agreed_part(&self.copies(unit.station)));
+        agreed.map_or(0, |(_, contested)| contested)
     }
 
     /// Returns whether a copy has all the lines of some form, and breaks a hard relation of every such form.
@@ -177,6 +210,7 @@ impl State {
         filed.retain(|earlier| earlier.organisation != copy.organisation);
         filed.push(copy);
         let (status, shown) = self.weigh_copies(unit.station);
+        let agreed = self.find_agreed_part(&self.copies(unit.station));
         let protocol = shown.map(|copy| ProtocolInForce {
             leaf: copy.leaf,
             id: copy.id,
@@ -190,7 +224,7 @@ impl State {
             members: 0,
             absent: 0,
             lines: copy.lines.clone(),
-            counts: copy.counts.clone(),
+            counts: agreed.map_or_else(|| copy.counts.clone(), |(common, _)| common),
             cells: BTreeMap::new(),
         });
         self.unit_entry(unit).protocols[Basis::Hand as usize] = protocol;

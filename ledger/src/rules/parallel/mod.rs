@@ -16,6 +16,7 @@ mod sample;
 pub use super::definition::ParallelCount;
 pub(super) use copies::decide_copy;
 pub use copies::{CopyStatus, FiledCopy, withdrawn_copy};
+pub(crate) use copies::{find_common_counts, is_slight_difference};
 pub use official::{
     Comparison, OfficialCounts, OfficialFigures, OfficialRow, OfficialVersion, SOURCE_BYTES_MAX, VERSIONS_MAX,
     compare_station, official_differences,

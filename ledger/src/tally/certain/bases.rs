@@ -74,7 +74,7 @@ pub struct Turnout {
 pub(super) struct Participation {
     pub(super) roll: u64,
     /// How many voters the outstanding protocols may add to `roll`, on a ledger of protocols.
-    roll_growth_max: u64,
+    pub(super) roll_growth_max: u64,
     pub(super) identified: u64,
     /// The number of ballots in counted protocols, including those in hidden cells.
     pub(super) ballots: u64,

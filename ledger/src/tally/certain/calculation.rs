@@ -13,10 +13,11 @@ use crate::state::{Legal, State};
 use crate::tally::LegalStatus;
 
 /// The inputs of one constituency's [`CertainResult`].
+#[derive(Clone)]
 pub(super) struct Calculation<'a> {
     units: &'a TallyUnits<'a>,
     constituency: &'a Constituency,
-    struck: Vec<u32>,
+    pub(super) struck: Vec<u32>,
     without_seat: Vec<u32>,
     /// The counting rule, if the definition gives one that the revision can apply.
     rule: Option<Rule>,
@@ -118,7 +119,7 @@ impl<'a> Calculation<'a> {
         self.participation.base(self.units.state.definition(), &self.count.counts, &self.struck)
     }
 
-    fn contest(&self) -> BoundedContest<'_> {
+    pub(super) fn contest(&self) -> BoundedContest<'_> {
         let definition = self.units.state.definition();
         let choices = definition.choices();
         BoundedContest {

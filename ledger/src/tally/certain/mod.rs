@@ -13,7 +13,7 @@
 //! | `counting` | the counting rules that a definition can name, which are pure functions too |
 //! | `nation` | the votes of lists across constituencies and in each region |
 //! | `calculation` | applies the definition and the acts in force to one constituency |
-//! | `doubts` | why a result would not be certain under stricter checks |
+//! | `scenario` | the result if units had reported other figures |
 //! | `what_if` | who succeeds to a seat, and which places would change the outcome if annulled |
 //! | `frozen` | [`FrozenResults`]: a copy of results and protocols for a paper audit |
 //! | `territories` | [`territory_results`]: sums of the shown counts by territory |
@@ -24,9 +24,9 @@ mod calculation;
 mod contest;
 #[doc(hidden)]
 pub mod counting;
-mod doubts;
 mod frozen;
 mod nation;
+mod scenario;
 mod territories;
 mod total;
 mod units;
@@ -35,8 +35,11 @@ mod what_if;
 pub use bases::{BaseKind, ShareBase, Turnout};
 pub(crate) use bases::{majority_line, share_base};
 pub use bound::{Bound, Cause, Effect, Reason, Remedy, UnitBallots};
+pub(crate) use contest::Interval;
 pub use frozen::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
+pub(crate) use scenario::{Contribution, IntervalShift, Scenarios, Shift};
 pub use territories::{TerritoryCounts, TerritoryResult, territory_results};
+pub(crate) use units::TallyUnits;
 pub(crate) use what_if::certainly_succeeds;
 pub(super) use what_if::find_flips;
 
@@ -49,7 +52,6 @@ use counting::{Allocation, RuleCalculation};
 use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
-use units::TallyUnits;
 
 /// The outcome of a constituency's election, to the extent that it is already certain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
@@ -176,8 +178,8 @@ pub struct CertainResult {
     /// The number of votes known to be cancelled. It includes the ballots of annulled units. If the definition says so,
     /// it also includes votes for disqualified candidates.
     pub cancelled: u64,
-    /// Why the outcome is doubtful, although this ledger's rules name it. Rules versions 1 to 5 and ledgers of
-    /// protocols trust figures that cannot be corroborated. Empty if those could not change the outcome.
+    /// Why the outcome is disputed, although the protocols in force give it: other evidence on the ledger contradicts
+    /// them, or cannot corroborate them. Empty if that evidence could not change the outcome.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub doubts: Vec<Cause>,
     /// The revision of the method that computed this result. JSON omits revision 1, whose output is frozen.
@@ -289,26 +291,12 @@ impl Conclusion {
     }
 }
 
-/// Computes every constituency's certain result, under the acts in force at the ledger's current time.
-#[must_use]
-pub fn certain_results(state: &State) -> Vec<CertainResult> {
-    certain_results_under(state, &state.legal())
-}
-
-/// Like [`certain_results`], under the acts in `legal`. The time taken is proportional to the number of cells.
-#[must_use]
-pub fn certain_results_under(state: &State, legal: &Legal) -> Vec<CertainResult> {
-    let mut results = results_without_doubts(state, legal);
-    doubts::add_doubts(state, legal, &mut results);
-    results
-}
-
-/// Like [`certain_results_under`], for callers that only need the figures and the outcome.
+/// Computes every constituency's result, for callers that only need the figures and the outcome.
 pub(crate) fn results_without_doubts(state: &State, legal: &Legal) -> Vec<CertainResult> {
     certain_results_by(state, legal, Revision::for_ledger(state))
 }
 
-/// Like [`certain_result`], by a given revision of the method and without [`CertainResult::doubts`].
+/// Computes one constituency's result by a given revision of the method, without [`CertainResult::doubts`].
 #[must_use]
 pub fn certain_result_by(
     state: &State,
@@ -319,7 +307,7 @@ pub fn certain_result_by(
     Calculation::new(&TallyUnits::with_revision(state, legal, revision), constituency).finish()
 }
 
-/// Like [`certain_results_under`], by a given revision of the method and without [`CertainResult::doubts`].
+/// Like [`certain_result_by`], for every constituency.
 #[must_use]
 pub fn certain_results_by(state: &State, legal: &Legal, revision: Revision) -> Vec<CertainResult> {
     let units = TallyUnits::with_revision(state, legal, revision);
@@ -329,12 +317,4 @@ pub fn certain_results_by(state: &State, legal: &Legal, revision: Revision) -> V
         .iter()
         .map(|constituency| Calculation::new(&units, constituency).finish())
         .collect()
-}
-
-/// Computes one constituency's certain result under the acts in `legal`.
-#[must_use]
-pub fn certain_result(state: &State, constituency: &Constituency, legal: &Legal) -> CertainResult {
-    let mut result = certain_result_by(state, constituency, legal, Revision::for_ledger(state));
-    doubts::add_doubts(state, legal, std::slice::from_mut(&mut result));
-    result
 }

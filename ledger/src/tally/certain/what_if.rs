@@ -4,10 +4,10 @@ use super::bases::{read_line, share_base};
 use super::calculation::{Calculation, tie_break};
 use super::contest::{Conclusion, Interval, TieBreak};
 use super::units::{TallyUnit, TallyUnits};
-use super::{CertainResult, Outcome, certain_result};
+use super::{CertainResult, Outcome, certain_result_by};
 use crate::kinds::Constituency;
 use crate::state::{Legal, State};
-use crate::tally::{ElectedCandidate, Flip, Succession, successor};
+use crate::tally::{ElectedCandidate, Flip, Revision, Succession, successor};
 use itertools::Itertools as _;
 
 /// Returns whether the candidate `named` takes over the seat of `vacated` no matter how the uncounted ballots were
@@ -21,7 +21,8 @@ pub(crate) fn certainly_succeeds(
     gone: &[u32],
     named: u32,
 ) -> bool {
-    let CertainResult { counts, bound, .. } = certain_result(state, constituency, legal);
+    let CertainResult { counts, bound, .. } =
+        certain_result_by(state, constituency, legal, Revision::for_ledger(state));
     let least_favourable = |(votes, position): (&u64, u32)| match position == named {
         true => votes.saturating_sub(bound.excess),
         false => votes.saturating_add(bound.missing),

@@ -1,0 +1,155 @@
+//! Computes a constituency's result as if its units had reported other figures.
+
+use super::bases::{read_line, roll_size, share_base};
+use super::calculation::Calculation;
+use super::contest::Interval;
+use super::total::TotalInForce;
+use super::units::{Checks, TallyUnits, hidden_ballots};
+use super::{CertainResult, Reason};
+use crate::kinds::Constituency;
+use crate::record::UnitId;
+
+/// A change to the two ends of an [`Interval`].
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct IntervalShift {
+    pub(crate) min: i64,
+    pub(crate) max: i64,
+}
+
+impl IntervalShift {
+    const fn add(&mut self, other: Self) {
+        self.min = self.min.saturating_add(other.min);
+        self.max = self.max.saturating_add(other.max);
+    }
+
+    const fn apply(self, interval: Interval) -> Interval {
+        Interval {
+            min: interval.min.saturating_add_signed(self.min),
+            max: interval.max.saturating_add_signed(self.max),
+        }
+    }
+}
+
+/// A change to every figure that an outcome depends on.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Shift {
+    /// By ballot position. Positions beyond its end do not change.
+    pub(crate) votes: Vec<i64>,
+    pub(crate) missing: i64,
+    pub(crate) excess: i64,
+    /// The form line that is the base of the majority.
+    pub(crate) line: IntervalShift,
+    pub(crate) electorate: IntervalShift,
+    /// The ballots of annulled units.
+    pub(crate) cancelled: IntervalShift,
+}
+
+impl Shift {
+    pub(crate) fn add(&mut self, other: &Self) {
+        self.votes.resize(self.votes.len().max(other.votes.len()), 0);
+        self.votes.iter_mut().zip(&other.votes).for_each(|(sum, votes)| *sum = sum.saturating_add(*votes));
+        self.missing = self.missing.saturating_add(other.missing);
+        self.excess = self.excess.saturating_add(other.excess);
+        self.line.add(other.line);
+        self.electorate.add(other.electorate);
+        self.cancelled.add(other.cancelled);
+    }
+}
+
+/// What one unit adds to one constituency's counts and bound.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Contribution<'a> {
+    /// Why the unit still owes a protocol, if it does. The bound then covers all of its ballots.
+    pub(crate) outstanding: Option<Reason>,
+    /// The unit's cancelled ballots, if it is annulled.
+    pub(crate) cancelled: Option<Interval>,
+    /// The shown counts. Empty for a hidden cell.
+    pub(crate) shown: &'a [u64],
+    /// The ballots that are in the counts, shown or through the opened total.
+    pub(crate) counted: u64,
+    /// The ballots that the bound allows for as missing.
+    pub(crate) uncounted: u64,
+    /// The bound treats counted ballots beyond this number as a surplus.
+    pub(crate) corroborated: u64,
+    /// The most ballots that the unit could hold without a usable protocol, under the checks of the newest rules.
+    pub(crate) ballots_max: u64,
+    pub(crate) line: Interval,
+    pub(crate) electorate: u64,
+}
+
+/// One constituency's calculation, kept so that it can be repeated with other figures.
+pub(crate) struct Scenarios<'a> {
+    units: &'a TallyUnits<'a>,
+    pub(crate) constituency: &'a Constituency,
+    calculation: Calculation<'a>,
+    total: TotalInForce<'a>,
+}
+
+impl<'a> Scenarios<'a> {
+    /// Also returns the result by the protocols in force.
+    pub(crate) fn new(units: &'a TallyUnits<'a>, constituency: &'a Constituency) -> (Self, CertainResult) {
+        let mut calculation = Calculation::new(units, constituency);
+        let causes = std::mem::take(&mut calculation.count.bound.causes);
+        let mut result = calculation.clone().finish();
+        result.bound.causes = causes;
+        (Self { units, constituency, calculation, total: TotalInForce::new(units, constituency.number) }, result)
+    }
+
+    /// Returns the result after `shift`. Its bound lists no causes.
+    pub(crate) fn result_after(&self, shift: &Shift) -> CertainResult {
+        let mut calculation = self.calculation.clone();
+        let Calculation { count, participation, .. } = &mut calculation;
+        count.counts.iter_mut().zip(&shift.votes).for_each(|(sum, votes)| *sum = sum.saturating_add_signed(*votes));
+        count.bound.missing = count.bound.missing.saturating_add_signed(shift.missing);
+        count.bound.excess = count.bound.excess.saturating_add_signed(shift.excess);
+        count.annulled = shift.cancelled.apply(count.annulled);
+        participation.share_line = shift.line.apply(participation.share_line);
+        let electorate = shift.electorate.apply(Interval { min: participation.roll, max: participation.roll_max() });
+        participation.roll = electorate.min;
+        participation.roll_growth_max = electorate.max.saturating_sub(electorate.min);
+        calculation.finish()
+    }
+
+    /// Iterates over the units that can have ballots for the constituency, and says whether each is outstanding.
+    pub(crate) fn serving_units(&self) -> impl Iterator<Item = (UnitId, bool)> {
+        self.units.serving(self.constituency.number).map(|unit| (unit.id, unit.is_outstanding()))
+    }
+
+    /// Returns the positions whose votes do not count.
+    pub(crate) fn struck_positions(&self) -> &[u32] {
+        &self.calculation.struck
+    }
+
+    /// Returns the positions of the candidates who can take a seat.
+    pub(crate) fn runner_positions(&self) -> Vec<u32> {
+        self.calculation.contest().runners().map(|(candidate, _)| candidate.position).collect()
+    }
+
+    pub(crate) fn contribution(&self, id: UnitId) -> Option<Contribution<'a>> {
+        let units = self.units;
+        let number = self.constituency.number;
+        let unit = units.all.get(units.all.binary_search_by_key(&id, |unit| unit.id).ok()?)?;
+        let mut part = Contribution {
+            outstanding: unit.protocol.err().or(unit.awaits_recount.then_some(Reason::RecountAwaited)),
+            corroborated: u64::MAX - units.surplus(unit, number, u64::MAX),
+            ballots_max: units.ballots_max_under(Checks::widest(units.state), unit, number),
+            line: read_line(units, unit, share_base(units.state.definition())),
+            electorate: roll_size(units.state, id.station),
+            ..Contribution::default()
+        };
+        match unit.protocol {
+            Ok(protocol) if !unit.awaits_recount => {
+                let hidden = hidden_ballots(protocol, number);
+                let unopened = if self.total.cell(unit).is_current { 0 } else { hidden };
+                part.shown = if unit.shown == number { &protocol.counts[..] } else { &[] };
+                part.counted = unit.ballots(protocol, number) - unopened;
+                part.uncounted = unopened + units.state.contested_copy_ballots(id);
+            }
+            _ => part.uncounted = units.ballots_max(unit, number),
+        }
+        let most = part.counted + part.uncounted;
+        let fewest = if part.outstanding.is_some() { 0 } else { most.min(part.corroborated) };
+        part.cancelled = unit.is_annulled.then_some(Interval { min: fewest, max: most });
+        Some(part)
+    }
+}
