@@ -146,24 +146,29 @@ impl World {
     /// The roll is not sealed yet.
     pub fn enrolled_4(plan: &Plan4) -> Self {
         let mut world = Self::defined_4(plan);
-        let kinds = [Kind::RollChunk, Kind::RollAmendment, Kind::Identification];
-        let mut grants = vec![world.grant(&registry_key(), HolderClass::Registry, Scope::Election, &kinds)];
-        for (station, ..) in plan.founding.stations.iter().copied() {
-            let scope = Scope::Unit(unit(station));
-            grants.push(world.grant(&device_key(station), HolderClass::Device, scope, &[Kind::Identification]));
-            grants.push(world.grant(&scanner_key(station), HolderClass::Scanner, scope, &[Kind::BallotBatch]));
-            for key in members(station) {
-                grants.push(world.grant(&key, HolderClass::Member, Scope::Station(station), &member_kinds()));
-            }
-        }
-        for grants in grants.chunks(GRANTS_MAX) {
-            let registration = KeyRegistration { grants: grants.to_vec() };
-            assert_eq!(world.by_organisations(&[1, 2], Scope::Election, &registration), Verdict::Accepted(vec![]));
-        }
+        world.register_station_keys();
         for (station, ..) in plan.founding.stations.iter().filter(|(_, kind, _)| *kind == 0) {
             assert_eq!(world.roll(*station), Verdict::Accepted(vec![]));
         }
         world
+    }
+
+    /// Has two organisations register the keys of the registry and of every station.
+    pub fn register_station_keys(&mut self) {
+        let kinds = [Kind::RollChunk, Kind::RollAmendment, Kind::Identification];
+        let mut grants = vec![self.grant(&registry_key(), HolderClass::Registry, Scope::Election, &kinds)];
+        for station in self.state.definition().stations().keys().copied() {
+            let scope = Scope::Unit(unit(station));
+            grants.push(self.grant(&device_key(station), HolderClass::Device, scope, &[Kind::Identification]));
+            grants.push(self.grant(&scanner_key(station), HolderClass::Scanner, scope, &[Kind::BallotBatch]));
+            for key in members(station) {
+                grants.push(self.grant(&key, HolderClass::Member, Scope::Station(station), &member_kinds()));
+            }
+        }
+        for grants in grants.chunks(GRANTS_MAX) {
+            let registration = KeyRegistration { grants: grants.to_vec() };
+            assert_eq!(self.by_organisations(&[1, 2], Scope::Election, &registration), Verdict::Accepted(vec![]));
+        }
     }
 
     /// Returns a test ledger in which the holders are appointed, the roll is sealed, and unit 1 of each given station
