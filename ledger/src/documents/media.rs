@@ -1,7 +1,8 @@
 //! Recognises the types of file that nodes keep, and removes the data that could identify a photographer.
 //!
 //! Images are not decoded. Only their containers are parsed, and every part that is not needed for display is dropped.
-//! Cleaning a clean file changes nothing, which is how a node checks an upload.
+//! Cleaning a clean file changes nothing, which is how a node checks an upload. PDF files are not parsed here:
+//! `tamga-pictures` opens and cleans every file before its digest is signed.
 
 use super::access::{self, EncryptedFile};
 use super::{DocumentError, FILE_BYTES_MAX, check_size, pages};
@@ -102,7 +103,7 @@ fn is_plain_text(bytes: &[u8]) -> bool {
     first.is_some_and(|first| first != '<') && !text.chars().any(|c| c.is_control() && !c.is_ascii_whitespace())
 }
 
-/// Checks a file's type and size, and returns it without location and camera data. A photograph keeps its rotation.
+/// Checks a file's type and size, and removes an image's location and camera data. A photograph keeps its rotation.
 ///
 /// # Errors
 /// Fails if nodes do not keep files of this type or size, or if the file is damaged.
@@ -110,7 +111,7 @@ pub fn remove_metadata(bytes: &[u8]) -> Result<Vec<u8>, DocumentError> {
     let clean = match MediaType::detect(bytes).ok_or(DocumentError::Type)? {
         MediaType::Jpeg => clean_jpeg(bytes)?,
         MediaType::Png => clean_png(bytes)?,
-        MediaType::Pdf => check_size(bytes.len(), FILE_BYTES_MAX).map(|()| clean_pdf(bytes))?,
+        MediaType::Pdf => check_size(bytes.len(), FILE_BYTES_MAX).map(|()| bytes.to_vec())?,
         MediaType::Text => check_size(bytes.len(), TEXT_BYTES_MAX).map(|()| bytes.to_vec())?,
         MediaType::PageList => pages::read_list(bytes).map(|_| bytes.to_vec())?,
         MediaType::Encrypted => EncryptedFile::parse(bytes).map(|_| bytes.to_vec())?,
@@ -128,11 +129,6 @@ pub fn check_clean(bytes: &[u8]) -> Result<(), DocumentError> {
 
 fn read_array<const N: usize>(bytes: &[u8], at: usize) -> Option<[u8; N]> {
     bytes.get(at..)?.first_chunk().copied()
-}
-
-fn find(bytes: &[u8], from: usize, needle: &[u8]) -> Option<usize> {
-    let is_match = |window: &[u8]| window.first() == needle.first() && window == needle;
-    Some(from + bytes.get(from..)?.windows(needle.len()).position(is_match)?)
 }
 
 const fn check_pixels(pixels: u64) -> Result<(), DocumentError> {
@@ -169,9 +165,9 @@ impl Segment<'_> {
     }
 }
 
-/// Visits the segments of the JPEG image that starts at `start`. Returns `None` if the image has no proper end.
-fn walk_jpeg<'a>(bytes: &'a [u8], start: usize, mut visit: impl FnMut(Segment<'a>)) -> Option<()> {
-    let mut at = start + 2;
+/// Visits the segments of a JPEG image. Returns `None` if the image has no proper end.
+fn walk_jpeg<'a>(bytes: &'a [u8], mut visit: impl FnMut(Segment<'a>)) -> Option<()> {
+    let mut at = 2;
     loop {
         let marker = match read_array(bytes, at)? {
             [0xff, 0xff] => {
@@ -211,7 +207,7 @@ fn clean_jpeg(bytes: &[u8]) -> Result<Vec<u8>, DocumentError> {
     clean.extend_from_slice(&JPEG_MAGIC[..2]);
     let mut pixels = 0;
     let mut has_scan = false;
-    let walked = walk_jpeg(bytes, 0, |segment| {
+    let walked = walk_jpeg(bytes, |segment| {
         pixels = pixels.max(segment.pixels().unwrap_or(0));
         has_scan |= segment.marker == START_OF_SCAN;
         if segment.is_needed() {
@@ -262,34 +258,4 @@ fn clean_png(bytes: &[u8]) -> Result<Vec<u8>, DocumentError> {
         }
         at = end;
     }
-}
-
-/// Blanks the metadata of the photographs in a PDF file. Lengths stay the same, because the file refers to its parts by
-/// offset. A file without such data is unchanged, so its electronic signature stays valid.
-fn clean_pdf(bytes: &[u8]) -> Vec<u8> {
-    let mut clean = bytes.to_vec();
-    let mut at = 0;
-    while let Some(start) = find(bytes, at, JPEG_MAGIC) {
-        at = start + 1;
-        if bytes[..start].ends_with(b"stream\n") || bytes[..start].ends_with(b"stream\r\n") {
-            let _incomplete = walk_jpeg(bytes, start, |segment| {
-                at = segment.range.end;
-                // EXIF and XMP, Photoshop's resources, and comments.
-                if matches!(segment.marker, EXIF | 0xed | 0xfe) {
-                    clean[segment.range.start + 4..at].fill(0);
-                }
-            });
-        }
-    }
-    let closing = b"</x:xmpmeta>";
-    at = 0;
-    while let Some(start) = find(&clean, at, b"<x:xmpmeta") {
-        let Some(end) = find(&clean, start, closing) else { break };
-        at = end + closing.len();
-        let packet = &mut clean[start..at];
-        if find(packet, 0, b"exif:").or_else(|| find(packet, 0, b"tiff:")).is_some() {
-            packet.fill(b' ');
-        }
-    }
-    clean
 }
