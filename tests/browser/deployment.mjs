@@ -110,7 +110,7 @@ async function replaceNode(server, signers) {
 
 /**
  * Puts the servers through every failure in the runbook.
- * @param {{ admitVoter: () => Promise<void>, offices: Record<string, Pages>, id: string, sparePort: number, step: (what: string) => void }} election
+ * @param {{ admitVoter: (mayBeOffline?: boolean) => Promise<void>, offices: Record<string, Pages>, id: string, sparePort: number, step: (what: string) => void }} election
  */
 export async function runDrill({ admitVoter, offices, id, sparePort, step }) {
   const [cec, university, observers, lawyers, registry] = /** @type {[Server, Server, Server, Server, Server]} */ (
@@ -136,7 +136,7 @@ export async function runDrill({ admitVoter, offices, id, sparePort, step }) {
     await server.system.run(command);
     await untilStatus(port, 0);
     if (command.endsWith("office")) expect(await readiness(server.port + 3), "a service has stopped with its office");
-    await admitVoter();
+    await admitVoter(command.includes("@node"));
     await untilStatus(port);
   }
 

@@ -177,7 +177,7 @@ async function prepare() {
 /** Takes a round from the Roll seal to its summary tables. @param {Awaited<ReturnType<typeof prepare>>} consoles */
 async function vote({ central, university, lenin, alay, holders }) {
   reads(await seal([central], "roll"), "Voters: 60. Stations: 5.");
-  /** @type {{ number: number, device: (path: string, body: object) => Promise<string> }[]} */
+  /** @type {{ number: number, device: (path: string, body?: object) => Promise<string> }[]} */
   const devices = [];
   const act = { date: bishkek(0).day, issuer: 4, final: "yes", text: "Decision" };
   const { day, time } = bishkek(120);
@@ -186,9 +186,9 @@ async function vote({ central, university, lenin, alay, holders }) {
     await report(station, OPEN, { seals: "П-001" });
     const folder = join(root, station.pages.machine);
     const token = readFileSync(join(folder, readdirSync(folder, { recursive: true }).map(String).find((path) => path.endsWith("device.token")) ?? ""), "utf8");
-    /** @param {string} path @param {object} body */
+    /** @param {string} path @param {object} [body] */
     const device = async (path, body) => (await fetch(`${station.pages.origin}/device/v1/${path}`,
-      { method: "POST", headers: { authorization: `Bearer ${token}`, "content-type": "application/json" }, body: JSON.stringify(body) })).text();
+      { method: body ? "POST" : "GET", headers: { authorization: `Bearer ${token}`, "content-type": "application/json" }, body: JSON.stringify(body) })).text();
     if (INSTALLED) return devices.push({ number: station.number, device });
     for (let voter = 0; voter < sum(votesAt(index)); voter += 1) {
       const request = { personal_number: personalNumber(station.number, voter), method: "fingerprint" };
@@ -202,14 +202,15 @@ async function vote({ central, university, lenin, alay, holders }) {
   }));
   if (INSTALLED) {
     let admitted = 0;
-    // Each voter must be attested by the registry, judged by the nodes, and counted in a published checkpoint.
-    const admitVoter = async () => {
+    // Each voter must be counted in a published checkpoint. A station may work offline only while the nodes choose a leader.
+    const admitVoter = async (mayBeOffline = false) => {
       const { number, device } = /** @type {(typeof devices)[0]} */ (devices[admitted % devices.length]);
       const request = { personal_number: personalNumber(number, Math.floor(admitted / devices.length)), method: "fingerprint" };
+      const allowance = async () => JSON.parse(await device("state")).offline_allowance_left;
+      const before = await allowance();
       let response = { ballot: false, answer: "" };
       for (let tries = 0; tries < 10 && !response.ballot; tries += 1) response = JSON.parse(await device("identify", request));
-      expect(response.ballot, `station ${number}: ${response.answer}`);
-      if (!mayBeOffline && !(before > 0 && await allowance() === before)) faults.push(`voter ${admitted + 1} was admitted offline (allowance: ${before})`);
+      expect(response.ballot && (mayBeOffline || (before > 0 && await allowance() === before)), `station ${number}: ${JSON.stringify(response)}`);
       await device("ballot", { handed_out: true });
       await central.until("/overview", new RegExp(`\\b${admitted += 1} of 60`));
     };

@@ -1,4 +1,4 @@
-//! `tamga office`: one party's guided steps from an empty machine to the archive (docs/guides/commission.md).
+//! `tamga office`: one party's guided steps from an empty machine to the archive (docs/guides/deployment.md).
 //!
 //! ```text
 //! page ─► step ─► workflow ─► outbox ─► exchange (commission's server) ─► every office's `shared`
