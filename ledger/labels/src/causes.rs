@@ -21,6 +21,10 @@ pub fn reason(definition: &Definition, reason: Reason, language: Language) -> &'
     match reason {
         Reason::SurplusBallots if !definition.has_roll() => language.say("More ballots than voters who took part"),
         Reason::AboveCeiling if !definition.has_roll() => language.say("More ballots than the ceiling"),
+        Reason::ProtocolBlocked if definition.is_parallel() => language.say("The copy's figures do not add up"),
+        Reason::AccountsDiffer => language.say("The counts of the same ballots disagree"),
+        Reason::BallotsMissing => language.say("Fewer ballots than voters"),
+        Reason::PaperDiffers => language.say("The paper audit contradicts the protocol"),
         _ => results::reason(reason.slug(), language),
     }
 }

@@ -4,6 +4,7 @@
 //! compile until it has a label. Only Tamga's own crates use this one: it is not part of the API.
 #![doc(hidden)]
 
+pub mod assessment;
 pub mod ballot;
 pub mod causes;
 pub mod counting;

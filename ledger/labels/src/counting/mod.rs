@@ -78,7 +78,7 @@ pub fn national_headline(definition: &Definition, results: &[CertainResult], lan
     Some(national_seats(definition, results)?.headline(language, &|one| plain_name(one, language)))
 }
 
-fn plain_name(candidate: &Candidate, language: Language) -> String {
+pub(crate) fn plain_name(candidate: &Candidate, language: Language) -> String {
     language.select(&candidate.name_ky, &candidate.name_ru, &candidate.name_ru).to_owned()
 }
 
@@ -296,7 +296,7 @@ impl RuleReport<'_> {
 
 /// A headline is shared without the warnings below it, so it carries its own.
 fn mark_doubtful(outcome: &str, language: Language) -> String {
-    say!(language, "{outcome} (some figures are in doubt)", outcome)
+    crate::assessment::terms::mark(outcome, tamga_ledger::assessment::Standing::Disputed, language)
 }
 
 /// The columns that counting rules add to the export of candidates.

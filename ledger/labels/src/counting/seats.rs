@@ -48,7 +48,7 @@ pub fn national_seats<'a, 'r>(
     for result in results {
         let Some(RuleCalculation::ClosedLists(stated)) = &result.calculation else { continue };
         chamber.seats = chamber.seats.saturating_add(stated.seats);
-        chamber.is_final &= result.is_decided();
+        chamber.is_final &= result.is_decided() && result.allocation().is_none_or(|seats| seats.is_final);
         chamber.has_doubts |= !result.doubts.is_empty();
         let Some(allocation) = result.allocation() else { continue };
         let ballot = &definition.constituency(result.constituency)?.candidates;

@@ -158,7 +158,7 @@ impl ParallelReport {
         definition.parallel()?;
         let stations: Vec<_> = definition.stations().keys().map(|number| StationReport::new(state, *number)).collect();
         let mut differing: Vec<&StationReport> = stations.iter().filter(|one| one.has_difference()).collect();
-        differing.sort_by_key(|one| Reverse(one.largest_difference));
+        differing.sort_by_key(|one| Reverse((one.differs_from_copy, one.largest_difference)));
         let differing: Vec<u32> = differing.into_iter().map(|one| one.station).collect();
         let (sample, estimates) = read_sample(state);
         let versions = state.official_versions().iter().map(|version| Version {

@@ -7,7 +7,7 @@ use tamga_ledger::parallel::CopyStatus;
 use tamga_ledger::tally::Coverage;
 use tamga_words::{Language, say};
 
-use super::{Baseline, Contest, CopyFigures, Difference, Lead, Overview, Sample, StationReport, Version};
+use super::{Baseline, Contest, CopyFigures, Difference, Lead, OfficialReport, Overview, Sample, StationReport, Version};
 
 /// Returns the short label that marks a title, a table or a command's output.
 #[must_use]
@@ -205,8 +205,10 @@ pub fn copy(station: u32, copy: &CopyFigures, definition: &Definition, language:
 /// Describes one difference at a station in a line, with its dates, entries and figures.
 #[must_use]
 pub fn difference(station: u32, difference: &Difference<'_>, definition: &Definition, language: Language) -> String {
-    let version = |as_of_ms, organisation: &str, leaf: u64| {
-        let date = date(Zone::new(definition), as_of_ms, language);
+    let version = |report: &OfficialReport| {
+        let OfficialReport { leaf, organisation, as_of_ms, until_ms, .. } = report;
+        let [first, last] = [as_of_ms, until_ms].map(|ms| date(Zone::new(definition), *ms, language));
+        let date = if first == last { first } else { format!("{first} – {last}") };
         say!(
             language,
             "official figures of {date} (imported by {organisation}, entry {leaf})",
@@ -217,10 +219,9 @@ pub fn difference(station: u32, difference: &Difference<'_>, definition: &Defini
     };
     let baseline = match difference.baseline {
         Baseline::Copy(copy) => cite_copy(copy, language),
-        Baseline::Earlier(earlier) => version(earlier.as_of_ms, &earlier.organisation, earlier.leaf),
+        Baseline::Earlier(earlier) => version(earlier),
     };
-    let official = difference.official;
-    let official = version(official.as_of_ms, &official.organisation, official.leaf);
+    let official = version(difference.official);
     let constituency = definition.shown_constituency(station);
     let station = definition.station_code(station);
     let figure =

@@ -1,0 +1,112 @@
+//! Presents the ledger's assessment. Every page, command and report uses this module, and none judges by itself.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `terms` | the names of standings, sources and steps |
+//! | `sentences` | what the evidence says about a contest or a unit |
+//! | `signing` | the part of the evidence that a record's signers must read |
+//! | `table` | a station's accounts side by side |
+
+mod sentences;
+mod signing;
+#[cfg(feature = "html")]
+pub mod table;
+pub mod terms;
+
+pub use sentences::Wording;
+pub use signing::{SIGNER_UNITS_MAX, relies_on_counts, signer_warnings};
+
+use serde::{Deserialize, Serialize};
+use tamga_ledger::assessment::{
+    Assessment, ContestAssessment, Dispute, Lead, Standing, SummedDifference, UnitAssessment,
+};
+
+/// What the evidence says about one contest. It omits the result, which outputs carry in their released fields.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ContestEvidence {
+    /// The constituency's number.
+    pub constituency: u32,
+    /// Whether the evidence bears the result out.
+    pub standing: Standing,
+    /// The revision of the method of assessment.
+    pub revision: u32,
+    /// The closest race.
+    pub margin: Option<Lead>,
+    /// The unanswered differences, summed for each source.
+    pub differences: Vec<SummedDifference>,
+    /// The number of units that differ at all.
+    pub units_differing: u32,
+    /// The number of units that need a second look.
+    pub units_needing_attention: usize,
+    /// Why the result is disputed or refuted.
+    pub dispute: Option<Dispute>,
+}
+
+impl ContestEvidence {
+    /// Returns whether the result needs a remark. The slight differences of an honest count do not.
+    #[must_use]
+    pub const fn is_notable(&self) -> bool {
+        self.dispute.is_some() || self.units_needing_attention > 0
+    }
+}
+
+/// An assessment without its results, and without the units that need no attention.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub struct EvidenceSummary {
+    /// The contests, in order of number.
+    pub contests: Vec<ContestEvidence>,
+    /// The units that need a second look, largest difference first.
+    pub attention: Vec<UnitAssessment>,
+}
+
+impl EvidenceSummary {
+    /// Summarises an assessment.
+    #[must_use]
+    pub fn new(assessment: &Assessment) -> Self {
+        let attention: Vec<UnitAssessment> = assessment.needing_attention().into_iter().cloned().collect();
+        let summarise = |contest: &ContestAssessment| {
+            let constituency = contest.result.constituency;
+            ContestEvidence {
+                constituency,
+                standing: contest.standing,
+                revision: assessment.revision,
+                margin: contest.margin,
+                differences: contest.differences.clone(),
+                units_differing: contest.units_differing,
+                units_needing_attention: attention.iter().filter(|unit| concerns(unit, constituency)).count(),
+                dispute: contest.dispute.clone(),
+            }
+        };
+        Self { contests: assessment.contests.iter().map(summarise).collect(), attention }
+    }
+
+    /// Looks up a constituency.
+    #[must_use]
+    pub fn contest(&self, constituency: u32) -> Option<&ContestEvidence> {
+        self.contests.iter().find(|contest| contest.constituency == constituency)
+    }
+
+    /// Returns the worst standing of any contest.
+    #[must_use]
+    pub fn standing(&self) -> Standing {
+        self.contests.iter().map(|contest| contest.standing).max().unwrap_or(Standing::Incomplete)
+    }
+
+    /// Returns whether any contest or unit needs a remark.
+    #[must_use]
+    pub fn is_notable(&self) -> bool {
+        !self.attention.is_empty() || self.standing() >= Standing::Disputed
+    }
+
+    /// Narrows the summary to one constituency.
+    pub fn retain_constituency(&mut self, number: u32) {
+        self.contests.retain(|contest| contest.constituency == number);
+        self.attention.retain(|unit| concerns(unit, number));
+    }
+}
+
+/// Returns whether a unit shows a constituency's counts, or differs about its remote ballots.
+#[must_use]
+pub fn concerns(unit: &UnitAssessment, constituency: u32) -> bool {
+    unit.constituency == constituency || unit.differing().any(|one| one.differing_piles.contains(&constituency))
+}
