@@ -166,6 +166,7 @@ impl MirrorSite {
             let SavedSnapshot { note, view, mut supplement } = whole(moment);
             // This snapshot's pages are already written. Later pages only compare its results and acts.
             supplement.units.clear();
+            supplement.assessed.clear();
             supplement.parallel = supplement.parallel.map(|report| Arc::new(report.without_stations()));
             SavedSnapshot { note, view: View { units: Vec::new(), equipment: Arc::default(), ..view }, supplement }
         };

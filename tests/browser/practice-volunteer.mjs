@@ -39,7 +39,7 @@ await play(async () => {
   const rows = site.locator(".beside tr.differs");
   const image = site.locator(".beside img");
   await until("the copy on the site", async () => (await image.count()) > 0 || site.reload().then(() => false));
-  const compared = await rows.evaluateAll((all) => all.map((row) => [...row.querySelectorAll("td.n")].slice(0, 2).map((cell) => cell.textContent)));
+  const compared = await rows.evaluateAll((all) => all.map((row) => [...row.querySelectorAll("td.n")].slice(-3, -1).map((cell) => cell.textContent)));
   assert.deepEqual(compared, [["8", "11"], ["9", "6"]]);
   await image.scrollIntoViewIfNeeded();
   await until("the picture", () => image.evaluate((loaded) => /** @type {HTMLImageElement} */ (loaded).naturalWidth === 1200));

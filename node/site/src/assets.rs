@@ -41,14 +41,14 @@ impl AssetHashes {
 }
 
 macro_rules! asset {
-    ($name:literal, $media:literal) => {{
-        const TEXT: &str = include_str!(concat!("static/", $name));
+    ($name:literal, $media:literal $(, $suffix:expr)?) => {{
+        const TEXT: &str = concat!(include_str!(concat!("static/", $name)) $(, $suffix)?);
         static HASHES: LazyLock<AssetHashes> = LazyLock::new(|| AssetHashes::new(TEXT));
         Asset { name: $name, text: TEXT, media: $media, hashes: || &HASHES }
     }};
 }
 
-pub(super) const STYLE: Asset = asset!("site.css", "text/css; charset=utf-8");
+pub(super) const STYLE: Asset = asset!("site.css", "text/css; charset=utf-8", tamga_labels::accounts_css!());
 /// The script that updates a page when a new checkpoint is published.
 pub(super) const LIVE: Asset = asset!("live.js", "text/javascript; charset=utf-8");
 /// An implementation of BLAKE3, which browsers lack.

@@ -1,6 +1,7 @@
 //! A candidate's page: their result, and their votes in each region and at each polling station.
 
 use maud::{Markup, html};
+use tamga_labels::assessment::terms;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_words::say;
 
@@ -76,7 +77,7 @@ pub(super) fn page(scene: Scene) -> Response {
             format!("{}: {votes}.", constituency::count_caption(&scene, race.by_hand))
         }
     };
-    PageContent::new(&query.current_path(), &title, main).about(about).json("/api/v1/results").answer(&scene)
+    PageContent::new(&query.current_path(), &title, main).about(scene.warn(about, race.standing)).json("/api/v1/results").answer(&scene)
 }
 
 /// Returns the CSS class and the label for a candidate's status, or `None` if the status is not known yet.
@@ -109,9 +110,10 @@ fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Markup {
     let lead = race.seat_leads(scene).into_iter().find(|lead| lead.holder.position == position);
     html! {
         @if let Some((class, status)) = status(scene, race, position) {
-            p class=(format!("badge {class}")) { (status) }
+            @if race.is_disputed() { p.badge.flag { (status) " · " (terms::standing(race.standing, lang.language())) } }
+            @else { p class=(format!("badge {class}")) { (status) } }
         }
-        (super::certain::brief_doubts(scene, race))
+        (super::evidence::render_brief(scene, race.constituency.number))
         dl.figures {
             div { dt { (constituency::count_caption(scene, race.by_hand)) } dd { strong { (lang.number(votes)) } } }
             @if !struck.contains(&position) {

@@ -4,64 +4,21 @@
 
 use maud::{Markup, html};
 use tamga_labels::causes as sentences;
-use tamga_ledger::tally::{Cause, CertainResult, Effect, Outcome, Reason, Remedy, UnitBallots};
+use tamga_ledger::record::UnitId;
+use tamga_ledger::tally::{Cause, CertainResult, Effect, Outcome, Reason, Remedy};
 use tamga_words::say;
 
 use super::Scene;
-use super::race::{self, Race};
+use super::race::Race;
 
 /// The maximum number of units that a constituency's summary card lists for one cause of uncertainty. The
 /// constituency's own page lists all that are available.
 const CARD_UNITS_MAX: usize = 5;
-/// The maximum number of doubtful constituencies whose causes a national page lists. It only links to the others.
-const DOUBTS_EXPLAINED_MAX: usize = 3;
 
 /// Returns whether a confirmation would resolve everything that is uncertain about a result.
 fn only_needs_confirmation(result: &CertainResult) -> bool {
     let causes = &result.bound.causes;
     !causes.is_empty() && causes.iter().all(|cause| cause.remedy == Remedy::Confirmation)
-}
-
-/// Returns the warning for an outcome that depends on figures which the ledger cannot corroborate.
-pub(super) const fn doubt_warning(scene: &Scene) -> &'static str {
-    scene.say("Warning: this outcome is doubtful, because it relies on figures that the ledger cannot corroborate")
-}
-
-/// Renders the warning about a doubtful outcome with its causes, or nothing if there are no doubts.
-pub(super) fn doubts(scene: &Scene, race: &Race<'_>) -> Markup {
-    doubts_up_to(scene, race, usize::MAX)
-}
-
-/// Like [`doubts`], but names only the largest units, for summaries.
-pub(super) fn brief_doubts(scene: &Scene, race: &Race<'_>) -> Markup {
-    doubts_up_to(scene, race, CARD_UNITS_MAX)
-}
-
-fn doubts_up_to(scene: &Scene, race: &Race<'_>, units_max: usize) -> Markup {
-    html! {
-        @if !race.doubts.is_empty() {
-            div.band { p { strong { (doubt_warning(scene)) } } (causes(scene, race.doubts, true, units_max)) }
-        }
-    }
-}
-
-/// Renders one warning for all doubtful outcomes, on a page that names the winners of several constituencies.
-pub(super) fn national_doubts(scene: &Scene, races: &[Race<'_>]) -> Markup {
-    let doubtful: Vec<&Race<'_>> = races.iter().filter(|race| !race.doubts.is_empty()).collect();
-    html! {
-        @if !doubtful.is_empty() {
-            div.band {
-                p { strong { (doubt_warning(scene)) } }
-                @for one in doubtful.iter().take(DOUBTS_EXPLAINED_MAX) {
-                    p { (race::link(scene, one)) }
-                    (causes(scene, one.doubts, false, CARD_UNITS_MAX))
-                }
-                @if doubtful.len() > DOUBTS_EXPLAINED_MAX {
-                    p { @for one in doubtful.iter().skip(DOUBTS_EXPLAINED_MAX) { (race::link(scene, one)) " " } }
-                }
-            }
-        }
-    }
 }
 
 /// Returns a sentence that states a constituency's outcome.
@@ -238,19 +195,18 @@ fn units(scene: &Scene, cause: &Cause, units_max: usize) -> Markup {
             }
             @for (index, one) in cause.units.iter().take(named).enumerate() {
                 @if index > 0 { ", " }
-                (unit_link(scene, one))
+                (unit_number(scene, one.unit)) "\u{a0}(" (scene.lang.number(one.ballots)) ")"
             }
             @if unnamed > 0 { " " (say!(scene, "and {count} more", count = scene.lang.number(unnamed))) }
         }
     }
 }
 
-fn unit_link(scene: &Scene, one: &UnitBallots) -> Markup {
-    let unit = one.unit;
+/// Renders a unit's number as a link to its station.
+pub(super) fn unit_number(scene: &Scene, unit: UnitId) -> Markup {
     html! {
         a href=(scene.link(&format!("stations/{}", unit.station))) {
             "№\u{a0}" (scene.definition.station_code(unit.station)) @if unit.is_mobile() { "/" (unit.unit) }
         }
-        "\u{a0}(" (scene.lang.number(one.ballots)) ")"
     }
 }

@@ -218,7 +218,7 @@ fn changed_race(
         li.race {
             h3 { (race::link(scene, &now)) }
             p.state { (race::heading(scene, &now)) }
-            (super::certain::brief_doubts(scene, &now))
+            (super::evidence::render_heading(scene, now.constituency.number))
             ol.first {
                 @for one in &now.first {
                     li {

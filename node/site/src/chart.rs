@@ -3,6 +3,7 @@
 
 use http::header;
 use maud::{Markup, html};
+use tamga_labels::assessment::terms;
 use tamga_ledger::kinds::Candidate;
 use tamga_ledger::state::HourCount;
 use tamga_ledger::tally::{WHOLE, share};
@@ -166,7 +167,7 @@ pub(super) fn picture(scene: Scene) -> Response {
                 // Draw no bars, which would suggest that each candidate has 0 votes.
                 let status_line =
                     html! { text.small[race.certain.is_some()] x="8" y="14" { (race::heading(&scene, race)) } };
-                let warning = (!race.doubts.is_empty()).then(|| scene.say("Doubtful outcome"));
+                let warning = race.is_disputed().then(|| terms::standing(race.standing, scene.lang.language()));
                 return standalone_svg(&scene, (WIDTH, 34), &place, &status_line, warning);
             }
             let (size, drawing) = bars(&scene, race);
@@ -199,7 +200,7 @@ fn bar_notes(scene: &Scene, race: &Race<'_>, shares: &ShareColumn) -> Vec<String
     } else if race.outlook != Outlook::Ahead {
         notes.push(format!("✓ {}", race::heading(scene, race)));
     }
-    notes.extend((!race.doubts.is_empty()).then(|| certain::doubt_warning(scene).to_owned()));
+    notes.extend(terms::warning(race.standing, scene.lang.language()).map(str::to_owned));
     if !race.by_rule.is_empty() {
         notes.push(format!("{}: {}", race.names(scene, race.by_rule.iter().copied()), race::quota_label(scene, race)));
     }

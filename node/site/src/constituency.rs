@@ -10,7 +10,7 @@ use super::frame::{PageContent, not_found};
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::{
-    Response, Scene, by_station, candidate, certain, decisions, find, is_single_office, overview, ranking, results,
+    Response, Scene, by_station, candidate, certain, decisions, evidence, find, is_single_office, overview, ranking, results,
     tables, turnout, words,
 };
 
@@ -88,7 +88,7 @@ pub(super) fn page(scene: Scene) -> Response {
         return results::page(scene);
     }
     let race = race::from_path(&scene);
-    let title = scene.constituency_name(constituency);
+    let title = scene.mark(&scene.constituency_name(constituency), scene.supplement.standing(number));
     let about = race.as_ref().map(|race| race::summary_line(&scene, race)).unwrap_or_default();
     let main = html! {
         @if race.as_ref().is_none_or(|race| race.kind.has_seats()) {
@@ -121,7 +121,7 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
                 // The page of a single office shows the outcome at its top.
                 @if !scene.is_single_office() { div.outcome { (race::leaders(scene, race)) } }
             }
-            (certain::doubts(scene, race))
+            (evidence::render_contest(scene, race.constituency.number))
             (race::explain_quota(scene, race))
             @if race.certain.is_none() && row.recounts().is_empty() { (results::majority_note(scene, row)) }
             @for line in race::open_questions(scene, race) { p.why { (line) } }

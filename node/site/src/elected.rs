@@ -10,7 +10,7 @@ use tamga_ledger::kinds::Candidate;
 use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
-use super::{Response, Scene, candidate, certain, overview, results, tables, words};
+use super::{Response, Scene, candidate, evidence, overview, results, tables, words};
 
 /// The largest number of seats that the chart draws.
 const CHART_SEATS_MAX: u32 = 600;
@@ -32,7 +32,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let open: Vec<&Race<'_>> = races.iter().filter(|race| is_counting && !race.has_all_winners()).collect();
     let main = html! {
         @if is_counting { (overview::preliminary(&scene)) } @else { (overview::no_results_notice(&scene)) }
-        (certain::national_doubts(&scene, &races))
+        (evidence::render_national(&scene, &races))
         div.columns {
             div.side.panel { (seat_chart(&scene, &races)) }
             div {

@@ -244,6 +244,7 @@ fn figures(latest: &PublishedState, supplement: &Supplement) -> String {
         serde_json::to_vec(&view.turnout),
         serde_json::to_vec(&protocols),
         serde_json::to_vec(&supplement.parallel),
+        serde_json::to_vec(&supplement.contests),
         serde_json::to_vec(&(&supplement.certain, &supplement.territories, &supplement.home_turnout)),
     ];
     digest(&values.into_iter().flatten().flatten().collect::<Vec<u8>>())

@@ -15,6 +15,10 @@ use super::{Scene, candidate};
 
 /// States the outcome in one line, or returns `None` while there is nothing to state.
 pub(super) fn describe_outcome(scene: &Scene, races: &[Race<'_>]) -> Option<String> {
+    Some(scene.mark(&describe_by_protocols(scene, races)?, scene.supplement.worst_standing()))
+}
+
+fn describe_by_protocols(scene: &Scene, races: &[Race<'_>]) -> Option<String> {
     match races {
         [only] if scene.is_single_office() => describe_single_office(scene, only),
         _ if scene.ballot_kind() == BallotKind::Lists && scene.view().results.hand_protocols.n > 0 => {
@@ -37,8 +41,7 @@ fn describe_single_office(scene: &Scene, race: &Race<'_>) -> Option<String> {
         Outlook::ByRule => return race::rule_headline(scene, race),
         Outlook::Annulled => race::heading(scene, race).to_owned(),
         Outlook::Ahead if is_tied(race, &leaders) => scene.say("Tied for first place").to_owned(),
-        // A title is shared without the warning below it.
-        _ if !race.doubts.is_empty() => say!(scene, "{name} leads, but the outcome is doubtful", name),
+        Outlook::Elected if race.is_disputed() => say!(scene, "{name} wins according to the protocols", name),
         Outlook::Elected => say!(scene, "{name} wins the election", name),
         Outlook::SecondRound => match leaders.get(1).filter(|other| race.is_first(other.position)) {
             Some(other) => {
@@ -89,7 +92,9 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
                     li class=(colour_class(scene, one.position)) {
                         span.status {
                             @if let Some(status) = status(index, one) {
-                                span.state.sure[race.outlook != Outlook::Ahead] { (status) }
+                                span.state.sure[race.outlook != Outlook::Ahead && !race.is_disputed()] {
+                                    (scene.mark(status, race.standing))
+                                }
                             }
                         }
                         " " span.who { (candidate::link(scene, race.constituency, one.position)) }

@@ -1,11 +1,14 @@
 //! JSON responses of the HTTP API that are built from a view. Nodes serve them, and mirrors write some as files.
 
 use serde_json::{Value, json};
+use tamga_labels::assessment::terms;
 use tamga_labels::ballot::has_own_numbers;
 use tamga_labels::places::has_codes;
+use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::definition::{Definition, Territory};
 use tamga_ledger::kinds::{Constituency, Station};
 use tamga_paper_audit::{AuditStatus, ConstituencyAudit, SampledUnit};
+use tamga_words::Language;
 
 use crate::view::{Supplement, UnitView, View};
 use crate::{CheckpointInfo, PublishedState};
@@ -22,7 +25,11 @@ pub fn results(published: &PublishedState, supplement: &Supplement) -> Value {
         "results": view.results,
         "certain": supplement.certain,
         "doubtful": doubtful(supplement),
+        "assessment": { "contests": supplement.contests },
     });
+    if let Some(warning) = terms::warning(supplement.worst_standing(), Language::En) {
+        answer["warning"] = warning.into();
+    }
     if let Some(report) = &supplement.parallel {
         answer["preliminary"] = true.into();
         answer["parallel"] = json!(report.overview);
@@ -101,6 +108,14 @@ pub fn official_differences(published: &PublishedState, supplement: &Supplement,
 pub fn doubtful(supplement: &Supplement) -> Vec<u32> {
     let doubtful = supplement.certain.iter().filter(|result| !result.doubts.is_empty());
     doubtful.map(|result| result.constituency).collect()
+}
+
+/// Returns the field `attention` of `/api/v1/irregularities`: the units that need a second look, largest first.
+#[doc(hidden)]
+#[must_use]
+pub fn attention(supplement: &Supplement) -> Value {
+    let item = |one: &UnitAssessment| json!({ "unit": one.unit, "difference": one.difference });
+    supplement.needing_attention().into_iter().map(item).collect()
 }
 
 /// Returns the field `notes` of `/api/v1/stations/{number}`.

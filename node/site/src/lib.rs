@@ -50,7 +50,7 @@
 //! | `paper` | compares a paper protocol with the one in the ledger |
 //! | `printed` | the QR codes that carry a signed protocol, and the pages that read them |
 //! | `scans` | the images of protocols, and other documents |
-//! | `copies` | an observer's copy beside other figures, and beside its photograph |
+//! | `evidence` | the assessment: a result's standing, and a unit's accounts side by side |
 //! | `parallel` | the pages of a parallel count |
 //! | `publication`, `capabilities` | what only a ledger of protocols shows; what an election has and lacks |
 //! | `paper_audit` | the risk-limiting audit of the paper ballots |
@@ -67,6 +67,7 @@
 //! Invariants:
 //! - Every figure is shown with its checkpoint and coverage, and nothing beyond the published checkpoint is shown.
 //! - Under rules version 4, only the certain result names winners.
+//! - Only the assessment calls a result disputed, and every page that names its winner says so.
 //! - Every page of a parallel count says that it is unofficial, and none names a winner.
 //! - Pages make no third-party requests and have no inline scripts or styles. The policy in `frame` forbids them.
 //! - All text from the ledger is escaped (by maud).
@@ -86,13 +87,13 @@ mod closest;
 mod codes;
 mod compat;
 mod constituency;
-mod copies;
 mod counting;
 mod decisions;
 pub mod download;
 mod elected;
 mod embargo;
 mod equipment;
+mod evidence;
 pub mod files;
 mod find;
 mod frame;

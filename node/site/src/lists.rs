@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use tamga_ledger::kinds::{CustodyEvent, Kind, Phase, ProtocolBasis, RecordKind, Stage};
+use tamga_ledger::record::UnitId;
 use tamga_ledger::verdict::{FlagCode, Refusal};
 use tamga_words::say;
 
 use super::frame::PageContent;
 use super::lang::{Lang, Phrase};
 use super::names::capitalise;
-use super::{Response, Scene, codes, find, publication, station_notes, words};
+use super::{Response, Scene, codes, evidence, find, publication, station_notes, words};
 use crate::record_index::{self, Line, Lists};
 
 /// The number of records per page.
@@ -70,6 +71,7 @@ pub(super) fn irregularities(scene: Scene) -> Response {
             Some(code) => p { a href=(scene.link("irregularities")) { "← " (title) } ": " strong { (remark(scene.lang, code)) } },
             None => {
                 @if from == 0 {
+                    (evidence::render_sums(&scene)) (evidence::render_attention(&scene))
                     (publication::balances_section(&scene)) (station_notes::overview(&scene)) (differences(&scene))
                 }
                 (kinds(&scene))
@@ -130,11 +132,17 @@ pub(super) fn count_after_hours(scene: &Scene) -> u64 {
     remarks(scene, &lists).remove(&(Kind::Identification as u16, FlagCode::OutsideHours as u16)).unwrap_or(0)
 }
 
-/// Renders a table that counts the flags and rejections for each combination of record kind and reason.
+/// Renders a table that counts the unresolved flags and the rejections for each combination of record kind and reason.
 fn kinds(scene: &Scene) -> Markup {
     let mut rows: Vec<((u16, u16), u64)> = {
         let lists = scene.site.record_index.now();
-        remarks(scene, &lists).into_iter().collect()
+        let mut found = remarks(scene, &lists);
+        for line in up_to(scene, lists.irregular()).iter().filter(|line| line.verdict == 1) {
+            for code in lists.remarks_of(line).filter(|code| resolve(scene, line, *code).is_some()) {
+                found.entry((line.kind, code)).and_modify(|count| *count = count.saturating_sub(1));
+            }
+        }
+        found.into_iter().filter(|(_, count)| *count > 0).collect()
     };
     rows.sort_by_key(|(what, count)| (std::cmp::Reverse(*count), *what));
     html! {
@@ -254,18 +262,31 @@ fn records(scene: &Scene, lines: &[Line], name: &str, placed: bool) -> Markup {
                                     } @else { "–" }
                                 }
                             }
-                            td.flag[line.verdict > 0] data-of=(scene.t(words::VERDICT)) {
-                                (scene.t(verdict_word(line.verdict)))
-                                @for code in scene.site.record_index.remarks_of(line) {
-                                    br; small { (remark(scene.lang, code)) }
-                                }
-                            }
+                            (verdict_cell(scene, line))
                         }
                     }
                 }
             }
         }
     }
+}
+
+/// Renders a record's verdict with its reasons. It is no warning once later entries have resolved all its flags.
+fn verdict_cell(scene: &Scene, line: &Line) -> Markup {
+    let codes = scene.site.record_index.remarks_of(line).into_iter();
+    let remarks: Vec<_> = codes.map(|code| (remark(scene.lang, code), resolve(scene, line, code))).collect();
+    html! {
+        td.flag[remarks.iter().any(|(_, resolution)| resolution.is_none())] data-of=(scene.t(words::VERDICT)) {
+            (scene.t(verdict_word(line.verdict)))
+            @for (text, resolution) in &remarks {
+                br; small { (text) @if let Some(resolution) = resolution { " " strong { "(" (resolution) ")" } } }
+            }
+        }
+    }
+}
+
+fn resolve(scene: &Scene, line: &Line, code: u16) -> Option<String> {
+    scene.resolve_flag(UnitId { station: line.station, unit: line.unit }, code)
 }
 
 pub(super) const fn verdict_word(number: u8) -> Phrase {

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
+use tamga_labels::assessment::terms;
 use tamga_labels::ballot::BallotKind;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Candidate;
@@ -122,6 +123,7 @@ fn turnout_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
 /// Returns the CSS class and the label for the status of a constituency's result, such as "decided".
 pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'static str) {
     match race.outlook {
+        _ if race.is_disputed() => ("part", terms::standing(race.standing, scene.lang.language())),
         Outlook::ByRule if race.kind == BallotKind::Other => ("open", scene.say("totals only")),
         Outlook::ByRule if race.certain.is_some_and(CertainResult::is_decided) => ("done", scene.say("decided")),
         Outlook::Elected if race.has_all_winners() => ("done", scene.say("decided")),

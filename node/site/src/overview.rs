@@ -11,7 +11,7 @@ use tamga_words::say;
 use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
 use super::{
-    Response, Scene, by_station, candidate, certain, closest, elected, embargo, find, headline, lists, map,
+    Response, Scene, by_station, candidate, certain, closest, elected, embargo, evidence, find, headline, lists, map,
     paper_audit, publication, ranking, turnout, words,
 };
 
@@ -52,13 +52,13 @@ pub(super) fn lead(scene: &Scene, races: &[Race<'_>], is_home: bool) -> Markup {
             html! {
                 (headline::leaders(scene, only))
                 @if only.kind == BallotKind::Lists { (race::list_seats(scene)) }
-                @if is_home { (certain::brief_doubts(scene, only)) }
+                @if is_home { (evidence::render_brief(scene, only.constituency.number)) }
             }
         }
         _ if is_home && scene.ballot_kind() != BallotKind::Candidates => {
-            html! { (certain::national_doubts(scene, races)) (race::list_seats(scene)) }
+            html! { (evidence::render_national(scene, races)) (race::list_seats(scene)) }
         }
-        _ if is_home => html! { (certain::national_doubts(scene, races)) (elected::section(scene, races)) },
+        _ if is_home => html! { (evidence::render_national(scene, races)) (elected::section(scene, races)) },
         _ => html! {},
     };
     html! {
@@ -196,13 +196,14 @@ pub(super) fn summary_line(scene: &Scene, races: &[Race<'_>]) -> String {
         let turnout = say!(scene, "Turnout: {share} of the voters on the roll.", share);
         format!("{} {turnout}", race::summary_line(scene, only))
     } else if is_counting(scene) {
-        say!(
+        let line = say!(
             scene,
             "Seats decided: {decided} of {seats}. Turnout: {share} of the voters on the roll.",
             decided,
             seats,
             share
-        )
+        );
+        scene.warn(line, scene.supplement.worst_standing())
     } else {
         say!(scene, "Turnout: {share} of the voters on the roll.", share)
     }

@@ -7,7 +7,7 @@ use tamga_paper_audit::{
 };
 
 use super::frame::{PageContent, not_found, organisation};
-use super::{Lang, Response, Scene, by_station, certain, check, find, race, words};
+use super::{Lang, Response, Scene, by_station, check, evidence, find, race, words};
 
 /// The number of sampled units on one page.
 const PAGE_ROWS: usize = 100;
@@ -33,7 +33,7 @@ pub(super) fn page(scene: Scene) -> Response {
         }
         @if let Some(status) = status {
             (conclusion(&scene, status))
-            (certain::national_doubts(&scene, &race::all(&scene)))
+            (evidence::render_national(&scene, &race::all(&scene)))
             (key_figures(&scene, status))
             p.aside {
                 (scene.say(
@@ -67,7 +67,7 @@ pub(super) fn sample(status: &AuditStatus) -> impl Iterator<Item = (u32, &Sample
 pub(super) fn notice(scene: &Scene) -> Markup {
     html! {
         @if let Some(status) = &scene.supplement.paper_audit {
-            p class=(note_class(status)) {
+            p class=(note_class(scene, status)) {
                 a href=(scene.link("paper-audit")) { (scene.say("Paper audit")) } ": "
                 (sentences::summary(scene.lang.language(), status))
             }
@@ -79,10 +79,11 @@ fn is_discrepancy(unit: &SampledUnit) -> bool {
     unit.is_counted() && unit.count.as_ref().is_some_and(|count| count.finding != Finding::Matches)
 }
 
-/// Returns the colour of the audit's notice. It is green only if the audit confirms every constituency.
-fn note_class(status: &AuditStatus) -> &'static str {
+/// Returns the colour of the audit's notice. It is green only if the audit confirms every constituency, and no unit
+/// needs a second look.
+fn note_class(scene: &Scene, status: &AuditStatus) -> &'static str {
     match status.decision {
-        _ if status.confirms_everything() => "note good",
+        _ if status.confirms_everything() && scene.supplement.needing_attention().is_empty() => "note good",
         _ if status.is_inconclusive() => "note",
         Decision::Confirmed | Decision::Counting | Decision::AwaitingSeed => "note",
         Decision::DrawMore | Decision::CountEverything | Decision::Restart | Decision::NotConfirmed => {
@@ -94,7 +95,7 @@ fn note_class(status: &AuditStatus) -> &'static str {
 fn conclusion(scene: &Scene, status: &AuditStatus) -> Markup {
     let language = scene.lang.language();
     html! {
-        p #conclusion class=(note_class(status)) {
+        p #conclusion class=(note_class(scene, status)) {
             strong { (sentences::headline(language, status)) } br;
             (sentences::summary(language, status))
         }

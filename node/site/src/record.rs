@@ -32,7 +32,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let title = format!("{} {leaf}", scene.t(words::RECORD));
     let main = html! {
         (about(&scene, &entry, record.as_ref()))
-        (remarks(&scene, &entry.verdict))
+        (remarks(&scene, &entry.verdict, record.as_ref()))
         (decisions::record_effect(&scene, leaf.get()))
         @if let Some(record) = &record { (on_paper(&scene, &entry, record)) }
         @if let (Some((place, before)), Some(record)) = (&earlier, &record) { (difference(&scene, *place, before, record)) }
@@ -118,12 +118,23 @@ pub fn qr_svg(text: &str) -> Option<String> {
 }
 
 /// Renders a verdict's flags, or the reason for the rejection.
-fn remarks(scene: &Scene, verdict: &Verdict) -> Markup {
+fn remarks(scene: &Scene, verdict: &Verdict, record: Option<&Record>) -> Markup {
+    let resolve = |code: u16| match record?.scope {
+        Scope::Unit(unit) => scene.resolve_flag(unit, code),
+        _ => None,
+    };
     html! {
         @if let Verdict::Refused(refusal) = verdict { p.flag { (codes::refusal(scene.lang, *refusal)) } }
         @if !verdict.flags().is_empty() {
             h2 { (scene.say("Flags")) }
-            ul { @for flag in verdict.flags() { li.flag { (codes::flag(scene.lang, *flag)) } } }
+            ul {
+                @for flag in verdict.flags() {
+                    @match resolve(flag.code) {
+                        Some(how) => li { (codes::flag(scene.lang, *flag)) " " strong { "(" (how) ")" } },
+                        None => li.flag { (codes::flag(scene.lang, *flag)) },
+                    }
+                }
+            }
         }
     }
 }

@@ -8,11 +8,10 @@ use tamga_ledger::documents::{DocumentFilter, FileStatus, ListedDocument, Page, 
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::RecordKind;
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::state::UnitStatus;
 use tamga_ledger::summary::paper_code;
 use tamga_words::say;
 
-use super::{Scene, copies, printed};
+use super::{Scene, printed};
 
 fn list_published(scene: &Scene, filter: DocumentFilter) -> Vec<ListedDocument> {
     let mut documents = scene.site.core.documents(filter);
@@ -27,37 +26,33 @@ fn list_scans(scene: &Scene, unit: UnitId) -> Vec<ListedDocument> {
     documents.filter(|one| is_scan(one) && one.named.scope == Scope::Unit(unit)).collect()
 }
 
-/// Renders the scans of the unit's protocol in force, and then those of its earlier versions. Also warns if the
-/// protocol came from its printout, ahead of the unit's closing report.
+/// Renders the scans of the unit's protocol in force, and then those of its earlier versions. The current ones are open
+/// if the unit's accounts differ.
 pub(super) fn render_unit(scene: &Scene, unit: UnitId) -> Markup {
-    let protocols = scene.view().unit(unit).into_iter().flat_map(|view| [&view.hand, &view.machine]).flatten();
-    let in_force: Vec<&str> = protocols.map(|protocol| protocol.id.as_str()).collect();
-    let is_replaced = |id: RecordId| !in_force.contains(&id.to_string().as_str());
-    let differing = copies::find_differing(scene, unit);
+    let protocols = || scene.view().unit(unit).into_iter().flat_map(|view| [&view.hand, &view.machine]).flatten();
+    let is_replaced = |id: RecordId| !protocols().any(|protocol| protocol.id == id.to_string());
     let (earlier, current): (Vec<_>, Vec<_>) =
         list_scans(scene, unit).into_iter().partition(|scan| scan.named.protocol.is_some_and(is_replaced));
-    let is_apart = |scan: &&ListedDocument| differing.iter().all(|copy| copy.leaf != scan.named.leaf);
-    // After the Voting seal, the certain result accounts for such ballots.
-    let is_early = scene.view().unit(unit).is_some_and(|view| view.hand.is_some() && view.status != UnitStatus::Closed);
+    let assessed = scene.supplement.assessed_unit(unit);
+    let is_contrary = |scan: &ListedDocument| {
+        assessed.is_some_and(|one| one.differing().any(|account| account.leaf == Some(scan.named.leaf)))
+    };
+    let needs_attention = assessed.is_some_and(|one| one.needs_attention);
     html! {
-        @if is_early && !scene.view().voting_sealed {
-            p.note.preliminary.unresolved {
-                (scene.say("Unresolved: this protocol arrived before the station's other records, so its ballots \
-                     cannot be compared with the number of voters yet."))
+        @if let Some(protocol) = protocols().next().filter(|_| current.is_empty()) {
+            p.aside {
+                @if protocol.counts.is_empty() { (scene.say("A scan would reveal secret counts, so none is published.")) }
+                @else { (scene.say("No scan of this protocol has been filed.")) }
             }
         }
-        (copies::render_differing(scene, unit.station, &differing))
-        div.scans {
-            @if current.is_empty() && !in_force.is_empty() {
-                p.aside { (scene.say("No scan of this protocol has been filed.")) }
-            }
-            @for scan in current.iter().filter(is_apart) { (render_document(scene, scan, describe_scan(scene, scan), false)) }
-            @for scan in earlier.iter().filter(is_apart) {
-                @let code = scan.named.protocol.map(|id| paper_code(&id)).unwrap_or_default();
-                (render_document(scene, scan, &say!(scene, "Scan of the earlier version {code}", code), false))
-            }
-            @if scene.has_roll() { (printed::render_link(scene, Some(unit.station))) }
+        @for scan in &current {
+            (render_document(scene, scan, describe_scan(scene, scan), needs_attention || is_contrary(scan)))
         }
+        @for scan in &earlier {
+            @let code = scan.named.protocol.map(|id| paper_code(&id)).unwrap_or_default();
+            (render_document(scene, scan, &say!(scene, "Scan of the earlier version {code}", code), is_contrary(scan)))
+        }
+        @if scene.has_roll() { (printed::render_link(scene, Some(unit.station))) }
     }
 }
 

@@ -72,6 +72,7 @@ impl ChangedStations {
             && old.decisions.acts == new.decisions.acts
             && old.decisions.cases == new.decisions.cases
             && old.results.annulled == new.results.annulled
+            && old.equipment.is_empty() == new.equipment.is_empty()
             && old.units.len() == new.units.len()
             && lists.kind(Kind::Seal as u16).last().is_none_or(|last| last.leaf < first_new)
             && rendered.supplement.units.len() == supplement.units.len()
@@ -95,6 +96,10 @@ impl ChangedStations {
         let notes = [&rendered.supplement, &supplement].map(|one| one.notes.all().collect::<BTreeSet<_>>());
         let [old_notes, new_notes] = &notes;
         stations.extend(old_notes.symmetric_difference(new_notes).map(|note| note.station));
+        for (one, other) in [(&rendered.supplement, &supplement), (&supplement, &rendered.supplement)] {
+            let changed = one.assessed.iter().filter(|unit| other.assessed_unit(unit.unit) != Some(*unit));
+            stations.extend(changed.map(|unit| unit.unit.station));
+        }
         let constituencies = changed_constituencies([(old, &rendered.supplement), (new, &supplement)], &lists);
         Some(Self { stations, announced, constituencies })
     }
@@ -137,6 +142,7 @@ fn changed_constituencies(states: [(&View, &Supplement); 2], lists: &Lists) -> B
             let certain = supplement.certain_result(*number);
             (
                 row,
+                supplement.evidence(*number),
                 certain.map(|one| {
                     (
                         one.outcome,

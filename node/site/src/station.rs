@@ -12,8 +12,8 @@ use super::names::capitalise;
 use super::ranking::RankingTable;
 use super::shares::ShareColumn;
 use super::{
-    Response, Scene, by_station, constituency, decisions, embargo, equipment, find, lists, local_time, overview,
-    publication, race, station_accounts, station_notes, tables, territories, unit_notes, words,
+    Response, Scene, by_station, constituency, decisions, embargo, equipment, evidence, find, lists, local_time,
+    overview, publication, race, station_accounts, station_notes, tables, territories, unit_notes, words,
 };
 use crate::view::{ActView, UnitView};
 
@@ -135,6 +135,9 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
                             }
                             td data-of=(scene.say("Counted")) {
                                 (describe_counts(scene, unit))
+                                @if needs_attention(scene, unit) {
+                                    br; small.flag { (scene.say("These figures need a second look.")) }
+                                }
                                 @if is_excluded(unit) { br; small.flag { (scene.say("the hand count is not included in the totals")) } }
                             }
                         }
@@ -229,7 +232,10 @@ pub(super) fn page(scene: Scene) -> Response {
     };
     let path = format!("stations/{number}");
     let json = format!("/api/v1/stations/{number}");
-    let statements: Vec<String> = used_units(&scene, number).map(|unit| summary_line(&scene, station, unit)).collect();
+    let mut statements: Vec<_> = used_units(&scene, number).map(|unit| summary_line(&scene, station, unit)).collect();
+    for unit in scene.supplement.assessed_station(number).iter().filter(|unit| unit.needs_attention) {
+        statements.extend(scene.wording().describe_problems(unit));
+    }
     PageContent::new(&path, &title, main).about(statements.join(" ")).json(&json).answer(&scene)
 }
 
@@ -342,11 +348,11 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                 @if unit.box_out { ", " (scene.say("the mobile box is out")) }
             }
             (embargo::pending_notices(scene, unit.unit))
+            @if let Some(one) = scene.supplement.assessed_unit(unit.unit) { (evidence::render_status(scene, one)) }
             @if is_counted {
                 @if is_excluded(unit) { p.flag { (unit_notes::describe_block(scene, unit.unit)) } }
-                (difference_note(scene, unit))
                 @let is_included = unit.hand.is_some() && !is_excluded(unit) && annulment_reason(scene, unit).is_none();
-                @if is_included { (station_notes::doubts(scene, unit.unit)) }
+                @if is_included { (station_notes::inclusion_note(scene, unit.unit)) }
                 @if !scene.has_roll() { (publication::station_remarks(scene, unit, is_included)) }
                 (result(scene, station, unit))
                 (unit_notes::confirmation(scene, unit.unit))
@@ -355,7 +361,8 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                 (embargo::for_unit(scene, unit.unit))
             }
             @if scene.has_roll() { (unit_notes::setup(scene, unit.unit)) }
-            (super::scans::render_unit(scene, unit.unit))
+            (early_note(scene, unit))
+            (evidence::render_accounts(scene, unit.unit))
             (station_accounts::discrepancies(scene, unit))
             (countersignatures(scene, unit))
             @if is_counted { (station_accounts::folded_protocols(scene, station, unit)) }
@@ -418,27 +425,21 @@ fn result(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     }
 }
 
-/// Returns whether a unit's machine and hand counts differ in a count or in a line of their protocols.
-pub(super) fn do_counts_differ(scene: &Scene, unit: &UnitView) -> bool {
-    let do_lines_differ = unit.machine.as_ref().zip(unit.hand.as_ref()).is_some_and(|(machine, hand)| {
-        let is_other = |line: &LineValue| hand.lines.iter().any(|one| one.code == line.code && one.value != line.value);
-        machine.lines.iter().any(is_other)
-    });
-    do_lines_differ || scene.supplement.ballots_counted_differently(unit).is_some_and(|ballots| ballots > 0)
-}
-
-/// Renders a note that the hand count prevails, if it differs from the machine count.
-fn difference_note(scene: &Scene, unit: &UnitView) -> Markup {
+/// Renders a note if the protocol came from its printout, ahead of the unit's closing report.
+fn early_note(scene: &Scene, unit: &UnitView) -> Markup {
     html! {
-        @if do_counts_differ(scene, unit) && annulment_reason(scene, unit).is_none() {
-            p.why.strong {
-                (scene.say("The machine count and the hand count differ here. The hand count prevails."))
-                @if let Some(ballots) = scene.supplement.ballots_counted_differently(unit).filter(|ballots| *ballots > 0) {
-                    " " (scene.say("Ballots counted differently")) ": " (scene.lang.number(ballots)) "."
-                }
+        // After the Voting seal, the certain result accounts for such ballots.
+        @if unit.hand.is_some() && unit.status != UnitStatus::Closed && !scene.view().voting_sealed {
+            p.note.unresolved {
+                (scene.say("Unresolved: this protocol arrived before the station's other records, so its ballots \
+                     cannot be compared with the number of voters yet."))
             }
         }
     }
+}
+
+fn needs_attention(scene: &Scene, unit: &UnitView) -> bool {
+    scene.supplement.assessed_unit(unit.unit).is_some_and(|one| one.needs_attention)
 }
 
 /// Describes why a protocol replaces another.

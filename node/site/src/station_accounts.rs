@@ -9,11 +9,11 @@ use super::names::capitalise;
 use super::{Scene, constituency, hyphens, race, station, words};
 use crate::view::{ProtocolView, Scanner, UnitView};
 
-/// Renders a unit's machine and hand counts and its protocols' details. They are unfolded if the counts differ.
+/// Renders a unit's machine and hand counts and its protocols' details.
 pub(super) fn folded_protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     let id = format!("protocols-{}", unit.unit.unit);
     html! {
-        details.more open[station::do_counts_differ(scene, unit)] {
+        details.more {
             summary id=(id) {
                 @if has_machine_column(scene, unit) { (scene.say("The protocol, and the machine count beside it")) }
                 @else { (scene.t(words::PROTOCOL)) }

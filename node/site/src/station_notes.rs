@@ -42,21 +42,16 @@ pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
     }
 }
 
-/// Renders the doubts about a unit's hand count, if the ledger keeps doubtful counts in its totals.
-pub(super) fn doubts(scene: &Scene, unit: UnitId) -> Markup {
-    if scene.supplement.certain.first().is_none_or(|result| result.revision == Revision::FROZEN) {
-        return html! {};
-    }
-    let is_confirmed = scene.supplement.unit(unit).is_some_and(|details| details.confirmed);
-    let is_doubt =
-        |note: &Note| !is_confirmed && matches!(note, Note::SurplusBallots { .. } | Note::AboveCeiling { .. });
-    let notes = scene.supplement.notes.for_unit(unit).filter(is_doubt).filter_map(|note| title(scene, note));
+/// Says that a hand count stays in the totals, although it needs a second look or awaits a recount.
+pub(super) fn inclusion_note(scene: &Scene, unit: UnitId) -> Markup {
+    let is_questioned = scene.supplement.assessed_unit(unit).is_some_and(|one| one.needs_attention);
     let awaits_recount = scene.view().results.awaiting_recount.binary_search(&unit).is_ok();
-    let recount = awaits_recount.then(|| sentences::reason("recount-awaited", scene.lang.language()));
+    let keeps_counts = scene.supplement.certain.first().is_some_and(|result| result.revision != Revision::FROZEN);
     html! {
-        @for doubt in notes.chain(recount) {
-            p.note.preliminary {
-                (doubt) ". " (scene.say("These counts stay in the totals until they are corrected or annulled."))
+        @if keeps_counts && (awaits_recount || (is_questioned && scene.has_roll())) {
+            p.why {
+                @if awaits_recount { (sentences::reason("recount-awaited", scene.lang.language())) ". " }
+                (scene.say("These counts stay in the totals until they are corrected or annulled."))
             }
         }
     }

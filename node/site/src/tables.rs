@@ -4,10 +4,12 @@ mod territories;
 
 use http::header;
 use maud::{Markup, PreEscaped, html};
+use tamga_labels::assessment::terms;
 use tamga_labels::ballot::{BallotKind, rule_columns};
 use tamga_labels::counting::export_cells;
 use tamga_labels::places::station_cell;
 use tamga_labels::publication;
+use tamga_ledger::assessment::Standing;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::{Kind, ProtocolBasis, RecordKind};
 use tamga_ledger::tally::Outcome;
@@ -188,12 +190,12 @@ fn outcome_cells(scene: &Scene, race: &Race<'_>) -> impl Iterator<Item = Cell> +
 
 /// Returns the column that warns of doubtful outcomes. A table only has it if some outcome is doubtful.
 fn doubt_column(scene: &Scene) -> Vec<(&'static str, &'static str)> {
-    let has_doubts = scene.supplement.certain.iter().any(|result| !result.doubts.is_empty());
+    let has_doubts = scene.supplement.worst_standing() >= Standing::Disputed;
     Vec::from_iter(has_doubts.then(|| ("doubtful", scene.say("Doubtful outcome"))))
 }
 
 fn doubt_cell(scene: &Scene, race: &Race<'_>) -> Option<Cell> {
-    (!doubt_column(scene).is_empty()).then_some(Cell::Flag(!race.doubts.is_empty()))
+    (!doubt_column(scene).is_empty()).then(|| terms::doubt_cell(race.standing, scene.lang.language()))
 }
 
 fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {

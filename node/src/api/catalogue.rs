@@ -152,6 +152,7 @@ pub(super) async fn constituency(
         "turnout": view.turnout.constituencies.iter().find(|row| row.constituency == wanted),
         "result": result,
         "certain": site.pages.supplement(&published).certain_result(wanted),
+        "assessment": site.pages.supplement(&published).evidence(wanted),
         "hand_shares": result.map(|row| shares(&row.valid())),
         "machine_shares": result.map(|row| shares(&row.valid_of(&row.machine))),
         "margins": result.and_then(|row| margins(&definition, row)).unwrap_or_default(),
@@ -209,6 +210,7 @@ pub(super) async fn station(
         "units": units,
         "details": supplement.units_of(wanted),
         "machine_counts": tamga_site::json::machine_counts(&published.view, &supplement, wanted),
+        "assessment": supplement.assessed_station(wanted),
         "notes": tamga_site::json::station_notes(&supplement, wanted),
     });
     if let Some(report) = &supplement.parallel {
@@ -273,6 +275,7 @@ pub(super) async fn irregularities(State(site): SiteState, uri: Uri, headers: He
     let (range, _) = range(&uri, &[])?;
     let published = site.latest_published()?;
     let (mut answer, covered) = build_list(&site, &published, range, Lists::irregular);
+    answer["attention"] = tamga_site::json::attention(&site.pages.supplement(&published));
     answer["differences"] = tamga_site::json::differences(&published.view, &site.pages.supplement(&published));
     if let Some(balances) = tamga_site::json::balances(&site.pages.supplement(&published)) {
         answer["balances"] = balances;

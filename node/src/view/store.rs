@@ -164,6 +164,8 @@ struct Meta {
 struct StoredSupplement {
     head: TreeHead,
     units: u64,
+    /// The number of assessed units. An earlier release's supplement lacks this field, and so is computed again.
+    assessed: usize,
     rest: Supplement,
 }
 
@@ -352,7 +354,16 @@ impl SledViews {
     ) -> Result<(), ViewStoreError> {
         let mut rest = supplement.clone();
         let units = std::mem::take(&mut rest.units);
-        batch.insert("supplement", StoredSupplement { head, units: units.len() as u64, rest }.to_bytes()?);
+        let assessed = std::mem::take(&mut rest.assessed);
+        let stored = StoredSupplement { head, units: units.len() as u64, assessed: assessed.len(), rest };
+        batch.insert("supplement", stored.to_bytes()?);
+        let key = |UnitId { station, unit }: UnitId| format!("assessed/{station:010}/{unit:010}").into_bytes();
+        for one in assessed.iter().filter(|one| last.assessed_unit(one.unit) != Some(*one)) {
+            batch.insert(key(one.unit), serde_json::to_vec(&**one)?);
+        }
+        for one in last.assessed.iter().filter(|one| supplement.assessed_unit(one.unit).is_none()) {
+            batch.remove(key(one.unit));
+        }
         for details in units.iter().filter(|details| last.unit(details.unit) != Some(*details)) {
             let UnitId { station, unit } = details.unit;
             batch.insert(format!("details/{station:010}/{unit:010}").as_bytes(), serde_json::to_vec(&**details)?);
@@ -395,7 +406,9 @@ impl ViewStore for SledViews {
         };
         let mut supplement = stored.rest;
         supplement.units = units.into_iter().map(Arc::new).collect();
-        Ok((supplement.units.len() as u64 == stored.units).then(|| Arc::new(supplement)))
+        supplement.assessed = self.read_all("assessed/")?.unwrap_or_default();
+        let is_whole = supplement.units.len() as u64 == stored.units && supplement.assessed.len() == stored.assessed;
+        Ok(is_whole.then(|| Arc::new(supplement)))
     }
 
     fn load(&self, head: &TreeHead) -> Result<Option<Arc<View>>, ViewStoreError> {

@@ -1,13 +1,13 @@
 //! A parallel count's stations, and the list of those where the official figures differ.
 
 use maud::{Markup, html};
+use tamga_labels::assessment::table::{AccountTable, FigureColumn};
 use tamga_labels::parallel::{OfficialReport, StationReport, words as sentences};
 use tamga_ledger::kinds::Station;
 use tamga_ledger::record::UnitId;
 
-use crate::copies::{FigureColumn, render_beside};
 use crate::frame::{PageContent, not_found, organisation};
-use crate::{Response, Scene, embargo, find, lists, scans, tables, territories, words};
+use crate::{Response, Scene, embargo, evidence, find, lists, scans, tables, territories, words};
 
 /// The number of stations on one page of differences. Each has a photograph, so it is kept small for slow phones.
 const PAGE: usize = 10;
@@ -48,7 +48,10 @@ pub(crate) fn page(scene: Scene) -> Response {
     let about = format!("{}. {}.", sentences::status(report.status, language), sentences::comparison(report, language));
     let main = html! {
         @if let Some(territory) = scene.definition.territory_of(number) { p.crumbs { (territories::link(&scene, territory)) } }
-        p.note.preliminary[report.has_difference()] #status { (about) }
+        p.note #status { (about) }
+        @for unit in scene.supplement.assessed_station(number).iter().filter(|unit| unit.needs_attention) {
+            (evidence::render_status(&scene, unit))
+        }
         @if report.has_difference() { p.why { (sentences::caution(language)) } }
         (embargo::for_unit(&scene, UnitId { station: number, unit: 1 }))
         (render_figures(&scene, report, true))
@@ -65,11 +68,10 @@ fn render_figures(scene: &Scene, report: &StationReport, has_lines: bool) -> Mar
     let language = scene.lang.language();
     let name = |short_name: &str| organisation(&scene.site, scene.lang, short_name);
     let copies = report.copies.iter().map(|copy| FigureColumn {
-        title: scene.say("Observers' copy"),
         details: vec![name(&copy.organisation)],
-        leaf: copy.leaf,
-        lines: if has_lines { &copy.lines } else { &[] },
-        counts: &copy.counts,
+        leaf: Some(copy.leaf),
+        lines: if has_lines { copy.lines.clone() } else { Vec::new() },
+        ..FigureColumn::new(scene.say("Observers' copy"), &copy.counts)
     });
     let has_several_importers = report.official.windows(2).any(|pair| pair[0].organisation != pair[1].organisation);
     let describe = |one: &OfficialReport| {
@@ -79,18 +81,17 @@ fn render_figures(scene: &Scene, report: &StationReport, has_lines: bool) -> Mar
         [Some(sentences::date(scene.zone(), one.as_of_ms, language)), until, importer].into_iter().flatten().collect()
     };
     let official = report.official.iter().map(|one| FigureColumn {
-        title: scene.say("Official figures"),
         details: describe(one),
-        leaf: one.leaf,
-        lines: &[],
-        counts: &one.counts,
+        leaf: Some(one.leaf),
+        ..FigureColumn::new(scene.say("Official figures"), &one.counts)
     });
-    let columns: Vec<FigureColumn<'_>> = copies.chain(official).collect();
+    let constituency = scene.definition.shown_constituency(report.station);
+    let table = AccountTable::new(scene.wording(), constituency, copies.chain(official).collect());
     let photographs = html! {
         @for copy in &report.copies { (scans::render_photograph(scene, copy.leaf, Some(&name(&copy.organisation)))) }
     };
     html! {
-        @if !columns.is_empty() { (render_beside(scene, report.station, &columns, &photographs)) }
+        @if !table.columns.is_empty() { (evidence::render_table(scene, table, &photographs)) }
         @if report.official.iter().any(|one| one.counts.is_empty()) { p.aside { (sentences::withheld(language)) } }
     }
 }
@@ -122,7 +123,10 @@ pub(crate) fn differences(scene: Scene) -> Response {
     let address = |page: usize| if page == 1 { "differences".to_owned() } else { format!("differences?page={page}") };
     let main = html! {
         p { (sentences::caution(language)) }
-        @if page == 1 { (comparison_figures(&scene)) (render_versions(&scene)) }
+        @if page == 1 {
+            (evidence::render_sums(&scene)) (comparison_figures(&scene)) (render_versions(&scene))
+            (evidence::render_attention(&scene))
+        }
         @for report in scene.report().differences((page - 1) * PAGE).take(PAGE) {
             section.difference id=(format!("station-{}", report.station)) {
                 h2 { (link(&scene, report.station)) }

@@ -10,7 +10,7 @@ use tamga_ledger::tally::{BaseKind, Coverage};
 use super::contest_path;
 use crate::frame::{PageContent, not_found};
 use crate::rounds::colour_class;
-use crate::{Response, Scene, counting, embargo, find, overview, territories, words};
+use crate::{Response, Scene, counting, embargo, evidence, find, overview, territories, words};
 
 /// Serves `GET /{lang}/`, the home page.
 pub(crate) fn home(scene: Scene) -> Response {
@@ -32,6 +32,7 @@ pub(crate) fn home(scene: Scene) -> Response {
                     li.race {
                         h2 { a href=(scene.link(&contest_path(&scene.definition, constituency.number))) { (scene.constituency_name(constituency)) } }
                         p { strong { (describe_lead(&scene, contest)) } }
+                        (evidence::render_brief(&scene, constituency.number))
                         p.aside { (sentences::coverage(contest.totals.stations, scene.lang.language())) }
                     }
                 }
@@ -60,6 +61,7 @@ fn render_contest(scene: &Scene, contest: &Contest) -> Response {
     let main = html! {
         div.lead.spaced {
             div {
+                (evidence::render_brief(scene, constituency.number))
                 p.note #bound { (sentences::bound(contest, |ballots| scene.lang.number(ballots), language)) }
                 (embargo::until_last(scene))
                 (key_figures(scene, totals.stations, totals.ballots()))
@@ -82,7 +84,10 @@ fn render_contest(scene: &Scene, contest: &Contest) -> Response {
         }
     };
     let lead = describe_lead(scene, contest);
-    let about = format!("{lead}. {}", sentences::coverage(totals.stations, language));
+    let mut about = vec![format!("{lead}."), sentences::coverage(totals.stations, language)];
+    let notable = scene.supplement.evidence(constituency.number).filter(|one| one.is_notable());
+    about.extend(notable.into_iter().flat_map(|one| scene.wording().describe_sums(one)));
+    let about = about.join(" ");
     let place =
         if path.is_empty() { sentences::label(language).to_owned() } else { scene.constituency_name(constituency) };
     PageContent::new(&path, &place, main).headline(Some(&lead)).about(about).json("/api/v1/results").answer(scene)
@@ -124,7 +129,8 @@ fn describe_lead(scene: &Scene, contest: &Contest) -> String {
     let candidates = scene.definition.constituency(contest.totals.constituency).map_or(&[][..], |one| &one.candidates);
     let leaders = contest.leaders.iter().filter_map(|position| candidates.iter().find(|one| one.position == *position));
     let names: Vec<_> = leaders.map(|one| scene.lang.candidate(one)).collect();
-    sentences::lead(contest, &scene.definition, &names.join(", "), scene.lang.language())
+    let lead = sentences::lead(contest, &scene.definition, &names.join(", "), scene.lang.language());
+    scene.mark(&lead, scene.supplement.standing(contest.totals.constituency))
 }
 
 fn key_figures(scene: &Scene, stations: Coverage, ballots: u64) -> Markup {

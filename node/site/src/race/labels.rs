@@ -4,7 +4,7 @@ use tamga_ledger::tally::ElectedCandidate;
 use tamga_ledger::tally::counting::RuleCalculation;
 
 use super::{Outlook, Race};
-use crate::certain::{describe_outcome, doubt_warning};
+use crate::certain::describe_outcome;
 use crate::{Scene, counting, words};
 
 /// States the outcome under a counting rule that names no leader, or returns `None` for any other race.
@@ -64,7 +64,7 @@ pub(crate) fn summary_line(scene: &Scene, race: &Race<'_>) -> String {
     let names: Vec<String> = race.first.iter().map(one).collect();
     let heading = rule_headline(scene, race).unwrap_or_else(|| heading(scene, race).to_owned());
     let line = if names.is_empty() { format!("{heading}.") } else { format!("{heading}: {}.", names.join(", ")) };
-    if race.doubts.is_empty() { line } else { format!("{line} {}.", doubt_warning(scene)) }
+    scene.warn(line, race.standing)
 }
 
 /// Returns the label of a candidate who has a seat ahead of others with more votes.

@@ -17,11 +17,12 @@ pub(super) use panels::{calculation, card, explain_quota, leaders, link, list_se
 pub(super) use questions::{open_questions, since_elected};
 
 use tamga_labels::ballot::BallotKind;
+use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::counting::RuleCalculation;
 use tamga_ledger::tally::{
-    BasisResult, Cause, CertainResult, ConstituencyResult, Contest, ElectedCandidate, Outcome, Seats, seats_with_lots,
+    BasisResult, CertainResult, ConstituencyResult, Contest, ElectedCandidate, Outcome, Seats, seats_with_lots,
 };
 
 use super::Scene;
@@ -53,8 +54,8 @@ pub(super) struct Race<'a> {
     /// The constituency's certain result, which exists since rules version 4. When it is present, winners are taken
     /// only from it.
     pub(super) certain: Option<&'a CertainResult>,
-    /// Why the outcome is doubtful, under rules versions 1 to 4. Whatever names the outcome must show these too.
-    pub(super) doubts: &'a [Cause],
+    /// Whether the evidence bears the result out. Whatever names the outcome must show this too.
+    pub(super) standing: Standing,
     /// Whether the figures are from the hand count rather than the preliminary machine count.
     pub(super) by_hand: bool,
     pub(super) outlook: Outlook,
@@ -132,7 +133,7 @@ impl<'a> Race<'a> {
             constituency,
             row,
             certain,
-            doubts: &[],
+            standing: Standing::Incomplete,
             by_hand,
             outlook,
             first,
@@ -153,6 +154,11 @@ impl<'a> Race<'a> {
             race.passed_over = candidates.iter().enumerate().filter_map(more).collect();
         }
         race
+    }
+
+    /// Returns whether the result is disputed or refuted.
+    pub(super) fn is_disputed(&self) -> bool {
+        self.standing >= Standing::Disputed
     }
 
     /// Returns the calculation of the counting rule, if the definition gives the constituency one.
@@ -236,7 +242,9 @@ impl<'a> Race<'a> {
     pub(super) fn decided(&self) -> u32 {
         let is_allocated = self.certain.is_some_and(|result| result.outcome == Outcome::Allocated);
         match self.calculation() {
-            Some(RuleCalculation::ClosedLists(lists)) if is_allocated => lists.lists.iter().map(|one| one.seats).sum(),
+            Some(RuleCalculation::ClosedLists(lists)) if is_allocated && lists.is_final => {
+                lists.lists.iter().map(|one| one.seats).sum()
+            }
             _ if self.outlook == Outlook::Elected => self.first.len() as u32,
             _ => 0,
         }
@@ -343,13 +351,13 @@ pub(super) fn evaluate<'a>(
     let same_sex_max = scene.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
     let result = supplement.certain_result(constituency.number);
     let certain = result.filter(|result| !result.advisory);
-    let doubts = result.map_or(&[][..], |result| &result.doubts);
+    let standing = supplement.standing(constituency.number);
     let majority = match certain.and_then(|result| result.calculation.as_ref()) {
         Some(calculation) => matches!(calculation, RuleCalculation::Majority { .. }),
         None => scene.definition.needs_majority(),
     };
     let kind = BallotKind::new(&scene.definition, constituency.number);
-    Race { doubts, kind, ..Race::new((same_sex_max, majority), constituency, row, certain) }.apply_rule()
+    Race { standing, kind, ..Race::new((same_sex_max, majority), constituency, row, certain) }.apply_rule()
 }
 
 /// Returns the number of seats that the election fills.

@@ -4,8 +4,8 @@ use maud::{Markup, html};
 use tamga_words::say;
 
 use super::{Outlook, Race, heading, open_questions, quota_label, rule_headline};
-use crate::certain::{brief_doubts, folded_causes};
-use crate::{Scene, candidate, counting};
+use crate::certain::folded_causes;
+use crate::{Scene, candidate, counting, evidence};
 
 /// Renders a summary panel for a constituency: the elected or leading candidates with their votes, and what is still
 /// undecided.
@@ -14,7 +14,7 @@ pub(crate) fn card(scene: &Scene, race: &Race<'_>) -> Markup {
         li.race id=(format!("c{}", race.constituency.number)) {
             h3 { (link(scene, race)) }
             (leaders(scene, race))
-            (brief_doubts(scene, race))
+            (evidence::render_brief(scene, race.constituency.number))
             @for line in open_questions(scene, race) { p.why { (line) } }
             (folded_causes(scene, race))
         }
@@ -32,7 +32,7 @@ pub(crate) fn link(scene: &Scene, race: &Race<'_>) -> Markup {
 pub(crate) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     html! {
-        p.state.sure[race.outlook == Outlook::Elected].flag[race.outlook == Outlook::Annulled] {
+        p.state.sure[race.outlook == Outlook::Elected && !race.is_disputed()].flag[race.outlook == Outlook::Annulled] {
             (rule_headline(scene, race).as_deref().unwrap_or_else(|| heading(scene, race)))
         }
         @if !race.first.is_empty() {

@@ -51,11 +51,7 @@ fn seven_moved_ballots_are_reported_as_seven() {
     election.assert_page("stations/1", &["Votes counted by machine (preliminary)"], &["No protocol yet"]);
     count(&mut election, 1, [13, 7, 0, 0, 0]);
     election.assert_page("irregularities", &["<td class=\"n\">7</td>"], &[">14<"]);
-    election.assert_page(
-        "stations/1",
-        &["Ballots counted differently: 7.", "<details class=\"more\" open>", "−7"],
-        &[],
-    );
+    election.assert_page("stations/1", &["Ballots counted differently: 7.", "<div class=\"beside\">", "−7"], &[]);
 }
 
 #[test]

@@ -35,6 +35,8 @@ fn a_doubt_is_shown_beside_counts_that_stay_in_the_totals() {
         let world = counted(6, &counts);
         let (site, latest) = build_site(world.state.election().unwrap(), &world, &Views::default());
         let page = read(&site, latest, "stations/1");
-        assert_eq!(page.contains("More ballots than admitted voters. These counts stay in the totals"), is_doubted);
+        for text in ["Admitted voters: differs from the protocol in force", "These counts stay in the totals"] {
+            assert_eq!(page.contains(text), is_doubted, "{text}");
+        }
     }
 }

@@ -338,6 +338,7 @@ pub(super) fn assert_json_is_documented(election: &Election) {
         ("PaperAudit", json::paper_audit(&latest, &supplement, 0, usize::MAX)),
     ];
     answers.extend(supplement.units.iter().map(|details| ("UnitDetails", serde_json::to_value(details).unwrap())));
+    answers.extend(supplement.assessed.iter().map(|unit| ("UnitAssessment", serde_json::to_value(unit).unwrap())));
     answers.extend(supplement.notes.all().map(|note| ("StationNote", serde_json::to_value(note).unwrap())));
     let document: Value = serde_json::from_str(OPENAPI).unwrap();
     let schemas = &document["components"]["schemas"];

@@ -16,9 +16,9 @@ use tamga_ledger::tally::{CertainResult, Tally, tally_from_certain};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::panic_text;
 
+use super::assessed::AssessedResults;
 use super::decisions::decisions;
 use super::equipment::Pieces;
-use super::supplement::compute_certain;
 use super::{
     ConstituencyTurnout, CountersignedView, Decisions, ProtocolView, Supplement, Supplements, Turnout, UnitView, View,
 };
@@ -141,15 +141,16 @@ fn view_without_figures(state: &State) -> View {
 impl ViewCache {
     fn figures(&mut self, state: &State) -> View {
         let has_rules_4 = state.election().is_some_and(|election| election.rules_version >= 4);
-        let certain = if has_rules_4 { compute_certain(state, &state.legal()) } else { Vec::new() };
-        let (results, decisions) = self.results(state, &certain);
+        let assessed = AssessedResults::new(state, has_rules_4, &self.supplement);
+        let certain = if has_rules_4 { &assessed.certain[..] } else { &[] };
+        let (results, decisions) = self.results(state, certain);
         let equipment = self.pieces.follow(state);
         let units = self.units(state);
         let turnout =
-            if state.definition().is_protocols_only() { turnout_from_protocols(&certain) } else { turnout(state) };
+            if state.definition().is_protocols_only() { turnout_from_protocols(certain) } else { turnout(state) };
         let view = View { turnout, results, decisions, equipment, units, ..view_without_figures(state) };
         // This comes last, so that a panic leaves the supplement of the previous figures in place.
-        self.supplement = Arc::new(Supplement::compute(state, &view.results, certain, &self.supplement));
+        self.supplement = Arc::new(Supplement::compute(state, &view.results, assessed, &self.supplement));
         view
     }
 

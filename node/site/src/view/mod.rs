@@ -2,6 +2,7 @@
 //!
 //! | file | purpose |
 //! |---|---|
+//! | `assessed` | the assessment of each contest and unit |
 //! | `compute` | computes a [`View`] from the judging state at a pending checkpoint |
 //! | `decisions` | acts, cases and summary tables |
 //! | `equipment` | equipment in custody, by item and by unit |
@@ -12,6 +13,7 @@
 //!
 //! A view is a pure function of the entries below its size.
 
+mod assessed;
 mod compute;
 mod decisions;
 mod equipment;

@@ -8,7 +8,6 @@ use tamga_ledger::irregularities::{KeyIrregularity, UnitNote, key_notes, notes_o
 use tamga_ledger::kinds::{Basis, Kind};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::Revision;
 
 /// The content of a note. `leaf` is the record that it is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -106,7 +105,7 @@ fn describe_unit(state: &State, unit: UnitId) -> impl Iterator<Item = StationNot
         UnitNote::SurplusBallots { ballots, voters } => Note::SurplusBallots { ballots, voters },
         UnitNote::EarlierCopyDiffers { leaf } => Note::EarlierCopyDiffers { leaf },
     });
-    let notes = notes.chain(describe_scanner(state, unit)).chain(find_surplus(state, unit));
+    let notes = notes.chain(describe_scanner(state, unit));
     notes.map(move |note| StationNote { station: unit.station, unit: Some(unit.unit), note })
 }
 
@@ -131,16 +130,4 @@ fn describe_keys(state: &State) -> Vec<StationNote> {
         StationNote { station: key.station, unit: None, note }
     });
     notes.collect::<BTreeSet<_>>().into_iter().collect()
-}
-
-/// Finds more ballots than admitted voters in a hand count that stays in the totals. The first revision of the method
-/// blocks a large surplus instead, and the station's page says so.
-fn find_surplus(state: &State, unit: UnitId) -> Option<Note> {
-    if Revision::for_ledger(state) == Revision::FROZEN || !state.definition().has_roll() {
-        return None;
-    }
-    let home = state.definition().shown_constituency(unit.station);
-    let ballots = state.hand_ballots(unit, home)?;
-    let voters = state.admitted_voters(unit, home)?;
-    (ballots > voters && !state.is_confirmed(unit)).then_some(Note::SurplusBallots { ballots, voters })
 }

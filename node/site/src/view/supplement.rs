@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use tamga_labels::assessment::ContestEvidence;
+use tamga_ledger::assessment::UnitAssessment;
 use tamga_labels::parallel::ParallelReport;
 use tamga_labels::zone::Zone;
 use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
@@ -13,18 +15,15 @@ use tamga_ledger::remote::TotalRelease;
 use tamga_ledger::state::{Legal, State};
 use tamga_ledger::summary::TableChecker;
 use tamga_ledger::tally::{
-    Cause, CertainResult, Effect, Outcome, Reason, Tally, TerritoryResult, certain_results_under, territory_results,
+    Cause, CertainResult, Effect, Outcome, Reason, Tally, TerritoryResult, territory_results,
 };
 use tamga_paper_audit::AuditStatus;
 
+use super::assessed::AssessedResults;
 use super::machine_counts::Openings;
 use super::notes::Notes;
 use super::unit_details::describe_units;
 use super::{TableView, UnitDetailsView, View};
-
-/// The maximum number of units listed for each cause of uncertainty in a result. Without a limit, the lists would be
-/// huge right after the Voting seal, when every unit is outstanding in every constituency.
-const CAUSE_UNITS_MAX: usize = 20;
 
 /// Additional figures for a [`View`], computed at the same ledger size, such as certain results and territory totals.
 /// Like the view, the supplement is a pure function of the entries. It is empty for views saved by older software
@@ -58,6 +57,11 @@ pub struct Supplement {
     /// The leaves of the acts that were in force when `paper_audit` was computed. An act can change the audit without
     /// changing any result, for example by reinstating a candidate who lost.
     audit_acts: Vec<u64>,
+    /// What the evidence says about each constituency. Empty until counting begins.
+    pub(crate) contests: Vec<ContestEvidence>,
+    /// The assessments of the units that have anything to compare, in ascending order.
+    #[doc(hidden)]
+    pub assessed: Vec<Arc<UnitAssessment>>,
     /// The notes about stations, under every rules version.
     pub(crate) notes: Notes,
     /// The scanners' opened counts, under every rules version.
@@ -152,13 +156,14 @@ pub struct ReleaseView {
 }
 
 impl Supplement {
-    /// Computes the supplement for `state`. `tally` must have been computed from `state`, and since rules version 4 so
-    /// must `certain`. The details of unchanged units are shared with `previous`.
-    pub(super) fn compute(state: &State, tally: &Tally, certain: Vec<CertainResult>, previous: &Self) -> Self {
+    /// Computes the supplement for `state`. `tally` and `results` must have been computed from `state`. The details of
+    /// unchanged units are shared with `previous`.
+    pub(super) fn compute(state: &State, tally: &Tally, results: AssessedResults, previous: &Self) -> Self {
+let AssessedResults { certain, contests, units: assessed } = results;
         let legal = &state.legal();
         if let Some(report) = ParallelReport::new(state, &certain) {
             return Self {
-                parallel: Some(Arc::new(report)),
+                contests, assessed, parallel: Some(Arc::new(report)),
                 zone: Zone::new(state.definition()),
                 last_embargo_ms: Some(state.embargo_end_ms(Scope::Election, state.time_ms())),
                 units: describe_units(state, legal, previous),
@@ -169,8 +174,8 @@ impl Supplement {
         let openings = Openings::compute(state, &previous.openings);
         if state.election().is_none_or(|election| election.rules_version < 4) {
             let is_counting = tally.hand_protocols.n > 0 || state.seal(Stage::Voting).is_some();
-            let certain = if is_counting { compute_certain(state, legal) } else { Vec::new() };
-            return Self { certain, notes, openings, ..Self::default() };
+            let certain = if is_counting { certain } else { Vec::new() };
+            return Self { certain, contests, assessed, notes, openings, ..Self::default() };
         }
         let constituencies = state.definition().constituencies();
         let entries = |kind: &Kind| state.counts().by_kind.get(kind).map_or(0, |counts| counts.iter().sum::<u64>());
@@ -182,10 +187,10 @@ impl Supplement {
         let paper_audit = if is_audit_current {
             previous.paper_audit.clone()
         } else {
-            tamga_paper_audit::status_from_certain(state, &certain).map(Arc::new)
+            tamga_paper_audit::status(state).map(Arc::new)
         };
         Self {
-            certain,
+certain, contests, assessed,
             paper_audit,
             audit_entries,
             audit_acts,
@@ -253,13 +258,6 @@ impl Supplement {
     }
 }
 
-/// Computes the certain results. At most `CAUSE_UNITS_MAX` units are listed for each reason why a result is still
-/// uncertain.
-pub(super) fn compute_certain(state: &State, legal: &Legal) -> Vec<CertainResult> {
-    let mut results = certain_results_under(state, legal);
-    results.iter_mut().for_each(|result| result.truncate_units(CAUSE_UNITS_MAX));
-    results
-}
 
 fn compute_home_turnout(state: &State, previous: &Supplement) -> Vec<HomeTurnout> {
     if state.seal(Stage::Voting).is_none() || !state.definition().has_roll() {

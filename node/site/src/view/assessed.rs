@@ -1,0 +1,101 @@
+//! The assessment that accompanies a view.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use tamga_labels::assessment::{ContestEvidence, EvidenceSummary};
+use tamga_ledger::assessment::{Standing, UnitAssessment, assess_under, displayed_results};
+use tamga_ledger::kinds::{Kind, Stage};
+use tamga_ledger::record::UnitId;
+use tamga_ledger::state::State;
+use tamga_ledger::tally::CertainResult;
+
+use super::Supplement;
+
+/// The maximum number of units listed for each cause of uncertainty in a result. Without a limit, the lists would be
+/// huge right after the Voting seal, when every unit is outstanding in every constituency.
+const CAUSE_UNITS_MAX: usize = 20;
+
+/// An assessment, split into the fields of a [`Supplement`].
+#[derive(Debug, Default)]
+pub(super) struct AssessedResults {
+    pub(super) certain: Vec<CertainResult>,
+    pub(super) contests: Vec<ContestEvidence>,
+    pub(super) units: Vec<Arc<UnitAssessment>>,
+}
+
+impl AssessedResults {
+    /// Assesses `state`. Unchanged units are shared with `previous`.
+    ///
+    /// Nothing is assessed before the first protocol, so that the checkpoints of the voting day cost no more.
+    pub(super) fn new(state: &State, has_rules_4: bool, previous: &Supplement) -> Self {
+        let has_protocol = state.counts().by_kind.contains_key(&Kind::Protocol);
+        let mut assessed = Self::default();
+        if has_protocol || state.definition().is_parallel() || state.seal(Stage::Voting).is_some() {
+            let assessment = assess_under(state, &state.legal());
+            let share = |unit: UnitAssessment| {
+                let before = previous.assessed_unit(unit.unit).filter(|before| ***before == unit);
+                before.map_or_else(|| Arc::new(unit), Arc::clone)
+            };
+            let has_news = |unit: &UnitAssessment| {
+                unit.in_force().is_some() || unit.needs_attention || !unit.explained_flags.is_empty()
+            };
+            assessed.contests = EvidenceSummary::new(&assessment).contests;
+            assessed.units = assessment.units.into_iter().filter(has_news).map(share).collect();
+            assessed.certain = assessment.contests.into_iter().map(|contest| contest.result).collect();
+        } else if has_rules_4 {
+            assessed.certain = displayed_results(state, &state.legal());
+        }
+        assessed.certain.iter_mut().for_each(|result| result.truncate_units(CAUSE_UNITS_MAX));
+        assessed
+    }
+}
+
+impl Supplement {
+    /// Returns what the evidence says about a constituency, once counting has begun.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn evidence(&self, constituency: u32) -> Option<&ContestEvidence> {
+        self.contests.iter().find(|contest| contest.constituency == constituency)
+    }
+
+    /// Returns a constituency's standing.
+    pub(crate) fn standing(&self, constituency: u32) -> Standing {
+        match (self.evidence(constituency), self.certain_result(constituency)) {
+            (Some(contest), _) => contest.standing,
+            // A snapshot from an earlier release has doubts, but no assessment.
+            (None, Some(result)) if !result.doubts.is_empty() => Standing::Disputed,
+            (None, _) => Standing::Incomplete,
+        }
+    }
+
+    /// Returns the worst standing of any constituency.
+    pub(crate) fn worst_standing(&self) -> Standing {
+        let named = self.certain.iter().map(|result| self.standing(result.constituency));
+        named.chain(self.contests.iter().map(|contest| contest.standing)).max().unwrap_or(Standing::Incomplete)
+    }
+
+    /// Returns the assessments of a station's units.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn assessed_station(&self, station: u32) -> &[Arc<UnitAssessment>] {
+        let start = self.assessed.partition_point(|one| one.unit.station < station);
+        let end = self.assessed.partition_point(|one| one.unit.station <= station);
+        self.assessed.get(start..end).unwrap_or_default()
+    }
+
+    /// Returns a unit's assessment.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn assessed_unit(&self, unit: UnitId) -> Option<&Arc<UnitAssessment>> {
+        self.assessed.get(self.assessed.binary_search_by_key(&unit, |one| one.unit).ok()?)
+    }
+
+    /// Returns the units that need a second look, largest difference first.
+    pub(crate) fn needing_attention(&self) -> Vec<&UnitAssessment> {
+        let mut units: Vec<&UnitAssessment> =
+            self.assessed.iter().map(|unit| &**unit).filter(|unit| unit.needs_attention).collect();
+        units.sort_by_key(|unit| Reverse(unit.difference));
+        units
+    }
+}
