@@ -94,11 +94,11 @@ impl Case {
         self.output(&format!("bundle copy {subject} --out bundle"));
     }
 
-    /// Returns the English summary sheet, as HTML with ordinary spaces.
+    /// Returns the English summary sheet, as HTML with ordinary spaces and plain cells.
     fn first_sheet(&self, options: &str) -> String {
         self.output(format!("verify bundle --html report.html --lang en {options}").trim());
         let page = std::fs::read_to_string(self.desk.path("report.html")).unwrap();
-        page.split("<section").nth(1).unwrap().replace('\u{a0}', " ")
+        page.split("<section").nth(1).unwrap().replace('\u{a0}', " ").replace("<td class=\"n\">", "<td>")
     }
 
     fn findings(&self) -> Value {

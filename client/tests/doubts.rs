@@ -30,7 +30,7 @@ fn evening(plan: &Plan4, scanned: [u64; 2]) -> World {
 /// A ledger that is saved in the folder `copy`.
 pub(crate) struct SavedLedger {
     pub(crate) desk: Desk,
-    genesis: String,
+    pub(crate) genesis: String,
 }
 
 impl SavedLedger {

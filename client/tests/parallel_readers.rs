@@ -5,6 +5,8 @@
 use crate::doubts::{SavedLedger, assert_says};
 use serde_json::json;
 use tamga_ledger::documents::Document;
+use tamga_ledger::kinds::Takedown;
+use tamga_ledger::record::Scope;
 use tamga_test_election::parallel::plan;
 use tamga_test_election::{EMBARGO_MS, World};
 
@@ -85,4 +87,56 @@ fn court_report_and_mirror_carry_the_difference_and_the_photograph() {
     assert_says(&ledger.file("mirror/en/differences/index.html"), &[NOTICE, &photograph, ">+17<"], &WINNERS);
     assert_says(&ledger.file(&format!("mirror/{photograph}")), &["station 2"], &[]);
     assert_says(&ledger.file("mirror/data/differences.csv"), &["earlier-version"], &[]);
+}
+
+#[test]
+fn votes_moved_abroad_lead_the_site_and_the_report_about_the_whole_country() {
+    let mut world = World::defined_4(&plan());
+    assert_eq!(world.state.definition().station(4).unwrap().constituency, 0);
+    world.time_ms = EMBARGO_MS + 60_000;
+    (1..=4).for_each(|station| assert!(world.file_copy(1, station, &[25, 3, 2, 0, 0], None).is_accepted()));
+    assert!(world.import_figures(1, 4, EMBARGO_MS, &[8, 20, 2, 0, 0]).is_accepted());
+    let ledger = SavedLedger::new(&plan().election(), &world);
+    ledger.output("bundle copy --constituency 1 --out bundle");
+    let moved = "The official figures compared with the copies: К +17; К −17.";
+    assert_says(&ledger.output("verify bundle"), &[moved, "Station 4, copy"], &["no entry about"]);
+    let audited = [moved, "Margin of К over К: 88.", "This file has every entry"];
+    assert_says(&ledger.output("verify bundle --ledger copy"), &audited, &["incomplete"]);
+    ledger.output("mirror copy mirror");
+    let home = ledger.file("mirror/en/index.html");
+    assert_says(home.split("<table").next().unwrap(), &["K +17; K −17", "over K: 88."], &[]);
+
+    assert!(world.file_copy(1, 4, &[24, 4, 2, 0, 0], None).is_accepted());
+    let later = SavedLedger::new(&plan().election(), &world);
+    std::fs::copy(ledger.desk.path("bundle"), later.desk.path("bundle")).unwrap();
+    assert_says(&later.output("verify bundle --ledger copy"), &["figures in force for 4/1"], &["has every entry"]);
+}
+
+#[test]
+fn a_mirror_deletes_a_photograph_that_its_organisation_takes_down() {
+    let photograph = Document::from_file(b"%PDF-1.7\na name\n%%EOF").unwrap();
+    let digest = photograph.digest();
+    let mut plan = plan();
+    plan.founding.rules = 6;
+    let mut world = World::defined_4(&plan);
+    world.time_ms = EMBARGO_MS + 60_000;
+    assert!(world.file_copy(2, 1, &[25, 3, 2, 0, 0], Some(digest)).is_accepted());
+    let folder = tempfile::tempdir().unwrap();
+    let mirror = folder.path().join("mirror");
+    // The source keeps serving the file, so only the mirror's own audit can remove it.
+    let is_mirrored = |world: &World| {
+        let ledger = SavedLedger::new(&plan.election(), world);
+        std::fs::create_dir(ledger.desk.path("copy/documents")).unwrap();
+        std::fs::write(ledger.desk.path(&format!("copy/documents/{digest}")), photograph.file(&digest).unwrap())
+            .unwrap();
+        let ran = ledger.desk.tamga(&["mirror", "copy", mirror.to_str().unwrap(), "--genesis", &ledger.genesis]);
+        assert_eq!(ran.code, 0, "{ran:?}");
+        let page = std::fs::read_to_string(mirror.join("en/stations/1/index.html")).unwrap();
+        [mirror.join(format!("documents/{digest}")).exists(), page.contains(&format!("documents/{digest}"))]
+    };
+    for (organisation, stays) in [(3, true), (2, false)] {
+        let takedown = Takedown::new(digest, "a name");
+        assert!(world.by_organisations(&[organisation], Scope::Election, &takedown).is_accepted());
+        assert_eq!(is_mirrored(&world), [stays; 2]);
+    }
 }

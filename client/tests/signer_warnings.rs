@@ -69,14 +69,14 @@ fn the_results_seal_warns_of_the_paper_audit_doubts_and_the_end_of_recounts() {
     const FINAL: &str = "No recount can be filed after this seal";
     let seal = format!("seal results --yes {BY_TWO}");
     // Two ballots more than voters are within the allowance, and decide the majority.
-    let warnings = ["no paper audit has been planned", "The outcome is in doubt", FINAL];
+    let warnings = ["no paper audit has been planned", "this outcome is doubtful", FINAL];
     assert_prints(&draft(&Desk::new(), &counted(4, &[8, 6, 0, 0, 0]), &seal), 0, &warnings);
 
     let mut world = counted(5, &[9, 3, 0, 0, 0]);
     record_act(&mut world, Scope::Station(1), &legal_act("1", Issuer::Court, ActEffect::Recount));
     let fifth = draft(&Desk::new(), &world, &seal);
     assert_prints(&fifth, 0, &["no paper audit has been planned", "recount: 1/1"]);
-    assert!(!fifth.err.contains(FINAL) && !fifth.err.contains("in doubt"), "{fifth:?}");
+    assert!(!fifth.err.contains(FINAL) && !fifth.err.contains("doubt"), "{fifth:?}");
 }
 
 #[test]

@@ -1,16 +1,17 @@
 //! Warnings for the signers of a record that the ledger would accept. The console and the `tamga` program
 //! share these warnings, which are not part of the API.
 
-use crate::support::labels::abbreviate_list as abbreviate;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::{Draft, Lack, lacking, time_in_words};
 use tamga_author::drafting::describe_prerequisite;
+use tamga_labels::assessment::{EvidenceSummary, SIGNER_UNITS_MAX, Wording};
+use tamga_ledger::assessment::assess_under;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::irregularities::has_changed_since_results_seal;
 use tamga_ledger::kinds::{HolderClass, KeyGrant, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{Cause, certain_results_under, tally_at};
+use tamga_ledger::tally::tally_at;
 use tamga_ledger::verdict::Refusal;
 use tamga_paper_audit::{Decision, words};
 use tamga_words::{Language, say};
@@ -26,10 +27,8 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
     if let Some(status) = describe_unconfirmed_audit(state, language) {
         warnings.push(say!(language, "The paper audit has not confirmed the outcome: {status}", status));
     }
-    let results = certain_results_under(state, &state.legal_at(now_ms));
-    for doubt in results.iter().flat_map(|result| &result.doubts) {
-        warnings.push(describe_doubt(doubt, language));
-    }
+    let evidence = EvidenceSummary::new(&assess_under(state, &state.legal_at(now_ms)));
+    warnings.extend(Wording::new(state.definition(), language).describe_all(&evidence, SIGNER_UNITS_MAX));
     let units = tally_at(state, now_ms).awaiting_recount;
     if !units.is_empty() && !lacking(stage, state, now_ms).iter().any(|lack| matches!(lack, Lack::Recounts { .. })) {
         warnings.push(describe_prerequisite(&Lack::Recounts { units }, language));
@@ -58,17 +57,6 @@ pub fn describe_unconfirmed_audit(state: &State, language: Language) -> Option<S
         Some(status) => Some(words::summary(language, &status)),
         None => (state.rules() >= 4).then(|| language.say("no paper audit has been planned").to_owned()),
     }
-}
-
-/// Describes one of a result's doubts, with the units that cause it.
-pub fn describe_doubt(doubt: &Cause, language: Language) -> String {
-    let units: Vec<UnitId> = doubt.units.iter().map(|one| one.unit).collect();
-    say!(
-        language,
-        "The outcome is in doubt. {reason}: {units}",
-        reason = tamga_words::results::reason(doubt.reason.slug(), language),
-        units = abbreviate(&units)
-    )
 }
 
 /// Returns the warning for a recount order that comes after the Results seal, under rules versions 1 to 4.

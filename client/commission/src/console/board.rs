@@ -5,17 +5,28 @@ use crate::service::{Board, Contact, StationStatus};
 use crate::warnings::seated_signers;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_labels::publication::StationTurnout;
+use tamga_ledger::assessment::{Assessment, Source, Step};
 use tamga_ledger::irregularities::{KeyIrregularity, key_notes_of};
 use tamga_ledger::kinds::{Basis, HolderClass, Stage, Station};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Legal, State, UnitStatus};
-use tamga_ledger::verdict::Verdict;
-use tamga_paper_audit::{AuditStatus, recounts_called_for};
+use tamga_ledger::verdict::{FlagKind, Verdict};
 use tamga_words::Language;
 
 /// A station is considered out of contact after this long without a heartbeat. Stations send a heartbeat every 30
 /// seconds.
 const SILENCE_MS_MAX: u64 = 120_000;
+
+/// The flags that only say that two accounts differ. The assessment decides whether that needs attention.
+const ASSESSED_FLAGS: [FlagKind; 7] = [
+    FlagKind::Correction,
+    FlagKind::PapersDiffer,
+    FlagKind::OpeningDiffers,
+    FlagKind::CellDiffers,
+    FlagKind::PapersAboveIdentified,
+    FlagKind::BallotsAboveAdmitted,
+    FlagKind::SurplusBallots,
+];
 
 /// A problem at a station that needs the commission's attention. The variants are ordered from most to least serious.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,6 +41,7 @@ pub(super) enum StationProblem {
     ProtocolBlocked,
     ProtocolMissing,
     AuditDiffers,
+    FiguresDiffer,
     ProtocolFlagged,
     SurplusKeys,
     NoVoterList,
@@ -49,6 +61,7 @@ impl StationProblem {
             Self::ProtocolBlocked => "protocol-blocked",
             Self::ProtocolMissing => "protocol-missing",
             Self::AuditDiffers => "audit-differs",
+            Self::FiguresDiffer => "figures-differ",
             Self::ProtocolFlagged => "protocol-flagged",
             Self::NoMajority => "no-majority",
             Self::SurplusKeys => "surplus-keys",
@@ -68,6 +81,7 @@ impl StationProblem {
             Self::ProtocolBlocked => language.say_as("board", "Protocol blocked"),
             Self::ProtocolMissing => language.say_as("board", "Protocol missing"),
             Self::AuditDiffers => language.say_as("board", "Paper audit calls for a recount"),
+            Self::FiguresDiffer => language.say("Figures need a second look"),
             Self::ProtocolFlagged => language.say_as("board", "Protocol flagged"),
             Self::NoMajority => language.say_as("board", "Too few members to sign"),
             Self::SurplusKeys => language.say_as("board", "Surplus keys"),
@@ -131,20 +145,19 @@ fn has_surplus_keys(state: &State, station: u32) -> bool {
 pub(super) fn rank_stations<'a>(
     state: &'a State,
     irregular: &BTreeMap<u64, Verdict>,
-    paper_audit: Option<&AuditStatus>,
+    assessment: Option<&Assessment>,
     live: Option<&'a Board>,
     now_ms: u64,
 ) -> Vec<BoardRow<'a>> {
     let statuses = live.iter().flat_map(|board| &board.stations);
     let statuses: BTreeMap<u32, &StationStatus> = statuses.map(|status| (status.station, status)).collect();
-    let recounts = paper_audit.map(|status| recounts_called_for(state, status)).unwrap_or_default();
     let survey = Survey {
         state,
         irregular,
         legal: state.legal_at(now_ms),
         enrolled: enrolled_stations(state),
         noticed: state.protocol_notices().map(|(unit, ..)| unit).collect(),
-        disputed: recounts.iter().map(|recount| recount.unit).collect(),
+        assessment,
         now_ms,
         service_ms: live.map_or(now_ms, |board| board.now_ms),
     };
@@ -162,8 +175,7 @@ struct Survey<'a> {
     enrolled: BTreeSet<u32>,
     /// The units that have signed a protocol during their embargo.
     noticed: BTreeSet<UnitId>,
-    /// The units whose recount the paper audit calls for.
-    disputed: BTreeSet<UnitId>,
+    assessment: Option<&'a Assessment>,
     now_ms: u64,
     /// The current time on the enrolment service's clock, which also timestamps the heartbeats.
     service_ms: u64,
@@ -185,6 +197,7 @@ impl Survey<'_> {
         let is_counted =
             status == UnitStatus::Closed && units().filter(|unit| state.is_due(*unit, Basis::Hand)).all(has_count);
         let mut problems: BTreeSet<StationProblem> = units().flat_map(|unit| self.unit_problems(unit)).collect();
+        problems.extend(units().filter_map(|unit| self.count_problem(unit)));
         let is_enrolled = self.enrolled.contains(&station.number);
         let has_begun = self.now_ms >= station.opens_ms;
         if status == UnitStatus::NotOpened && !is_annulled {
@@ -213,7 +226,6 @@ impl Survey<'_> {
         let found = [
             (StationProblem::ProtocolBlocked, protocol.is_some_and(|one| one.blocked)),
             (StationProblem::ProtocolMissing, (is_over && protocol.is_none()) || state.awaits_recount(id, &self.legal)),
-            (StationProblem::ProtocolFlagged, counted.is_some_and(|one| self.irregular.contains_key(&one.leaf))),
         ];
         let problems = found.into_iter().filter_map(|(problem, applies)| (applies && !is_annulled).then_some(problem));
         let voters = counted
@@ -221,13 +233,34 @@ impl Survey<'_> {
             .and_then(|one| StationTurnout::new(state.definition(), id.station, &one.lines, &one.counts).voters);
         BoardRow {
             station,
-            problems: problems.collect(),
+            problems: problems.chain(self.count_problem(id).filter(|_| !is_annulled)).collect(),
             status: if is_over { UnitStatus::Closed } else { UnitStatus::NotOpened },
             is_counted: counted.is_some(),
             is_annulled,
             voters: voters.unwrap_or(0),
             live: None,
         }
+    }
+
+    /// Returns what the assessment has against a unit's figures, or else whether its protocol has some other flag.
+    fn count_problem(&self, id: UnitId) -> Option<StationProblem> {
+        let protocol = self.state.unit(id)?.protocol(Basis::Hand);
+        // A blocked protocol is a problem of its own.
+        if protocol.is_some_and(|one| one.blocked) {
+            return None;
+        }
+        let unit = self.assessment.and_then(|assessment| assessment.unit(id));
+        if let Some(unit) = unit.filter(|unit| unit.needs_attention) {
+            let is_audit = unit.step == Some(Step::Recount) && unit.differing().any(|one| one.source == Source::Audit);
+            return Some(if is_audit { StationProblem::AuditDiffers } else { StationProblem::FiguresDiffer });
+        }
+        let is_open = |flag: FlagKind| {
+            !ASSESSED_FLAGS.contains(&flag) && unit.is_none_or(|unit| unit.explanation(flag).is_none())
+        };
+        let mut flags = self.irregular.get(&protocol?.leaf)?.flags().iter();
+        flags
+            .any(|flag| FlagKind::from_number(flag.code).is_none_or(is_open))
+            .then_some(StationProblem::ProtocolFlagged)
     }
 
     fn contact_problems(&self, contact: Option<&Contact>, status: UnitStatus, has_begun: bool) -> Vec<StationProblem> {
@@ -260,11 +293,6 @@ impl Survey<'_> {
             (StationProblem::NotClosed, is_over && !is_finished),
             (StationProblem::ProtocolBlocked, protocol.is_some_and(|one| one.blocked)),
             (StationProblem::ProtocolMissing, is_missing || state.awaits_recount(id, &self.legal)),
-            (StationProblem::AuditDiffers, self.disputed.contains(&id)),
-            (
-                StationProblem::ProtocolFlagged,
-                protocol.is_some_and(|one| !one.blocked && self.irregular.contains_key(&one.leaf)),
-            ),
         ];
         found.into_iter().filter_map(|(problem, applies)| applies.then_some(problem)).collect()
     }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+use tamga_ledger::assessment::{Assessment, assess};
 use tamga_ledger::audit::{Auditor, Chunk, Finding};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::state::State;
@@ -39,9 +40,15 @@ pub(super) struct LedgerView {
     pub(super) delay: Option<Delay>,
     /// The paper audit's status in `state`. It is slow to compute, so all pages share it.
     pub(super) audit_status: Arc<OnceLock<Option<AuditStatus>>>,
+    /// The assessment of `state`, which all pages share too.
+    pub(super) assessment: Arc<OnceLock<Assessment>>,
 }
 
 impl LedgerView {
+    pub(super) fn assessment(&self) -> &Assessment {
+        self.assessment.get_or_init(|| assess(&self.state))
+    }
+
     /// Returns the paper audit's status, or `None` if no audit has been planned.
     pub(super) fn paper_audit(&self) -> Option<&AuditStatus> {
         self.audit_status.get_or_init(|| tamga_paper_audit::status(&self.state)).as_ref()
@@ -132,6 +139,7 @@ impl LedgerFollower {
         if auditor.state().size() > shown.state.size() {
             view.state = Arc::new(auditor.state().clone());
             view.audit_status = Arc::default();
+            view.assessment = Arc::default();
             view.irregular = Arc::new(self.irregular.clone());
             view.trust = Some(opened.trust);
         }

@@ -7,6 +7,8 @@ use crate::roles::{Role, Trouble};
 use crate::round::Round;
 use crate::steps::{Phase, Step};
 use maud::{Markup, html};
+use tamga_labels::assessment::terms;
+use tamga_ledger::assessment::assess;
 use tamga_ledger::tally::{Outcome, certain_results};
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -213,15 +215,20 @@ fn render_pause(view: &View, round: &Round) -> Markup {
 
 fn describe_outcome(round: &Round, language: Language) -> String {
     let state = round.cluster.last_state();
-    let result = certain_results(&state).into_iter().next();
-    let winner = result.as_ref().and_then(|result| result.elected.first());
-    if let Some(winner) = winner {
+    let assessment = assess(&state);
+    let result = assessment.contests.first().map(|contest| &contest.result);
+    let winner = result.and_then(|result| result.elected.first());
+    let outcome = if let Some(winner) = winner {
         let name = papers::name_position(state.definition(), winner.position, language);
         say!(language, "{name} is elected President.", name)
     } else if result.is_some_and(|result| result.outcome == Outcome::SecondRound) {
         language.say("Nobody has a majority, so a second round is needed.").to_owned()
     } else {
         language.say("Nobody is elected. The public site says why.").to_owned()
+    };
+    match terms::warning(assessment.standing(), language) {
+        Some(warning) => format!("{outcome} {warning}."),
+        None => outcome,
     }
 }
 

@@ -14,6 +14,8 @@ use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle, VerifiedCourt};
 use tamga_ledger::documents::{ATTACHMENTS_MAX, FILE_BYTES_MAX, MediaType, digest_file, read_attachments, read_pages};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::RecordKind;
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::calendar::iso_utc;
 use tamga_words::{Language, say};
 
@@ -162,6 +164,23 @@ pub(super) fn render(documents: &[CourtDocument<'_>], first: Language) -> Markup
                     ul.detail { @for (language, code, _) in languages { li lang=(code) { (document.describe(language)) } } }
                     @for page in document.pages.iter().filter(|page| page.included) { (render_page(page, first)) }
                 }
+            }
+        }
+    }
+}
+
+/// Renders the newest scan of a unit's protocol as a small image that links to the full documents.
+pub(super) fn render_thumbnail(documents: &[CourtDocument<'_>], unit: UnitId, language: Language) -> Markup {
+    let scans = documents.iter().rev().filter(|one| {
+        one.record.scope == Scope::Unit(unit) && !matches!(one.record.kind, RecordKind::LegalAct | RecordKind::Case)
+    });
+    let mut pages = scans.flat_map(|one| one.pages.iter().map(|page| (one.record.leaf, page.file)));
+    html! {
+        @if let Some((leaf, file)) = pages.find(|(_, file)| MediaType::from_start(file).is_image()) {
+            @let address = format!("data:{};base64,{}", MediaType::from_start(file).mime(), BASE64.encode(file));
+            a.thumbnail href="#documents" {
+                img src=(address) alt=(language.say("Document"));
+                (language.say("entry")) " " (leaf)
             }
         }
     }

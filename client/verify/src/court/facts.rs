@@ -200,7 +200,10 @@ impl<'a> Facts<'a> {
             self.units.iter().map(|unit| (*unit, UnitCounts::default())).collect();
         for entry in self.counts.iter().filter(|entry| entry.audit_finding().is_none()) {
             let unit = latest.entry(entry.unit).or_default();
+            let in_force = self.ledger.and_then(|ledger| ledger.unit(entry.unit)?.in_force()?.leaf);
             match entry.basis().map(ProtocolBasis::side) {
+                // Cancelling a recount's order puts the earlier protocol back in force.
+                Some(Basis::Hand) if in_force.is_some_and(|leaf| leaf < entry.leaf) => {}
                 Some(Basis::Hand) => unit.hand = Some(entry),
                 // The results use the scanner's opening, so a machine protocol never takes its place.
                 Some(Basis::Machine) if unit.machine.is_some_and(|earlier| earlier.protocol().is_none()) => {}

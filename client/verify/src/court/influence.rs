@@ -3,11 +3,12 @@
 //! Each scenario changes only this station. Several stations together may change an outcome that none changes alone.
 
 use serde::Serialize;
+use tamga_ledger::assessment::displayed_results;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{Legal, State};
 use tamga_ledger::tally::counting::RuleCalculation;
-use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome, certain_results_under};
+use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome};
 
 /// Whether a station can change the outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -56,8 +57,8 @@ impl Influence {
         let mut recounted = reinstated.clone();
         recounted.recounts.extend(units.iter().map(|unit| (*unit, u64::MAX)));
 
-        let now = certain_results_under(state, &legal);
-        let results_under = |other: &Legal| (*other != legal).then(|| certain_results_under(state, other));
+        let now = displayed_results(state, &legal);
+        let results_under = |other: &Legal| (*other != legal).then(|| displayed_results(state, other));
         let scenarios = [&annulled, &reinstated, &recounted].map(results_under);
         let own = state.definition().shown_constituency(station);
         let has_ballots = |constituency: u32| {

@@ -2,9 +2,8 @@
 
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::irregularities::{UnitNote, notes_of};
-use tamga_ledger::kinds::{Basis, Body as _, Case, CaseState, RecordKind};
-use tamga_ledger::record::{Record, UnitId};
+use tamga_ledger::kinds::{Body as _, Case, CaseState, RecordKind};
+use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
@@ -13,6 +12,7 @@ use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 pub(super) struct Irregularity {
     pub(super) leaf: u64,
     pub(super) kind: Option<RecordKind>,
+    pub(super) scope: Scope,
     pub(super) finding: Finding,
 }
 
@@ -21,8 +21,6 @@ pub(super) enum Finding {
     /// A flag, by its number.
     Flagged(u16),
     Rejected(Refusal),
-    /// An unusual figure in a unit's hand protocol, which no verdict flags.
-    Note(UnitNote),
     /// A step in the case that the record `opened_by` opened.
     Case {
         opened_by: RecordId,
@@ -42,7 +40,7 @@ pub(super) fn find_in_entry(leaf: u64, entry: &Entry, record: &Record) -> Vec<Ir
             flags.map(|flag| Finding::Flagged(flag.code)).chain(case).collect()
         }
     };
-    findings.into_iter().map(|finding| Irregularity { leaf, kind, finding }).collect()
+    findings.into_iter().map(|finding| Irregularity { leaf, kind, scope: record.scope, finding }).collect()
 }
 
 fn read_case(entry: &Entry, record: &Record) -> Option<Finding> {
@@ -51,28 +49,18 @@ fn read_case(entry: &Entry, record: &Record) -> Option<Finding> {
     Some(Finding::Case { opened_by, category: case.category, state: CaseState::from_number(case.state)? })
 }
 
-/// Returns the notes about the hand protocols of `units`. Needlessly hidden counts are left out, because the summary
-/// reports them with the counts.
-pub(super) fn find_notes(state: &State, units: &[UnitId]) -> Vec<Irregularity> {
-    let mut found = Vec::new();
-    for unit in units {
-        let Some(protocol) = state.unit(*unit).and_then(|unit| unit.protocol(Basis::Hand)) else { continue };
-        for note in notes_of(state, *unit).into_iter().filter(|note| !matches!(note, UnitNote::CountsHidden { .. })) {
-            found.push(Irregularity {
-                leaf: protocol.leaf,
-                kind: Some(RecordKind::Protocol),
-                finding: Finding::Note(note),
-            });
-        }
-    }
-    found
-}
-
 /// Returns the second admissions, at other stations, of voters whom `units` admitted first. Only the other station's
 /// entry is flagged, so a bundle does not have it.
 pub(super) fn find_admitted_elsewhere(state: &State, units: &[UnitId]) -> Vec<Irregularity> {
     let collisions = units.iter().flat_map(|unit| state.collisions_of(*unit));
     let finding = Finding::Flagged(FlagCode::OfflineCollision as u16);
     let elsewhere = collisions.filter(|one| !units.contains(&one.unit));
-    elsewhere.map(|one| Irregularity { leaf: one.leaf, kind: Some(RecordKind::Identification), finding }).collect()
+    elsewhere
+        .map(|one| Irregularity {
+            leaf: one.leaf,
+            kind: Some(RecordKind::Identification),
+            scope: Scope::Unit(one.unit),
+            finding,
+        })
+        .collect()
 }

@@ -11,8 +11,10 @@ use crate::report::notes::{ScannerHold, hides_large_cell};
 use crate::verify::{VerifiedSource, VerifyError, check_extends, over_entries};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_labels::assessment::{ContestEvidence, EvidenceSummary};
 use tamga_labels::ballot::BallotKind;
 use tamga_labels::parallel::{Contest, ParallelReport};
+use tamga_ledger::assessment::{Standing, UnitAssessment, assess_under};
 use tamga_ledger::court::{Subject, VerifiedCourt, concerns};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
@@ -20,7 +22,7 @@ use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::submission::record_of;
-use tamga_ledger::tally::{CertainResult, certain_result};
+use tamga_ledger::tally::CertainResult;
 use tamga_paper_audit::AuditStatus;
 
 /// The findings that an audit of the whole ledger adds to a court bundle about a station or a constituency.
@@ -40,6 +42,12 @@ pub struct LedgerFindings {
     /// The result of the constituency that the court bundle concerns. `None` if the bundle is about a station without a
     /// constituency.
     pub(super) result: Option<CertainResult>,
+    /// What the evidence says about that result.
+    pub(super) assessment: Option<ContestEvidence>,
+    /// The assessments of the subject's units, in ascending order.
+    pub(super) units: Vec<UnitAssessment>,
+    /// The units that the totals count, but whose figures in force the bundle lacks.
+    pub(super) omitted_units: Vec<UnitId>,
     /// That constituency's totals and lead in a parallel count, which has no `result` or `influence`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) parallel: Option<Contest>,
@@ -115,13 +123,21 @@ impl LedgerFindings {
         let legal = state.legal();
         let units = subject_units(subject, definition);
         irregularities.extend(irregularities::find_admitted_elsewhere(state, &units));
-        irregularities.extend(irregularities::find_notes(state, &units));
         let constituency = subject_constituency(subject, definition);
         let acts = related_acts(state, &units, constituency.map(|constituency| constituency.number));
         let is_blocked = |unit: &UnitId| {
             state.unit(*unit).and_then(|unit| unit.protocol(Basis::Hand)).is_some_and(|protocol| protocol.blocked)
         };
-        let result = constituency.map(|constituency| certain_result(state, constituency, &legal));
+        let mut assessed = assess_under(state, &legal);
+        let assessment = constituency.and_then(|one| EvidenceSummary::new(&assessed).contest(one.number).cloned());
+        let result = constituency.and_then(|one| Some(assessed.contest(one.number)?.result.clone()));
+        // The assessment says which units the totals count, independently of how the bundle was selected.
+        assessed.units.retain(|one| {
+            *subject == Subject::Station(one.unit.station) || *subject == Subject::Constituency(one.constituency)
+        });
+        let is_omitted = |one: &&UnitAssessment| {
+            one.in_force().and_then(|account| account.leaf).is_some_and(|leaf| !in_file.contains(&leaf))
+        };
         let parallel =
             ParallelReport::new(state, result.as_slice()).and_then(|mut report| report.overview.contests.pop());
         let has_outcome = !definition.is_parallel()
@@ -133,6 +149,9 @@ impl LedgerFindings {
             later_entries,
             acts_in_force: acts.iter().map(|act| act.leaf).filter(|leaf| legal.in_force.contains(leaf)).collect(),
             result: result.filter(|_| !definition.is_parallel()),
+            assessment,
+            omitted_units: assessed.units.iter().filter(is_omitted).map(|one| one.unit).collect(),
+            units: assessed.units,
             parallel,
             is_advisory: state.rules() < 4,
             influence: match subject {
@@ -149,6 +168,23 @@ impl LedgerFindings {
             blocked: units.into_iter().filter(is_blocked).collect(),
             definition: Definition::clone(definition),
         })
+    }
+
+    /// Returns the standing of the result that the bundle concerns.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn standing(&self) -> Standing {
+        self.assessment.as_ref().map_or(Standing::Incomplete, |contest| contest.standing)
+    }
+
+    /// Returns the unit whose accounts differ most, or else the first that has any.
+    pub(super) fn most_doubtful_unit(&self) -> Option<&UnitAssessment> {
+        let counted = self.units.iter().filter(|unit| !unit.accounts.is_empty());
+        counted.min_by_key(|unit| std::cmp::Reverse((unit.needs_attention, unit.difference)))
+    }
+
+    pub(super) fn unit(&self, unit: UnitId) -> Option<&UnitAssessment> {
+        self.units.get(self.units.binary_search_by_key(&unit, |one| one.unit).ok()?)
     }
 }
 

@@ -9,18 +9,21 @@ use crate::evidence::Language;
 use crate::report::sheet::{document, head, languages_from};
 use maud::html;
 use tamga_labels::parallel::words as parallel;
-use tamga_ledger::court::{CourtBundle, VerifiedCourt};
+use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt};
+use tamga_ledger::record::UnitId;
 
 /// The CSS for the summary sheets. When printed, a summary uses a font small enough to fit on one A4 page.
-const SUMMARY_STYLE: &str = "\
+const SUMMARY_STYLE: &str = concat!(
+    tamga_labels::accounts_css!(),
+    "\
 .status{font-size:1.15em;font-weight:bold;padding:.5em .7em;border:2px solid #555;border-left-width:10px}\
 .status.annulled{border-color:#a11}\
 .summary h2{margin:1em 0 .3em}.summary li{overflow-wrap:anywhere}\
 .counts{margin:.3em 0;font-size:.85em}.counts caption{text-align:left;font-style:italic}\
 .counts td,.counts th{padding:.1em .4em;text-align:right;font-variant-numeric:tabular-nums}\
 .counts th[scope=row]{text-align:left;font-weight:normal;background:none;overflow-wrap:anywhere}\
-.counts tr.differs>*,.counts:not(.step) tr:last-child>*{font-weight:bold}\
-.counts tr.differs>*{background:#fde8e8}\
+.summary .accounts{font-size:.9em}.summary .accounts tr>*{padding-block:.05em}\
+.thumbnail{display:block;margin-top:1em}.thumbnail img{display:block;max-width:100%;max-height:4.5cm}\
 .outcome li:first-child{font-weight:bold}\
 figure{margin:1rem 0;break-inside:avoid}figure img{max-width:100%;max-height:24cm;border:1px solid #999}\
 #documents li{overflow-wrap:anywhere}\
@@ -29,7 +32,8 @@ figure{margin:1rem 0;break-inside:avoid}figure img{max-width:100%;max-height:24c
 @media print{.summary{font-size:9pt;line-height:1.25;border:0;padding:0}.summary h1{font-size:14pt;margin:0}\
 .summary h2{font-size:10pt;margin:.7em 0 .2em}.summary .election{font-size:10pt}\
 .summary p,.summary ul,.summary li{margin:.2em 0}.summary .trial{padding:.1em .5em}\
-.counts{font-size:.95em}.onward{display:none}}";
+.counts{font-size:.95em}.onward{display:none}}"
+);
 
 /// Renders a verified court bundle as one HTML page in three languages, without scripts, images or external resources.
 #[must_use]
@@ -58,6 +62,13 @@ pub fn court_report_with_documents(
     documents: &[CourtDocument<'_>],
     first: Language,
 ) -> String {
+    let scan = |language| match bundle.subject {
+        Subject::Station(station) => {
+            let unit = ledger.and_then(LedgerFindings::most_doubtful_unit).map(|one| one.unit);
+            documents::render_thumbnail(documents, unit.unwrap_or(UnitId { station, unit: 1 }), language)
+        }
+        _ => html! {},
+    };
     let documents = documents::render(documents, first);
     let election = verified.trust.election();
     let mut title = subject(&bundle.subject, &verified.definition, first);
@@ -83,7 +94,7 @@ pub fn court_report_with_documents(
                 @if let Some(place) = describe_location(&bundle.subject, &verified.definition, *language) {
                     p { (place) }
                 }
-                (summary.first_sheet(*language))
+                (summary.first_sheet(&scan(*language), *language))
                 p.onward { a href={ "#full-" (code) } { (language.say("Full report")) } }
             }
         }

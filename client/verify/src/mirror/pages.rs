@@ -8,9 +8,10 @@
 
 use crate::evidence::Language;
 use crate::report::audit::STYLE;
-use crate::report::{WORKBOOK_FILE, describe_outcome, doubt_lines, majority_in_words};
+use crate::report::{WORKBOOK_FILE, describe_outcome, majority_in_words};
 use crate::verify::{CertainView, ResultsView};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
+use tamga_labels::assessment::Wording;
 use tamga_labels::zone::Zone;
 use tamga_labels::{ballot, places, publication};
 use tamga_ledger::definition::Definition;
@@ -200,12 +201,13 @@ impl PlainPage<'_> {
 
     /// Returns a sentence that lists the elected candidates, or explains why there are none yet.
     fn seats(&self, known: &Constituency, row: &ConstituencyResult) -> String {
+        let evidence = self.certain.and_then(|certain| certain.assessment.contest(row.constituency));
         if let Some(result) = self.certain.and_then(|certain| certain.official(row.constituency)) {
-            let lines = describe_outcome(self.definition, known, result, self.language);
+            let lines = describe_outcome(self.definition, known, result, evidence, self.language);
             return lines.iter().map(|line| line.trim_matches([' ', '-', '.', ':'])).collect::<Vec<_>>().join(". ");
         }
-        let advisory = self.certain.and_then(|certain| certain.constituency(row.constituency));
-        let doubts = advisory.map(|result| doubt_lines(result, self.language)).unwrap_or_default();
+        let wording = Wording::new(self.definition, self.language);
+        let doubts = evidence.map(|contest| wording.describe_contest(contest)).unwrap_or_default();
         let seats = self.tallied_seats(known, row);
         if doubts.is_empty() { seats } else { format!("{seats}. {}", doubts.join(" ")) }
     }

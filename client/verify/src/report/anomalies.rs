@@ -7,6 +7,7 @@ mod unflagged;
 
 use serde::Serialize;
 use std::collections::BTreeMap;
+use tamga_ledger::assessment::{Assessment, ExplainedFlag, assess_under};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{
     Basis, Body as _, Countersign, CountersignFinding, Custody, CustodyEvent, Phase, Protocol, ProtocolBasis,
@@ -96,6 +97,9 @@ pub enum AnomalyKind {
     KeysReplaced,
     /// A correction has no signer in common with the hand protocol that it replaces.
     OtherSigners,
+    /// A flag that is no longer true, for example because admissions arrived after the protocol. `explained_by` has the
+    /// first and the last of the entries that resolved it.
+    Resolved,
 }
 
 impl AnomalyKind {
@@ -221,6 +225,7 @@ pub fn anomalies<E: AsRef<[u8]>>(
     let legal = state.legal();
     let mut groups: BTreeMap<AnomalyKind, AnomalyGroup> = BTreeMap::new();
     let mut previous_ms: u64 = 0;
+    let assessment = assess_under(state, &legal);
     let mut finder = UnflaggedFinder::new(state);
     for (leaf, bytes) in entries {
         let Ok(entry) = Entry::from_bytes(bytes.as_ref()) else { continue };
@@ -233,6 +238,11 @@ pub fn anomalies<E: AsRef<[u8]>>(
         let unflagged = record.as_ref().map(|record| finder.check(leaf, &entry, record)).unwrap_or_default();
         let unflagged = unflagged.into_iter().map(|one| (one.anomaly, one.code, one.detail, Some(one.scope)));
         for (anomaly, code, detail, scope) in found.chain(unflagged) {
+            let collisions = explaining_leaves(state, scope, code);
+            let (anomaly, explained_by) = match find_resolution(&assessment, scope, code) {
+                Some(flag) if collisions.is_empty() => (AnomalyKind::Resolved, vec![flag.first_leaf, flag.last_leaf]),
+                _ => (anomaly, collisions),
+            };
             let group =
                 groups.entry(anomaly).or_insert_with(|| AnomalyGroup { anomaly, count: 0, findings: Vec::new() });
             group.count += 1;
@@ -242,7 +252,6 @@ pub fn anomalies<E: AsRef<[u8]>>(
                     _ => None,
                 };
                 let station = scope.and_then(|scope| scope.station());
-                let explained_by = explaining_leaves(state, scope, code);
                 group.findings.push(AnomalyFinding {
                     leaf,
                     time_ms: entry.time_ms,
@@ -289,6 +298,13 @@ fn explaining_leaves(state: &State, scope: Option<Scope>, code: &str) -> Vec<u64
         (Some(Scope::Unit(unit)), Some(flag)) => state.flag_explained_by_collisions(unit, flag),
         _ => Vec::new(),
     }
+}
+
+/// Returns the entries that have resolved a flag on a unit, according to the assessment.
+fn find_resolution<'a>(assessment: &'a Assessment, scope: Option<Scope>, code: &str) -> Option<&'a ExplainedFlag> {
+    let Scope::Unit(unit) = scope? else { return None };
+    let mut flags = assessment.unit(unit)?.explained_flags.iter();
+    flags.find(|flag| FlagKind::from_number(flag.code).is_some_and(|kind| kind.slug() == code))
 }
 
 fn line(voter: &OnTwoRolls) -> String {

@@ -1,6 +1,7 @@
 //! Exports results as tables, for both spreadsheets and programs. Each row cites the checkpoint that it is based on.
 //! The columns are documented in docs/reference/exports.md.
 
+mod assessment;
 mod certain;
 mod paper_audit;
 mod remote;
@@ -83,7 +84,10 @@ pub fn all_result_tables(
     language: Language,
 ) -> Vec<(&'static str, Sheet)> {
     let builder = TableBuilder { results, certain: Some(certain), definition, stamp, language };
-    certain.parallel.as_ref().map_or_else(|| builder.tables(), |report| builder.parallel_tables(report))
+    let mut tables =
+        certain.parallel.as_ref().map_or_else(|| builder.tables(), |report| builder.parallel_tables(report));
+    tables.extend(builder.assessment_tables(&certain.assessment));
+    tables
 }
 
 struct TableBuilder<'a> {

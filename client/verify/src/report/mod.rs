@@ -46,7 +46,7 @@ pub use nist::{NIST_FILE, nist_report, nist_report_with};
 pub(crate) use outcome::winner_lines;
 pub use outcome::{advisory_note, is_single_office, outcome_lines, summary_lines};
 #[doc(hidden)]
-pub use outcome::{describe_doubts, describe_outcome, doubt_lines, step_lines};
+pub use outcome::{describe_outcome, step_lines};
 pub use programs::{Program, programs};
 pub use receipt::{receipt_page, render_receipt};
 pub use sheet::text_page;

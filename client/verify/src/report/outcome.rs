@@ -2,8 +2,10 @@
 
 use crate::evidence::Language;
 use crate::verify::CertainView;
+use tamga_labels::assessment::{ContestEvidence, Wording, terms};
 use tamga_labels::parallel::words as parallel;
 use tamga_labels::{ballot, causes, counting, places, publication};
+use tamga_ledger::assessment::Standing;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, Outcome, Remedy};
@@ -21,20 +23,28 @@ pub fn is_single_office(definition: &Definition) -> bool {
 /// Describes one constituency's outcome and its uncounted ballots, one statement per line.
 #[must_use]
 pub fn outcome_lines(known: &Constituency, result: &CertainResult, language: Language) -> Vec<String> {
-    describe_outcome(&Definition::default(), known, result, language)
+    describe_outcome(&Definition::default(), known, result, None, language)
 }
 
-/// Like [`outcome_lines`], with the station codes and the counting rule of `definition`.
+/// Like [`outcome_lines`], with the station codes and the counting rule of `definition`, and with what the
+/// `evidence` says.
 #[doc(hidden)]
 #[must_use]
 pub fn describe_outcome(
     definition: &Definition,
     known: &Constituency,
     result: &CertainResult,
+    evidence: Option<&ContestEvidence>,
     language: Language,
 ) -> Vec<String> {
     let mut lines = winner_lines(definition, known, result, language);
-    lines.extend(describe_doubts(definition, result, language));
+    if let Some((first, contest)) = lines.first_mut().zip(evidence) {
+        *first = terms::mark(first, contest.standing, language);
+    }
+    lines.extend(match evidence {
+        Some(contest) => Wording::new(definition, language).describe_contest(contest),
+        None => describe_doubts(definition, result, language),
+    });
     if result.remote_unproven && !result.advisory {
         lines.push(publication::explain_remote(language).to_owned());
     } else if result.remote_unproven {
@@ -63,25 +73,11 @@ pub fn describe_outcome(
     lines
 }
 
-/// Returns the warning that belongs beside a doubtful outcome, followed by its causes. Returns no lines if there are no
-/// doubts.
-#[doc(hidden)]
-#[must_use]
-pub fn doubt_lines(result: &CertainResult, language: Language) -> Vec<String> {
-    describe_doubts(&Definition::default(), result, language)
-}
-
-/// Like [`doubt_lines`], with the station codes of `definition`.
-#[doc(hidden)]
-#[must_use]
-pub fn describe_doubts(definition: &Definition, result: &CertainResult, language: Language) -> Vec<String> {
-    if result.doubts.is_empty() {
-        return Vec::new();
-    }
-    let warning = language
-        .say("Warning: this outcome is doubtful, because it relies on figures that the ledger cannot corroborate");
+/// Describes a result's doubts, for a caller that does not have the assessment which they summarise.
+fn describe_doubts(definition: &Definition, result: &CertainResult, language: Language) -> Vec<String> {
+    let warning = terms::warning(Standing::Disputed, language).filter(|_| !result.doubts.is_empty());
     let causes = result.doubts.iter().map(|cause| format!("- {}", describe_cause(definition, cause, language)));
-    std::iter::once(format!("{warning}:")).chain(causes).collect()
+    warning.map(|warning| format!("{warning}:")).into_iter().chain(causes).collect()
 }
 
 /// Returns whether a confirmation would resolve everything that is uncertain about a result.
@@ -99,7 +95,8 @@ pub fn summary_lines(certain: &CertainView, definition: &Definition, language: L
     if let Some(report) = &certain.parallel {
         let contests =
             report.overview.contests.iter().map(|contest| parallel::summarise(contest, definition, language));
-        return [parallel::notice(language).to_owned()].into_iter().chain(contests).collect();
+        let evidence = Wording::new(definition, language).describe_all(&certain.assessment, UNITS_NAMED_MAX);
+        return [parallel::notice(language).to_owned()].into_iter().chain(contests).chain(evidence).collect();
     }
     let results = &certain.constituencies;
     let mut lines = Vec::from_iter(publication::notice(definition, language).map(str::to_owned));
@@ -111,20 +108,25 @@ pub fn summary_lines(certain: &CertainView, definition: &Definition, language: L
     }
     for result in results {
         let Some(known) = definition.constituency(result.constituency) else { continue };
+        let evidence = certain.assessment.contest(result.constituency);
         if definition.constituencies().len() == 1 {
-            lines.extend(describe_outcome(definition, known, result, language));
+            lines.extend(describe_outcome(definition, known, result, evidence, language));
             continue;
         }
         let label = match places::has_codes(definition) {
             true => language.select(&known.title.ky, &known.title.ru, &known.title.en).to_owned(),
             false => format!("{} {}", language.say("Constituency"), result.constituency),
         };
-        let is_brief = result.is_decided() && !result.remote_unproven && result.doubts.is_empty();
-        let describe = if is_brief { winner_lines } else { describe_outcome };
-        let mut own = describe(definition, known, result, language).into_iter();
+        let is_brief =
+            result.is_decided() && !result.remote_unproven && !evidence.is_some_and(ContestEvidence::is_notable);
+        let mut own = match is_brief {
+            true => winner_lines(definition, known, result, language).into_iter(),
+            false => describe_outcome(definition, known, result, evidence, language).into_iter(),
+        };
         lines.extend(own.next().map(|first| format!("{label}. {first}")));
         lines.extend(own.map(|line| format!("  {line}")));
     }
+    lines.extend(Wording::new(definition, language).describe_attention(&certain.assessment, UNITS_NAMED_MAX));
     lines.extend(counting::national_headline(definition, results, language).filter(|_| results.len() > 1));
     lines.extend(results.first().and_then(|result| ballot::describe_revision(result, language)));
     lines

@@ -1,11 +1,13 @@
 //! Computes the certain results and the results by territory from an audited state.
 
 use serde::Serialize;
+use tamga_labels::assessment::EvidenceSummary;
 use tamga_labels::parallel::ParallelReport;
+use tamga_ledger::assessment::assess_under;
 use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{CertainResult, TerritoryResult, certain_results_under, territory_results};
-use tamga_paper_audit::{AuditStatus, status_from_certain};
+use tamga_ledger::tally::{CertainResult, TerritoryResult, territory_results};
+use tamga_paper_audit::AuditStatus;
 
 /// The certain results, which uncounted ballots cannot change, and each territory's published vote counts.
 #[derive(Debug, Clone, Serialize)]
@@ -15,6 +17,10 @@ pub struct CertainView {
     pub constituencies: Vec<CertainResult>,
     /// The result of each territory, sorted by territory number. Empty if the definition has no territories.
     pub territories: Vec<TerritoryResult>,
+    /// What the other evidence says about those results.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub assessment: EvidenceSummary,
     /// The status of the paper audit, for the exported tables.
     #[doc(hidden)]
     #[serde(skip)]
@@ -34,20 +40,24 @@ impl CertainView {
     #[must_use]
     pub fn new(state: &State) -> Self {
         let legal = state.legal();
-        let constituencies = certain_results_under(state, &legal);
+        let assessed = assess_under(state, &legal);
+        let assessment = EvidenceSummary::new(&assessed);
+        let constituencies: Vec<_> = assessed.contests.into_iter().map(|contest| contest.result).collect();
         if let Some(report) = ParallelReport::new(state, &constituencies) {
             return Self {
                 constituencies: Vec::new(),
                 territories: Vec::new(),
+                assessment,
                 paper_audit: None,
                 parallel: Some(report),
                 balances: None,
             };
         }
-        let paper_audit = status_from_certain(state, &constituencies);
+        let paper_audit = tamga_paper_audit::status(state);
         Self {
             constituencies,
             territories: territory_results(state, &legal),
+            assessment,
             paper_audit,
             parallel: None,
             balances: state.definition().is_protocols_only().then(|| ballot_balances(state)),

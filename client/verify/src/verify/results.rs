@@ -2,13 +2,14 @@
 
 use serde::Serialize;
 use std::fmt;
+use tamga_ledger::assessment::displayed_results;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Basis, Issuer, OfficialHour, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::tally::{
-    Coverage, Difference, Flip, Margin, Shares, Tally, UnitResult, certain_results_under, differences, flips, margins,
-    permille, share, shares, tally, unit_results, units_missing,
+    CertainResult, Coverage, Difference, Flip, Margin, Shares, Tally, UnitResult, differences, flips, margins,
+    permille, share, shares, tally_from_certain, unit_results, units_missing,
 };
 
 /// Cumulative turnout at one official reporting time.
@@ -169,9 +170,8 @@ fn act_view(act: &RecordedAct, in_force: &[u64]) -> ActView {
     }
 }
 
-fn constituencies(state: &State, tally: &Tally) -> Vec<ConstituencyView> {
+fn constituencies(state: &State, tally: &Tally, certain: &[CertainResult]) -> Vec<ConstituencyView> {
     let legal = state.legal();
-    let certain = if state.rules() >= 4 { certain_results_under(state, &legal) } else { Vec::new() };
     let view = |(place, result): (usize, &tamga_ledger::tally::ConstituencyResult)| ConstituencyView {
         constituency: result.constituency,
         shares: certain.get(place).map_or_else(|| shares(&result.valid()), |certain| certain.shares.clone()),
@@ -188,13 +188,14 @@ fn constituencies(state: &State, tally: &Tally) -> Vec<ConstituencyView> {
 #[must_use]
 pub fn results(state: &State) -> ResultsView {
     let counts = state.counts();
-    let mut tally = tally(state);
+    let certain = if state.rules() >= 4 { displayed_results(state, &state.legal()) } else { Vec::new() };
+    let mut tally = tally_from_certain(state, state.legal(), &certain);
     if state.definition().is_parallel() {
         tamga_labels::parallel::remove_winners(&mut tally);
     }
     let (differences, compared) = differences(state);
     let (roll, turnout) = if state.definition().is_protocols_only() {
-        turnout_from_protocols(state)
+        turnout_from_protocols(state, &certain)
     } else {
         (counts.roll, turnout(state))
     };
@@ -206,7 +207,7 @@ pub fn results(state: &State) -> ResultsView {
         papers: counts.papers,
         turnout,
         sealed: state.seal(Stage::Results).is_some(),
-        constituencies: constituencies(state, &tally),
+        constituencies: constituencies(state, &tally, &certain),
         units: unit_results(state, &state.legal()),
         differences,
         compared,
@@ -260,8 +261,7 @@ fn cumulative_turnout(hours: &[OfficialHour], counts: &[(u64, u64)], roll: u64, 
 }
 
 /// Returns the electorate of a ledger of protocols, and its turnout as a single final row.
-fn turnout_from_protocols(state: &State) -> (u64, Vec<HourTurnout>) {
-    let results = certain_results_under(state, &state.legal());
+fn turnout_from_protocols(state: &State, results: &[CertainResult]) -> (u64, Vec<HourTurnout>) {
     let electorate = results.iter().map(|result| result.turnout.roll).fold(0, u64::saturating_add);
     let voters = results.iter().map(|result| result.turnout.voters).fold(0, u64::saturating_add);
     let remote =

@@ -12,6 +12,8 @@ use crate::support::output::Output;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::Draft;
+use tamga_labels::assessment::Wording;
+use tamga_ledger::assessment::assess_unit;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{ActEffect, Basis, Body as _, Kind, LegalAct};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
@@ -45,6 +47,10 @@ pub(super) fn prepare_confirmation(
         Some(id) => id,
         None => {
             let (_, state) = require_audit("act", opened, output.language(), output)?;
+            let assessed = assess_unit(&state, &state.legal(), unit);
+            for problem in Wording::new(state.definition(), output.language()).describe_problems(&assessed) {
+                super::warning::print_warning(&problem, output);
+            }
             let in_force = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand));
             let missing = || usage_error!("cli.no_hand_protocol", "unit {unit} has no hand protocol to confirm", unit);
             in_force.ok_or_else(missing)?.id

@@ -6,6 +6,7 @@ use crate::support::output::Output;
 use crate::support::source::open_source;
 use std::sync::Arc;
 use tamga_author::author::Draft;
+use tamga_labels::assessment::{relies_on_counts, signer_warnings};
 use tamga_ledger::kinds::OutcomeClaim;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::statements::StatementStatus;
@@ -28,7 +29,10 @@ pub(super) fn check_before_signing(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
-    let Some(first) = drafts.iter().find(|draft| OutcomeClaim::from_record(draft.record()).is_some()) else {
+    let needs_audit = |draft: &&Draft| {
+        OutcomeClaim::from_record(draft.record()).is_some() || (place.is_some() && relies_on_counts(draft.record()))
+    };
+    let Some(first) = drafts.iter().find(needs_audit) else {
         return Ok(());
     };
     let language = output.language();
@@ -51,6 +55,7 @@ fn check_outcome(draft: &Draft, state: &State, output: &Output) -> CliResult {
     if let Some(refusal) = state.outcome_refusal(now_ms, draft.record()) {
         return Err(outcome_error(refusal));
     }
+    warn_of_evidence(draft, state, output);
     if state.statement_status(now_ms, draft.record()) == Some(StatementStatus::Unconfirmed) {
         output.print_notice(&format!(
             "tamga: {}",
@@ -58,6 +63,13 @@ fn check_outcome(draft: &Draft, state: &State, output: &Output) -> CliResult {
         ));
     }
     Ok(())
+}
+
+/// Prints the evidence against the figures that a draft seals, sums or confirms.
+pub(crate) fn warn_of_evidence(draft: &Draft, state: &State, output: &Output) {
+    for warning in signer_warnings(state, draft.record(), SystemClock.now_ms(), output.language()) {
+        output.print_notice(&format!("tamga: {warning}"));
+    }
 }
 
 /// Reports why an outcome cannot be stated or audited.

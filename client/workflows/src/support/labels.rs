@@ -52,6 +52,7 @@ pub const fn anomaly_label(kind: AnomalyKind, language: Language) -> &'static st
         AnomalyKind::EarlierCopyDiffers => language.say("copies that differ from a later protocol"),
         AnomalyKind::SurplusKeys => language.say("surplus keys"),
         AnomalyKind::KeysReplaced => language.say("replacement of keys"),
+        AnomalyKind::Resolved => language.say("flags that later entries have resolved"),
         AnomalyKind::OtherSigners => language.say("corrections by entirely different signers"),
         AnomalyKind::OtherRefused => language.say("other rejected records"),
         AnomalyKind::OtherFlagged => language.say("other flags"),

@@ -14,6 +14,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::sync::Arc;
+use tamga_labels::assessment::{EvidenceSummary, terms};
 use tamga_ledger::audit::{NotProven, Report};
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
 use tamga_ledger::state::RecordedRelease;
@@ -49,6 +50,8 @@ struct AuditOutput {
     /// The certain result of each constituency. Empty unless the audit passed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     certain: Vec<CertainResult>,
+    /// What the evidence says about those results. Empty unless the audit passed.
+    assessment: EvidenceSummary,
     /// The paper audit's sample, discrepancies and risk, if one was planned and the ledger passed its audit.
     #[serde(skip_serializing_if = "Option::is_none")]
     paper_audit: Option<AuditStatus>,
@@ -147,6 +150,7 @@ pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
         releases: if report.ok { audited.state.releases().iter().map(Into::into).collect() } else { Vec::new() },
         steps_back: audited.state.steps_back().to_vec(),
         certain: if report.ok { certain.constituencies } else { Vec::new() },
+        assessment: if report.ok { certain.assessment } else { EvidenceSummary::default() },
         paper_audit,
         notes,
         documents,
@@ -183,10 +187,9 @@ fn format_audit(
     listed: usize,
     language: Language,
 ) -> String {
-    let mut lines = vec![
-        format!("{}  {}: {}", audit_headline(report, language), language.say("entries"), report.entries),
-        content.checkpoint.describe(language),
-    ];
+    let first = format!("{}  {}: {}", audit_headline(report, language), language.say("entries"), report.entries);
+    let mut lines =
+        vec![terms::qualify(&first, content.assessment.standing(), language), content.checkpoint.describe(language)];
     let fit = language.say("published checkpoints that match");
     let looked_at = language.say("checked in the archive");
     lines.push(match report.checkpoints_archived {

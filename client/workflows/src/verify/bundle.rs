@@ -13,6 +13,7 @@ use serde::Serialize;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
+use tamga_labels::assessment::terms;
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle, Subject, VerifiedCourt};
 use tamga_ledger::documents::{attach_files, read_attachments};
 use tamga_ledger::ids::ElectionId;
@@ -316,7 +317,10 @@ fn print_bundle(
             let lines: Vec<String> = documents.iter().map(|document| document.describe(language)).collect();
             entries += &format!("\n{}:\n  {}\n", language.say("Documents"), lines.join("\n  "));
         }
-        format!("{}  {entries}{}", headline(true, language), summary.unwrap_or_default())
+        let verified = headline(true, language);
+        let first =
+            ledger.map_or_else(|| verified.to_owned(), |one| terms::qualify(verified, one.standing(), language));
+        format!("{first}  {entries}{}", summary.unwrap_or_default())
     });
     Ok(())
 }

@@ -58,7 +58,8 @@ fn render(page: &Page, filter: &FormData, query: Option<&str>, live: &Result<Opt
     let language = page.language;
     let definition = page.definition();
     let board = live.as_ref().ok().and_then(Option::as_ref);
-    let mut ranked = rank_stations(page.state(), &page.view.irregular, page.view.paper_audit(), board, page.now_ms);
+    let mut ranked =
+        rank_stations(page.state(), &page.view.irregular, Some(page.view.assessment()), board, page.now_ms);
     super::super::scans::mark_missing(&mut ranked, page.state(), &page.console.absent_documents.lock());
     let territory = filter.text("territory").parse::<u32>().ok();
     let is_in_area = |row: &&BoardRow<'_>| {

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `page` | what every handler needs: the audited state, whose console this is, and the layout |
 //! | `board`, `station` | the live board, and one station's page |
+//! | `accounts` | the assessment: a station's accounts side by side, and the evidence for signers |
 //! | `station_file` | delivers the file that a courier brings from a station |
 //! | `import` | publishes the commission's export on a ledger of protocols |
 //! | `enrolment` | the members' table, the sheets, and the stations' requests |
@@ -21,6 +22,7 @@
 //!
 //! A form only drafts. It redirects to the new item of the queue, where signers read the record before they sign it.
 
+mod accounts;
 mod act_groups;
 mod acts;
 mod board;
@@ -72,8 +74,11 @@ type Routes = Router<Arc<Console>>;
 
 pub(super) fn router(console: Arc<Console>) -> Router {
     let assets = Router::new()
-        .route("/console.css", get(async || stylesheet(include_str!("console.css"))))
         .route("/form.css", get(async || stylesheet(tamga_station::form::STYLESHEET)))
+        .route(
+            "/console.css",
+            get(async || stylesheet(concat!(include_str!("console.css"), tamga_labels::accounts_css!()))),
+        )
         .route("/sheet.css", get(async || stylesheet(SHEET_CSS)))
         .route("/console.js", get(async || script(include_str!("console.js"))));
     let pages = [

@@ -30,7 +30,7 @@ async fn show(page: Page) -> Response {
 
 pub(super) fn render(page: &Page, live: Option<&Board>) -> Markup {
     let state = page.state();
-    let mut rows = rank_stations(state, &page.view.irregular, page.view.paper_audit(), live, page.now_ms);
+    let mut rows = rank_stations(state, &page.view.irregular, Some(page.view.assessment()), live, page.now_ms);
     rows.retain(|row| page.covers_station(row.station.number));
     let hour_ends = find_hour_ends(state, page.now_ms);
     let total = Progress::from_rows(state, &hour_ends, rows.iter());

@@ -397,6 +397,7 @@ fn render_item(page: &Page, item: &QueueItem, form: &FormData) -> Response {
         div.columns {
             div {
                 div id="record" data-live {
+                    (super::accounts::render_for_signers(page, &pending))
                     @if let Some(description) = &description { (description) }
                     @else { p.notice.bad { (language.say("The console cannot read this record. Do not sign it.")) } }
                     @if let Some(stage) = stage.filter(|_| page.view.trust.is_some()) {

@@ -2,30 +2,31 @@
 
 use super::super::names;
 use super::page::Page;
-use super::places;
-use crate::warnings::describe_doubt;
+use super::{accounts, places};
 use maud::{Markup, html};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
+use tamga_labels::assessment::{EvidenceSummary, terms};
 use tamga_labels::ballot::{self, BallotKind};
+use tamga_ledger::assessment::{Step, assess_under};
 use tamga_ledger::kinds::{ActEffect, Constituency, Kind, LegalAct, Stage};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::state::RecordedAct;
-use tamga_ledger::tally::{CertainResult, Outcome, Remedy, Shares, certain_results_under};
+use tamga_ledger::state::{Legal, RecordedAct};
+use tamga_ledger::tally::{CertainResult, Outcome, Remedy, Shares};
 use tamga_verify::report::describe_outcome;
 use tamga_words::say;
 
 /// Renders the current election result. Renders nothing until the Voting seal has been recorded.
 pub(super) fn render_current(page: &Page) -> Markup {
-    let mut results = certain_results_under(page.state(), &page.state().legal_at(page.now_ms));
+    let (mut results, evidence) = assess_results(page, &page.state().legal_at(page.now_ms));
     results.retain(|result| !matches!(result.outcome, Outcome::Voting | Outcome::NoVote));
     html! {
         @if !results.is_empty() {
             section id="result" {
                 h2 { (page.language.say("Result")) }
-                @for result in &results { (render_result(page, result)) }
-                (render_unconfirmed(page, &results))
+                @for result in &results { (render_result(page, result, &evidence)) }
+                (render_unconfirmed(page, &results, &evidence))
                 @let revision = results.first().and_then(|result| ballot::describe_revision(result, page.language));
                 @if let Some(revision) = revision { p.hint { (revision) } }
             }
@@ -34,12 +35,14 @@ pub(super) fn render_current(page: &Page) -> Markup {
 }
 
 /// Lists the units that a confirmation would resolve, each with a link to the form for that act.
-fn render_unconfirmed(page: &Page, results: &[CertainResult]) -> Markup {
+fn render_unconfirmed(page: &Page, results: &[CertainResult], evidence: &EvidenceSummary) -> Markup {
     const LISTED_MAX: usize = 100;
     let language = page.language;
     let causes = results.iter().flat_map(|result| &result.bound.causes);
     let causes = causes.filter(|cause| cause.remedy == Remedy::Confirmation);
-    let units: BTreeSet<UnitId> = causes.flat_map(|cause| &cause.units).map(|one| one.unit).collect();
+    let mut units: BTreeSet<UnitId> = causes.flat_map(|cause| &cause.units).map(|one| one.unit).collect();
+    let disputed = evidence.contests.iter().filter_map(|contest| contest.dispute.as_ref()).flat_map(|one| &one.units);
+    units.extend(disputed.filter(|one| one.step == Step::Confirm).filter_map(|one| one.unit));
     let may_confirm = page.territory().is_none() && page.state().seal(Stage::Archive).is_none();
     html! {
         @if may_confirm && !units.is_empty() {
@@ -75,8 +78,8 @@ pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
         return html! {};
     }
     let effective_ms = proposed.iter().map(|one| one.act.effective_ms).fold(page.now_ms, u64::max);
-    let before = certain_results_under(state, &state.legal_at(effective_ms));
-    let after = certain_results_under(state, &state.legal_with(&proposed, effective_ms));
+    let (before, evidence_before) = assess_results(page, &state.legal_at(effective_ms));
+    let (after, evidence_after) = assess_results(page, &state.legal_with(&proposed, effective_ms));
     let changed: Vec<_> = before.iter().zip(&after).filter(|(before, after)| before != after).collect();
     let note = proposed.iter().find_map(|one| match original_effect(page, &one.act) {
         ActEffect::RaiseCapacity { .. } => Some(
@@ -94,7 +97,9 @@ pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
             @if let Some(note) = note {
                 p { (note) }
             } @else if changed.is_empty() { p { (language.say("The counts and the outcome stay the same.")) } }
-            @for (before, after) in changed { (render_comparison(page, before, after)) }
+            @for (before, after) in changed {
+                (render_comparison(page, [before, after], [&evidence_before, &evidence_after]))
+            }
         }
     }
 }
@@ -120,18 +125,35 @@ pub(super) fn render_bar(hundredths: u32, marks_half: bool) -> Markup {
     }
 }
 
-fn render_outcome(page: &Page, constituency: &Constituency, result: &CertainResult) -> Markup {
-    // Doubts get a warning of their own, so they are kept out of the plain lines.
+/// Returns the results to show under these acts, and what the evidence says about them.
+fn assess_results(page: &Page, legal: &Legal) -> (Vec<CertainResult>, EvidenceSummary) {
+    let other = (*legal != page.state().legal()).then(|| assess_under(page.state(), legal));
+    let assessment = other.as_ref().unwrap_or_else(|| page.view.assessment());
+    (assessment.contests.iter().map(|contest| contest.result.clone()).collect(), EvidenceSummary::new(assessment))
+}
+
+fn render_outcome(
+    page: &Page,
+    constituency: &Constituency,
+    result: &CertainResult,
+    evidence: &EvidenceSummary,
+) -> Markup {
+    // The evidence gets a warning of its own, so it is kept out of the plain lines.
     let mut result = result.clone();
-    let doubts = if page.definition().has_roll() { std::mem::take(&mut result.doubts) } else { Vec::new() };
+    result.doubts.clear();
+    let contest = evidence.contest(result.constituency);
+    let mut lines = describe_outcome(page.definition(), constituency, &result, None, page.language);
+    if let Some((first, contest)) = lines.first_mut().zip(contest) {
+        *first = terms::mark(first, contest.standing, page.language);
+    }
     html! {
-        @for line in describe_outcome(page.definition(), constituency, &result, page.language) { p.outcome { (line) } }
-        @for doubt in &doubts { p.notice.bad.doubt { (describe_doubt(doubt, page.language)) } }
+        @for line in lines { p.outcome { (line) } }
+        @if let Some(contest) = contest { (accounts::render_contest(page, contest)) }
     }
 }
 
 /// Renders a constituency's outcome, its candidates in order of votes, and the figures behind their shares.
-fn render_result(page: &Page, result: &CertainResult) -> Markup {
+fn render_result(page: &Page, result: &CertainResult, evidence: &EvidenceSummary) -> Markup {
     let language = page.language;
     let definition = page.definition();
     let Some(constituency) = definition.constituency(result.constituency) else { return html! {} };
@@ -143,7 +165,7 @@ fn render_result(page: &Page, result: &CertainResult) -> Markup {
     let has_threshold = definition.needs_majority() && result.base.value > 0;
     let turnout = result.turnout;
     html! {
-        div.verdict { (render_outcome(page, constituency, result)) }
+        div.verdict { (render_outcome(page, constituency, result, evidence)) }
         table.wide.bars {
             caption { (names::title(&constituency.title, language)) }
             thead { tr {
@@ -184,7 +206,7 @@ fn render_result(page: &Page, result: &CertainResult) -> Markup {
     }
 }
 
-fn render_comparison(page: &Page, now: &CertainResult, after: &CertainResult) -> Markup {
+fn render_comparison(page: &Page, [now, after]: [&CertainResult; 2], evidence: [&EvidenceSummary; 2]) -> Markup {
     let language = page.language;
     let definition = page.definition();
     let Some(constituency) = definition.constituency(now.constituency) else { return html! {} };
@@ -206,8 +228,9 @@ fn render_comparison(page: &Page, now: &CertainResult, after: &CertainResult) ->
             } }
         }
         dl {
-            dt { (language.say("Now")) } dd { (render_outcome(page, constituency, now)) }
-            dt { (language.say("After the act")) } dd { strong { (render_outcome(page, constituency, after)) } }
+            dt { (language.say("Now")) } dd { (render_outcome(page, constituency, now, evidence[0])) }
+            dt { (language.say("After the act")) }
+            dd { strong { (render_outcome(page, constituency, after, evidence[1])) } }
         }
     }
 }

@@ -5,16 +5,18 @@ use super::super::names;
 use super::board::{describe_contact, fetch_live, render_phone, render_status};
 use super::fields::{Cosigners, read_choice, read_signers, render_cosigners, with_blank};
 use super::page::Page;
-use super::{Routes, keys};
+use super::{Routes, accounts, keys};
 use crate::service::{Appointee, Board, EnrolmentState};
 use axum::extract::Path;
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use tamga_author::author::Draft;
+use tamga_labels::assessment::terms;
 use tamga_ledger::kinds::{Basis, ClosureReason, Setup, UnitClosure, UnitSetup};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::UnitStatus;
+use tamga_ledger::verdict::Flag;
 use tamga_station::pages::kit::{FormData, FormField};
 use tamga_words::{Language, say};
 
@@ -63,6 +65,7 @@ async fn respond(page: Page, station: u32, form: FormData) -> Response {
         (Some(service), Ok(Some(_))) => service.members(station).await.unwrap_or_default(),
         _ => Vec::new(),
     };
+    accounts::fetch_scans(&page, station).await;
     page.blocking(move |page| render(page, station, &form, &live, &members)).await
 }
 
@@ -75,7 +78,7 @@ fn render(
 ) -> Response {
     let language = page.language;
     let board = live.as_ref().ok().and_then(Option::as_ref);
-    let rows = rank_stations(page.state(), &page.view.irregular, page.view.paper_audit(), board, page.now_ms);
+    let rows = rank_stations(page.state(), &page.view.irregular, Some(page.view.assessment()), board, page.now_ms);
     let Some(row) = rows.iter().find(|row| row.station.number == station) else { return page.not_found() };
     let path = format!("/stations/{station}");
     let has_roll = page.definition().has_roll();
@@ -102,6 +105,7 @@ fn render(
                 (link("/acts/new/annul", language.say("Annul a vote")))
             }
         }
+        (accounts::render_station(page, station))
         div.columns {
             section {
                 @if has_roll { h2 { (language.say("Polling room and mobile boxes")) } }
@@ -137,7 +141,7 @@ fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Markup {
     if !state.definition().has_roll() {
         return html! {
             @if let Some(one) = protocol { p { (say!(language, "Hand protocol: entry {leaf}", leaf = one.leaf)) } }
-            @if !flags.is_empty() { ul.waits { @for flag in flags { li { (tamga_labels::flag(*flag, language)) } } } }
+            (render_flags(page, id, flags))
         };
     }
     let has_scanner = state.has_scanner(id);
@@ -163,7 +167,7 @@ fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Markup {
                 (language.say("Enter a paper protocol"))
             }
         }
-        @if !flags.is_empty() { ul.waits { @for flag in flags { li { (tamga_labels::flag(*flag, language)) } } } }
+        (render_flags(page, id, flags))
         @if status == UnitStatus::NotOpened && page.is_commission() && state.rules() >= 4 {
             form method="post" action=(action) {
                 input type="hidden" name="unit" value=(id.unit);
@@ -182,6 +186,24 @@ fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Markup {
                         .id(&format!("closure-{}", id.unit)).state(form))
                     (render_cosigners(page, form, Cosigners::OnlyForQuorum))
                     button { (language.say("Review before signing")) }
+                }
+            }
+        }
+    }
+}
+
+/// Renders a protocol's flags, each with the entries that have resolved it.
+fn render_flags(page: &Page, unit: UnitId, flags: &[Flag]) -> Markup {
+    let explained = page.view.assessment().unit(unit).map_or(&[][..], |unit| &unit.explained_flags);
+    html! {
+        @if !flags.is_empty() {
+            ul {
+                @for flag in flags {
+                    @let resolution = explained.iter().find(|one| one.code == flag.code);
+                    li.waits[resolution.is_none()] {
+                        (tamga_labels::flag(*flag, page.language))
+                        @if let Some(one) = resolution { " " strong { "(" (terms::resolution(one, page.language)) ")" } }
+                    }
                 }
             }
         }

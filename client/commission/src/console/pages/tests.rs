@@ -4,11 +4,13 @@ use super::super::tests::{open_console, plan_with_seats};
 use super::page::Page;
 use super::{describe, result};
 use crate::service::Party;
+use tamga_author::drafting::draft_territorial_table;
+use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::{ActEffect, Basis, Body, HolderClass, Issuer, KeyRegistration, Kind, Stage};
 use tamga_ledger::record::Scope;
 pub(super) use tamga_test_election::doubts::counted;
 use tamga_test_election::version_4::{Plan4, legal_act, member_kinds};
-use tamga_test_election::{World, key, public, record_key, unit};
+use tamga_test_election::{World, doubts, key, public, record_key, title, unit};
 use tamga_words::Language;
 use tempfile::TempDir;
 
@@ -48,7 +50,7 @@ fn result_page_offers_a_confirmation_and_shows_the_cosigner_its_figures() {
 
 #[test]
 fn a_doubtful_outcome_of_version_4_has_a_warning_beside_it() {
-    assert_eq!(render_result(&counted(4, &[8, 6, 0, 0, 0])).matches("The outcome is in doubt").count(), 1);
+    assert_eq!(render_result(&counted(4, &[8, 6, 0, 0, 0])).matches("this outcome is doubtful").count(), 1);
     assert!(!render_result(&counted(4, &[9, 3, 0, 0, 0])).contains("doubt"));
 }
 
@@ -98,4 +100,23 @@ fn a_ledger_of_protocols_has_its_own_steps_and_turnout_and_names_stations_by_cod
         let mut form = [("place".to_owned(), typed.to_owned())].into_iter().collect();
         assert_eq!(super::places::read(&page, &mut form, &places), place, "{typed}");
     }
+}
+
+#[test]
+fn the_signers_of_a_summary_table_see_a_contradicted_protocol_only_in_their_own_territory() {
+    let mut plan = doubts::presidential_plan(5);
+    plan.extra.territories = [1, 2].map(|number| Territory::new(number, 0, title("Chui"), vec![number])).into();
+    let mut world = World::open_4(&plan, &[1, 2]);
+    doubts::vote(&mut world, [30, 30], [30, 30]);
+    doubts::count(&mut world, 30);
+    doubts::file_copy(&mut world, 2, &[3, 18, 9, 0, 0]);
+    let (page, _folder) = open_page(&world);
+    let form = page.definition().forms().values().next().unwrap();
+    let [other, own] = [1, 2].map(|territory| {
+        let signers = [public(&record_key(1))];
+        let (draft, _) = draft_territorial_table(&page.builder(), page.state(), territory, 1, form, &signers).unwrap();
+        super::accounts::render_for_signers(&page, &[&draft]).into_string()
+    });
+    assert_eq!(other, "");
+    assert!(own.contains("second look") && own.contains(">3</td><td class=\"n\">10<"), "{own}");
 }

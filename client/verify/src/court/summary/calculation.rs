@@ -31,7 +31,7 @@ impl Calculation {
             title: from_ledger(language.say("How the outcome is calculated")),
             steps: explain(facts.definition, result, language),
             seats,
-            are_seats_final: result.is_decided(),
+            are_seats_final: result.is_decided() && result.allocation().is_none_or(|seats| seats.is_final),
         }
     }
 

@@ -1,64 +1,54 @@
 //! The summary's account of the counts: machine against hand, corrections and recounts.
 
-use super::{CountRow, CountTable, Section, abbreviate, absence, from_entries, from_ledger};
+use super::{Section, abbreviate, absence, from_entries, from_ledger};
 use crate::court::facts::{AuditFinding, CountEntry, Facts, UnitCounts};
 use crate::evidence::Language;
 use crate::report::sheet::local_time;
 use crate::report::{FigureChange, ProtocolFigure, changes, correction_reason_word};
 use std::cmp::Reverse;
+use tamga_labels::assessment::table::{AccountTable, FigureColumn};
+use tamga_labels::assessment::{Wording, terms};
 use tamga_labels::places::{unit_code, unit_title};
+use tamga_labels::publication;
 use tamga_labels::zone::Zone;
-use tamga_labels::{ballot, publication};
+use tamga_ledger::assessment::Source;
 use tamga_ledger::kinds::{ActEffect, ProtocolBasis};
 use tamga_paper_audit::words;
 use tamga_words::say;
 
 /// The number of ballot positions that get their own row on the first page of a court report. The remaining positions
 /// are combined into one row.
-const POSITIONS_MAX: usize = 9;
+pub(super) const POSITIONS_MAX: usize = 9;
 const CHANGES_LISTED_MAX: usize = 4;
 const UNITS_LISTED_MAX: usize = 4;
 
 /// Sums the counts of the units that have both a machine and a hand count. If no unit has both, sums only the public
 /// hand counts.
-pub(super) fn table(facts: &Facts<'_>, language: Language) -> Option<CountTable> {
+pub(super) fn table<'a>(facts: &Facts<'a>, language: Language) -> Option<AccountTable<'a>> {
     let constituency = facts.constituency()?;
-    let labels = tamga_labels::positions(constituency, language);
     let latest = facts.latest_counts();
     let (machine, mut hand): (Vec<&CountEntry>, Vec<&CountEntry>) =
         latest.values().filter_map(|unit| unit.comparable()).unzip();
     if hand.is_empty() {
         hand = latest.values().filter_map(|unit| unit.hand).filter(|entry| !entry.counts().is_empty()).collect();
     }
-    if hand.is_empty() || hand.iter().any(|entry| entry.counts().len() != labels.len()) {
+    if hand.is_empty() || hand.iter().any(|entry| entry.counts().len() != constituency.positions()) {
         return None;
     }
-    let row = |label: &str, positions: &[usize]| {
-        let sum = |entries: &[&CountEntry]| {
-            let counts = entries.iter().flat_map(|entry| positions.iter().filter_map(|at| entry.counts().get(*at)));
-            counts.fold(0, |sum: u64, count| sum.saturating_add(*count))
-        };
-        CountRow { label: label.to_owned(), machine: (!machine.is_empty()).then(|| sum(&machine)), hand: sum(&hand) }
+    let column = |source: Source, entries: &[&CountEntry]| {
+        let sum =
+            |at: usize| entries.iter().filter_map(|one| one.counts().get(at).copied()).fold(0, u64::saturating_add);
+        let counts: Vec<u64> = (0..constituency.positions()).map(sum).collect();
+        (!entries.is_empty()).then(|| FigureColumn::new(terms::source(source, language), &counts))
     };
-    let all: Vec<usize> =
-        (0..labels.len()).filter(|at| ballot::is_listed(facts.definition, constituency, *at)).collect();
-    let mut ranked = all.clone();
-    // Keep the largest differences, then the leaders.
-    ranked.sort_by_cached_key(|at| {
-        let row = row("", &[*at]);
-        Reverse((row.machine.map(|machine| machine.abs_diff(row.hand)), row.hand))
-    });
-    let others = if ranked.len() > POSITIONS_MAX + 1 { ranked.split_off(POSITIONS_MAX) } else { Vec::new() };
-    let own_rows = labels.iter().enumerate().filter(|(at, _)| ranked.contains(at));
-    let mut rows: Vec<CountRow> = own_rows.map(|(at, label)| row(label, &[at])).collect();
-    if !others.is_empty() {
-        rows.push(row(&say!(language, "other lines of the ballot ({count})", count = others.len()), &others));
-    }
-    rows.push(row(language.say("Total"), &all));
+    let columns = column(Source::Scanner, &machine).into_iter().chain(column(Source::Protocol, &hand)).collect();
+    let mut table = AccountTable::new(Wording::new(facts.definition, language), constituency.number, columns);
     let units: Vec<String> = hand.iter().map(|entry| unit_code(facts.definition, entry.unit)).collect();
     let caption = say!(language, "Latest public counts of unit {units}", units = abbreviate(&units, UNITS_LISTED_MAX));
     let leaves = machine.iter().chain(&hand).map(|entry| entry.leaf);
-    Some(CountTable { caption: from_entries(facts, caption, leaves), rows })
+    table.caption = Some(from_entries(facts, caption, leaves));
+    table.positions_max = POSITIONS_MAX;
+    Some(table)
 }
 
 /// Compares each unit's machine and hand counts. The largest differences come first, because a table of totals can hide

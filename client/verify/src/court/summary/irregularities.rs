@@ -1,14 +1,15 @@
 //! The summary's list of irregularities: open cases, voters admitted twice, and flagged or rejected records.
 
 use super::{Section, abbreviate, absence, from_entries, from_ledger};
-use crate::court::facts::{Facts, UnitCounts};
+use crate::court::facts::Facts;
 use crate::court::irregularities::{Finding, Irregularity};
 use crate::court::record_kind_name;
 use crate::evidence::Language;
-use crate::report::notes::describe_note;
 use crate::words::case_category_word;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_ledger::tally::ballots_counted_differently;
+use tamga_labels::assessment::{Wording, terms};
+use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{Flag, FlagKind};
 use tamga_words::say;
 
@@ -22,8 +23,7 @@ enum Rank {
     Flagged,
     Rejected,
     ClosedCase,
-    /// It comes last because the sheet has a section about it.
-    CountsDiffer,
+    Resolved,
 }
 
 /// Lists each kind of irregularity once, with its entries. A case is listed by its latest step.
@@ -36,26 +36,31 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
             groups.entry(describe(facts, one, language)).or_default().insert(one.leaf);
         }
     }
-    let mut differing = 0_u64;
-    let mut protocols = BTreeSet::new();
-    for (machine, hand) in facts.latest_counts().into_values().filter_map(UnitCounts::comparable) {
-        let ballots = ballots_counted_differently(machine.counts(), hand.counts());
-        differing = differing.saturating_add(ballots);
-        protocols.extend((ballots > 0).then_some(hand.leaf));
-    }
-    if differing > 0 {
-        let what = format!("{}: {differing}", language.say("Ballots counted differently"));
-        groups.insert((Rank::CountsDiffer, what), protocols);
-    }
     let line = |((_, what), leaves): ((Rank, String), BTreeSet<u64>)| {
         let entries = abbreviate(&Vec::from_iter(&leaves), ENTRIES_LISTED_MAX);
         from_entries(facts, say!(language, "{what}. Entries: {entries}.", what, entries), leaves)
     };
-    let mut lines: Vec<String> = groups.into_iter().map(line).collect();
-    if lines.is_empty() {
-        lines.push(absence(facts, language));
+    let mut lines = describe_units(facts, language);
+    lines.extend(groups.into_iter().map(line));
+    match facts.ledger {
+        Some(_) if lines.is_empty() => lines.push(absence(facts, language)),
+        Some(_) => {}
+        None => lines.push(say!(
+            language,
+            "This list only has flags, rejections and cases. To weigh the figures too, add --ledger ADDRESS to tamga \
+             verify."
+        )),
     }
     Section { title: language.say("Irregularities"), lines, first_sheet_max: 5 }
+}
+
+/// Describes the units that need a second look, largest difference first.
+fn describe_units(facts: &Facts<'_>, language: Language) -> Vec<String> {
+    let all = facts.ledger.into_iter().flat_map(|ledger| &ledger.units);
+    let mut units: Vec<_> = all.filter(|unit| unit.needs_attention).collect();
+    units.sort_by_key(|unit| Reverse(unit.difference));
+    let wording = Wording::new(facts.definition, language);
+    units.into_iter().map(|unit| from_ledger(&wording.summarise_unit(unit))).collect()
 }
 
 fn describe(facts: &Facts<'_>, one: &Irregularity, language: Language) -> (Rank, String) {
@@ -75,9 +80,16 @@ fn describe(facts: &Facts<'_>, one: &Irregularity, language: Language) -> (Rank,
                 None => tamga_labels::flag(Flag { code, detail: 0 }, language),
             };
             let rank = if code == FlagKind::OfflineCollision as u16 { Rank::AdmittedTwice } else { Rank::Flagged };
-            (rank, format!("{} ({kind})", what.trim_end_matches('.')))
+            let text = format!("{} ({kind})", what.trim_end_matches('.'));
+            let unit = facts.ledger.and_then(|ledger| match one.scope {
+                Scope::Unit(unit) => ledger.unit(unit),
+                _ => None,
+            });
+            match unit.and_then(|unit| unit.explained_flags.iter().find(|flag| flag.code == code)) {
+                Some(flag) => (Rank::Resolved, from_ledger(&format!("{text}: {}", terms::resolution(flag, language)))),
+                None => (rank, text),
+            }
         }
-        Finding::Note(note) => (Rank::Flagged, from_ledger(&describe_note(facts.definition, note, language))),
         Finding::Rejected(refusal) => {
             let why = language.localize(refusal.text()).trim_end_matches('.');
             (Rank::Rejected, say!(language, "Rejected ({kind}): {why}", kind, why))

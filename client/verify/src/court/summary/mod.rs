@@ -5,6 +5,7 @@
 //!
 //! | file | contents |
 //! |---|---|
+//! | `evidence` | the assessment, and the accounts side by side |
 //! | `legal` | the headline, and the acts with their status |
 //! | `counts` | machine against hand, corrections and recounts |
 //! | `irregularities` | cases, voters admitted twice, and flagged or rejected records |
@@ -14,6 +15,7 @@
 
 mod calculation;
 mod counts;
+mod evidence;
 mod irregularities;
 mod legal;
 mod outcome;
@@ -24,19 +26,26 @@ use super::facts::Facts;
 use super::ledger::LedgerFindings;
 use crate::evidence::Language;
 use crate::report::sheet::local_time;
+use maud::Markup;
+use std::collections::BTreeSet;
+use tamga_labels::places::unit_codes;
 use tamga_labels::zone::Zone;
 use tamga_ledger::court::{Subject, VerifiedCourt};
 use tamga_words::say;
 
 /// The dagger that is appended to any statement that cannot be proven from the court bundle alone.
 const MARK: char = '†';
+const ENTRIES_LISTED_MAX: usize = 8;
 
 /// The summary of a bundle about a station or a constituency, in one language.
 pub(super) struct Summary {
+    /// The warning above the headline, if the evidence is against the figures.
+    alarm: Option<String>,
     headline: Headline,
+    evidence: Section,
     acts: Section,
     irregularities: Section,
-    table: Option<CountTable>,
+    table: Option<Markup>,
     comparison: Section,
     corrections: Section,
     recounts: Section,
@@ -66,18 +75,6 @@ impl Section {
     const OMITTED: Self = Self { title: "", lines: Vec::new(), first_sheet_max: 0 };
 }
 
-/// The machine and hand counts side by side. The last row is the total.
-struct CountTable {
-    caption: String,
-    rows: Vec<CountRow>,
-}
-
-struct CountRow {
-    label: String,
-    machine: Option<u64>,
-    hand: u64,
-}
-
 impl Summary {
     /// Summarises a court bundle. Returns `None` for a bundle of individual records, which has no station or
     /// constituency.
@@ -95,16 +92,20 @@ impl Summary {
             return Some(parallel::summarise(&facts, verified, language));
         }
         Some(Self {
+            alarm: evidence::alarm(&facts, language),
+            evidence: evidence::section(&facts, language),
             headline: legal::headline(&facts, language),
             acts: legal::acts(&facts, language),
             irregularities: irregularities::section(&facts, language),
-            table: counts::table(&facts, language),
+            table: evidence::table(&facts, language)
+                .or_else(|| counts::table(&facts, language))
+                .map(|one| one.render()),
             comparison: counts::comparison(&facts, language),
             corrections: counts::corrections(&facts, language),
             recounts: counts::recounts(&facts, language),
             outcome: outcome::section(&facts, language),
             calculation: calculation::Calculation::new(&facts, language),
-            sources: sources(verified, ledger, language),
+            sources: sources(&facts, verified, language),
         })
     }
 }
@@ -138,9 +139,33 @@ fn abbreviate<T: ToString>(items: &[T], max: usize) -> String {
     }
 }
 
+/// Says which of the ballots in a constituency's totals the file does not account for.
+fn describe_coverage(facts: &Facts<'_>, verified: &VerifiedCourt, language: Language) -> Vec<String> {
+    if !matches!(facts.subject, Subject::Constituency(_)) {
+        return Vec::new();
+    }
+    let list = |units: &[_]| abbreviate(&unit_codes(facts.definition, units), ENTRIES_LISTED_MAX);
+    let Some(ledger) = facts.ledger else {
+        let asked = verified.items.iter().filter(|item| item.asked);
+        let present: BTreeSet<u32> = asked.filter_map(|item| item.record.as_ref()?.scope.station()).collect();
+        let absent: Vec<_> = facts.units.iter().copied().filter(|unit| !present.contains(&unit.station)).collect();
+        let text = say!(language, "This file has no entry about these units: {units}.", units = list(&absent));
+        return Vec::from_iter((!absent.is_empty()).then_some(text));
+    };
+    let mut lines = Vec::new();
+    if !ledger.omitted_units.is_empty() {
+        let units = list(&ledger.omitted_units);
+        lines.push(say!(language, "This file is incomplete: it lacks the figures in force for {units}.", units));
+    }
+    let has_remote = ledger.result.as_ref().is_some_and(|result| result.remote_counts.iter().any(|votes| *votes > 0));
+    if has_remote && facts.units.len() < facts.definition.units().count() {
+        lines.push(say!(language, "The totals include remote ballots from stations that are outside this subject."));
+    }
+    lines.iter().map(|line| from_ledger(line)).collect()
+}
+
 /// Explains which statements the bundle proves, and which rest on the audit of the ledger.
-fn sources(verified: &VerifiedCourt, ledger: Option<&LedgerFindings>, language: Language) -> Section {
-    const ENTRIES_LISTED_MAX: usize = 8;
+fn sources(facts: &Facts<'_>, verified: &VerifiedCourt, language: Language) -> Section {
     let size = verified.checkpoints.last().map_or(0, |last| last.checkpoint().size.get());
     let proven = say!(
         language,
@@ -152,7 +177,8 @@ fn sources(verified: &VerifiedCourt, ledger: Option<&LedgerFindings>, language: 
     let zone = Zone::new(&verified.definition);
     let mut lines = vec![format!("{proven} {scope} {}", zone.describe(language))];
     lines.extend(tamga_labels::publication::notice(&verified.definition, language).map(str::to_owned));
-    match ledger {
+    lines.extend(describe_coverage(facts, verified, language));
+    match facts.ledger {
         None => lines.push(
             language
                 .say(
@@ -180,7 +206,7 @@ fn sources(verified: &VerifiedCourt, ledger: Option<&LedgerFindings>, language: 
                 let text = say!(language, "Entries on this subject that are newer than this file: {entries}.", entries);
                 lines.push(from_ledger(&text));
             }
-            if ledger.omitted_entries.is_empty() && ledger.later_entries.is_empty() {
+            if ledger.omitted_entries.is_empty() && ledger.later_entries.is_empty() && ledger.omitted_units.is_empty() {
                 lines
                     .push(from_ledger(language.say(
                         "This file has every entry on this subject. Acts about other acts are never part of it.",

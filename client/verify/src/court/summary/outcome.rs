@@ -4,7 +4,8 @@ use super::{Section, abbreviate, from_ledger};
 use crate::court::facts::Facts;
 use crate::court::influence::{Answer, Influence, has_same_outcome};
 use crate::evidence::Language;
-use crate::report::{advisory_note, describe_doubts, winner_lines};
+use crate::report::{advisory_note, winner_lines};
+use tamga_labels::assessment::terms;
 use tamga_labels::{ballot, publication};
 use tamga_ledger::court::Subject;
 use tamga_ledger::kinds::Constituency;
@@ -24,9 +25,8 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
     };
     let mut lines = Vec::from_iter(ledger.influence.as_ref().map(|one| answer(one.answer, language).to_owned()));
     if let Some((known, result)) = facts.constituency().zip(ledger.result.as_ref()) {
-        lines.push(say!(language, "As it stands. {result}.", result = describe_result(facts, known, result, language)));
-        let doubts = describe_doubts(facts.definition, result, language);
-        lines.extend((!doubts.is_empty()).then(|| doubts.join(" ")));
+        let current = terms::mark(&describe_result(facts, known, result, language), ledger.standing(), language);
+        lines.push(say!(language, "As it stands. {result}.", result = current));
         if let Some(influence) = ledger.influence.as_ref().filter(|_| result.outcome != Outcome::Voting) {
             lines.extend(scenarios(facts, known, result, influence, language));
         }

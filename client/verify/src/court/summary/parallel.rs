@@ -1,13 +1,15 @@
 //! The summary of a bundle from a parallel count: the copies, and how the official figures differ from them.
 //!
-//! The bundle proves all of these entries, so only the last section needs the audited ledger.
+//! The bundle proves all of these entries, so only the assessment and the lead need the audited ledger.
 
-use super::{Headline, Section, Summary, from_ledger, irregularities, sources};
+use super::{Headline, Section, Summary, evidence, from_ledger, irregularities, sources};
 use crate::court::describe::Signers;
 use crate::court::facts::Facts;
 use crate::evidence::Language;
 use std::collections::BTreeMap;
-use tamga_labels::parallel::{CopyFigures, Difference, OfficialReport, words};
+use tamga_labels::assessment::Wording;
+use tamga_labels::parallel::{Baseline, CopyFigures, Difference, OfficialReport, words};
+use tamga_ledger::assessment::Source;
 use tamga_ledger::court::VerifiedCourt;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{Body as _, Countersign, CountersignFinding, Kind};
@@ -24,9 +26,37 @@ struct StationRecords {
     official: BTreeMap<(u64, String), (u64, Vec<u64>)>,
 }
 
+/// The sums of the differences that the file lists, for a reader without the ledger.
+#[derive(Default)]
+struct GainsInFile {
+    gains: Vec<i64>,
+    stations: u32,
+}
+
+impl GainsInFile {
+    fn add_station(&mut self, found: &[Difference<'_>]) {
+        let mut from_copies = found.iter().filter(|one| matches!(one.baseline, Baseline::Copy(_)));
+        let Some(difference) = from_copies.find(|one| one.figures().next().is_some()) else { return };
+        self.stations += 1;
+        self.gains.resize(self.gains.len().max(difference.official.counts.len()), 0);
+        for (place, copy, official) in difference.figures() {
+            if let Some(gain) = self.gains.get_mut(place) {
+                *gain = gain.saturating_add_unsigned(official).saturating_sub_unsigned(copy);
+            }
+        }
+    }
+
+    fn describe(&self, facts: &Facts<'_>, language: Language) -> Option<String> {
+        let constituency = facts.constituency().filter(|_| self.stations > 0)?.number;
+        let wording = Wording::new(facts.definition, language);
+        Some(wording.describe_gains(constituency, Source::Official, &self.gains, self.stations))
+    }
+}
+
 pub(super) fn summarise(facts: &Facts<'_>, verified: &VerifiedCourt, language: Language) -> Summary {
     let mut copies = Vec::new();
     let mut differences = Vec::new();
+    let mut sums = GainsInFile::default();
     for (station, records) in read_stations(verified, language) {
         let filed: Vec<CopyFigures> = records.copies.into_values().collect();
         let mut versions = Vec::new();
@@ -35,6 +65,7 @@ pub(super) fn summarise(facts: &Facts<'_>, verified: &VerifiedCourt, language: L
         }
         copies.extend(filed.iter().map(|copy| words::copy(station, copy, facts.definition, language)));
         let found = Difference::find_all(&filed, &versions);
+        sums.add_station(&found);
         differences.extend(found.iter().map(|one| words::difference(station, one, facts.definition, language)));
     }
     let none = language.say("None in this file.");
@@ -47,20 +78,25 @@ pub(super) fn summarise(facts: &Facts<'_>, verified: &VerifiedCourt, language: L
         None => language.say("This file cannot show it: the outcome depends on the whole ledger.").to_owned(),
     };
     Summary {
+        alarm: evidence::alarm(facts, language),
+        evidence: match facts.ledger {
+            Some(_) => evidence::section(facts, language),
+            None => evidence::with_lines(Vec::from_iter(sums.describe(facts, language)), language),
+        },
         headline: Headline { text: words::notice(language).to_owned(), is_annulment: false },
         acts: Section {
             title: language.say("Differences from the official figures"),
             lines: differences,
-            first_sheet_max: 7,
+            first_sheet_max: 4,
         },
         irregularities: irregularities::section(facts, language),
-        table: None,
+        table: evidence::table(facts, language).map(|table| table.render()),
         calculation: super::calculation::Calculation::new(facts, language),
         comparison: Section { title: language.say("Copies by station"), lines: copies, first_sheet_max: 2 },
         corrections: Section::OMITTED,
         recounts: Section::OMITTED,
         outcome: Section { title: language.say("Who leads"), lines: vec![lead], first_sheet_max: usize::MAX },
-        sources: sources(verified, facts.ledger, language),
+        sources: sources(facts, verified, language),
     }
 }
 

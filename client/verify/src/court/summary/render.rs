@@ -1,25 +1,30 @@
 //! Renders a summary as one A4 sheet, and as plain text.
 
-use super::{CountRow, CountTable, Section, Summary};
+use super::{Section, Summary};
 use crate::evidence::Language;
 use maud::{Markup, html};
 use std::fmt::Write as _;
 use tamga_words::say;
 
 impl Summary {
-    /// Renders the first page of the court summary, excluding its heading.
-    pub(in crate::court) fn first_sheet(&self, language: Language) -> Markup {
+    /// Renders the first page of the court summary, excluding its heading. `scan` stands beside the table.
+    pub(in crate::court) fn first_sheet(&self, scan: &Markup, language: Language) -> Markup {
         html! {
-            p.status.annulled[self.headline.is_annulment] { (self.headline.text) }
+            p.status.annulled[self.headline.is_annulment || self.alarm.is_some()] {
+                @if let Some(alarm) = &self.alarm { (alarm) " " }
+                (self.headline.text)
+            }
+            (self.evidence.first_sheet(language))
             (self.acts.first_sheet(language))
             (self.irregularities.first_sheet(language))
             div.columns {
                 div {
                     h2 { (self.comparison.title) }
-                    @if let Some(table) = &self.table { (table.html(language)) }
+                    @if let Some(table) = &self.table { (table) }
                     (self.comparison.first_lines(language))
                 }
                 div {
+                    (scan)
                     (self.corrections.first_sheet(language))
                     (self.recounts.first_sheet(language))
                 }
@@ -42,7 +47,8 @@ impl Summary {
 
     /// Renders every statement as plain text.
     pub(in crate::court) fn text(&self) -> String {
-        let mut text = format!("{}\n", self.headline.text);
+        let mut text = self.alarm.as_ref().map(|alarm| format!("{alarm}\n")).unwrap_or_default();
+        let _ = writeln!(text, "{}", self.headline.text);
         for section in self.sections().into_iter().filter(|section| !section.title.is_empty()) {
             let _ = writeln!(text, "\n{}", section.title);
             for line in &section.lines {
@@ -56,8 +62,9 @@ impl Summary {
         text.replace('\u{a0}', " ")
     }
 
-    const fn sections(&self) -> [&Section; 7] {
+    const fn sections(&self) -> [&Section; 8] {
         [
+            &self.evidence,
             &self.acts,
             &self.irregularities,
             &self.comparison,
@@ -80,34 +87,6 @@ impl Section {
             ul {
                 @for line in self.lines.iter().take(self.first_sheet_max) { li { (line) } }
                 @if count > 0 { li { em { (say!(language, "More in the full report: {count}.", count)) } } }
-            }
-        }
-    }
-}
-
-impl CountTable {
-    fn html(&self, language: Language) -> Markup {
-        let has_machine = self.rows.iter().any(|row| row.machine.is_some());
-        html! {
-            table.counts {
-                caption { (self.caption) }
-                tr {
-                    td {}
-                    @if has_machine { th scope="col" { (language.say_as("court", "Machine")) } }
-                    th scope="col" { (language.say_as("court", "Hand")) }
-                    @if has_machine { th scope="col" { "±" } }
-                }
-                @for CountRow { label, machine, hand } in &self.rows {
-                    @let difference = machine.map(|machine| i128::from(*hand) - i128::from(machine));
-                    tr.differs[difference.is_some_and(|difference| difference != 0)] {
-                        th scope="row" { (label) }
-                        @if let Some(machine) = machine { td { (machine) } }
-                        td { (hand) }
-                        @if let Some(difference) = difference {
-                            td { @if difference != 0 { (format!("{difference:+}").replace('-', "−")) } }
-                        }
-                    }
-                }
             }
         }
     }

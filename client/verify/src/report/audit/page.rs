@@ -9,6 +9,7 @@ use crate::report::sheet::{details, facts, head, sheet, verify_command};
 use crate::report::summary_lines;
 use crate::verify::CertainView;
 use maud::{Markup, html};
+use tamga_labels::assessment::terms;
 use tamga_ledger::audit::Report;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::state::State;
@@ -53,7 +54,7 @@ pub fn page_with(about: &AuditPage<'_>, programs: &[Program]) -> String {
 /// version), and any entries that are dated before the previous entry.
 #[must_use]
 pub fn page_with_steps(about: &AuditPage<'_>, programs: &[Program], steps_back: &[StepBack]) -> String {
-    sheet(&about.title.ky, |language| section(about, programs, steps_back, &[], language))
+    sheet(&about.title.ky, |language| section(about, programs, steps_back, &[], None, language))
 }
 
 /// Renders the full audit page from the audited state. The election's result is included only if the audit passed.
@@ -83,7 +84,8 @@ pub fn page_with_notes(
             (language.say("Documents"), documents.map(|report| report.lines(usize::MAX, language)).unwrap_or_default()),
             (language.say("Worth checking"), notes.map(|notes| notes.lines(language)).unwrap_or_default()),
         ];
-        section(about, &programs, state.steps_back(), &texts, language)
+        let limit = terms::verification_limit(certain.assessment.standing(), language);
+        section(about, &programs, state.steps_back(), &texts, limit, language)
     })
 }
 
@@ -117,12 +119,15 @@ fn section(
     programs: &[Program],
     steps_back: &[StepBack],
     texts: &[(&str, Vec<String>)],
+    limit: Option<&str>,
     language: Language,
 ) -> Markup {
     let report = about.report;
     html! {
         (head(language.say("Audit of the ledger"), about.title, about.rehearsal, language))
-        @if report.ok {
+        @if let Some(limit) = limit.filter(|_| report.ok) {
+            p.no { (limit) }
+        } @else if report.ok {
             p.yes { (language.say("All checks passed: no discrepancies were found.")) }
         } @else if !report.refutes() && report.is_ledger_sound() {
             p.no { (language.say("Not everything could be checked: a stated outcome names an unknown method.")) }

@@ -3,6 +3,7 @@
 use super::{TableBuilder, share_cell, shown_if};
 use crate::report::outcome::candidate_names;
 use crate::verify::CertainView;
+use tamga_labels::assessment::terms;
 use tamga_labels::{ballot, causes as sentences, places, publication};
 use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, TerritoryResult};
 use tamga_tables::write::{Cell, Column, Table as Sheet};
@@ -43,7 +44,8 @@ impl TableBuilder<'_> {
     /// Returns a constituency's cell in the [`doubt_column`](Self::doubt_column), if there is one.
     pub(super) fn doubt_cell(&self, constituency: u32) -> Option<Cell> {
         let certain = self.certain.filter(|certain| certain.has_doubts())?;
-        Some(certain.constituency(constituency).is_some_and(|result| !result.doubts.is_empty()).into())
+        let contest = certain.assessment.contest(constituency);
+        Some(contest.map_or(Cell::Flag(false), |contest| terms::doubt_cell(contest.standing, self.language)))
     }
 
     /// Builds a table cell that lists candidates: by ballot position in machine-readable output, and by name in

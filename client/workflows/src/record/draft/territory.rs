@@ -50,5 +50,6 @@ pub(super) fn draft_territory_table(
             units
         ));
     }
+    crate::record::outcomes::warn_of_evidence(&draft, &state, output);
     Ok(draft)
 }

@@ -133,7 +133,7 @@ fn a_failed_audit_reaches_the_status_board_both_seals_and_the_recount_form() {
     }
     assert!(render_failure(&failed).into_string().contains("Outcome not confirmed"));
     assert!(text_of(render(&failed)).contains(RECOUNTS_PATH));
-    let rows = rank_stations(failed.state(), &BTreeMap::new(), failed.view.paper_audit(), None, failed.now_ms);
+    let rows = rank_stations(failed.state(), &BTreeMap::new(), Some(failed.view.assessment()), None, failed.now_ms);
     let disputed = rows.iter().filter(|row| row.problems.contains(&StationProblem::AuditDiffers));
     assert_eq!(disputed.map(|row| row.station.number).collect::<Vec<_>>(), [2, 3, 4, 5, 6]);
 

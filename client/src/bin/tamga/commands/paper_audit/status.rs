@@ -9,8 +9,9 @@ use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
 use std::sync::Arc;
 use tamga_client::report::audit::paper_audit_details;
-use tamga_client::report::{Stamp, all_result_tables, doubt_lines};
+use tamga_client::report::{Stamp, all_result_tables};
 use tamga_client::verify::{CertainView, FailureKind, results};
+use tamga_labels::assessment::Wording;
 use tamga_ledger::state::State;
 use tamga_paper_audit::{AuditStatus, Decision, PendingCount, Recount, pending_counts, recounts_called_for, words};
 use tamga_platform::disk::Disk;
@@ -50,7 +51,8 @@ pub(super) fn print_status(arguments: &StatusArgs, disk: &Arc<dyn Disk>, output:
         output.print(NAME, status.decision.slug(), &content, || {
             let mut lines = paper_audit_details(status, state.definition(), language);
             lines.extend(describe_next_steps(&content, language));
-            lines.extend(doubtful.iter().flat_map(|result| doubt_lines(result, language)));
+            let disputed = certain.assessment.contests.iter().filter(|contest| contest.dispute.is_some());
+            lines.extend(disputed.flat_map(|one| Wording::new(state.definition(), language).describe_contest(one)));
             lines.push(content.checkpoint.describe(language));
             lines.join("\n  ")
         });

@@ -13,10 +13,12 @@ use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
-use tamga_client::report::{Anomalies, AnomalyFinding, anomalies};
+use tamga_client::report::{Anomalies, AnomalyFinding, AnomalyKind, anomalies};
 use tamga_client::verify::VerifiedSource;
+use tamga_labels::assessment::{EvidenceSummary, Wording, terms};
 use tamga_labels::zone::Zone;
 use tamga_labels::{places, publication};
+use tamga_ledger::assessment::assess;
 use tamga_ledger::definition::{Definition, StationLabel};
 use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
 use tamga_ledger::record::{Scope, UnitId};
@@ -29,6 +31,7 @@ use tamga_words::Language;
 #[derive(Serialize)]
 struct AnomaliesOutput {
     checkpoint: CheckpointView,
+    assessment: EvidenceSummary,
     anomalies: Anomalies,
     /// The stations whose ballots differ from their voters, on a ledger of protocols.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -56,7 +59,9 @@ pub(crate) fn run(arguments: &AnomaliesArgs, disk: &Arc<dyn Disk>, output: &Outp
         file.write(&tables, disk)?;
         anomalies.groups.iter_mut().for_each(|group| group.findings.truncate(arguments.listed));
     }
-    let content = AnomaliesOutput { checkpoint, anomalies, balances, stations: definition.station_labels().to_vec() };
+    let assessment = EvidenceSummary::new(&assess(&state));
+    let content =
+        AnomaliesOutput { checkpoint, assessment, anomalies, balances, stations: definition.station_labels().to_vec() };
     output.print_verified(NAME, &content, || format_anomalies(&content, definition, arguments.listed, language));
     Ok(())
 }
@@ -129,8 +134,12 @@ const fn incomplete_units(anomalies: &Anomalies, language: Language) -> [(&'stat
 
 fn format_anomalies(content: &AnomaliesOutput, definition: &Definition, listed: usize, language: Language) -> String {
     let AnomaliesOutput { checkpoint, anomalies, balances, .. } = content;
-    let mut text = format!("{}\n  {}\n\n", headline(true, language), checkpoint.describe(language));
+    let first = terms::qualify(headline(true, language), content.assessment.standing(), language);
+    let mut text = format!("{first}\n  {}\n\n", checkpoint.describe(language));
     text.extend(publication::notice(definition, language).map(|notice| format!("{notice}\n\n")));
+    for line in Wording::new(definition, language).describe_all(&content.assessment, listed) {
+        let _ = writeln!(text, "{line}");
+    }
     for line in balances.iter().flat_map(|all| publication::balance_lines(definition, all, listed, language)) {
         let _ = writeln!(text, "{line}");
     }
@@ -146,6 +155,9 @@ fn format_anomalies(content: &AnomaliesOutput, definition: &Definition, listed: 
             let detail = format_detail(one);
             let explained = match one.explained_by.as_slice() {
                 [] => String::new(),
+                [first, last] if group.anomaly == AnomalyKind::Resolved => {
+                    format!("; {}", terms::cite_resolution(*first, *last, language))
+                }
                 leaves => format!("; {}", describe_explanation(leaves, language)),
             };
             let leaf = language.say("entry");

@@ -12,6 +12,7 @@ use serde::Serialize;
 use std::sync::Arc;
 use tamga_client::report::{NIST_FILE, Stamp, WORKBOOK_FILE, all_result_tables, nist_report_with};
 use tamga_client::verify::{CertainView, VerifiedSource, cited_checkpoint, results};
+use tamga_labels::assessment::terms;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Form, workbook};
 
@@ -62,7 +63,8 @@ pub(crate) fn run(arguments: &ExportArgs, disk: &Arc<dyn Disk>, output: &Output)
     output.print_verified(NAME, &content, || {
         let line = content.checkpoint.describe(language);
         let written = language.say("written");
-        format!("{}\n  {line}\n  {written}: {}", headline(true, language), content.files.join(", "))
+        let first = terms::qualify(headline(true, language), certain.assessment.standing(), language);
+        format!("{first}\n  {line}\n  {written}: {}", content.files.join(", "))
     });
     Ok(())
 }

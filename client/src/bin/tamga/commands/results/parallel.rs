@@ -6,6 +6,7 @@ use crate::support::error::{CliResult, unknown_constituency};
 use crate::support::output::{Output, headline};
 use serde::Serialize;
 use std::fmt::Write as _;
+use tamga_labels::assessment::{EvidenceSummary, Wording, terms};
 use tamga_labels::ballot;
 use tamga_labels::parallel::{Contest, Overview, ParallelReport, StationReport, Totals, words};
 use tamga_labels::zone::Zone;
@@ -18,6 +19,7 @@ struct ParallelOutput<'a> {
     /// The number of entries that the figures are based on.
     size: u64,
     parallel: &'a Overview,
+    assessment: &'a EvidenceSummary,
     /// The stations whose official figures differ from a copy or have changed, largest difference first.
     differences: Vec<&'a StationReport>,
 }
@@ -48,6 +50,7 @@ pub(super) fn narrow(report: &mut ParallelReport, definition: &Definition, argum
 /// Prints a parallel count as of `size` entries.
 pub(super) fn print_results(
     report: &ParallelReport,
+    assessment: &EvidenceSummary,
     definition: &Definition,
     (checkpoint, size): (&CheckpointView, u64),
     arguments: &ResultsArgs,
@@ -55,9 +58,18 @@ pub(super) fn print_results(
 ) {
     let language = output.language();
     let overview = &report.overview;
-    let content = ParallelOutput { checkpoint, size, parallel: overview, differences: report.differences(0).collect() };
+    let content = ParallelOutput {
+        checkpoint,
+        size,
+        parallel: overview,
+        assessment,
+        differences: report.differences(0).collect(),
+    };
     output.print_verified("results", &content, || {
         let mut text = format_heading(checkpoint, language);
+        if let Some(limit) = terms::verification_limit(assessment.standing(), language) {
+            let _ = writeln!(text, "  {limit}");
+        }
         if size != checkpoint.size {
             let _ = writeln!(text, "  {}", say!(language, "AS OF ledger size {size}, before entry {size}", size));
         }
@@ -73,6 +85,10 @@ pub(super) fn print_results(
                 let summary = words::summarise(contest, definition, language);
                 text += &format_totals(&contest.totals, Some(contest), &summary, definition, language);
                 let _ = writeln!(text, "  {}", words::estimate(contest, overview.sample, language));
+                let evidence = assessment.contest(contest.totals.constituency).into_iter();
+                for line in evidence.flat_map(|one| Wording::new(definition, language).describe_contest(one)) {
+                    let _ = writeln!(text, "  {line}");
+                }
             }
         }
         text + &format_differences(report, arguments.differences, definition, language)

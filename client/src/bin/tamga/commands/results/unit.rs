@@ -18,6 +18,8 @@ use tamga_client::report::{
     ProtocolFigure, UnitReport, Version, correction_reason_word, is_single_office, unit_report,
 };
 use tamga_client::verify::VerifiedSource;
+use tamga_labels::assessment::Wording;
+use tamga_ledger::assessment::{UnitAssessment, assess};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::irregularities::{UnitNote, notes_of};
 use tamga_ledger::kinds::CountersignFinding;
@@ -32,6 +34,8 @@ use tamga_words::{Language, say};
 struct UnitOutput {
     checkpoint: CheckpointView,
     report: UnitReport,
+    /// How the unit's accounts compare.
+    assessment: Option<UnitAssessment>,
     #[serde(skip_serializing_if = "Option::is_none")]
     details: Option<UnitCountingDetails>,
     /// The notes about figures that are worth checking, although no verdict flags them.
@@ -69,6 +73,7 @@ pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -
     let content = UnitOutput {
         checkpoint,
         report,
+        assessment: assess(&state).unit(unit).cloned(),
         details,
         notes: notes_of(&state, unit),
         held_scanner: ScannerHold::find(&state, unit),
@@ -85,9 +90,16 @@ fn format_flags(flags: &[u16], language: Language) -> String {
     if names.is_empty() { String::new() } else { format!("  {flagged} {}", names.join(", ")) }
 }
 
+fn format_assessment(unit: &UnitAssessment, definition: &Definition, language: Language) -> String {
+    let wording = Wording::new(definition, language);
+    let heading = wording.unit_heading(unit).map(str::to_owned);
+    let lines = heading.into_iter().chain(wording.describe_unit(unit)).chain(wording.describe_omissions(unit));
+    lines.map(|line| format!("  {line}\n")).collect()
+}
+
 fn format_unit(content: &UnitOutput, state: &State, id: UnitId, language: Language) -> String {
     let definition = state.definition();
-    let UnitOutput { checkpoint, report, details, notes, held_scanner, machine_counts, is_single_office } = content;
+    let UnitOutput { checkpoint, report, details, notes, held_scanner, machine_counts, is_single_office, .. } = content;
     let mut text = format!("{}\n  {}\n\n", headline(true, language), checkpoint.describe(language));
     let out = match report.box_out {
         true => language.say(", the mobile box is out"),
@@ -101,6 +113,7 @@ fn format_unit(content: &UnitOutput, state: &State, id: UnitId, language: Langua
     } else {
         text += &super::published::format_station(state, id, language);
     }
+    text.extend(content.assessment.as_ref().map(|unit| format_assessment(unit, definition, language)));
     if let Some(c) = &report.reported {
         let reported = [
             (language.say("identified"), format!("{} + {}", c.identified_local, c.identified_remote)),

@@ -7,6 +7,7 @@ use std::fmt::Write as _;
 use tamga_client::report::notes::ScannerHold;
 use tamga_client::report::{advisory_note, describe_outcome, is_single_office, majority_in_words, step_lines};
 use tamga_client::verify::ConstituencyView;
+use tamga_labels::assessment::ContestEvidence;
 use tamga_labels::{ballot, counting, places};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
@@ -33,13 +34,14 @@ pub(super) struct ConstituencySection<'a> {
     pub(super) row: &'a ConstituencyResult,
     pub(super) view: &'a ConstituencyView,
     pub(super) certain: &'a CertainResult,
+    pub(super) evidence: Option<&'a ContestEvidence>,
     pub(super) held_scanners: &'a [HeldScanner],
     pub(super) language: Language,
 }
 
 impl ConstituencySection<'_> {
     pub(super) fn text(&self) -> String {
-        let Self { definition, known, row, view, certain, held_scanners, language } = *self;
+        let Self { definition, known, row, view, certain, held_scanners, language, .. } = *self;
         let mut lines = vec![constituency_heading(known, definition, language)];
         let reported = |result: &BasisResult| match certain.advisory {
             true => format_basis(result, language),
@@ -89,7 +91,7 @@ impl ConstituencySection<'_> {
             false => lines.extend(rows),
         }
         lines.extend(step_lines(&counting::explain(definition, certain, language)));
-        lines.extend(describe_outcome(definition, known, certain, language));
+        lines.extend(describe_outcome(definition, known, certain, self.evidence, language));
         if certain.cancelled > 0 {
             lines.push(format!("{}: {}", language.say("Cancelled votes"), certain.cancelled));
         }
@@ -126,10 +128,16 @@ impl ConstituencySection<'_> {
             lines.extend(majority_in_words(known, row, language));
         }
         // Without uncounted ballots, doubts or an unproven total, the advisory result only repeats the tally.
-        let is_uncertain = certain.remote_unproven || !certain.bound.causes.is_empty() || !certain.doubts.is_empty();
+        let is_uncertain = certain.remote_unproven
+            || !certain.bound.causes.is_empty()
+            || self.evidence.is_some_and(ContestEvidence::is_notable);
         if certain.outcome != Outcome::Voting && is_uncertain {
             lines.push(advisory_note(language).to_owned());
-            lines.extend(describe_outcome(definition, known, certain, language).iter().map(|line| format!("  {line}")));
+            lines.extend(
+                describe_outcome(definition, known, certain, self.evidence, language)
+                    .iter()
+                    .map(|line| format!("  {line}")),
+            );
         }
         lines
     }

@@ -24,6 +24,7 @@ use tamga_client::report::{
     issuer_word, step_lines, surviving_copies,
 };
 use tamga_client::verify::{CertainView, ResultsView, VerifiedSource, cited_checkpoint, results};
+use tamga_labels::assessment::{EvidenceSummary, Wording, terms};
 use tamga_labels::places::{unit_code, unit_codes};
 use tamga_labels::{ballot, counting, publication};
 use tamga_ledger::definition::{Definition, StationLabel};
@@ -43,6 +44,8 @@ struct ResultsOutput {
     /// The part of the result that uncounted ballots cannot change. It is official from rules version 4, and only
     /// advisory under earlier versions.
     certain: CertainView,
+    /// What the other evidence says about the results.
+    assessment: EvidenceSummary,
     /// The vote shares that decide each seat. Empty unless the election requires a majority.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     deciding_shares: Vec<DecidingShares>,
@@ -140,7 +143,14 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
         file.write(&tables.into_iter().map(|(_, table)| table).collect::<Vec<_>>(), disk)?;
     }
     if let Some(report) = &certain.parallel {
-        parallel::print_results(report, state.definition(), (&checkpoint, size), arguments, output);
+        parallel::print_results(
+            report,
+            &certain.assessment,
+            state.definition(),
+            (&checkpoint, size),
+            arguments,
+            output,
+        );
         return Ok(());
     }
     let by_majority = results.tally.constituencies.iter().filter(|_| state.definition().needs_majority());
@@ -162,6 +172,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
         checkpoint,
         size,
         results,
+        assessment: certain.assessment.clone(),
         certain,
         deciding_shares,
         surviving_copies,
@@ -177,6 +188,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
 
 /// Narrows the results to one constituency.
 fn keep_constituency(results: &mut ResultsView, certain: &mut CertainView, number: u32) {
+    certain.assessment.retain_constituency(number);
     certain.constituencies.retain(|result| result.constituency == number);
     for territory in &mut certain.territories {
         territory.constituencies.retain(|shown| shown.constituency == number);
@@ -191,6 +203,7 @@ fn keep_constituency(results: &mut ResultsView, certain: &mut CertainView, numbe
 /// filtered, and still cover the whole country.
 fn keep_territory(results: &mut ResultsView, certain: &mut CertainView, definition: &Definition, number: u32) {
     let is_district = |other: u32| definition.territory(other).is_some_and(|known| known.parent == number);
+    certain.assessment.attention.retain(|one| definition.territory_contains(number, one.unit.station));
     certain.territories.retain(|result| result.territory == number || is_district(result.territory));
     results.units.retain(|unit| definition.territory_contains(number, unit.unit.station));
     results.differences.retain(|one| definition.territory_contains(number, one.unit.station));
@@ -204,7 +217,9 @@ fn format_results(
 ) -> String {
     let ResultsOutput { checkpoint, size, results, certain, surviving_copies, held_scanners, .. } = content;
     let final_or_not = if results.sealed { language.say("final (Results seal)") } else { language.say("PRELIMINARY") };
-    let mut text = format!("{}  {final_or_not}\n  {}\n", headline(true, language), checkpoint.describe(language));
+    let first = format!("{}  {final_or_not}", headline(true, language));
+    let first = terms::qualify(&first, content.assessment.standing(), language);
+    let mut text = format!("{first}\n  {}\n", checkpoint.describe(language));
     let revision = certain.constituencies.first().and_then(|result| ballot::describe_revision(result, language));
     for note in publication::notice(definition, language).into_iter().chain(revision.as_deref()) {
         let _ = writeln!(text, "  {note}");
@@ -240,7 +255,9 @@ fn format_results(
     for (row, view) in tally.constituencies.iter().zip(&results.constituencies) {
         let number = row.constituency;
         if let Some((known, certain)) = definition.constituency(number).zip(certain.constituency(number)) {
-            text += &ConstituencySection { definition, known, row, view, certain, held_scanners, language }.text();
+            let evidence = content.assessment.contest(number);
+            text += &ConstituencySection { definition, known, row, view, certain, evidence, held_scanners, language }
+                .text();
         }
     }
     if arguments.constituency.is_some() {
@@ -252,6 +269,10 @@ fn format_results(
             let _ = writeln!(text, "{}\n", step_lines(&[chamber.summary(language)]).join("\n"));
         }
         text += &format_territory_overview(&certain.territories, 0, definition, language);
+    }
+    if !content.assessment.attention.is_empty() {
+        let lines = Wording::new(definition, language).describe_attention(&content.assessment, arguments.differences);
+        let _ = writeln!(text, "{}\n  {}\n", language.say("Need attention"), lines.join("\n  "));
     }
     if definition.has_roll() || tally.machine_protocols.n > 0 {
         text += &format_differences(results, definition, arguments.differences, language);

@@ -8,12 +8,13 @@ use crate::support::error::{CliResult, Failure, library_error, unknown_constitue
 use crate::support::output::{Output, advance};
 use serde::Serialize;
 use std::fmt::Write as _;
-use tamga_client::report::{describe_act_subject, describe_doubts, effect_word, issuer_word};
+use tamga_client::report::{describe_act_subject, effect_word, issuer_word};
 use tamga_client::verify::{ActView, CertainView, VerifiedSource, audit_keeping, results};
+use tamga_labels::assessment::Wording;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
-use tamga_ledger::tally::{CertainResult, ConstituencyResult};
+use tamga_ledger::tally::ConstituencyResult;
 use tamga_ledger::tree::{TILE_WIDTH, TreeSize};
 use tamga_words::{Language, say};
 
@@ -84,34 +85,24 @@ pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &VerifiedSource
             same.unwrap_or_else(|| ConstituencyResult { constituency: after.constituency, ..Default::default() });
         (before != *after).then(|| ConstituencyChange { before, after: after.clone() })
     };
-    let mut doubtful = CertainView::new(&audited.state).constituencies;
-    doubtful.retain(|result| !result.doubts.is_empty());
-    doubtful.retain(|result| arguments.constituency.is_none_or(|number| result.constituency == number));
+    let mut evidence = CertainView::new(&audited.state).assessment;
+    if let Some(number) = arguments.constituency {
+        evidence.retain_constituency(number);
+    }
     let changes = ChangesOutput {
         checkpoint,
         since_size: since.get(),
         since_ms,
         acts: after.acts.iter().filter(|act| act.leaf >= since.get()).cloned().collect(),
         constituencies: after.tally.constituencies.iter().filter(is_selected).filter_map(changed).collect(),
-        doubtful: doubtful.iter().map(|result| result.constituency).collect(),
+        doubtful: evidence.contests.iter().filter(|one| one.dispute.is_some()).map(|one| one.constituency).collect(),
     };
     let language = output.language();
     output.print_verified("results-since", &changes, || {
-        format_changes(&changes, definition, language) + &format_doubts(&doubtful, definition, language)
+        let lines = Wording::new(definition, language).describe_all(&evidence, arguments.differences);
+        format!("{}\n{}", format_changes(&changes, definition, language), lines.join("\n"))
     });
     Ok(())
-}
-
-fn format_doubts(doubtful: &[CertainResult], definition: &Definition, language: Language) -> String {
-    let mut text = String::new();
-    for result in doubtful {
-        let Some(constituency) = definition.constituency(result.constituency) else { continue };
-        let _ = writeln!(text, "\n{}", constituency_heading(constituency, definition, language));
-        for line in describe_doubts(definition, result, language) {
-            let _ = writeln!(text, "  {line}");
-        }
-    }
-    text
 }
 
 fn format_changes(changes: &ChangesOutput, definition: &Definition, language: Language) -> String {

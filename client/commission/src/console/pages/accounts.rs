@@ -1,0 +1,123 @@
+//! Shows the assessment: a unit's accounts beside its scan, and the evidence that signers must read.
+
+use super::super::documents::{fetch_public, read_pages};
+use super::super::names;
+use super::documents;
+use super::page::Page;
+use maud::{Markup, html};
+use tamga_author::author::Draft;
+use tamga_labels::assessment::table::AccountTable;
+use tamga_labels::assessment::{ContestEvidence, EvidenceSummary, Wording, relies_on_counts};
+use tamga_ledger::assessment::UnitAssessment;
+use tamga_ledger::documents::{DocumentFilter, NamedDocument};
+use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::{Basis, Kind, RecordKind};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_words::say;
+
+/// The most units whose accounts a signer sees in full.
+const UNITS_MAX: usize = 5;
+const SCANS_MAX: usize = 2;
+
+/// Renders what the evidence says about a contest, or nothing if its result needs no remark.
+pub(super) fn render_contest(page: &Page, contest: &ContestEvidence) -> Markup {
+    let lines = Wording::new(page.definition(), page.language).describe_contest(contest);
+    html! {
+        @if let Some((heading, rest)) = lines.split_first() {
+            div.notice.bad.doubt { strong { (heading) } ul { @for line in rest { li { (line) } } } }
+        }
+    }
+}
+
+/// Renders how a unit's accounts compare, and the accounts beside its scans.
+pub(super) fn render_unit(page: &Page, unit: &UnitAssessment) -> Markup {
+    let wording = Wording::new(page.definition(), page.language);
+    let scans = html! { @for digest in list_scans(page, unit.unit) { (documents::render_link(page, &digest)) } };
+    html! {
+        @if let Some(heading) = wording.unit_heading(unit) {
+            div.notice.evidence.bad[unit.needs_attention] {
+                strong { (heading) }
+                @for line in wording.describe_unit(unit) { br; (line) }
+            }
+        }
+        (AccountTable::from_unit(wording, unit).render_beside(&scans))
+        @if let Some(text) = wording.describe_omissions(unit) { p.hint { (text) } }
+    }
+}
+
+/// Renders the accounts of a station's counted units.
+pub(super) fn render_station(page: &Page, station: u32) -> Markup {
+    let units = page.state().units_of(Scope::Station(station)).into_iter();
+    let units = units.filter_map(|unit| page.view.assessment().unit(unit));
+    html! {
+        @for unit in units.filter(|unit| unit.in_force().is_some() || unit.needs_attention) {
+            h2 {
+                (page.language.say("All counts side by side"))
+                @if unit.unit.is_mobile() { ": " (tamga_labels::unit(unit.unit.unit, page.language)) }
+            }
+            (render_unit(page, unit))
+        }
+    }
+}
+
+/// Renders the evidence against the figures that these drafts seal, sum or confirm.
+pub(super) fn render_for_signers(page: &Page, drafts: &[&Draft]) -> Markup {
+    let mut own = EvidenceSummary::default();
+    let records: Vec<_> = drafts.iter().map(|draft| draft.record()).filter(|record| relies_on_counts(record)).collect();
+    if records.is_empty() {
+        return html! {};
+    }
+    let all = EvidenceSummary::new(page.view.assessment());
+    for record in records {
+        let part = all.for_record(page.definition(), record);
+        own.attention.extend(part.attention);
+        // A seal's own warnings describe the contests.
+        own.contests.extend(part.contests.into_iter().filter(|_| record.kind != Kind::Seal as u16));
+    }
+    own.contests.sort_by_key(|contest| contest.constituency);
+    own.contests.dedup();
+    own.attention.sort_by_key(|unit| (std::cmp::Reverse(unit.difference), unit.unit));
+    own.attention.dedup();
+    html! {
+        @for contest in &own.contests { (render_contest(page, contest)) }
+        @for unit in own.attention.iter().take(UNITS_MAX) {
+            h2 {
+                a href=(page.url(&format!("/stations/{}", unit.unit.station))) {
+                    (names::place(page.definition(), Scope::Unit(unit.unit), page.language))
+                }
+            }
+            (render_unit(page, unit))
+        }
+        @if own.attention.len() > UNITS_MAX {
+            @let count = own.attention.len() - UNITS_MAX;
+            p { a href=(page.url("")) { (say!(page.language, "and {count} more", count)) } }
+        }
+    }
+}
+
+/// Returns the public scans and photographs of a unit's protocol in force, oldest first.
+fn list_scans(page: &Page, unit: UnitId) -> Vec<Digest> {
+    let state = page.state();
+    let in_force = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand)).map(|protocol| protocol.id);
+    let is_scan = |one: &NamedDocument| {
+        matches!(one.kind, RecordKind::Protocol | RecordKind::Countersign)
+            && one.scope == Scope::Unit(unit)
+            && (one.protocol.is_none() || one.protocol == in_force)
+            && state.may_be_public(one)
+    };
+    let documents = state.select_documents(DocumentFilter::Station(unit.station)).into_iter();
+    documents.filter(|one| is_scan(one)).map(|one| one.digest).take(SCANS_MAX).collect()
+}
+
+/// Fetches the scans of a station that this console does not have yet. It gives up at the first failure.
+pub(super) async fn fetch_scans(page: &Page, station: u32) {
+    let list_absent = move |page: &Page| {
+        let scans = page.state().units_of(Scope::Station(station)).into_iter().flat_map(|unit| list_scans(page, unit));
+        scans.filter(|digest| read_pages(&page.console, digest).is_empty()).collect::<Vec<_>>()
+    };
+    for digest in page.clone().blocking(list_absent).await {
+        if !fetch_public(&page.console, digest).await {
+            return;
+        }
+    }
+}
