@@ -22,6 +22,7 @@ mod election;
 mod evening;
 mod evidence;
 mod exports;
+mod falsification;
 mod founding_v5;
 mod fuzz;
 mod fuzz_files;

@@ -1,0 +1,298 @@
+//! Plants a falsification that one kind of evidence contradicts, and looks for it in every output.
+//!
+//! The expected figures come from the planted ones, never from the assessment. `TAMGA_SEED` selects other figures.
+
+#![allow(clippy::unwrap_used, reason = "a test")]
+
+use crate::common::pages::Browser;
+use crate::doubts::{SavedLedger, assert_says};
+use serde_json::{Value, json};
+use std::io::{BufRead as _, BufReader};
+use std::process::{Child, Command, Stdio};
+use tamga_ledger::definition::Territory;
+use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, Basis};
+use tamga_ledger::record::Scope;
+use tamga_ledger::trust::Trust;
+use tamga_platform::entropy::{SeededEntropy, random_bytes};
+use tamga_site::PublishedState;
+use tamga_site::view::Views;
+use tamga_test_election::counted::opening;
+use tamga_test_election::doubts::{confirm, file_copy};
+use tamga_test_election::version_4::{Plan4, protocol_4};
+use tamga_test_election::{EMBARGO_MS, World, sign_genesis, title, unit};
+
+/// Words that no output may contain on an honest day.
+const ALARMS: [&str; 7] =
+    ["disputed", "refute", "Warning:", "second look", "differs from the", "class=\"differs\"", "(detail:"];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Witness {
+    Scanner,
+    Copy,
+    EarlierProtocol,
+    AuditBoard,
+}
+
+/// An election of three stations. On paper, two are tied and the third gives all its votes to candidate 1.
+struct Night {
+    plan: Plan4,
+    world: World,
+    station: u32,
+    ballots: u64,
+    /// The votes that the station's protocol gives to candidate 2 instead. If there are any, they decide the election.
+    moved: u64,
+}
+
+impl Night {
+    fn new(witnesses: &[Witness], is_falsified: bool) -> Self {
+        let seed: u64 = std::env::var("TAMGA_SEED").map_or(0, |seed| seed.parse().unwrap());
+        let dice: [u8; 4] = random_bytes(&SeededEntropy::new(seed * 4 + witnesses[0] as u64));
+        let station = 1 + u32::from(dice[0] % 3);
+        let ballots = 21 + u64::from(dice[1] % 10);
+        let moved = if is_falsified { ballots - u64::from(dice[2] % 10) } else { 0 };
+        let tied = 6 + u64::from(dice[3] % 9);
+        let paper = |number: u32| if number == station { [ballots, 0, 0, 0, 0] } else { [tied, tied, 0, 0, 0] };
+        let voters = |number: u32| paper(number).iter().sum::<u64>();
+
+        let plan = plan();
+        let mut world = World::open_4(&plan, &[1, 2, 3]);
+        (1..=3).for_each(|number| world.admit(number, number, 0..voters(number) as u32));
+        (1..=3).for_each(|number| world.close_4(number, [voters(number), 0]));
+        assert!(world.seal_voting_4().is_accepted());
+        if witnesses.contains(&Witness::Scanner) {
+            let scanned = opening(1, paper(station), &[(station, 1)], Basis::Machine);
+            assert!(world.by_members(station, &scanned).is_accepted());
+        }
+        if witnesses.contains(&Witness::Copy) {
+            file_copy(&mut world, station, &paper(station));
+        }
+        for number in (1..=3).filter(|number| *number != station || witnesses.contains(&Witness::EarlierProtocol)) {
+            file(&mut world, number, paper(number));
+        }
+        file(&mut world, station, [ballots - moved, moved, 0, 0, 0]);
+        if witnesses.contains(&Witness::AuditBoard) {
+            audit(&mut world, paper);
+        }
+        Self { plan, world, station, ballots, moved }
+    }
+
+    /// Returns a node's response to `/api/v1/results`.
+    fn read_api(&self, ledger: &SavedLedger) -> Value {
+        let trust = Trust::from_submission(sign_genesis(&self.plan.election()), None).unwrap();
+        let checkpoint = trust.verify_checkpoint(ledger.file("copy/checkpoint").as_bytes()).unwrap();
+        let views = Views::default();
+        let published = PublishedState::new(&checkpoint, views.compute(&self.world.state));
+        tamga_site::json::results(&published, &views.supplements().get(&published.view))
+    }
+
+    fn save(&self) -> SavedLedger {
+        SavedLedger::new(&self.plan.election(), &self.world)
+    }
+}
+
+fn plan() -> Plan4 {
+    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
+    plan.founding.rules = 5;
+    plan.founding.stations.truncate(3);
+    plan.extra.territories = vec![Territory::new(1, 0, title("Chui"), vec![1, 2, 3])];
+    plan
+}
+
+fn file(world: &mut World, station: u32, counts: [u64; 5]) {
+    assert!(world.file_protocol(station, &protocol_4(station, &counts, &[])).is_accepted());
+}
+
+fn audit(world: &mut World, paper: impl Fn(u32) -> [u64; 5]) {
+    let roll_ms = world.time_ms + 60_000;
+    let plan = AuditPlan { constituencies: vec![1], risk_limit_ppm: 50_000, roll_ms };
+    assert!(world.by_organisations(&[1, 2, 3], Scope::Election, &plan).is_accepted());
+    let plan = world.state.paper_audits()[0].id;
+    world.time_ms = roll_ms;
+    let seed = AuditSeed { plan, dice: "3".repeat(20) };
+    assert!(world.by_organisations(&[1, 2, 3], Scope::Election, &seed).is_accepted());
+    for station in 1..=3 {
+        let count = AuditCount { plan, condition: 1, counts: paper(station).to_vec(), mismatches: Vec::new(), line: 0 };
+        assert!(world.by_organisations(&[2, 3], Scope::Unit(unit(station)), &count).is_accepted());
+    }
+}
+
+/// A console that stops when it is dropped.
+struct RunningConsole(Child);
+
+impl Drop for RunningConsole {
+    fn drop(&mut self) {
+        drop(self.0.kill().and_then(|()| self.0.wait()));
+    }
+}
+
+/// Reads the console's overview, its printed result and a station's page.
+fn read_console(ledger: &SavedLedger, station: u32) -> [String; 3] {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_tamga"));
+    command.args(["commission", "copy", "--genesis", &ledger.genesis, "--folder", "console", "--no-browser"]);
+    let mut console = RunningConsole(command.current_dir(ledger.desk.path("")).stdout(Stdio::piped()).spawn().unwrap());
+    let mut lines = BufReader::new(console.0.stdout.take().unwrap()).lines().map(Result::unwrap);
+    let address = lines.find(|line| line.starts_with("http://")).unwrap();
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let token = address.rsplit('=').next().unwrap();
+    let browser = runtime.block_on(Browser::open_with_token(address.split('/').nth(2).unwrap(), token));
+    let read = |path: &str| runtime.block_on(browser.get(&format!("/en/{path}")));
+    // On a busy machine, the console prints its address before its first audit has finished.
+    for _ in (0..600).take_while(|_| !read("overview").contains("id=\"attention\"")) {
+        std::thread::sleep(std::time::Duration::from_millis(100));
+    }
+    ["overview", "result", &format!("stations/{station}")].map(read)
+}
+
+fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
+    text.split_once(start).unwrap_or_else(|| panic!("no {start} in {text}")).1.split(end).next().unwrap()
+}
+
+fn read_first_sheet(ledger: &SavedLedger, subject: &str) -> String {
+    ledger.output(&format!("bundle copy {subject} --out bundle"));
+    ledger.output("verify bundle --ledger copy --lang en --html court.html");
+    between(&ledger.file("court.html"), "<section", "</section>").to_owned()
+}
+
+/// Every output about one ledger, grouped by what it must say about a falsification.
+struct Outputs {
+    /// These only have room for the standing.
+    titles: Vec<String>,
+    /// These also say who gained how many votes.
+    reports: Vec<String>,
+    /// These show the station's accounts side by side.
+    tables: Vec<String>,
+    /// These name the station's problem.
+    lists: Vec<String>,
+    /// The assessment of the contest, from the API and the commands.
+    json: [Value; 3],
+    stations_on_board: String,
+}
+
+impl Outputs {
+    fn new(night: &Night, ledger: &SavedLedger) -> Self {
+        let station = night.station;
+        ledger.output("mirror copy mirror");
+        let page = |path: &str| ledger.file(&format!("mirror/en/{path}/index.html"));
+        let [overview, printed, console_station] = read_console(ledger, station);
+        let [results, audit, anomalies, export] =
+            ["results copy", "audit copy --html audit.html", "anomalies copy", "export copy --out tables"]
+                .map(|command| ledger.output(command));
+        let home = page(".");
+        let mut titles: Vec<String> = [("<title>", "</title>"), ("<h1>", "</h1>"), ("\"og:description\"", ">")]
+            .map(|(start, end)| between(&home, start, end).to_owned())
+            .into();
+        titles.extend([&results, &audit, &anomalies, &export].map(|text| text.lines().next().unwrap().to_owned()));
+        titles.push(ledger.file("mirror/en/chart/1.svg"));
+        let warn = |what: &str| ledger.run(&format!("record draft {what} copy --out draft")).err;
+        let sheet = read_first_sheet(ledger, &format!("--station {station}"));
+        let api = night.read_api(ledger);
+        Self {
+            titles,
+            stations_on_board: between(between(&overview, "id=\"attention\"", "</li>"), "<strong>", "<").to_owned(),
+            json: [api, ledger.json("results copy"), ledger.json("audit copy")]
+                .map(|answer| answer["assessment"]["contests"][0].clone()),
+            tables: vec![page(&format!("stations/{station}")), console_station, sheet.clone()],
+            lists: vec![ledger.output(&format!("unit copy --station {station}")), page("irregularities")],
+            reports: vec![
+                home,
+                page("results"),
+                page("candidates/1/2"),
+                overview,
+                printed,
+                results,
+                audit,
+                anomalies,
+                sheet,
+                read_first_sheet(ledger, "--constituency 1"),
+                between(&ledger.file("audit.html"), "<section id=\"en\"", "What was checked").to_owned(),
+                ledger.file("tables/nist-sp-1500-100.json"),
+                warn("seal results --yes --by org1 --by org2"),
+            ],
+        }
+    }
+}
+
+fn assert_found_everywhere(witness: Witness) {
+    let night = Night::new(&[witness], true);
+    let Night { station, ballots, moved, .. } = night;
+    let ledger = night.save();
+    let outputs = Outputs::new(&night, &ledger);
+    let standing = if witness == Witness::AuditBoard { "refuted" } else { "disputed" };
+    let verb = standing.trim_end_matches('d');
+    let margin = 2 * moved - ballots;
+    outputs.titles.iter().for_each(|text| assert_says(text, &[verb], &[]));
+    for text in &outputs.reports {
+        let figures = [format!(" +{moved}; "), format!(" −{moved}."), format!(": {margin}.")];
+        assert_says(text, &[verb, &figures[0], &figures[1], &figures[2], "Next step:"], &["(detail:"]);
+    }
+    let row = format!(">{ballots}</td><td class=\"n\">{}</td><td class=\"n\">−{moved}<", ballots - moved);
+    outputs.tables.iter().for_each(|text| assert_says(text, &["class=\"accounts\"", &row, "second look"], &[]));
+    let problem = format!("differs from the protocol in force. Ballots counted differently: {moved}.");
+    outputs.lists.iter().for_each(|text| assert_says(text, &[&problem], &[]));
+    for contest in &outputs.json {
+        assert_eq!(contest["standing"], standing);
+        assert_eq!(contest["dispute"]["units"][0]["unit"], json!(unit(station)));
+        assert_eq!(contest["dispute"]["gains"], json!([-moved.cast_signed(), moved, 0, 0, 0]));
+    }
+    assert_eq!(outputs.stations_on_board, "1");
+    let sums = [format!(",{standing},{margin},"), format!(",1,2,{moved},0,{moved}")];
+    assert_says(&ledger.file("tables/assessment.csv"), &[&sums[0], &sums[1]], &[]);
+    assert_says(&ledger.file("tables/accounts.csv"), &[",differs,", &format!(",{ballots},1,{ballots}")], &[]);
+}
+
+#[test]
+fn every_output_reports_a_protocol_that_its_scanner_contradicts() {
+    assert_found_everywhere(Witness::Scanner);
+}
+
+#[test]
+fn every_output_reports_a_protocol_that_a_copy_contradicts() {
+    assert_found_everywhere(Witness::Copy);
+}
+
+#[test]
+fn every_output_reports_a_protocol_that_overwrites_the_true_one() {
+    assert_found_everywhere(Witness::EarlierProtocol);
+}
+
+#[test]
+fn every_output_reports_a_winner_whom_the_paper_refutes() {
+    assert_found_everywhere(Witness::AuditBoard);
+}
+
+#[test]
+fn no_output_raises_an_alarm_on_an_honest_day() {
+    let night = Night::new(&[Witness::Scanner, Witness::Copy, Witness::EarlierProtocol, Witness::AuditBoard], false);
+    let Outputs { titles, reports, tables, lists, json, stations_on_board } = Outputs::new(&night, &night.save());
+    [titles, reports, tables, lists].concat().iter().for_each(|text| assert_says(text, &[], &ALARMS));
+    assert!(json.iter().all(|contest| contest["standing"] == "settled"), "{json:?}");
+    assert_eq!(stations_on_board, "0");
+}
+
+#[test]
+fn a_confirmed_correction_ends_the_dispute_and_keeps_the_false_figures_visible() {
+    let mut night = Night::new(&[Witness::Copy], true);
+    file(&mut night.world, night.station, [night.ballots, 0, 0, 0, 0]);
+    confirm(&mut night.world, night.station);
+    let outputs = Outputs::new(&night, &night.save());
+    [outputs.titles, outputs.reports].concat().iter().for_each(|text| assert_says(text, &[], &ALARMS));
+    outputs.tables.iter().for_each(|text| assert_says(text, &["superseded", &format!(">{}<", night.moved)], &ALARMS));
+}
+
+#[test]
+fn admissions_that_arrive_after_the_protocol_resolve_its_flag() {
+    let mut world = World::open_4(&plan(), &[1, 2, 3]);
+    world.admit(1, 1, 0..12);
+    world.time_ms = EMBARGO_MS;
+    file(&mut world, 1, [20, 0, 0, 0, 0]);
+    let resolved = format!("resolved by entries {}–", world.state.size());
+    world.admit(1, 1, 12..20);
+    world.close_4(1, [20, 0]);
+    let ledger = SavedLedger::new(&plan().election(), &world);
+    ledger.output("mirror copy mirror");
+    let [.., console] = read_console(&ledger, 1);
+    let site = ledger.file("mirror/en/irregularities/index.html");
+    for text in [read_first_sheet(&ledger, "--station 1"), ledger.output("anomalies copy"), site, console] {
+        assert_says(&text, &[&resolved], &["second look", "Protocol flagged"]);
+    }
+}
