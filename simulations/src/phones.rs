@@ -6,7 +6,7 @@
 use crate::cluster::{program, read_rss_mib_max};
 use crate::folder::Folder;
 use crate::speed::cpu_time;
-use crate::uploads::{build_jpeg, build_noise};
+use crate::uploads::build_noise;
 use axum::BoxError;
 use axum::body::Body;
 use axum::http::Request;
@@ -203,7 +203,10 @@ impl Network {
     fn build_copy(&self, number: u32) -> (u32, Vec<u32>, Vec<u8>) {
         let station = self.stations[number as usize % self.stations.len()];
         let count = self.inbox.election().sheet(station).map_or(0, |sheet| sheet.fields().len());
-        (station, vec![number; count], build_jpeg(number.to_string().as_bytes(), &self.noise))
+        // The noise goes before the end marker of a small image, so the file still opens.
+        let image = tamga_pictures::samples::jpeg(&number.to_string());
+        let (start, end) = image.split_at(image.len() - 2);
+        (station, vec![number; count], [start, &self.noise[..], end].concat())
     }
 
     /// Returns the number of a stored copy, if it is exactly what was sent.

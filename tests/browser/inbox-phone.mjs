@@ -256,3 +256,15 @@ export async function maskFace(page) {
   // A new box reaches from 50 % to 60 % of the height, so it takes both the move and the resizing to cover this place.
   assert.ok(await isBlack(page, "main img", [0.55, 0.63]), "the keyboard's box is missing");
 }
+
+/** Ticks "no face, no name", which first scrolls through the unseen parts. Returns the number of presses. @param {Page} page */
+export async function tickPhotographs(page) {
+  await page.waitForSelector("#private");
+  await page.waitForLoadState();
+  await page.focus("#private");
+  for (let presses = 1; presses < 10; presses++) {
+    await page.keyboard.press(" ");
+    if (await page.isChecked("#private")) return presses;
+  }
+  assert.fail("the box cannot be ticked");
+}

@@ -10,7 +10,7 @@ import { createServer } from "node:http";
 import { extname, join } from "node:path";
 import { chromium } from "playwright-core";
 import { screenshot } from "./gallery.mjs";
-import { assertMasked, drawProtocol, fileThroughOutage, fileWithRevokedLink, maskFace, Phone, sendCopy } from "./inbox-phone.mjs";
+import { assertMasked, drawProtocol, fileThroughOutage, fileWithRevokedLink, maskFace, Phone, sendCopy, tickPhotographs } from "./inbox-phone.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -58,13 +58,18 @@ async function typeNext(typist, station, figures) {
   assert.doesNotMatch(await typist.innerText("main"), new RegExp(`${station}|${figures[2]}`), "the entry is not blind");
   await typist.fill("#station", String(station));
   for (const [index, figure] of figures.entries()) await typist.fill(`#f${index}`, String(figure));
-  await typist.check("#private");
+  await tickPhotographs(typist);
   await submit(typist, "#save");
   await leave(typist);
 }
 
-/** Waits until the running inbox has filed this many copies by itself. @param {Page} coordinator @param {number} copies */
+/** Checks the waiting photographs, and waits until the inbox has filed this many copies. @param {Page} coordinator @param {number} copies */
 async function awaitFiled(coordinator, copies) {
+  await visit(coordinator, "/check");
+  while (await coordinator.isVisible("#check")) {
+    await tickPhotographs(coordinator);
+    await submit(coordinator, "#save");
+  }
   await visit(coordinator, "");
   await coordinator.waitForSelector(`#filing [data-filed="${copies}"][data-photographs="${copies}"]`);
 }
@@ -107,6 +112,7 @@ async function workThroughTheNight() {
   await awaitFiled(coordinator, 3);
   await screenshot(coordinator, { path: `${out}/observers-overview.png`, fullPage: true });
   await visit(coordinator, "/copies/3");
+  coordinator.once("dialog", (dialog) => dialog.accept());
   await submit(coordinator, "#set-aside");
   await awaitFiled(coordinator, 2);
   await second.file(1003, await drawProtocol(browser, 1003, PROTOCOLS.replacement), PROTOCOLS.replacement);

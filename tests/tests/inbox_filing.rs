@@ -3,10 +3,11 @@
 use serde_json::{Value, json};
 use std::fs;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use tamga_inbox::{Inbox, Invitee, Platform, Role, Submission};
 use tamga_ledger::ids::Digest;
 use tamga_platform::calendar::parse_utc;
-use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::clock::{Clock as _, ManualClock, SystemClock};
 use tamga_platform::port::ReservedPort;
 use tamga_platform::practice::{CLOCK_VARIABLE, write_clock_offset};
 use tamga_tests::http::{found, get};
@@ -75,11 +76,15 @@ impl Rehearsal {
 
     /// Has a volunteer send a copy and a typist confirm it. Returns the photograph's digest.
     fn confirm(&self, station: u32, figures: &[u32]) -> Digest {
-        let inbox = Inbox::open(Platform::system(), &self.reader.desk().join("inbox")).unwrap();
-        let people = inbox.invite(&[Role::Volunteer, Role::Typist].map(Invitee::new), None).unwrap();
+        // Only the programs follow the test's clock, and a copy from before the day would be a rehearsal.
+        let clock = Arc::new(ManualClock::at(parse_utc("2027-01-24T04:00Z").unwrap()));
+        let platform = Platform { clock, ..Platform::system() };
+        let inbox = Inbox::open(platform, &self.reader.desk().join("inbox")).unwrap();
+        let people = inbox.invite(&[Role::Volunteer, Role::Typist, Role::Typist].map(Invitee::new), None).unwrap();
         let image = inbox.store_image(&photograph(station)).unwrap();
         let sent = Submission { id: "1".to_owned(), station, unit: 1, figures: figures.to_vec(), images: vec![image] };
         let copy = inbox.copy(inbox.accept(people[0].person, sent).unwrap()).unwrap();
+        people[1..].iter().for_each(|typist| inbox.check_images(typist.person, &copy).unwrap());
         inbox.type_copy(people[1].person, &copy, figures.to_vec()).unwrap();
         image
     }
@@ -98,8 +103,7 @@ impl Rehearsal {
 
 /// Returns a JPEG container that is different for each station.
 fn photograph(station: u32) -> Vec<u8> {
-    let frame = b"\xff\xd8\xff\xc0\0\x0b\x08\0\x10\0\x10\x01\x01\x11\0\xff\xda\0\x08\x01\x01\0\0\x3f\0";
-    [frame, station.to_string().repeat(1_000).as_bytes(), b"\xff\xd9"].concat()
+    tamga_pictures::samples::jpeg(&station.to_string())
 }
 
 /// Returns each reason in a report, with the stations that it applies to.

@@ -1,6 +1,5 @@
 //! Runs the files in `packaging/nginx` in a real nginx, in front of a real node, mirror and inbox.
 
-use crate::documents::photograph;
 use futures::future::join_all;
 use serde_json::{Value, json};
 use std::fs;
@@ -8,6 +7,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use tamga_inbox::{Inbox, Invitee, Platform, Role, Submission};
 use tamga_ledger::ids::Digest;
+use tamga_pictures::samples::jpeg;
 use tamga_platform::port::ReservedPort;
 use tamga_tests::http::{Answer, ask, found, get, post, send};
 use tamga_tests::page::{Reader, Step};
@@ -149,11 +149,12 @@ impl Observers {
     /// Adds a typed copy to the inbox, and returns the digest of its photograph.
     fn add_copy(&self, station: u8) -> Digest {
         let inbox = self.open_inbox();
-        let people = inbox.invite(&[Role::Volunteer, Role::Typist].map(Invitee::new), None).unwrap();
-        let images = vec![inbox.store_image(&photograph(b"", station)).unwrap()];
+        let people = inbox.invite(&[Role::Volunteer, Role::Typist, Role::Typist].map(Invitee::new), None).unwrap();
+        let images = vec![inbox.store_image(&jpeg(&station.to_string())).unwrap()];
         let digest = images[0];
         let sent = Submission { id: "1".to_owned(), station: station.into(), unit: 1, figures: FIGURES.into(), images };
         let copy = inbox.copy(inbox.accept(people[0].person, sent).unwrap()).unwrap();
+        people[1..].iter().for_each(|typist| inbox.check_images(typist.person, &copy).unwrap());
         inbox.type_copy(people[1].person, &copy, FIGURES.into()).unwrap();
         digest
     }
@@ -293,9 +294,9 @@ async fn inbox_receives_the_largest_copy_and_nginx_keeps_no_trace_of_it() {
     let head =
         json!({ "id": "1", "election": forms["election"], "station": 1, "unit": 1, "figures": [], "pages": sizes });
     let mut body = format!("{head}\n").into_bytes();
-    for shade in (1..).take(pages_max) {
-        let small = photograph(b"", shade);
-        let (start, end) = small.split_at(1_000);
+    for shade in (1_u8..).take(pages_max) {
+        let small = jpeg(&shade.to_string());
+        let (start, end) = small.split_at(small.len() - 2);
         body.extend([start, &vec![shade; bytes_max - small.len()], end].concat());
     }
     let answer = send(nginx.address, ("POST", "/v/api/copies"), &headers, &body, GENEROUS).await.unwrap();

@@ -122,9 +122,10 @@ async fn coalition_publishes_a_falsified_figure_beside_a_volunteers_photograph()
     .await;
     browse("site", desk.join("site").to_str().unwrap()).await;
 
+    // The fourth photograph was taken down with its copy.
     let audit = check(&mut reader, "tamga --json audit site --genesis DIGEST").await;
     let documents = serde_json::from_str::<serde_json::Value>(&audit).unwrap()["documents"].clone();
-    assert_eq!([&documents["intact"], &documents["missing"]], [&4.into(), &serde_json::json!([])], "{documents}");
+    assert_eq!([&documents["intact"], &documents["missing"]], [&3.into(), &serde_json::json!([])], "{documents}");
     check(&mut reader, "tamga bundle site --genesis DIGEST --station 1001 --out 1001.tamga").await;
     check(&mut reader, "tamga verify 1001.tamga --genesis DIGEST --html 1001.html").await;
     let report = fs::read_to_string(desk.join("1001.html")).unwrap();

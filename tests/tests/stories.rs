@@ -13,6 +13,7 @@ mod catchup_kill;
 mod ceremony;
 mod certificates;
 mod cluster_epoch;
+mod coalition;
 mod country;
 mod day_cli;
 mod demo;

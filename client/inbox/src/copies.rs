@@ -2,6 +2,7 @@
 //!
 //! A figure is confirmed when two people have read it the same way. The volunteer is usually the first of them.
 
+use crate::signals::{Signal, SignalStatus};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::ids::Digest;
@@ -19,7 +20,7 @@ pub struct Submission {
 }
 
 /// The reason that a copy is not used.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SetAsideReason {
     Unreadable,
@@ -42,6 +43,8 @@ pub enum CopyStatus {
     /// The unit has confirmed copies with different figures. None is used until the coordinator decides.
     Conflict,
     SetAside(SetAsideReason),
+    /// The copy was made before its station opened, and has been typed for practice. It never counts.
+    Rehearsal,
 }
 
 /// One person's reading of a protocol.
@@ -74,6 +77,29 @@ pub(crate) enum Event {
     OriginalsErased,
     /// Tells the other processes to read the list of links again.
     PeopleChanged,
+    /// The unused photographs and all times are erased, and the journal's file is about to be replaced.
+    Erased,
+    /// Takes the place of an event that was erased.
+    Blank,
+    LinkOpened {
+        person: u32,
+    },
+    Signalled(Signal),
+    SignalAnswered {
+        person: u32,
+        id: String,
+        status: SignalStatus,
+    },
+    Called {
+        station: u32,
+        at_ms: u64,
+    },
+    /// A coordinator has decided about a record of the organisation that this inbox did not file.
+    RecordDecided {
+        ledger: String,
+        leaf: u64,
+        is_withdrawn: bool,
+    },
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -107,6 +133,12 @@ pub(crate) enum Change {
     Reset {
         by: u32,
     },
+    /// A person has seen the whole of each current photograph, and found no face or name.
+    Checked {
+        by: u32,
+    },
+    /// Another machine holds the figures and the photographs, so the phone may drop them.
+    Secured,
     Frozen,
     Filed {
         ledger: String,
@@ -123,10 +155,18 @@ pub struct ProtocolCopy {
     pub unit: u32,
     /// The photographs, with their masks.
     pub images: Vec<Digest>,
-    /// Whether filing has begun, after which the figures, unit and photographs never change.
+    /// Whether filing has begun, after which the figures and the unit never change.
     pub is_frozen: bool,
     /// The record in which the copy was filed, for each ledger.
     pub filed: BTreeMap<String, String>,
+    /// Whether the copy was made before its station opened.
+    pub is_rehearsal: bool,
+    pub(crate) is_secured: bool,
+    /// The people who have checked the current photographs.
+    pub(crate) checked_by: BTreeSet<u32>,
+    /// The number of masks since filing began. Each one retires the photographs that were filed before it.
+    pub(crate) late_masks: u32,
+    /// The time of arrival, or 0 once it is erased.
     pub(crate) received_ms: u64,
     /// The submission, whose images are the unmasked originals until those are erased.
     pub(crate) sent: Submission,
@@ -153,6 +193,10 @@ impl ProtocolCopy {
             images: sent.images.clone(),
             is_frozen: false,
             filed: BTreeMap::new(),
+            is_rehearsal: false,
+            is_secured: false,
+            checked_by: BTreeSet::new(),
+            late_masks: 0,
             received_ms,
             entries: if first.figures.is_empty() { Vec::new() } else { vec![first] },
             sent,
@@ -177,6 +221,12 @@ impl ProtocolCopy {
         self.entries.first().map(|entry| entry.figures.as_slice())
     }
 
+    /// Returns whether two people have checked the photographs, which may then be published.
+    #[must_use]
+    pub fn is_cleared(&self) -> bool {
+        self.checked_by.len() >= 2
+    }
+
     /// Returns each person's reading of one figure.
     pub(crate) fn readings(&self, index: usize) -> Vec<u32> {
         self.entries.iter().filter_map(|entry| entry.figures.get(index).copied()).collect()
@@ -197,8 +247,11 @@ impl ProtocolCopy {
     }
 
     fn apply(&mut self, change: Change) {
-        // Masking and filing leave an open form valid.
-        self.revision += u32::from(!matches!(change, Change::Masked { .. } | Change::Frozen | Change::Filed { .. }));
+        // Masking, checking and filing leave an open form valid.
+        self.revision += u32::from(!matches!(
+            change,
+            Change::Masked { .. } | Change::Checked { .. } | Change::Frozen | Change::Filed { .. } | Change::Secured
+        ));
         match change {
             Change::Typed { by, figures } => {
                 let count = figures.len();
@@ -217,6 +270,8 @@ impl ProtocolCopy {
             }
             Change::Masked { by, old, new } => {
                 self.masked_by.insert(by);
+                self.checked_by.clear();
+                self.late_masks += u32::from(self.is_frozen);
                 self.images.iter_mut().filter(|image| **image == old).for_each(|image| *image = new);
             }
             Change::SetAside { by, reason } => self.set_aside = Some((by, reason)),
@@ -224,8 +279,10 @@ impl ProtocolCopy {
             Change::Reset { .. } => {
                 let sent = self.sent.clone();
                 let fresh = Self::new(self.id, self.volunteer, self.received_ms, self.sent_layout.clone(), sent);
-                *self = Self { revision: self.revision, ..fresh };
+                *self = Self { revision: self.revision, is_rehearsal: self.is_rehearsal, ..fresh };
             }
+            Change::Checked { by } => _ = self.checked_by.insert(by),
+            Change::Secured => self.is_secured = true,
             Change::Frozen => self.is_frozen = true,
             Change::Filed { ledger, record } => drop(self.filed.insert(ledger, record)),
         }
@@ -244,11 +301,18 @@ pub(crate) struct Copies {
 
 impl Copies {
     /// Adds a copy, and returns its number.
-    pub(crate) fn add(&mut self, volunteer: u32, at_ms: u64, layout: String, submission: Submission) -> u32 {
+    pub(crate) fn add(
+        &mut self,
+        volunteer: u32,
+        at_ms: u64,
+        layout: String,
+        submission: Submission,
+        is_rehearsal: bool,
+    ) -> u32 {
         let id = self.all.len() as u32 + 1;
         self.by_unit.entry((submission.station, submission.unit)).or_default().push(id);
         self.by_volunteer.entry(volunteer).or_default().insert(submission.id.clone(), id);
-        self.all.push(ProtocolCopy::new(id, volunteer, at_ms, layout, submission));
+        self.all.push(ProtocolCopy { is_rehearsal, ..ProtocolCopy::new(id, volunteer, at_ms, layout, submission) });
         id
     }
 
@@ -263,6 +327,23 @@ impl Copies {
 
     pub(crate) fn forget_originals(&mut self) {
         self.all.iter_mut().for_each(|copy| copy.sent.images.clone_from(&copy.images));
+    }
+
+    /// Forgets when each copy arrived, and the photographs of the copies that the count does not need.
+    pub(crate) fn forget_unused(&mut self) {
+        let statuses: Vec<CopyStatus> = self.all.iter().map(|copy| self.status(copy)).collect();
+        for (copy, status) in self.all.iter_mut().zip(statuses) {
+            copy.received_ms = 0;
+            if copy.is_rehearsal || matches!(status, CopyStatus::Repeat | CopyStatus::SetAside(_)) {
+                copy.images.clear();
+            }
+        }
+        self.forget_originals();
+    }
+
+    /// Returns whether a copy is in use, and its photographs still wait for somebody's check.
+    pub(crate) fn needs_check(&self, copy: &ProtocolCopy) -> bool {
+        !copy.is_cleared() && !copy.images.is_empty() && self.status(copy) == CopyStatus::Confirmed
     }
 
     pub(crate) fn all(&self) -> &[ProtocolCopy] {
@@ -281,8 +362,14 @@ impl Copies {
         self.by_volunteer.get(&volunteer).into_iter().flat_map(BTreeMap::values).filter_map(|id| self.get(*id))
     }
 
+    /// Returns a unit's copies, without the rehearsals.
     pub(crate) fn for_unit(&self, station: u32, unit: u32) -> impl Iterator<Item = &ProtocolCopy> + Clone {
-        self.by_unit.get(&(station, unit)).into_iter().flatten().filter_map(|id| self.get(*id))
+        self.by_unit
+            .get(&(station, unit))
+            .into_iter()
+            .flatten()
+            .filter_map(|id| self.get(*id))
+            .filter(|copy| !copy.is_rehearsal)
     }
 
     /// Returns the copy that is used for a unit. Among equal copies, one that is being filed stays in use.
@@ -299,6 +386,9 @@ impl Copies {
     pub(crate) fn status(&self, copy: &ProtocolCopy) -> CopyStatus {
         if let Some((_, reason)) = copy.set_aside {
             return CopyStatus::SetAside(reason);
+        }
+        if copy.is_rehearsal && copy.confirmed.is_some() {
+            return CopyStatus::Rehearsal;
         }
         if copy.confirmed.is_some() {
             return match self.in_use(copy.station, copy.unit) {

@@ -8,7 +8,11 @@ use tamga_author::election::ElectionPlan;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Constituency, Form, LineValue, Title};
 use tamga_station::{Figures, Remark, Sheet};
+use tamga_tables::read::same_heading;
 use tamga_words::Language;
+
+/// The ceiling for a station whose own is unknown. It is also that of the built-in elections.
+pub(crate) const VOTERS_MAX_DEFAULT: u32 = 3_000;
 
 /// An election's definition, as the inbox uses it.
 #[derive(Debug)]
@@ -82,6 +86,40 @@ impl Election {
     /// Returns the constituency whose votes a station's protocol shows.
     pub(crate) fn ballot(&self, station: u32) -> Option<&Constituency> {
         self.definition().constituency(self.definition().shown_constituency(station))
+    }
+
+    /// Returns when a station opens. Whatever is sent for it earlier is a rehearsal.
+    pub(crate) fn opens_ms(&self, station: u32) -> u64 {
+        self.definition().station(station).map_or(0, |station| station.opens_ms)
+    }
+
+    /// Returns the most ballots that a station can have.
+    pub(crate) fn ceiling(&self, station: u32) -> u64 {
+        Some(self.definition().ceiling(station)).filter(|stated| *stated > 0).unwrap_or(VOTERS_MAX_DEFAULT.into())
+    }
+
+    pub(crate) fn regions(&self) -> impl Iterator<Item = &Title> {
+        self.definition().territories().iter().filter(|one| one.is_region()).map(|region| &region.title)
+    }
+
+    /// Returns the Russian name of a station's region. Unlike its number, that survives a corrected list of stations.
+    pub(crate) fn region_key(&self, station: u32) -> Option<&str> {
+        self.definition().region_of(station).map(|region| region.title.ru.as_str())
+    }
+
+    /// Returns the key of the region with this name. An empty name stands for the stations that are in no region.
+    pub(crate) fn find_region(&self, name: &str) -> Result<Option<String>, InboxError> {
+        if name.is_empty() && self.definition().stations().keys().any(|station| self.region_key(*station).is_none()) {
+            return Ok(None);
+        }
+        let is_named = |title: &&Title| {
+            [&title.ky, &title.ru, &title.en].iter().any(|one| same_heading(one) == same_heading(name))
+        };
+        let list = || self.regions().map(|title| title.ru.as_str()).collect::<Vec<_>>().join(", ");
+        self.regions()
+            .find(is_named)
+            .map(|title| Some(title.ru.clone()))
+            .ok_or_else(|| InboxError::Region { regions: list() })
     }
 
     pub(crate) fn count_figures(&self, station: u32) -> usize {

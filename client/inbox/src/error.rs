@@ -16,6 +16,8 @@ pub enum InboxError {
     #[error(transparent)]
     Image(#[from] DocumentError),
     #[error(transparent)]
+    Picture(#[from] tamga_pictures::PictureError),
+    #[error(transparent)]
     Election(#[from] Problems),
     #[error(transparent)]
     Sample(#[from] AnalysisError),
@@ -74,6 +76,14 @@ pub enum InboxError {
     SameTypist,
     #[error("a sample is drawn only once, before the first copy arrives")]
     SampleTooLate,
+    #[error("this sample was drawn from another list of stations")]
+    OtherSample,
+    #[error("a caller needs one of these regions: {regions}")]
+    Region { regions: String },
+    #[error("the note is too long")]
+    NoteTooLong,
+    #[error("this link has sent too many messages; call your coordinator")]
+    TooManySignals,
     #[error(transparent)]
     Stored(StoredError),
 }

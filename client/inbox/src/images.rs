@@ -8,14 +8,14 @@ use crate::{Inbox, InboxError};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_ledger::documents::{Document, FILE_BYTES_MAX, digest_file};
+use tamga_ledger::documents::{FILE_BYTES_MAX, MediaType, digest_file};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::{Disk, DiskFile, Open};
 use tamga_platform::entropy::random_bytes;
 use tamga_verify::stored::StoredFile;
 
 /// Photographs are refused when less space is free, so that the typists' work can still be saved.
-const FREE_BYTES_MIN: u64 = 64 << 20;
+pub(crate) const FREE_BYTES_MIN: u64 = 64 << 20;
 
 /// A temporary file, which keeps a slow upload out of memory. It is removed when it is dropped.
 pub(crate) struct Spool {
@@ -65,10 +65,12 @@ impl Inbox {
 
     /// Removes a photograph's metadata, stores it durably, and returns the digest of what was stored.
     pub fn store_image(&self, bytes: &[u8]) -> Result<Digest, InboxError> {
-        let document = Document::from_file(bytes)?;
-        let digest = document.digest();
-        let is_image = document.pages().iter().all(|page| page.media.is_image());
-        let image = document.file(&digest).filter(|_| is_image).ok_or(InboxError::NotAnImage)?;
+        self.store_prepared(&prepare_image(bytes)?)
+    }
+
+    /// Stores a photograph that [`prepare_image`] has returned.
+    pub(crate) fn store_prepared(&self, image: &[u8]) -> Result<Digest, InboxError> {
+        let digest = digest_file(image);
         let mut spool = self.spool()?;
         spool.append(image)?;
         let Spool { file, name, .. } = spool;
@@ -94,6 +96,12 @@ impl Inbox {
         self.folder().join(IMAGES_FOLDER).join(digest.to_string())
     }
 
+    /// Writes a photograph anew, because its file's time is that of its upload.
+    pub(crate) fn rewrite_image(&self, digest: &Digest) -> Result<(), InboxError> {
+        let file = StoredFile::new(self.disk(), self.image_path(digest));
+        Ok(file.read()?.map_or(Ok(()), |bytes| file.write(&bytes))?)
+    }
+
     /// Removes the temporary files. They are not overwritten, because an upload may still be using its file.
     pub(crate) fn remove_unfinished_uploads(&self) -> io::Result<()> {
         let folder = self.folder().join(INCOMING_FOLDER);
@@ -101,6 +109,14 @@ impl Inbox {
         self.disk().list(&folder)?.iter().for_each(|name| drop(self.disk().remove(&folder.join(name))));
         Ok(())
     }
+}
+
+/// Checks that a photograph can be decoded, and returns it without its metadata.
+pub(crate) fn prepare_image(bytes: &[u8]) -> Result<Vec<u8>, InboxError> {
+    if !MediaType::from_start(bytes).is_image() {
+        return Err(InboxError::NotAnImage);
+    }
+    Ok(tamga_pictures::prepare_image(bytes)?)
 }
 
 /// Erases the files of a folder that `is_selected` accepts by name, and returns their number.

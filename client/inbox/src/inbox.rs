@@ -3,7 +3,8 @@
 use crate::copies::{Change, Copies, Event};
 use crate::journal::{JOURNAL_FILE, Journal};
 use crate::people::People;
-use crate::{Election, InboxError};
+use crate::signals::Signals;
+use crate::{Election, InboxError, Invitation, Invitee};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,6 +15,8 @@ use std::time::Duration;
 use tamga_analysis::{SAMPLE_BYTES_MAX, Sample};
 use tamga_author::document::Problems;
 use tamga_author::election::{DefinitionFolder, DefinitionSource, ElectionPlan};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::parallel::draw_stations;
 use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _, BoxFuture, ThreadPool};
 use tamga_platform::clock::{Clock, SystemClock};
 use tamga_platform::disk::{Disk, LockGuard, OsDisk};
@@ -66,6 +69,13 @@ pub(crate) struct DrawnSample {
     pub stations: BTreeSet<u32>,
 }
 
+/// Links that a coordinator can print and export for a while.
+pub(crate) struct NewLinks {
+    pub(crate) expires_ms: u64,
+    pub(crate) invitees: Vec<Invitee>,
+    pub(crate) invitations: Vec<Invitation>,
+}
+
 /// Everything that the inbox keeps in memory.
 #[derive(Default)]
 pub(crate) struct State {
@@ -74,6 +84,11 @@ pub(crate) struct State {
     pub(crate) sample: Option<DrawnSample>,
     /// For each typist, the copy that they were last given and when. This only avoids duplicate work.
     pub(crate) assignments: BTreeMap<u32, (u32, u64)>,
+    pub(crate) signals: Signals,
+    /// Whether a coordinator has withdrawn or kept a record that this inbox did not file, by ledger and leaf.
+    pub(crate) withdrawals: BTreeMap<(String, u64), bool>,
+    /// The links that each coordinator has made last. They are never written to disk.
+    pub(crate) new_links: BTreeMap<u32, Arc<NewLinks>>,
     are_people_current: bool,
 }
 
@@ -223,15 +238,23 @@ impl Inbox {
     pub fn draw_sample(&self, size: usize) -> Result<Sample, InboxError> {
         let stations = self.election().definition().stations().keys().map(u32::to_string).collect();
         let sample = Sample::draw(stations, size, &*self.platform().entropy)?;
+        self.adopt_sample(&sample)?;
+        Ok(sample)
+    }
+
+    /// Uses a sample that has been drawn already, such as that of a coalition's founder. See [`check_sample`].
+    pub fn adopt_sample(&self, sample: &Sample) -> Result<(), InboxError> {
+        check_sample(sample, self.election().definition())?;
         self.write(|transaction| {
-            if transaction.state.sample.is_some() || !transaction.state.copies.all().is_empty() {
+            if transaction.state.sample.is_some()
+                || transaction.state.copies.all().iter().any(|copy| !copy.is_rehearsal)
+            {
                 return Err(InboxError::SampleTooLate);
             }
             self.disk().replace(&self.folder().join(SAMPLE_FILE), sample.as_bytes())?;
             let stations = sample.drawn().iter().filter_map(|id| id.parse().ok()).collect();
             transaction.record(Event::SampleDrawn { at_ms: self.now_ms(), stations })
-        })?;
-        Ok(sample)
+        })
     }
 
     pub(crate) fn drawn_sample(&self) -> Result<Option<DrawnSample>, InboxError> {
@@ -262,7 +285,7 @@ impl Inbox {
     /// Calls `look` with the current state, which may include events that are not durable yet.
     pub(crate) fn read<T>(&self, look: impl FnOnce(&mut State) -> T) -> Result<T, InboxError> {
         let mut state = self.0.state.lock();
-        self.catch_up(&mut state)?;
+        self.catch_up(&mut state, false)?;
         Ok(look(&mut state))
     }
 
@@ -274,7 +297,7 @@ impl Inbox {
         let decided = {
             let mut state = self.0.state.lock();
             let _lock = self.lock_folder()?;
-            let tail = self.catch_up(&mut state)?;
+            let tail = self.catch_up(&mut state, true)?;
             self.journal().cut_tail(self.disk(), &tail)?;
             decide(&mut Transaction { inbox: self, state: &mut state })?
         };
@@ -294,8 +317,12 @@ impl Inbox {
     }
 
     /// Applies what other processes have written, and returns the journal's unreadable tail.
-    fn catch_up(&self, state: &mut State) -> Result<Vec<u8>, InboxError> {
-        let tail = self.journal().read_new(|event| self.apply(state, event))?;
+    fn catch_up(&self, state: &mut State, is_locked: bool) -> Result<Vec<u8>, InboxError> {
+        let mut tail = self.journal().read_new(|event| self.apply(state, event))?;
+        if self.journal().reopen_if_stale(self.disk(), is_locked)? {
+            tail = self.journal().read_new(|event| self.apply(state, event))?;
+        }
+        state.new_links.retain(|_, links| self.now_ms() < links.expires_ms);
         if !state.are_people_current {
             state.people = People::load(self.disk(), self.folder())?;
             state.are_people_current = true;
@@ -312,7 +339,8 @@ impl Inbox {
         match event {
             Event::Received { volunteer, at_ms, layout, submission } => {
                 check_layout(submission.station, submission.unit, &layout)?;
-                state.copies.add(volunteer, at_ms, layout, submission);
+                let is_rehearsal = at_ms < self.election().opens_ms(submission.station);
+                state.copies.add(volunteer, at_ms, layout, submission, is_rehearsal);
             }
             Event::Changed { copy, change } => {
                 if let Change::Moved { station, unit, layout, .. } = &change {
@@ -325,9 +353,30 @@ impl Inbox {
             }
             Event::OriginalsErased => state.copies.forget_originals(),
             Event::PeopleChanged => state.are_people_current = false,
+            Event::Erased => {
+                state.copies.forget_unused();
+                state.signals = Signals::default();
+                state.new_links.clear();
+            }
+            Event::Blank => {}
+            Event::LinkOpened { person } => _ = state.signals.opened_links.insert(person),
+            Event::Signalled(signal) => state.signals.add(signal),
+            Event::SignalAnswered { person, id, status } => state.signals.answer(person, &id, status),
+            Event::Called { station, at_ms } => _ = state.signals.called_ms.insert(station, at_ms),
+            Event::RecordDecided { ledger, leaf, is_withdrawn } => {
+                _ = state.withdrawals.insert((ledger, leaf), is_withdrawn)
+            }
         }
         Ok(())
     }
+}
+
+/// Fails unless a sample was drawn from exactly this election's stations.
+pub fn check_sample(sample: &Sample, definition: &Definition) -> Result<(), InboxError> {
+    let drawn: BTreeSet<u32> = sample.drawn().iter().filter_map(|id| id.parse().ok()).collect();
+    let expected = draw_stations(definition, &sample.seed(), sample.drawn().len() as u32);
+    let fits = sample.population() == definition.stations().len() && drawn.into_iter().eq(expected);
+    if fits { Ok(()) } else { Err(InboxError::OtherSample) }
 }
 
 /// Checks an address, and removes its final slash. Phones work offline only on HTTPS pages, and links must not travel

@@ -12,7 +12,9 @@
 //! | `journal`, `images`, `inbox` | the folder, and what a crash does to it |
 //! | `copies`, `review` | a copy's status, and the steps that change it |
 //! | `people`, `people_table`, `contacts` | personal links, and encrypted contact details |
-//! | `progress` | coverage, totals and whom to call |
+//! | `access`, `erase` | signing in and out, and erasing what could identify a volunteer |
+//! | `progress`, `calls`, `signals` | coverage and totals, whom to call, and what volunteers report |
+//! | `health` | readiness and metrics |
 //! | `phone` | the volunteers' page and uploads, and masking |
 //! | `ledger` | files confirmed copies on a ledger, and founds a parallel count |
 //! | `pages`, `server` | the typists' and coordinators' pages, and the web server |
@@ -22,11 +24,15 @@
 
 #![doc(hidden)]
 
+mod access;
+mod calls;
 mod certificate;
 mod contacts;
 mod copies;
 mod election;
+mod erase;
 mod error;
+mod health;
 mod images;
 mod inbox;
 mod journal;
@@ -38,6 +44,7 @@ mod phone;
 mod progress;
 mod review;
 mod server;
+mod signals;
 mod template;
 #[cfg(test)]
 mod tests;
@@ -46,12 +53,14 @@ pub use certificate::PublicCertificate;
 pub use contacts::erase_contacts;
 pub use copies::{CopyStatus, ProtocolCopy, SetAsideReason, Submission};
 pub use election::Election;
+pub use erase::ErasureReport;
 pub use error::InboxError;
+pub use health::InboxMonitor;
 pub(crate) use images::Spool;
-pub use inbox::{Inbox, Platform, read_plan};
-pub use pages::{describe_progress, describe_repeated_rows, render_cards_file};
+pub use inbox::{Inbox, Platform, check_sample, read_plan};
+pub use pages::{describe_progress, describe_repeated_rows, render_cards_file, tabulate_links};
 pub(crate) use people::Person;
-pub use people::{ErasureReport, Invitation, Invitee, Role};
+pub use people::{Invitation, Invitee, Role};
 pub use people_table::{PEOPLE_TABLE_BYTES_MAX, PeopleTableError, read_people_table};
 pub use progress::{Coverage, Estimate, Progress, RunningTotal};
 pub(crate) use review::IMAGES_MAX;

@@ -1,21 +1,22 @@
-//! Personal links, and erasing what is known about their holders.
+//! Personal links and their holders.
 //!
 //! A link carries a random token, of which the inbox keeps only a hash. The list of links is a file of its own, not a
 //! part of the journal, so that it can be erased.
 
+use crate::access::{Credential, CredentialKind};
 use crate::contacts::{self, Contact, Contacts};
 use crate::copies::Event;
 use crate::images::erase_files;
-use crate::inbox::{CONTACTS_FOLDER, IMAGES_FOLDER};
-use crate::{Inbox, InboxError};
+use crate::inbox::CONTACTS_FOLDER;
+use crate::{Election, Inbox, InboxError};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use tamga_author::election::import::list_rows;
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
-use tamga_platform::entropy::random_bytes;
 use tamga_verify::stored::StoredFile;
+use zeroize::Zeroizing;
 
 const PEOPLE_FILE: &str = "people.json";
 pub(crate) const PEOPLE_MAX: usize = 20_000;
@@ -32,6 +33,8 @@ pub enum Role {
     Typist,
     /// Does what a typist does, sees totals and contact details, and makes links.
     Coordinator,
+    /// Calls the volunteers of one region, and sees only their contact details.
+    Caller,
 }
 
 /// The holder of a link.
@@ -43,9 +46,47 @@ pub(crate) struct Person {
     /// The stations at which a volunteer is expected.
     pub stations: Vec<u32>,
     pub is_revoked: bool,
-    token_hash: Option<Digest>,
-    /// The public key to which contact details are encrypted for a coordinator.
-    contact_key: Option<Digest>,
+    /// The hash of a volunteer's token, or of a staff link from before there were credentials.
+    pub(crate) token_hash: Option<Digest>,
+    /// The public key to which contact details are encrypted for a coordinator or a caller.
+    pub(crate) contact_key: Option<Digest>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) credentials: Vec<Credential>,
+    /// The [key](Election::region_key) of a caller's region.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) region: Option<String>,
+}
+
+impl Person {
+    /// Returns whether this person looks after a station's volunteers.
+    pub(crate) fn covers(&self, station: u32, election: &Election) -> bool {
+        self.role == Role::Coordinator
+            || (self.role == Role::Caller && self.region.as_deref() == election.region_key(station))
+    }
+
+    pub(crate) fn has_access(&self, now_ms: u64) -> bool {
+        self.token_hash.is_some() || self.credentials.iter().any(|one| one.is_valid(now_ms))
+    }
+
+    /// Comparing hashes reveals nothing about a token through timing.
+    fn holds(&self, hash: Digest, now_ms: u64) -> bool {
+        let has_credential = self.credentials.iter().any(|one| one.hash == hash && one.is_valid(now_ms));
+        !self.is_revoked && (self.token_hash == Some(hash) || has_credential)
+    }
+
+    fn revoke(&mut self) {
+        self.is_revoked = true;
+        self.token_hash = None;
+        self.contact_key = None;
+        self.credentials.clear();
+    }
+}
+
+/// The contact details and notes that a coordinator passes on to a new reader.
+#[derive(Default)]
+struct Handover {
+    contacts: Contacts,
+    notes: BTreeMap<u32, String>,
 }
 
 /// A person who is to get a link. The name and phone number may be empty.
@@ -55,12 +96,14 @@ pub struct Invitee {
     pub name: String,
     pub phone: String,
     pub stations: Vec<u32>,
+    /// The name of a caller's region. Other roles ignore it.
+    pub region: String,
 }
 
 impl Invitee {
     #[must_use]
     pub const fn new(role: Role) -> Self {
-        Self { role, name: String::new(), phone: String::new(), stations: Vec::new() }
+        Self { role, name: String::new(), phone: String::new(), stations: Vec::new(), region: String::new() }
     }
 }
 
@@ -83,17 +126,6 @@ pub struct Invitation {
     pub person: u32,
     pub token: String,
     pub link: String,
-}
-
-/// The outcome of [`Inbox::erase`].
-#[derive(Debug, Clone, Copy, Serialize)]
-pub struct ErasureReport {
-    /// The number of unmasked originals and unused photographs that were erased.
-    pub photographs: usize,
-    /// The number of volunteers' links that were erased.
-    pub links: usize,
-    /// The number of copies whose photographs remain although no typist has checked them for faces and names.
-    pub unchecked_copies: usize,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -125,7 +157,7 @@ impl People {
 impl Inbox {
     /// Makes a link for each person, or for nobody if one of them is invalid.
     ///
-    /// A new coordinator can read the earlier contact details only if `by_token` is the link of a coordinator who can.
+    /// A new reader gets the earlier contact details only if `by_token` belongs to a coordinator who can read them.
     pub fn invite(&self, invitees: &[Invitee], by_token: Option<&str>) -> Result<Vec<Invitation>, InboxError> {
         for invitee in invitees {
             invitee.stations.iter().try_for_each(|station| self.election().check_unit(*station, 1))?;
@@ -133,8 +165,8 @@ impl Inbox {
                 return Err(InboxError::ContactTooLong);
             }
         }
-        let is_for_coordinator = invitees.iter().any(|invitee| invitee.role == Role::Coordinator);
-        let earlier = by_token.filter(|_| is_for_coordinator).map(|token| self.read_contacts(token)).transpose()?;
+        let has_reader = invitees.iter().any(|invitee| matches!(invitee.role, Role::Coordinator | Role::Caller));
+        let mut handover = self.read_handover(by_token.filter(|_| has_reader))?;
         self.change_people(|people| {
             if people.0.len() + invitees.len() > PEOPLE_MAX {
                 return Err(InboxError::TooManyPeople { max: PEOPLE_MAX });
@@ -142,27 +174,100 @@ impl Inbox {
             let first = people.0.len() as u32 + 1;
             let mut invitations = Vec::new();
             let mut added = Contacts::new();
-            for (id, Invitee { role, name, phone, stations }) in (first..).zip(invitees.iter().cloned()) {
-                let token = hex::encode(random_bytes::<16>(&*self.platform().entropy));
-                let contact_key = (role == Role::Coordinator).then(|| *contacts::derive_key(&token).public());
-                let token_hash = Some(hash_token(&token));
-                people.0.push(Person { id, role, stations, is_revoked: false, token_hash, contact_key });
+            for (id, Invitee { role, name, phone, stations, region }) in (first..).zip(invitees.iter().cloned()) {
+                let region = if role == Role::Caller { self.election().find_region(&region)? } else { None };
+                let mut person = Person {
+                    id,
+                    role,
+                    stations,
+                    region,
+                    is_revoked: false,
+                    token_hash: None,
+                    contact_key: None,
+                    credentials: Vec::new(),
+                };
+                invitations.push(self.make_link(&mut person)?);
+                people.0.push(person);
                 if !name.is_empty() || !phone.is_empty() {
                     added.insert(id, Contact { name, phone });
                 }
-                let path = match role {
-                    Role::Volunteer => crate::phone::link_path(&token),
-                    Role::Typist | Role::Coordinator => crate::pages::link_path(&token),
-                };
-                invitations.push(Invitation { person: id, token, link: self.url() + &path });
             }
-            let all: Contacts = earlier.into_iter().flatten().chain(added.clone()).collect();
+            handover.contacts.extend(added.clone());
             for reader in &people.0 {
-                if let Some(key) = &reader.contact_key {
-                    self.write_contacts(reader.id, key, first, if reader.id < first { &added } else { &all })?;
+                if reader.id < first {
+                    self.write_contacts(reader, people, first, &added)?;
+                } else {
+                    self.hand_over(reader, people, &handover)?;
                 }
             }
             Ok(invitations)
+        })
+    }
+
+    /// Gives a person a new link, and ends their old link, sessions and code. They keep their number, so a typist still
+    /// cannot confirm their own work. `by_token` is as for [`invite`](Self::invite).
+    pub fn renew(&self, person: u32, by_token: Option<&str>) -> Result<(Invitee, Invitation), InboxError> {
+        let handover = self.read_handover(by_token)?;
+        self.change_people(|people| {
+            let holder = people.0.iter_mut().find(|holder| holder.id == person && !holder.is_revoked);
+            let holder = holder.ok_or(InboxError::UnknownPerson { person })?;
+            let invitation = self.make_link(holder)?;
+            let holder = holder.clone();
+            self.hand_over(&holder, people, &handover)?;
+            let Contact { name, phone } = handover.contacts.get(&person).cloned().unwrap_or_default();
+            Ok((Invitee { name, phone, stations: holder.stations, ..Invitee::new(holder.role) }, invitation))
+        })
+    }
+
+    fn make_link(&self, person: &mut Person) -> Result<Invitation, InboxError> {
+        if person.role == Role::Volunteer {
+            let token = self.draw_token();
+            person.token_hash = Some(hash_token(&token));
+            return Ok(Invitation {
+                person: person.id,
+                link: self.url() + crate::phone::link_path(&token).as_str(),
+                token,
+            });
+        }
+        let secret = Zeroizing::new(self.draw_token().into_bytes());
+        let (token, credential) = self.issue(CredentialKind::Link, &secret)?;
+        person.token_hash = None;
+        person.credentials = vec![credential];
+        person.contact_key = (person.role != Role::Typist).then(|| *contacts::derive_key(&secret).public());
+        Ok(Invitation { person: person.id, link: self.url() + crate::pages::link_path(&token).as_str(), token })
+    }
+
+    fn read_handover(&self, token: Option<&str>) -> Result<Handover, InboxError> {
+        let Some(token) = token else { return Ok(Handover::default()) };
+        Ok(Handover { contacts: self.read_contacts(token)?, notes: self.read_notes(token)? })
+    }
+
+    fn hand_over(&self, reader: &Person, people: &People, handover: &Handover) -> Result<(), InboxError> {
+        if reader.contact_key.is_none() {
+            return Ok(());
+        }
+        erase_files(self.disk(), &self.folder().join(CONTACTS_FOLDER), |name| {
+            contacts::is_for_reader(name, reader.id)
+        })?;
+        self.write_contacts(reader, people, 1, &handover.contacts)?;
+        Ok(handover.notes.iter().try_for_each(|(station, note)| self.write_note(reader, *station, note))?)
+    }
+
+    /// Takes over the people of an inbox with other lists or of an earlier round, with their links and contact details.
+    /// Returns the volunteers' stations that this election lacks.
+    pub fn adopt_people(&self, from: &Self) -> Result<BTreeSet<u32>, InboxError> {
+        let earlier = from.read(|state| state.people.0.clone())?;
+        self.change_people(|people| {
+            if !people.0.is_empty() {
+                return Err(InboxError::NotEmpty { folder: self.folder().display().to_string() });
+            }
+            self.copy_contacts(from)?;
+            people.0 = earlier;
+            let stations = people.0.iter().flat_map(|person| &person.stations).copied();
+            let lost: BTreeSet<u32> =
+                stations.filter(|one| self.election().definition().station(*one).is_none()).collect();
+            people.0.iter_mut().for_each(|person| person.stations.retain(|station| !lost.contains(station)));
+            Ok(lost)
         })
     }
 
@@ -202,11 +307,11 @@ impl Inbox {
         Err(InboxError::MaybeInvited { stations })
     }
 
-    /// Returns the holder of a valid link.
+    /// Returns the holder of a valid link, session or sign-in code.
     pub(crate) fn find_link(&self, token: &str) -> Result<Person, InboxError> {
-        // Comparing hashes reveals nothing about a token through timing.
-        let hash = Some(hash_token(token));
-        let is_holder = |person: &&Person| person.token_hash == hash && !person.is_revoked;
+        let hash = hash_token(token);
+        let now_ms = self.now_ms();
+        let is_holder = |person: &&Person| person.holds(hash, now_ms);
         self.read(|state| state.people.0.iter().find(is_holder).cloned())?.ok_or(InboxError::Link)
     }
 
@@ -215,9 +320,7 @@ impl Inbox {
         self.change_people(|people| {
             let holder = people.0.iter_mut().find(|holder| holder.id == person);
             let holder = holder.ok_or(InboxError::UnknownPerson { person })?;
-            holder.is_revoked = true;
-            holder.token_hash = None;
-            holder.contact_key = None;
+            holder.revoke();
             Ok(())
         })?;
         // Otherwise a coordinator's leaked link would still decrypt a seized disk.
@@ -225,25 +328,29 @@ impl Inbox {
         Ok(())
     }
 
-    /// Erases all names and phone numbers, and every photograph that is not the current version of a copy.
-    ///
-    /// With `links`, it also erases the volunteers' links and stations, so that a link found on a phone can no longer
-    /// be tied to a copy. Copies that are still waiting on phones can then not be delivered.
-    pub fn erase(&self, links: bool) -> Result<ErasureReport, InboxError> {
-        // This comes first and needs no lock, because it may be urgent.
-        contacts::erase_contacts(self.disk(), self.folder())?;
-        let links = if links { self.change_people(|people| Ok(erase_volunteers(people)))? } else { 0 };
-        self.write(|transaction| {
-            transaction.record(Event::OriginalsErased)?;
-            // The masks must be durable before the originals go.
-            self.journal().sync(self.disk())?;
-            let copies = transaction.state.copies.all();
-            let kept: BTreeSet<String> = copies.iter().flat_map(|copy| &copy.images).map(Digest::to_string).collect();
-            let photographs =
-                erase_files(self.disk(), &self.folder().join(IMAGES_FOLDER), |name| !kept.contains(name))?;
-            self.remove_unfinished_uploads()?;
-            let unchecked = copies.iter().filter(|copy| copy.entries.iter().all(|entry| entry.by == copy.volunteer));
-            Ok(ErasureReport { photographs, links, unchecked_copies: unchecked.count() })
+    /// Revokes every link and forgets everybody's stations. Returns the number of links that were not revoked yet.
+    pub(crate) fn erase_links(&self) -> Result<usize, InboxError> {
+        self.change_people(|people| {
+            let count = people.0.iter().filter(|person| !person.is_revoked).count();
+            for person in &mut people.0 {
+                person.revoke();
+                person.stations.clear();
+                person.region = None;
+            }
+            Ok(count)
+        })
+    }
+
+    /// Changes a token's holder. The token is checked under the lock, so two requests cannot both use it up.
+    pub(crate) fn change_holder<T>(
+        &self,
+        token: &str,
+        change: impl FnOnce(&mut Person) -> Result<T, InboxError>,
+    ) -> Result<T, InboxError> {
+        let hash = hash_token(token);
+        let now_ms = self.now_ms();
+        self.change_people(|people| {
+            change(people.0.iter_mut().find(|one| one.holds(hash, now_ms)).ok_or(InboxError::Link)?)
         })
     }
 
@@ -251,6 +358,7 @@ impl Inbox {
         self.write(|transaction| {
             // The file is newer than the state if a process crashed before it could record its change.
             let mut people = People::load(self.disk(), self.folder())?;
+            people.0.iter_mut().for_each(|person| person.credentials.retain(|one| one.is_valid(self.now_ms())));
             let changed = change(&mut people)?;
             people.save(self.disk(), self.folder())?;
             transaction.record(Event::PeopleChanged)?;
@@ -259,22 +367,11 @@ impl Inbox {
     }
 }
 
-/// Returns the number of links that were still valid.
-fn erase_volunteers(people: &mut People) -> usize {
-    let mut erased = 0;
-    for person in people.0.iter_mut().filter(|person| person.role == Role::Volunteer) {
-        erased += usize::from(person.token_hash.take().is_some());
-        person.is_revoked = true;
-        person.stations.clear();
-    }
-    erased
-}
-
 /// Joins a name and a phone number for comparison, ignoring case, spaces and punctuation.
 fn normalise_contact(name: &str, phone: &str) -> String {
     name.chars().chain(phone.chars()).filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
-fn hash_token(token: &str) -> Digest {
+pub(crate) fn hash_token(token: &str) -> Digest {
     Digest(blake3::derive_key("tamga 2026-12 inbox link", token.as_bytes()))
 }

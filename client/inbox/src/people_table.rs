@@ -10,7 +10,7 @@ use tamga_tables::read::{
 
 pub const PEOPLE_TABLE_BYTES_MAX: usize = 4 << 20;
 
-const COLUMNS: [Column<'static>; 6] = [
+const COLUMNS: [Column<'static>; 7] = [
     Column::optional("station", STATION_HEADINGS),
     Column::optional("role", &["Роль", "Ролу", "Role"]),
     Column::optional(
@@ -36,16 +36,19 @@ const COLUMNS: [Column<'static>; 6] = [
         ],
     ),
     Column::optional("given name", &["Имя", "Имя, отчество", "Аты", "First name", "Given name"]),
+    Column::optional("region", &["Область", "Регион", "Облус", "Region"]),
 ];
 const STATION: usize = 0;
 const ROLE: usize = 1;
 const PHONE: usize = 2;
+const REGION: usize = 6;
 const NAME_PARTS: [usize; 3] = [3, 4, 5];
 
-const ROLES: [(Role, &[&str]); 3] = [
+const ROLES: [(Role, &[&str]); 4] = [
     (Role::Volunteer, &["волонт*", "наблюдател*", "ыктыярчы", "байкоочу", "volunteer", "observer"]),
     (Role::Typist, &["оператор*", "typist", "operator"]),
     (Role::Coordinator, &["координатор*", "coordinator"]),
+    (Role::Caller, &["диспетчер*", "обзвон*", "caller"]),
 ];
 /// Words in the heading of an unread column that may hold stations or roles.
 const SIGNIFICANT: &[&str] = &["уик*", "шук*", "участ*", "station*", "precinct*", "роль", "role*"];
@@ -115,7 +118,7 @@ fn read_row(row: &Record, election: &Election) -> Result<Invitee, PeopleTableErr
     if name.len().max(phone.len()) > CONTACT_BYTES_MAX {
         return Err(PeopleTableError::TooLong { line });
     }
-    Ok(Invitee { role, name, phone, stations })
+    Ok(Invitee { role, name, phone, stations, region: row.text(REGION).to_owned() })
 }
 
 /// Parses a list of the election's stations, separated by commas or semicolons.

@@ -1,11 +1,12 @@
-//! The coordinator's figures: coverage, the running total, the sample's estimate, and whom to call.
+//! The coordinator's figures: coverage, the running total and the sample's estimate.
 
 use crate::inbox::State;
-use crate::{CopyStatus, Election, Inbox, InboxError, Role, SetAsideReason};
+use crate::ledger::LedgerView;
+use crate::{CopyStatus, Election, Inbox, InboxError};
 use serde::Serialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use tamga_ledger::kinds::Station;
-use tamga_ledger::parallel::{Z_95, estimate_ratio};
+use tamga_ledger::parallel::{Z_95, count_overtakes_estimate, estimate_ratio, sample_supports_estimate};
 
 /// The number of protocols at each stage. A station has one protocol for each unit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
@@ -14,6 +15,8 @@ pub struct Coverage {
     /// Protocols with at least one copy that has not been set aside.
     pub received: usize,
     pub confirmed: usize,
+    /// Protocols that are not confirmed here, but that a partner has filed.
+    pub from_partners: usize,
 }
 
 /// The state of the count.
@@ -28,6 +31,10 @@ pub struct Progress {
     pub typing: usize,
     /// The number of copies whose entries differ.
     pub disputed: usize,
+    /// The number of confirmed copies whose photographs still need somebody's check.
+    pub unchecked: usize,
+    /// The number of copies that were made before their station opened. They are in no other figure.
+    pub rehearsals: usize,
     /// The confirmed copies that contradict another copy of the same protocol. They are not in the totals.
     pub conflicts: Vec<u32>,
     /// The confirmed copies that violate a hard control relation. They are not in the totals.
@@ -45,7 +52,7 @@ pub struct RunningTotal {
     pub protocols: usize,
     /// The votes for each candidate and against all, followed by the invalid ballots.
     pub votes: Vec<u64>,
-    /// Present if a sample was drawn in advance, and at least two of its stations here are complete.
+    /// Present while a sample that was drawn in advance supports it, and the count has not overtaken it.
     pub estimate: Option<Estimate>,
 }
 
@@ -62,17 +69,6 @@ pub struct Estimate {
     pub margins: Vec<f64>,
 }
 
-/// A protocol that the inbox lacks, with the people who can get it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Call {
-    pub(crate) station: u32,
-    pub(crate) unit: u32,
-    pub(crate) is_sampled: bool,
-    /// Why the last copy was set aside, if there was one.
-    pub(crate) reason: Option<SetAsideReason>,
-    pub(crate) people: BTreeSet<u32>,
-}
-
 /// The stations of one constituency, while they are being added up.
 #[derive(Default)]
 struct Tally {
@@ -81,70 +77,58 @@ struct Tally {
     drawn: usize,
     /// The votes of each complete station in the sample.
     sampled: Vec<Vec<u64>>,
+    /// The votes of all complete stations, including the partners'.
+    joint: Vec<u64>,
+    /// The most ballots that the other stations can have.
+    uncounted: u64,
 }
 
 impl Inbox {
     pub fn progress(&self) -> Result<Progress, InboxError> {
-        self.read(|state| Progress::new(state, self.election()))
-    }
-
-    /// Lists the missing protocols that are in the sample or that somebody can be asked for. The sample comes first.
-    pub(crate) fn list_calls(&self) -> Result<Vec<Call>, InboxError> {
-        self.read(|state| {
-            let mut volunteers: BTreeMap<u32, BTreeSet<u32>> = BTreeMap::new();
-            for person in state.people.all().iter().filter(|one| one.role == Role::Volunteer && !one.is_revoked) {
-                person
-                    .stations
-                    .iter()
-                    .for_each(|station| _ = volunteers.entry(*station).or_default().insert(person.id));
-            }
-            let mut calls = Vec::new();
-            for id in self.election().definition().units() {
-                let copies = state.copies.for_unit(id.station, id.unit);
-                if copies.clone().any(|copy| copy.set_aside.is_none()) {
-                    continue;
-                }
-                let mut people = volunteers.get(&id.station).cloned().unwrap_or_default();
-                let senders = copies.clone().map(|copy| copy.volunteer);
-                people.extend(senders.filter(|sender| state.people.require_active(*sender).is_ok()));
-                let reason = copies.max_by_key(|copy| copy.id).and_then(|copy| copy.set_aside).map(|(_, why)| why);
-                let is_sampled = state.is_sampled(id.station);
-                if is_sampled || !people.is_empty() {
-                    calls.push(Call { station: id.station, unit: id.unit, is_sampled, reason, people });
-                }
-            }
-            calls.sort_by_key(|call| (!call.is_sampled, call.reason.is_none()));
-            calls
-        })
+        let view = LedgerView::read(self);
+        self.read(|state| Progress::new(state, self.election(), &view))
     }
 }
 
 impl Progress {
-    fn new(state: &State, election: &Election) -> Self {
+    fn new(state: &State, election: &Election, view: &LedgerView) -> Self {
         let mut progress = Self { sample: state.sample.as_ref().map(|_| Coverage::default()), ..Self::default() };
         for copy in state.copies.all() {
+            progress.unchecked += usize::from(state.copies.needs_check(copy));
             match state.copies.status(copy) {
+                _ if copy.is_rehearsal => progress.rehearsals += 1,
                 CopyStatus::Typing => progress.typing += 1,
                 CopyStatus::Disputed => progress.disputed += 1,
                 CopyStatus::Conflict => progress.conflicts.push(copy.id),
-                CopyStatus::Confirmed | CopyStatus::Repeat | CopyStatus::SetAside(_) => {}
+                CopyStatus::Confirmed | CopyStatus::Repeat | CopyStatus::SetAside(_) | CopyStatus::Rehearsal => {}
             }
         }
         let mut tallies: BTreeMap<u32, Tally> = BTreeMap::new();
         for station in election.definition().stations().values() {
-            let protocols = progress.add_station(state, election, station);
+            let protocols = progress.add_station(state, election, view, station);
             let Some(ballot) = election.ballot(station.number) else { continue };
             let tally = tallies.entry(ballot.number).or_default();
             let sum = |position| protocols.iter().filter_map(|counts| counts.get(position)).sum();
             let votes: Vec<u64> = (0..ballot.positions()).map(sum).collect();
             tally.total.votes.resize(votes.len(), 0);
+            tally.joint.resize(votes.len(), 0);
             tally.total.votes.iter_mut().zip(&votes).for_each(|(total, votes)| *total += votes);
             tally.total.counted += protocols.len();
             tally.total.protocols += station.units.len();
             tally.stations += 1;
-            if state.is_sampled(station.number) {
+            // The estimate is the coalition's, so the ledger's counts come before the inbox's own.
+            let joint = view.counts.get(&station.number).filter(|counts| counts.len() == votes.len()).cloned();
+            let is_complete = protocols.len() == station.units.len() && !view.disputed.contains(&station.number);
+            let counts = joint.or_else(|| is_complete.then_some(votes));
+            match &counts {
+                Some(counts) => {
+                    tally.joint.iter_mut().zip(counts).for_each(|(sum, count)| *sum = sum.saturating_add(*count))
+                }
+                None => tally.uncounted = tally.uncounted.saturating_add(election.ceiling(station.number)),
+            }
+            if state.is_sampled(station.number) && !view.has_other_sample {
                 tally.drawn += 1;
-                tally.sampled.extend((protocols.len() == station.units.len()).then_some(votes));
+                tally.sampled.extend(counts);
             }
         }
         let finish = |(constituency, tally): (u32, Tally)| RunningTotal {
@@ -157,7 +141,13 @@ impl Progress {
     }
 
     /// Adds a station to the coverage, and returns the vote counts of each of its usable protocols.
-    fn add_station(&mut self, state: &State, election: &Election, station: &Station) -> Vec<Vec<u64>> {
+    fn add_station(
+        &mut self,
+        state: &State,
+        election: &Election,
+        view: &LedgerView,
+        station: &Station,
+    ) -> Vec<Vec<u64>> {
         let number = station.number;
         let region = election.definition().region_of(number).map(|region| region.number);
         let mut protocols = Vec::new();
@@ -170,6 +160,7 @@ impl Progress {
                 coverage.total += 1;
                 coverage.received += usize::from(is_received);
                 coverage.confirmed += usize::from(used.is_some());
+                coverage.from_partners += usize::from(used.is_none() && view.from_partners.contains(&number));
             }
             match used.and_then(|copy| Some((copy.id, copy.figures()?))) {
                 Some((id, figures)) if election.is_impossible(number, figures) => self.impossible.push(id),
@@ -183,6 +174,9 @@ impl Progress {
 
 impl Tally {
     fn estimate(&self) -> Option<Estimate> {
+        if !sample_supports_estimate(self.sampled.len(), self.drawn) {
+            return None;
+        }
         let ballots: Vec<u64> = self.sampled.iter().map(|votes| votes.iter().sum()).collect();
         let fraction = self.sampled.len() as f64 / self.stations as f64;
         let estimate = |position: usize| {
@@ -191,7 +185,13 @@ impl Tally {
             Some((share, Z_95 * variance?.sqrt()))
         };
         let estimates: Option<Vec<_>> = (0..self.total.votes.len()).map(estimate).collect();
-        let (shares, margins) = estimates?.into_iter().unzip();
+        let estimates = estimates?;
+        let to_hundredths =
+            |(share, margin): &(f64, f64)| ((share * 1e4).round() as u32, Some((margin * 1e4).ceil() as u32));
+        if count_overtakes_estimate(&self.joint, self.uncounted, &Vec::from_iter(estimates.iter().map(to_hundredths))) {
+            return None;
+        }
+        let (shares, margins) = estimates.into_iter().unzip();
         Some(Estimate { stations: self.sampled.len(), drawn: self.drawn, shares, margins })
     }
 }

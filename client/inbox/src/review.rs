@@ -9,8 +9,8 @@ use tamga_ledger::ids::Digest;
 /// The maximum number of photographs in one copy.
 pub(crate) const IMAGES_MAX: usize = 4;
 /// The maximum number of copies from one link, which limits the harm that a leaked link can do.
-const COPIES_PER_LINK_MAX: usize = 200;
-const SUBMISSION_ID_BYTES_MAX: usize = 64;
+pub(crate) const COPIES_PER_LINK_MAX: usize = 200;
+pub(crate) const SUBMISSION_ID_BYTES_MAX: usize = 64;
 /// How long a copy is kept from the other typists after it was given to one.
 const ASSIGNMENT_MS: u64 = 10 * 60_000;
 
@@ -19,13 +19,20 @@ impl Inbox {
     ///
     /// Figures that violate the form's control relations are accepted, because the paper itself may be wrong.
     pub fn accept(&self, person: u32, submission: Submission) -> Result<u32, InboxError> {
+        self.accept_aged(person, submission, 0)
+    }
+
+    /// Accepts a copy that has been on the phone for `age_ms`. A trial stays a rehearsal, however late it arrives.
+    pub(crate) fn accept_aged(&self, person: u32, submission: Submission, age_ms: u64) -> Result<u32, InboxError> {
+        let made_ms = self.now_ms().saturating_sub(age_ms);
+        let at_ms = if made_ms < self.election().opens_ms(submission.station) { made_ms } else { self.now_ms() };
         self.write(|transaction| {
             if let Some(copy) = self.check_against(transaction.state, person, &submission)? {
                 return Ok(copy);
             }
             submission.images.iter().try_for_each(|image| self.require_image(image))?;
             let layout = self.election().fingerprint_layout(submission.station);
-            transaction.record(Event::Received { volunteer: person, at_ms: self.now_ms(), layout, submission })?;
+            transaction.record(Event::Received { volunteer: person, at_ms, layout, submission })?;
             Ok(transaction.state.copies.all().len() as u32)
         })
     }
@@ -80,8 +87,8 @@ impl Inbox {
         Ok(copies)
     }
 
-    /// Replaces a photograph with its masked version, which must be stored already. Once a copy is confirmed, only a
-    /// coordinator may do this.
+    /// Replaces a photograph with its masked version, which must be stored already. Two people must then check the
+    /// photographs again.
     pub(crate) fn replace_image(&self, by: u32, copy: u32, old: Digest, masked: Digest) -> Result<(), InboxError> {
         self.write(|transaction| {
             let current = transaction.state.copies.get(copy).ok_or(InboxError::UnknownCopy { copy })?;
@@ -89,10 +96,7 @@ impl Inbox {
             if is_done {
                 return Ok(());
             }
-            // Otherwise one typist could replace the photographs of all the copies that wait to be filed.
-            let is_coordinator = transaction.state.people.get(by).is_some_and(|one| one.role == Role::Coordinator);
-            let is_closed = current.is_frozen || (current.figures().is_some() && !is_coordinator);
-            if is_closed || !current.images.contains(&old) {
+            if !may_mask(transaction.state, by, current) || !current.images.contains(&old) {
                 return Err(InboxError::Outdated);
             }
             if current.images.contains(&masked) {
@@ -103,17 +107,46 @@ impl Inbox {
         })
     }
 
-    /// Chooses the copy that a typist should work on, and keeps it from the others for a while. Stations of the sample
-    /// come first, and then the oldest copy.
+    /// Returns a copy that a person may open for masking.
+    pub(crate) fn copy_to_mask(&self, by: u32, id: u32) -> Result<ProtocolCopy, InboxError> {
+        let copy = self.copy(id)?;
+        self.read(|state| may_mask(state, by, &copy))?.then_some(copy).ok_or(InboxError::Outdated)
+    }
+
+    /// Notes that a person has seen the whole of each photograph in `seen`, and found no face or name.
+    pub fn check_images(&self, by: u32, seen: &ProtocolCopy) -> Result<(), InboxError> {
+        self.write(|transaction| {
+            let current = transaction.state.copies.get(seen.id).filter(|current| current.images == seen.images);
+            if current.ok_or(InboxError::Outdated)?.checked_by.contains(&by) {
+                return Ok(());
+            }
+            transaction.state.assignments.remove(&by);
+            transaction.change(seen.id, Change::Checked { by })
+        })
+    }
+
+    /// Chooses the copy that a typist should type. Rehearsals leave the queue when their station opens.
     pub(crate) fn assign_copy(&self, typist: u32) -> Result<Option<u32>, InboxError> {
+        self.assign(typist, |copies, copy| {
+            let is_obsolete = copy.is_rehearsal && self.now_ms() >= self.election().opens_ms(copy.station);
+            needs_entry(copies.status(copy)) && copy.accepts_typist(typist) && !is_obsolete && !copy.images.is_empty()
+        })
+    }
+
+    /// Chooses the copy whose photographs a typist should check.
+    pub(crate) fn assign_check(&self, typist: u32) -> Result<Option<u32>, InboxError> {
+        self.assign(typist, |copies, copy| copies.needs_check(copy) && !copy.checked_by.contains(&typist))
+    }
+
+    /// Chooses a copy, and keeps it from the other typists for a while. The sample comes first, and then the oldest.
+    fn assign(&self, typist: u32, is_open: impl Fn(&Copies, &ProtocolCopy) -> bool) -> Result<Option<u32>, InboxError> {
         let now_ms = self.now_ms();
         self.read(|state| {
             let own = state.assignments.remove(&typist).map(|(copy, _)| copy);
             state.assignments.retain(|_, (_, since_ms)| now_ms.abs_diff(*since_ms) < ASSIGNMENT_MS);
             let taken: BTreeSet<u32> = state.assignments.values().map(|(copy, _)| *copy).collect();
-            let open = state.copies.all().iter().filter(|copy| {
-                needs_entry(state.copies.status(copy)) && copy.accepts_typist(typist) && !taken.contains(&copy.id)
-            });
+            let open =
+                state.copies.all().iter().filter(|copy| is_open(&state.copies, copy) && !taken.contains(&copy.id));
             let next = open.min_by_key(|copy| (Some(copy.id) != own, !state.is_sampled(copy.station), copy.id))?.id;
             state.assignments.insert(typist, (next, now_ms));
             Some(next)
@@ -144,7 +177,7 @@ impl Inbox {
         })
     }
 
-    /// Takes a copy out of use. This does not recall it from a ledger.
+    /// Takes a copy out of use. The next filing pass withdraws it, and takes its photographs down.
     pub(crate) fn set_aside(&self, by: u32, copy: &ProtocolCopy, reason: SetAsideReason) -> Result<(), InboxError> {
         self.decide(copy, |_, _| Ok(Change::SetAside { by, reason }))
     }
@@ -152,6 +185,7 @@ impl Inbox {
     /// Restores a copy that was set aside. For any other copy, undoes the typists' entries, moves and masks.
     pub(crate) fn reopen(&self, by: u32, copy: &ProtocolCopy) -> Result<(), InboxError> {
         self.decide(copy, |current, _| match current.set_aside {
+            _ if current.images.is_empty() => Err(InboxError::MissingImage),
             Some(_) => Ok(Change::Restored { by }),
             None if current.is_frozen => Err(InboxError::Outdated),
             None => Ok(Change::Reset { by }),
@@ -184,7 +218,7 @@ impl Inbox {
         Ok(confirmed)
     }
 
-    /// Ends the masking and retyping of copies that are about to be filed. Returns those that are still in use.
+    /// Ends the retyping of copies that are about to be filed. Returns those that are still in use.
     pub(crate) fn freeze(&self, copies: &[u32]) -> Result<Vec<ProtocolCopy>, InboxError> {
         self.write(|transaction| {
             let mut frozen = Vec::new();
@@ -202,6 +236,10 @@ impl Inbox {
         })
     }
 
+    pub(crate) fn mark_secured(&self, copies: &[u32]) -> Result<(), InboxError> {
+        self.write(|transaction| copies.iter().try_for_each(|copy| transaction.change(*copy, Change::Secured)))
+    }
+
     /// Notes the record in which each copy was filed on a ledger.
     pub(crate) fn mark_filed(&self, ledger: &str, copies: &[(u32, String)]) -> Result<(), InboxError> {
         self.write(|transaction| {
@@ -214,6 +252,13 @@ impl Inbox {
 
 pub(crate) const fn needs_entry(status: CopyStatus) -> bool {
     matches!(status, CopyStatus::Typing | CopyStatus::Disputed)
+}
+
+/// A typist masks only what waits for an entry or a check. Otherwise one typist could take down every published
+/// photograph, or look through those that nobody will ever mask.
+fn may_mask(state: &State, by: u32, copy: &ProtocolCopy) -> bool {
+    let is_coordinator = state.people.get(by).is_some_and(|one| one.role == Role::Coordinator);
+    is_coordinator || needs_entry(state.copies.status(copy)) || state.copies.needs_check(copy)
 }
 
 fn with_status(copies: &Copies, copy: &ProtocolCopy) -> (ProtocolCopy, CopyStatus) {

@@ -1,6 +1,7 @@
 //! Writes an election's files from a table of candidates and a table of stations.
 //!
 //! One constituency with one seat makes a presidential election, and anything else a parliamentary one.
+//! The rules and the law come from the built-in definition of such an election.
 
 use crate::InboxError;
 use crate::inbox::{MAIN_FILE, read_plan};
@@ -8,10 +9,18 @@ use std::io;
 use tamga_author::election::import::{
     CONSTITUENCIES_FILE, DefinitionFiles, STATIONS_FILE, TERRITORIES_FILE, known_constituencies, with_list,
 };
+use tamga_author::election::shipped_election;
+use tamga_ledger::tally::counting::{Rule, RuleError};
 use tamga_platform::calendar::{BishkekTime, parse_utc};
-use toml_edit::{DocumentMut, InlineTable, Item, value};
+use tamga_web::language_code;
+use tamga_words::Language;
+use toml_edit::{DocumentMut, InlineTable, Item, Table, value};
 
 const FORM_FILE: &str = "form.toml";
+const PRESIDENTIAL: &str = "kg-2027-president-v5";
+const PARLIAMENTARY: &str = "kg-2025-parliament-v5";
+/// The rules version of new counts.
+pub(crate) const RULES_VERSION: i64 = 6;
 /// Every station on Earth closes within this time after the start of election day.
 const VOTING_MS_MAX: u64 = 3 * 86_400_000;
 
@@ -19,6 +28,7 @@ const VOTING_MS_MAX: u64 = 3 * 86_400_000;
 #[derive(Debug)]
 pub struct ElectionTemplate {
     files: DefinitionFiles,
+    counting: Option<Table>,
 }
 
 impl ElectionTemplate {
@@ -27,7 +37,10 @@ impl ElectionTemplate {
     pub fn new(form: Option<&str>) -> Self {
         let main = (MAIN_FILE, include_str!("../data/election.toml"));
         let form = (FORM_FILE, form.unwrap_or(include_str!("../data/form.toml")));
-        Self { files: [main, form].into_iter().map(|(name, text)| (name.to_owned(), text.to_owned())).collect() }
+        Self {
+            files: [main, form].into_iter().map(|(name, text)| (name.to_owned(), text.to_owned())).collect(),
+            counting: None,
+        }
     }
 
     #[must_use]
@@ -46,6 +59,16 @@ impl ElectionTemplate {
         territories.map_or(Ok(()), |list| self.set_list("territory", TERRITORIES_FILE, list))
     }
 
+    /// Decides the election by a counting rule, in place of the Kyrgyz law.
+    pub fn set_counting_rule(&mut self, rule: &str, parameters: &[(String, String)]) -> Result<(), RuleError> {
+        let parameters: Vec<_> =
+            parameters.iter().map(|(name, text)| (name.replace('_', "-"), text.as_str())).collect();
+        let pairs = parameters.iter().map(|(name, text)| (name.as_str(), *text));
+        Rule::parse(rule, pairs.clone())?;
+        self.counting = Some([("rule", rule)].into_iter().chain(pairs).collect());
+        Ok(())
+    }
+
     fn set_list(&mut self, key: &str, file: &str, list: String) -> Result<(), InboxError> {
         Ok(with_list(&mut self.files, MAIN_FILE, (key, file, list)).map_err(io::Error::other)?)
     }
@@ -55,19 +78,20 @@ impl ElectionTemplate {
     pub fn finish(mut self, day: &str, title: Option<&str>) -> Result<DefinitionFiles, InboxError> {
         let mut main = parse(&self.files[MAIN_FILE])?;
         let seats: Vec<u32> = known_constituencies(&self.files).values().map(|(seats, _)| *seats).collect();
-        if seats != [1] {
-            let parliament = parse(include_str!("../data/parliament.toml"))?;
-            main["title"] = parliament["title"].clone();
-            for section in ["rules", "law"] {
-                for (key, item) in parliament[section].as_table().into_iter().flatten() {
-                    main[section][key] = item.clone();
-                }
-            }
+        copy_law(
+            if seats.len() == 1 && (seats == [1] || self.counting.is_some()) { PRESIDENTIAL } else { PARLIAMENTARY },
+            &mut main,
+        )?;
+        if let Some(counting) = self.counting.take() {
+            set_title(&mut main, |language| language.say("Observers' unofficial count"));
+            apply_counting_rule(counting, &mut main);
+        } else if seats != [1] {
+            set_title(&mut main, |language| language.say("Election of deputies"));
             // The law keeps one seat in each constituency for the other sex.
             main["rules"]["same_sex_max"] = value(i64::from(seats.iter().max().map_or(0, |seats| seats.max(&1) - 1)));
         }
         if let Some(title) = title {
-            main["title"] = value(["ky", "ru", "en"].into_iter().map(|code| (code, title)).collect::<InlineTable>());
+            set_title(&mut main, |_| title);
         }
         main["day"] = parse_item(day)?;
         main["decree"]["date"] = value(day);
@@ -84,6 +108,48 @@ impl ElectionTemplate {
         main["embargo"] = parse_item(&format!("{}T{}+06:00", time.date(), time.hour_minute_second()))?;
         self.files.insert(MAIN_FILE.to_owned(), main.to_string());
         Ok(())
+    }
+}
+
+fn set_title<'a>(main: &mut DocumentMut, title: impl Fn(Language) -> &'a str) {
+    main["title"] = value(InlineTable::from_iter(Language::ALL.map(|one| (language_code(one), title(one)))));
+}
+
+/// Copies the rules and the law of a built-in election, except where they need facts that observers lack.
+fn copy_law(code: &str, main: &mut DocumentMut) -> io::Result<()> {
+    let file = shipped_election(code).and_then(|one| one.files.iter().find(|(name, _)| *name == MAIN_FILE));
+    let shipped = parse(&String::from_utf8_lossy(file.ok_or(io::ErrorKind::NotFound)?.1))?;
+    for section in ["rules", "law"] {
+        for (key, item) in shipped[section].as_table().into_iter().flatten() {
+            let Some(setting) = item.as_value() else { continue };
+            main[section][key] = match (key, setting.as_str()) {
+                ("version", _) => continue,
+                ("ballot_design", _) => value("observers' count"),
+                // A copy is of a protocol that its station has already posted.
+                ("counts_wait_for", _) => value("own-station"),
+                // The tables have no order of registration, and only the constituencies that vote.
+                ("ties", _) => value("lot"),
+                ("one_sex", _) => value("votes"),
+                // The inbox has neither the official form's lines nor a roll.
+                (_, Some(base)) if key.ends_with("_base") && !base.ends_with("-ballots") => value("all-ballots"),
+                _ => value(setting.clone().decorated(" ", "")),
+            };
+        }
+    }
+    Ok(())
+}
+
+/// Adds a counting rule, and removes the parts of the Kyrgyz law that would change its outcome.
+fn apply_counting_rule(counting: Table, main: &mut DocumentMut) {
+    main["counting"] = Item::Table(counting);
+    main["rules"]["majority"] = value(false);
+    main["rules"]["same_sex_max"] = value(0);
+    for (key, choice) in [("against_all", "ignored"), ("cancelled_votes_max", "none"), ("share_base", "valid-ballots")]
+    {
+        main["law"][key] = value(choice);
+    }
+    if let Some(law) = main["law"].as_table_mut() {
+        law.retain(|key, _| !matches!(key, "majority_base" | "second_round" | "struck_votes"));
     }
 }
 

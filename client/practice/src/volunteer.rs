@@ -34,7 +34,7 @@ pub(crate) enum CopyStage {
 struct ServedInbox {
     inbox: Inbox,
     volunteer_link: String,
-    coordinator_link: String,
+    coordinator: u32,
     typists: [u32; 2],
 }
 
@@ -53,7 +53,12 @@ impl Observers {
     /// Returns the personal link of the volunteer or the coordinator. Starts the inbox if necessary.
     pub(crate) fn link(&self, cluster: &Cluster, role: Role) -> StepResult<String> {
         self.with_inbox(cluster, |served| {
-            Ok(if role == Role::Volunteer { &served.volunteer_link } else { &served.coordinator_link }.clone())
+            // A coordinator's link signs in only once.
+            Ok(if role == Role::Volunteer {
+                served.volunteer_link.clone()
+            } else {
+                served.inbox.renew(served.coordinator, None)?.1.link
+            })
         })
     }
 
@@ -68,7 +73,7 @@ impl Observers {
     pub(crate) fn play_typists(&self, cluster: &Cluster, counted: Option<&Station>) -> StepResult {
         let is_filing_due = self.with_inbox(cluster, |served| {
             let mut copies = served.inbox.copies()?;
-            copies.retain(|(_, status)| !matches!(status, CopyStatus::SetAside(_)));
+            copies.retain(|(copy, status)| !copy.is_rehearsal && !matches!(status, CopyStatus::SetAside(_)));
             let stages = copies.iter().map(|(copy, _)| find_stage(copy, counted.is_some()));
             *self.stage.lock() = stages.max().unwrap_or_default();
             let Some(station) = counted else { return Ok(false) };
@@ -76,6 +81,9 @@ impl Observers {
             for (copy, status) in &copies {
                 match status {
                     CopyStatus::Typing | CopyStatus::Disputed => served.check_copy(copy, station)?,
+                    CopyStatus::Confirmed if !copy.is_cleared() => {
+                        served.typists.iter().try_for_each(|typist| served.inbox.check_images(*typist, copy))?;
+                    }
                     CopyStatus::Confirmed => is_filing_due |= copy.station == SCANNER_STATION && copy.filed.is_empty(),
                     _ => {}
                 }
@@ -106,7 +114,7 @@ impl ServedInbox {
         let invitations = <[Invitation; 4]>::try_from(inbox.invite(&invitees, None)?);
         let [volunteer, coordinator, typists @ ..] = invitations.map_err(|_| "the inbox has not invited everybody")?;
         let typists = typists.map(|typist| typist.person);
-        Ok(Self { inbox, volunteer_link: volunteer.link, coordinator_link: coordinator.link, typists })
+        Ok(Self { inbox, volunteer_link: volunteer.link, coordinator: coordinator.person, typists })
     }
 
     /// Takes a copy one step further. The typists take every photograph for the protocol of `station`.

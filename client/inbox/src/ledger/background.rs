@@ -71,6 +71,15 @@ fn record_failure(inbox: &Inbox, error: &FilingError) -> Result<(), FilingError>
     Ok(ledger_file(inbox, REPORT_FILE).write_json(&report)?)
 }
 
+/// Returns whether a served inbox's last pass has failed.
+pub(crate) fn has_filing_failed(inbox: &Inbox) -> bool {
+    ledger_file(inbox, REPORT_FILE)
+        .read_json::<FilingReport>()
+        .ok()
+        .flatten()
+        .is_some_and(|last| last.failure.is_some())
+}
+
 struct FilingStatus(Inbox);
 
 impl FilingPanel for FilingStatus {

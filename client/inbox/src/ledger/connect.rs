@@ -69,7 +69,7 @@ pub fn connect(
 
 /// Signs drafts with the record key and publishes them. A node numbers them, because it knows which numbers the
 /// organisation's other drafts have taken.
-fn sign_and_publish(
+pub(super) fn sign_and_publish(
     session: &mut LedgerSession,
     record_key: &dyn Signer,
     draft: impl Fn(&RecordBuilder) -> Result<Vec<Draft>, FilingError>,
@@ -114,7 +114,7 @@ fn submit_definition(session: &mut LedgerSession, record_key: &dyn Signer) -> Re
 }
 
 /// Lists the inbox's units that do not fit the ledger, and fails if none does.
-fn check_lists(session: &LedgerSession) -> Result<Notices, FilingError> {
+pub(super) fn check_lists(session: &LedgerSession) -> Result<Notices, FilingError> {
     let election = session.inbox.election();
     let ledger = session.state.definition();
     let mut matcher = BallotMatcher::new(election.definition(), ledger);
@@ -138,10 +138,15 @@ fn check_lists(session: &LedgerSession) -> Result<Notices, FilingError> {
             language.say("The ledger uses another protocol form, so only the votes are filed.").to_owned()
         });
     }
+    if session.has_other_sample()? {
+        notices.add(None, "other-sample", |language| {
+            language.say("This inbox lacks the count's sample, so it shows no estimate. Create it with the founder's --sample-file.").to_owned()
+        });
+    }
     Ok(notices)
 }
 
-fn revoke_filing_keys(
+pub(super) fn revoke_filing_keys(
     session: &mut LedgerSession,
     organisation: &str,
     record_key: &dyn Signer,
@@ -158,7 +163,7 @@ fn revoke_filing_keys(
 }
 
 /// Returns the inbox's key for this ledger. Creates one if there is none, or if it has been revoked.
-fn prepare_key(session: &LedgerSession) -> Result<Key, FilingError> {
+pub(super) fn prepare_key(session: &LedgerSession) -> Result<Key, FilingError> {
     let platform = session.inbox.platform();
     let folder = session.folder();
     let path = folder.join(Purpose::Record.file());

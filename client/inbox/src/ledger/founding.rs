@@ -2,6 +2,8 @@
 
 use super::{FilingError, file_error, ledger_file, ledger_folder};
 use crate::Inbox;
+use crate::election::VOTERS_MAX_DEFAULT;
+use crate::template::RULES_VERSION;
 use std::collections::BTreeSet;
 use std::io;
 use tamga_author::document::DOCUMENT_BYTES_MAX;
@@ -15,8 +17,6 @@ use toml_edit::{DocumentMut, Item, Table, value};
 const MAIN_FILE: &str = "election.toml";
 const PARTS_FILE: &str = "parts.json";
 const REHEARSAL_ORIGIN: &str = "rehearsal.";
-/// The ceiling for a station whose own is unknown. It is also that of the built-in elections.
-const VOTERS_MAX_DEFAULT: u32 = 3_000;
 
 /// The facts that a parallel count needs besides the inbox's lists. They bound what the missing copies could change.
 #[derive(Debug, Clone, Copy, Default)]
@@ -54,7 +54,17 @@ pub fn parallel_files(inbox: &Inbox, settings: ParallelSettings) -> Result<Defin
         parallel["sample_commitment"] = value(commit_to_sample(&sample.seed()).to_string());
     }
     document["parallel"] = Item::Table(parallel);
-    document["rules"]["version"] = value(5);
+    // Inboxes used to write files that held every copy back until the last station had closed.
+    let is_generated = document["origin"].as_str().is_some_and(|origin| origin.starts_with("observers.example/"));
+    if is_generated && document["rules"].get("version").and_then(Item::as_integer) != Some(RULES_VERSION) {
+        document["law"]["counts_wait_for"] = value("own-station");
+    }
+    document["rules"]["version"] = value(RULES_VERSION);
+    // A node adds up all stations for each checkpoint, and judges nothing meanwhile.
+    let seconds = inbox.election().definition().stations().len().div_ceil(1_000).clamp(1, 10);
+    if is_generated {
+        document["rules"]["checkpoint_interval_ms"] = value(1_000 * seconds as i64);
+    }
     if settings.voters_max.is_some() || document["rules"].get("voters_max").is_none() {
         document["rules"]["voters_max"] = value(i64::from(settings.voters_max.unwrap_or(VOTERS_MAX_DEFAULT)));
     }

@@ -4,7 +4,7 @@
 use super::session::LedgerSession;
 use super::{FilingError, ledger_file};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::record::UnitId;
@@ -19,18 +19,40 @@ pub(super) struct FilingJournal {
     units: BTreeMap<u32, BTreeMap<u32, JournalEntry>>,
     /// The statement that reveals the sample, signed in advance by the record key.
     pub(super) sample_reveal: Option<SignedRecord>,
+    /// The records that a later one has replaced in `units`.
+    #[serde(default)]
+    earlier: Vec<OwnRecord>,
+    /// The dates of the official figures that this inbox has imported, or `None` in a journal that never noted them.
+    pub(super) imports: Option<BTreeSet<u64>>,
+}
+
+/// The facts that are kept about every record of a copy.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(super) struct OwnRecord {
+    pub(super) id: RecordId,
+    pub(super) copy: u32,
+    pub(super) late_masks: u32,
 }
 
 /// A record about one unit.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct JournalEntry {
-    /// The id of the copy that the record files or withdraws.
+    /// The id of the copy that the record files, or 0 for a withdrawal.
     pub(super) copy: u32,
     /// A hash of everything that went into the record. If the inbox now gives another, the record is out of date.
     pub(super) fingerprint: Digest,
     pub(super) record: SignedRecord,
     /// Whether a majority of the nodes has the photograph.
     pub(super) is_photo_stored: bool,
+    /// The copy's number of late masks when the record was signed.
+    #[serde(default)]
+    pub(super) late_masks: u32,
+}
+
+impl JournalEntry {
+    fn summarise(&self) -> OwnRecord {
+        OwnRecord { id: self.record.id(), copy: self.copy, late_masks: self.late_masks }
+    }
 }
 
 /// A submission, which is saved as hexadecimal text.
@@ -65,7 +87,9 @@ impl FilingJournal {
     }
 
     pub(super) fn read(session: &LedgerSession) -> Result<Self, FilingError> {
-        Ok(ledger_file(&session.inbox, Self::path(session)).read_json()?.unwrap_or_default())
+        Ok(ledger_file(&session.inbox, Self::path(session))
+            .read_json()?
+            .unwrap_or_else(|| Self { imports: Some(BTreeSet::new()), ..Self::default() }))
     }
 
     pub(super) fn save(&self, session: &LedgerSession) -> Result<(), FilingError> {
@@ -77,7 +101,13 @@ impl FilingJournal {
     }
 
     pub(super) fn insert(&mut self, unit: UnitId, entry: JournalEntry) {
-        self.units.entry(unit.station).or_default().insert(unit.unit, entry);
+        let replaced = self.units.entry(unit.station).or_default().insert(unit.unit, entry);
+        self.earlier.extend(replaced.as_ref().map(JournalEntry::summarise));
+    }
+
+    /// Returns every record that the inbox has signed for a copy.
+    pub(super) fn records(&self) -> impl Iterator<Item = OwnRecord> {
+        self.earlier.iter().copied().chain(self.iter().map(|(_, entry)| entry.summarise()))
     }
 
     pub(super) fn set_photo_stored(&mut self, unit: UnitId, is_stored: bool) {

@@ -7,6 +7,8 @@
 //! | module | purpose |
 //! |---|---|
 //! | `connect` | registers the inbox's delegated key |
+//! | `partners` | registers a partner's key |
+//! | `view` | the joint coverage and the unknown records, for the staff's pages |
 //! | `session` | the audited state of the ledger, and a client for its nodes |
 //! | `matching` | matches the inbox's stations and candidates to the ledger's |
 //! | `filing` | one pass that brings the ledger up to date with the inbox |
@@ -19,7 +21,7 @@
 //! | file in `ledger/` | contents |
 //! |---|---|
 //! | `connection.json` | the ledger that the inbox files on |
-//! | `report.json` | the outcome of the last pass |
+//! | `report.json`, `view.json` | the outcome of the last pass |
 //! | `parts.json` | the definitions of the parallel counts that this inbox founded |
 //! | `ELECTION/record.key` | the delegated key. It is not encrypted, so that the server restarts unattended |
 //! | `ELECTION/journal.json` | the latest record for each unit |
@@ -33,16 +35,21 @@ mod founding;
 mod journal;
 mod matching;
 mod official;
+mod partners;
 mod report;
 mod session;
+mod view;
 
+pub(crate) use background::has_filing_failed;
 pub use background::keep_filing;
 pub use connect::connect;
-pub use filing::file_confirmed;
+pub use filing::{compare_with_ledger, file_confirmed};
 pub use founding::{ParallelSettings, has_founded, parallel_files, remember_definition};
 pub use official::ImportReport;
+pub use partners::{PartnerRequest, admit, join};
 pub use report::{FilingReport, Notices};
 pub use session::{Connection, LedgerSession};
+pub use view::{LedgerView, UnknownRecord};
 
 use crate::{Inbox, InboxError};
 use std::io;
@@ -71,6 +78,12 @@ pub enum FilingError {
     OtherElection { reason: matching::Mismatch },
     #[error("the inbox's key is revoked or not registered: run tamga inbox connect again")]
     KeyUnusable,
+    #[error("only a parallel count with rules version 6 and one founder takes partners without a node")]
+    NoPartners,
+    #[error("a partner's name has only Latin letters, digits and hyphens, and differs from the founder's")]
+    PartnerName,
+    #[error("this request is for another count, or its key was revoked; the partner must run tamga inbox join again")]
+    PartnerRequest,
     #[error("the ledger fails its audit: {finding}")]
     Audit { finding: String },
     #[error("the ledger rejected a record: {verdict}")]

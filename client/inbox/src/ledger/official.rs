@@ -109,6 +109,7 @@ impl LedgerSession {
             }
         }
         journal.last_sequence = builder.last_used(&public.id());
+        journal.imports.iter_mut().for_each(|dates| _ = dates.insert(as_of_ms));
         journal.save(self)?;
         for (unit, rejection) in units.into_iter().zip(self.publish_with_progress(&records, progress)?) {
             if let Some(verdict) = rejection {

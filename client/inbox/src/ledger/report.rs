@@ -9,6 +9,8 @@ use tamga_words::{Language, ToMessage, say};
 pub(super) const REPORT_FILE: &str = "report.json";
 /// The most units that a text lists for one reason. JSON has all of them.
 const UNITS_SHOWN_MAX: usize = 20;
+/// The most reasons that the overview lists.
+const NOTICES_SHOWN_MAX: usize = 50;
 
 /// The outcome of one pass.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -52,7 +54,7 @@ impl FilingReport {
                 p { strong { (say!(language, "Filing has failed, and will be tried again: {reason}", reason)) } }
             }
             @if !self.held.0.is_empty() {
-                ul { @for line in self.held.lines(language) { li { (line) } } }
+                ul { @for line in self.held.lines(language).iter().take(NOTICES_SHOWN_MAX) { li { (line) } } }
             }
         }
     }

@@ -4,6 +4,7 @@ use super::{FilingError, file_error, ledger_file, ledger_folder};
 use crate::Inbox;
 use serde::{Deserialize, Serialize};
 use std::io::ErrorKind;
+use std::net::{ToSocketAddrs as _, UdpSocket};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,6 +12,7 @@ use tamga_author::author::{Draft, RecordBuilder};
 use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, SubmitOutcome, TcpDial, Transport};
 use tamga_keys::{Key, KeyFile, Passphrases, Purpose};
 use tamga_ledger::ids::{ElectionId, KeyId};
+use tamga_ledger::parallel::commit_to_sample;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
@@ -45,6 +47,15 @@ pub struct Connection {
 impl Connection {
     pub(super) fn read(inbox: &Inbox) -> Result<Self, FilingError> {
         ledger_file(inbox, CONNECTION_FILE).read_json()?.ok_or(FilingError::NotConnected)
+    }
+
+    /// Returns whether every majority of the nodes includes another machine. An address that can be bound is this
+    /// machine's, and one that cannot be resolved is assumed to be.
+    pub(super) fn stores_elsewhere(&self) -> bool {
+        let is_elsewhere = |address: &str| {
+            address.to_socket_addrs().is_ok_and(|mut all| all.all(|one| UdpSocket::bind((one.ip(), 0)).is_err()))
+        };
+        2 * self.nodes.iter().filter(|(_, address)| is_elsewhere(address)).count() >= self.nodes.len().max(1)
     }
 
     fn folder(&self, inbox: &Inbox) -> PathBuf {
@@ -120,6 +131,12 @@ impl LedgerSession {
 
     pub(super) fn folder(&self) -> PathBuf {
         self.connection.folder(&self.inbox)
+    }
+
+    /// Returns whether the count is committed to a sample that the inbox does not have.
+    pub(super) fn has_other_sample(&self) -> Result<bool, FilingError> {
+        let commitment = self.state.definition().parallel().and_then(|count| count.sample_commitment.0);
+        Ok(commitment.is_some() && commitment != self.inbox.sample()?.map(|sample| commit_to_sample(&sample.seed())))
     }
 
     pub(super) fn now_ms(&self) -> u64 {

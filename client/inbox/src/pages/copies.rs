@@ -1,11 +1,12 @@
 //! The coordinator's list of copies, and the page on which they decide about one.
 
+use super::list::{ListQuery, ROWS_PER_PAGE};
 use super::{Page, Visit, render_images};
 use crate::contacts::Contacts;
 use crate::{CopyStatus, InboxError, ProtocolCopy, SetAsideReason};
 use maud::{Markup, html};
-use tamga_platform::calendar::BishkekTime;
-use tamga_web::{FormData, FormField, error_notice, redirect, url};
+use tamga_tables::write::{Cell, Column, Table};
+use tamga_web::{FormData, error_notice, redirect, url};
 use tamga_words::{Language, say};
 
 pub(super) const fn describe_reason(reason: SetAsideReason, language: Language) -> &'static str {
@@ -23,6 +24,7 @@ const fn describe_status(status: CopyStatus, language: Language) -> &'static str
         CopyStatus::Confirmed => language.say_as("inbox", "Confirmed"),
         CopyStatus::Repeat => language.say("Repeats a confirmed copy"),
         CopyStatus::Conflict => language.say("Contradicts another copy"),
+        CopyStatus::Rehearsal => language.say("Rehearsal: not counted"),
         CopyStatus::SetAside(reason) => describe_reason(reason, language),
     }
 }
@@ -32,7 +34,7 @@ pub(super) fn describe_person(person: u32, contacts: &Contacts) -> Markup {
     html! {
         "№\u{a0}" (person)
         @if let Some(contact) = contacts.get(&person) {
-            " " (contact.name) " "
+            " " span.person { (contact.name) } " "
             @let digits = contact.phone.replace([' ', '-', '(', ')'], "");
             @if digits.trim_start_matches('+').parse::<u64>().is_ok() {
                 a href=(format!("tel:{digits}")) { (contact.phone) }
@@ -43,39 +45,119 @@ pub(super) fn describe_person(person: u32, contacts: &Contacts) -> Markup {
     }
 }
 
-/// Lists all copies, or those of one station. The newest come first.
+/// The statuses that the list can be filtered by, with their codes.
+const STATUSES: [(&str, CopyStatus); 9] = [
+    ("typing", CopyStatus::Typing),
+    ("disputed", CopyStatus::Disputed),
+    ("confirmed", CopyStatus::Confirmed),
+    ("repeat", CopyStatus::Repeat),
+    ("conflict", CopyStatus::Conflict),
+    ("unreadable", CopyStatus::SetAside(SetAsideReason::Unreadable)),
+    ("not-a-protocol", CopyStatus::SetAside(SetAsideReason::NotAProtocol)),
+    ("superseded", CopyStatus::SetAside(SetAsideReason::Superseded)),
+    ("rehearsal", CopyStatus::Rehearsal),
+];
+
+/// Lists the copies, newest first.
 pub(super) fn list(visit: &Visit, form: &FormData) -> Page {
     let language = visit.language;
-    let wanted = form.text("station");
+    let query = ListQuery::new(visit, "/copies", form);
+    let contacts = visit.inbox.read_contacts(&visit.token)?;
+    let station = form.text("station");
     let mut copies = visit.inbox.copies()?;
-    copies.retain(|(copy, _)| wanted.is_empty() || wanted.parse() == Ok(copy.station));
+    copies.iter_mut().filter(|(copy, _)| copy.is_rehearsal).for_each(|(_, status)| *status = CopyStatus::Rehearsal);
+    copies.retain(|(copy, status)| {
+        let used = copy.figures().filter(|_| *status == CopyStatus::Confirmed);
+        let has_status = match form.text("status") {
+            "impossible" => used.is_some_and(|figures| visit.inbox.election().is_impossible(copy.station, figures)),
+            "unchecked" => used.is_some() && !copy.is_cleared(),
+            code => code.is_empty() || STATUSES.contains(&(code, *status)),
+        };
+        has_status
+            && (station.is_empty() || station.parse() == Ok(copy.station))
+            && query.matches(&[copy.station], &[copy.volunteer], &contacts, "")
+    });
+    if let Some(format) = query.export_form() {
+        return query.export(&tabulate(visit, &mut copies), format);
+    }
     copies.reverse();
-    let main = html! {
-        form method="get" action=(url(language, "/copies")) {
-            (FormField::number("station", language.say("Station")).state(form))
-            button.quiet { (language.say("Search")) }
-        }
-        (render_list(visit, &copies))
-    };
+    let mut statuses = STATUSES.map(|(code, status)| (code, describe_status(status, language))).to_vec();
+    statuses.push(("impossible", language.say("The figures do not add up")));
+    statuses.push(("unchecked", language.say("The photographs wait for a check")));
+    let (rows, pager) = query.paginate(&copies, ROWS_PER_PAGE);
+    let main = html! { (query.render_filter(&statuses)) (render_list(visit, rows, &contacts)) (pager) };
     Ok(visit.render("/copies", language.say("All copies"), &main))
 }
 
-fn render_list(visit: &Visit, copies: &[(ProtocolCopy, CopyStatus)]) -> Markup {
+/// Makes a table of the confirmed figures. It has neither senders nor times, and is in the order of the stations.
+fn tabulate(visit: &Visit, copies: &mut [(ProtocolCopy, CopyStatus)]) -> Table {
+    let language = visit.language;
+    let election = visit.inbox.election();
+    copies.sort_by_key(|(copy, _)| (copy.station, copy.unit));
+    let ballot_of = |copy: &ProtocolCopy| election.definition().shown_constituency(copy.station);
+    let has_one_ballot = copies.windows(2).all(|pair| ballot_of(&pair[0].0) == ballot_of(&pair[1].0));
+    let mut columns = vec![
+        Column::new("station", language.say("Station")),
+        Column::new("unit", language.say("Unit (1 is the polling room)")),
+        Column::new("region", language.say("Region")),
+        Column::new("status", language.say("Status")),
+    ];
+    // Different ballots cannot share columns, so each of their figures gets a row.
+    let labels = match copies.first().filter(|_| has_one_ballot) {
+        Some((copy, _)) => election.labels(copy.station, language),
+        None => vec![language.say("Line or candidate").to_owned(), language.say_as("inbox", "Figure").to_owned()],
+    };
+    columns.extend(labels.into_iter().map(|label| Column::new("figure", label)));
+    let mut table = Table::new(language.say("All copies"), language, columns);
+    for (copy, status) in &*copies {
+        let start = [
+            Cell::from(copy.station),
+            copy.unit.into(),
+            visit.describe_region(copy.station).into(),
+            describe_status(*status, language).into(),
+        ];
+        let figures = copy.figures().unwrap_or_default().iter().copied().map(Cell::from);
+        if has_one_ballot || copy.figures().is_none() {
+            table.push(start.into_iter().chain(figures));
+        } else {
+            for (label, figure) in election.labels(copy.station, language).into_iter().zip(figures) {
+                table.push(start.iter().cloned().chain([Cell::from(label), figure]));
+            }
+        }
+    }
+    table
+}
+
+/// Renders what a person should know about a copy's origin, without naming its sender or its station.
+pub(super) fn render_warnings(visit: &Visit, copy: &ProtocolCopy) -> Markup {
+    let language = visit.language;
+    let sender = visit.inbox.read(|state| state.people.get(copy.volunteer).cloned()).ok().flatten();
+    html! {
+        @if copy.is_rehearsal { p.rehearsal { (language.say("Rehearsal: not counted")) } }
+        @if sender.as_ref().is_some_and(|sender| sender.is_revoked) {
+            (error_notice(language.say("The sender's link is no longer valid.")))
+        } @else if sender.is_some_and(|one| !one.stations.is_empty() && !one.stations.contains(&copy.station)) {
+            (error_notice(language.say("The sender was not expected at this station.")))
+        }
+    }
+}
+
+fn render_list(visit: &Visit, copies: &[(ProtocolCopy, CopyStatus)], contacts: &Contacts) -> Markup {
     let language = visit.language;
     html! {
-        table #copies {
-            tr {
-                th scope="col" { "№" }
+        table #copies.list {
+            tr.head {
                 th scope="col" { (language.say("Station")) }
+                th scope="col" { (language.say("Sent by")) }
                 th scope="col" { (language.say("Time")) }
                 th scope="col" { (language.say("Status")) }
             }
             @for (copy, status) in copies {
-                @let time = BishkekTime::new(copy.received_ms);
+                @let address = url(language, &format!("/copies/{}", copy.id));
                 tr {
-                    td { a href=(url(language, &format!("/copies/{}", copy.id))) { (copy.id) } }
-                    td { (visit.describe_unit(copy.station, copy.unit)) }
-                    td { (time.dotted_date()) " " (time.hour_minute()) }
+                    td { a href=(address) { (visit.describe_unit(copy.station, copy.unit)) } }
+                    td { (describe_person(copy.volunteer, contacts)) }
+                    td { (visit.describe_time(copy.received_ms)) }
                     td {
                         (describe_status(*status, language))
                         @if !copy.filed.is_empty() { " · " (language.say("Filed on a ledger")) }
@@ -86,28 +168,27 @@ fn render_list(visit: &Visit, copies: &[(ProtocolCopy, CopyStatus)]) -> Markup {
     }
 }
 
-pub(super) fn show(visit: &Visit, id: u32) -> Page {
+pub(super) fn show(visit: &Visit, id: u32, _: &FormData) -> Page {
     let Visit { inbox, language, .. } = visit;
     let language = *language;
     let (copy, status) = inbox.copy_with_status(id)?;
     let contacts = inbox.read_contacts(&visit.token)?;
     let mut others = inbox.copies()?;
     others.retain(|(other, _)| (other.station, other.unit) == (copy.station, copy.unit) && other.id != id);
-    let sender = inbox.read(|state| state.people.get(copy.volunteer).cloned())?;
+    others.reverse();
+    others.truncate(ROWS_PER_PAGE);
+    let note = inbox.read_notes(&visit.token)?.remove(&copy.station).unwrap_or_default();
     let path = format!("/copies/{id}");
     let steps = [(language.say("Sent by"), Some(copy.volunteer)), (language.say("Moved by"), copy.moved_by)];
     let steps = steps.into_iter().chain(copy.masked_by.iter().map(|by| (language.say("Masked by"), Some(*by))));
+    let steps = steps.chain(copy.checked_by.iter().map(|by| (language.say("Photographs checked by"), Some(*by))));
     let steps = steps.chain([(language.say("Set aside by"), copy.set_aside.map(|(by, _)| by))]);
     let main = html! {
         p #status { strong { (visit.describe_unit(copy.station, copy.unit)) ": " (describe_status(status, language)) } }
-        @if sender.as_ref().is_some_and(|sender| sender.is_revoked) {
-            (error_notice(language.say("The sender's link is no longer valid.")))
-        } @else if sender.is_some_and(|one| !one.stations.is_empty() && !one.stations.contains(&copy.station)) {
-            (error_notice(language.say("The sender was not expected at this station.")))
-        }
+        (render_warnings(visit, &copy))
         div.columns {
             div {
-                @if !copy.is_frozen {
+                @if !copy.images.is_empty() {
                     @let mask = url(language, &format!("/mask/{id}"));
                     p { a #mask href=(mask) { (language.say("Mask faces and names")) } }
                 }
@@ -123,12 +204,13 @@ pub(super) fn show(visit: &Visit, id: u32) -> Page {
                 @for (step, person) in steps {
                     @if let Some(person) = person { p { (step) ": " (describe_person(person, &contacts)) } }
                 }
+                @if !note.is_empty() { p { (language.say_as("inbox", "Note")) ": " (note) } }
                 // A coordinator may still be the one who types this copy.
                 @if copy.entries.len() > 1 { (render_entries(visit, &copy)) }
                 (render_decisions(visit, &copy, &path))
                 @if !others.is_empty() {
                     h2 { (language.say("Other copies of this protocol")) }
-                    (render_list(visit, &others))
+                    (render_list(visit, &others, &contacts))
                 }
             }
         }
@@ -161,8 +243,10 @@ fn render_entries(visit: &Visit, copy: &ProtocolCopy) -> Markup {
 
 fn render_decisions(visit: &Visit, copy: &ProtocolCopy, path: &str) -> Markup {
     let language = visit.language;
+    let question = language.say("This also takes its photographs down for good. Continue?");
+    let question = (copy.is_frozen && copy.set_aside.is_none()).then_some(question);
     html! {
-        form method="post" action=(url(language, path)) {
+        form method="post" action=(url(language, path)) data-confirm=[question] {
             input type="hidden" name="revision" value=(copy.revision);
             @if copy.set_aside.is_some() {
                 button #reopen name="step" value="reopen" { (language.say("Use this copy again")) }
@@ -173,7 +257,7 @@ fn render_decisions(visit: &Visit, copy: &ProtocolCopy, path: &str) -> Markup {
                 }
             }
             @if copy.is_frozen {
-                p.hint { (language.say("This copy has been handed over for filing. A ledger keeps what was filed.")) }
+                p.hint { (language.say("To take a published photograph down and keep the figures, mask it.")) }
             }
         }
     }

@@ -1,7 +1,9 @@
 //! A typist's page. The blind entry shows only the photographs: neither the earlier figures nor the station's number.
 //! In a dispute, another person reads only the figures on which no two people agree yet.
 
-use super::{Page, Visit, render_images};
+use super::copies::render_warnings;
+use super::overview::describe_unchecked;
+use super::{Page, Visit, check, render_images};
 use crate::review::needs_entry;
 use crate::{CopyStatus, InboxError, ProtocolCopy, SetAsideReason};
 use axum::response::Response;
@@ -19,20 +21,30 @@ struct Doubts {
 }
 
 /// Sends the typist to their next copy, or says that there is none.
-pub(super) fn choose(visit: &Visit) -> Page {
+pub(super) fn choose(visit: &Visit, _: &FormData) -> Page {
     let language = visit.language;
     if let Some(copy) = visit.inbox.assign_copy(visit.person.id)? {
         return Ok(redirect(language, &format!("/type/{copy}")));
     }
-    let main = html! {
-        p #idle.notice role="status" data-refresh {
-            (language.say("No copy is waiting for you. This page opens the next one when it arrives."))
-        }
-    };
-    Ok(visit.render("/type", language.say("Type copies"), &main))
+    Ok(visit.render("/type", language.say("Type copies"), &render_idle(visit)?))
 }
 
-pub(super) fn show(visit: &Visit, id: u32) -> Page {
+/// Says that nothing is waiting, and points to the photographs that this person could check meanwhile.
+pub(super) fn render_idle(visit: &Visit) -> Result<Markup, InboxError> {
+    let language = visit.language;
+    let count = visit.inbox.read(|state| {
+        let unchecked = state.copies.all().iter().filter(|copy| state.copies.needs_check(copy));
+        unchecked.filter(|copy| !copy.checked_by.contains(&visit.person.id)).count()
+    })?;
+    Ok(html! {
+        div #idle.notice role="status" data-refresh {
+            p { (language.say("No copy is waiting for you. This page opens the next one when it arrives.")) }
+            @if count > 0 { p { a href=(url(language, "/check")) { (describe_unchecked(count, language)) } } }
+        }
+    })
+}
+
+pub(super) fn show(visit: &Visit, id: u32, _: &FormData) -> Page {
     let (copy, status) = visit.inbox.copy_with_status(id)?;
     if !needs_entry(status) || !copy.accepts_typist(visit.person.id) {
         return Ok(redirect(visit.language, "/type"));
@@ -40,7 +52,8 @@ pub(super) fn show(visit: &Visit, id: u32) -> Page {
     Ok(render(visit, &copy, status, &FormData::default(), &Doubts::default()))
 }
 
-pub(super) fn save(visit: &Visit, id: u32, mut form: FormData) -> Page {
+pub(super) fn save(visit: &Visit, id: u32, form: &FormData) -> Page {
+    let mut form = form.clone();
     let Visit { inbox, person, language, .. } = visit;
     let next = redirect(*language, "/type");
     let (copy, status) = inbox.copy_with_status(id)?;
@@ -88,6 +101,7 @@ pub(super) fn save(visit: &Visit, id: u32, mut form: FormData) -> Page {
     if form.has_errors() {
         return Ok(render(visit, &copy, status, &form, &doubts));
     }
+    check::save_tick(visit, &copy, &form)?;
     inbox.type_copy(person.id, &copy, figures).map(|()| next)
 }
 
@@ -110,12 +124,12 @@ fn render(visit: &Visit, copy: &ProtocolCopy, status: CopyStatus, form: &FormDat
         if is_blind { language.say("Type what the photograph shows") } else { language.say("Settle a dispute") };
     let main = html! {
         (form.render_errors(language))
+        (render_warnings(visit, copy))
         div.columns.entry {
             div {
                 p {
                     @let mask = url(language, &format!("/mask/{}", copy.id));
                     a #mask href=(mask) { (language.say("Mask faces and names")) }
-                    " · " (language.say("Do this before you type."))
                 }
                 (render_images(&copy.images, language))
             }
@@ -128,11 +142,7 @@ fn render(visit: &Visit, copy: &ProtocolCopy, status: CopyStatus, form: &FormDat
                     p { (language.say("Other people have read these figures differently. Type what you see.")) }
                 }
                 (render_figure_fields(visit, copy, form))
-                @if is_blind {
-                    @let label =
-                        language.say("The photographs show no face, and no name of the person who got the copy");
-                    (FormField::checkbox("private", label).state(form))
-                }
+                @if is_blind { (check::render_tick(copy, form, language)) }
                 @if !doubts.remarks.is_empty() {
                     ul #remarks.error { @for remark in &doubts.remarks { li { (remark) } } }
                     @let label = language.say("The protocol really has these figures");

@@ -1,43 +1,53 @@
-//! The pages of typists and coordinators, and who may open them.
+//! The staff's pages.
 //!
 //! | file | pages | for |
 //! |---|---|---|
-//! | `entry` | `/type`: the blind entry, and settling a dispute | all staff |
-//! | `overview` | the first page, with coverage and totals, and `/calls` | coordinators |
-//! | `copies` | `/copies`: every copy with its history | coordinators |
-//! | `people` | `/people`: makes and revokes links | coordinators |
-//!
-//! A link carries its token in the fragment, so no access log has it. The page at `/s` moves the token into a cookie,
-//! which is checked on every request, so revoking a link takes effect at once.
+//! | `account` | `/s` and `/account`: signing in and out, and who may open what | all staff |
+//! | `entry`, `check` | `/type` and `/check`: entries, disputes, and checking photographs | typists, coordinators |
+//! | `calls`, `help` | `/calls` and `/help`: whom to call, and who needs help | callers, coordinators |
+//! | `overview` | the first page, with coverage and totals | coordinators |
+//! | `copies`, `records` | `/copies` and `/records`: every copy, and unknown records on the ledger | coordinators |
+//! | `people`, `links` | `/people`: makes, exports and revokes links | coordinators |
+//! | `list` | the search, filters, pages and export of each list | |
 
+mod account;
+mod calls;
+mod check;
 mod copies;
 mod entry;
+mod help;
+mod links;
+mod list;
 mod overview;
 mod people;
+mod records;
 
+pub use links::{render_cards_file, tabulate_links};
 pub use overview::describe_progress;
-pub use people::{describe_repeated_rows, render_cards_file};
+pub use people::describe_repeated_rows;
 
+use crate::election::select_title;
 use crate::{FilingPanel, Inbox, InboxError, PEOPLE_TABLE_BYTES_MAX, Person, Role, phone};
-use axum::extract::{DefaultBodyLimit, FromRequestParts, Path, Request, State};
+use axum::Router;
+use axum::extract::{DefaultBodyLimit, FromRequestParts, Path, State};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, Method, StatusCode, header};
-use axum::middleware::{Next, from_fn, from_fn_with_state};
+use axum::http::{StatusCode, header};
+use axum::middleware::from_fn_with_state;
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::{get, post};
-use axum::{Extension, Router};
+use axum::routing::{MethodRouter, get, post};
 use maud::{Markup, html};
 use std::sync::Arc;
 use tamga_ledger::documents::MediaType;
 use tamga_ledger::ids::Digest;
-use tamga_web::{FormData, FormField, Layout, error_notice, first_language, redirect, script, stylesheet, url};
+use tamga_platform::calendar::BishkekTime;
+use tamga_web::{FormData, Layout, error_notice, script, stylesheet, url};
 use tamga_words::{Language, say};
 
-/// The token of the link that made a request. A coordinator's token decrypts the contact details.
+/// The token of the session that made a request. A coordinator's or caller's token decrypts the contact details.
 #[derive(Clone)]
 struct Token(String);
 
-/// The request of a typist or a coordinator, for a page's code, which runs on a blocking thread.
+/// The request of a member of staff, for a page's code, which runs on a blocking thread.
 struct Visit {
     inbox: Inbox,
     person: Person,
@@ -66,12 +76,28 @@ impl Visit {
 
     fn render(&self, path: &str, title: &str, main: &Markup) -> Response {
         layout(&self.inbox, &self.person, self.language, path, title).render(&html! {
+            @if self.person.role != Role::Typist { (help::render_alerts(self).unwrap_or_default()) }
+            @if ["", "/calls", "/type"].contains(&path) { (account::render_reminder(self)) }
             h1 { (title) }
             p #offline.notice.bad role="alert" hidden {
                 (self.language.say("The inbox does not answer, so this page may be out of date."))
             }
             (main)
         })
+    }
+
+    fn describe_region(&self, station: u32) -> &str {
+        self.inbox.election().definition().region_of(station).map_or("", |one| select_title(&one.title, self.language))
+    }
+
+    /// Formats a time, with its date unless that is today. An erased time is a dash.
+    fn describe_time(&self, at_ms: u64) -> String {
+        let time = BishkekTime::new(at_ms);
+        match time.dotted_date() {
+            _ if at_ms == 0 => "–".to_owned(),
+            date if date == BishkekTime::new(self.inbox.now_ms()).dotted_date() => time.hour_minute().to_owned(),
+            date => format!("{date} {}", time.hour_minute()),
+        }
     }
 
     /// Names a protocol by its station, and by its unit if the station has several.
@@ -90,46 +116,57 @@ pub(crate) fn link_path(token: &str) -> String {
     format!("/s#{token}")
 }
 
-pub(crate) fn routes(inbox: &Inbox, filing: Option<Arc<dyn FilingPanel>>) -> Router<Inbox> {
-    type CopyPath = Path<(String, u32)>;
-    let show_overview = |visit: Visit| visit.answer(move |visit| overview::show(visit, filing.as_deref()));
-    let change_copy = |visit: Visit, Path((_, id)): CopyPath, form: FormData| {
-        visit.answer(move |visit| copies::change(visit, id, &form))
+type Handler = fn(&Visit, &FormData) -> Page;
+type CopyHandler = fn(&Visit, u32, &FormData) -> Page;
+
+fn route_page(show: Handler, change: Handler) -> MethodRouter<Inbox> {
+    let serve = |page: Handler| move |visit: Visit, form: FormData| visit.answer(move |visit| page(visit, &form));
+    get(serve(show)).post(serve(change))
+}
+
+fn route_copy(show: CopyHandler, change: CopyHandler) -> MethodRouter<Inbox> {
+    let serve = |page: CopyHandler| {
+        move |visit: Visit, Path((_, id)): Path<(String, u32)>, form: FormData| {
+            visit.answer(move |visit| page(visit, id, &form))
+        }
     };
-    let list_copies = |visit: Visit, form: FormData| visit.answer(move |visit| copies::list(visit, &form));
-    let change_people = |visit: Visit, form: FormData| visit.answer(|visit| people::change(visit, form));
-    let save_entry =
-        |visit: Visit, Path((_, id)): CopyPath, form: FormData| visit.answer(move |visit| entry::save(visit, id, form));
+    get(serve(show)).post(serve(change))
+}
+
+pub(crate) fn routes(inbox: &Inbox, filing: Option<Arc<dyn FilingPanel>>) -> Router<Inbox> {
+    let show_overview =
+        |visit: Visit, form: FormData| visit.answer(move |visit| overview::show(visit, &form, filing.as_deref()));
     let coordinators = Router::new()
         .route("/{language}", get(show_overview))
-        .route("/{language}/calls", get(|visit: Visit| visit.answer(overview::show_calls)))
-        .route("/{language}/copies", get(list_copies))
-        .route(
-            "/{language}/copies/{copy}",
-            get(|visit: Visit, Path((_, id)): CopyPath| visit.answer(move |visit| copies::show(visit, id)))
-                .post(change_copy),
-        )
+        .route("/{language}/copies", route_page(copies::list, copies::list))
+        .route("/{language}/copies/{copy}", route_copy(copies::show, copies::change))
+        .route("/{language}/records", route_page(records::show, records::change))
+        .route("/{language}/links", route_page(links::export, links::export))
         .route(
             "/{language}/people",
-            get(|visit: Visit| visit.answer(|visit| people::show(visit, &FormData::default())))
-                .post(change_people)
-                .layer(DefaultBodyLimit::max(PEOPLE_TABLE_BYTES_MAX)),
+            route_page(people::show, people::change).layer(DefaultBodyLimit::max(PEOPLE_TABLE_BYTES_MAX)),
         )
-        .route_layer(from_fn(require_coordinator));
-    let staff = Router::new()
-        .route("/{language}/type", get(|visit: Visit| visit.answer(entry::choose)))
-        .route(
-            "/{language}/type/{copy}",
-            get(|visit: Visit, Path((_, id)): CopyPath| visit.answer(move |visit| entry::show(visit, id)))
-                .post(save_entry),
-        )
+        .route_layer(from_fn_with_state(Role::Coordinator, account::require_role));
+    let callers = Router::new()
+        .route("/{language}/calls", route_page(calls::show, calls::change))
+        .route("/{language}/help", route_page(help::show, help::change))
+        .route("/{language}/alerts", route_page(help::serve_alerts, help::serve_alerts))
+        .route_layer(from_fn_with_state(Role::Caller, account::require_role));
+    let typists = Router::new()
+        .route("/{language}/type", route_page(entry::choose, entry::choose))
+        .route("/{language}/type/{copy}", route_copy(entry::show, entry::save))
+        .route("/{language}/check", route_page(check::choose, check::choose))
+        .route("/{language}/check/{copy}", route_copy(check::show, check::save))
         .route("/images/{digest}", get(serve_image))
         .merge(phone::staff_routes())
-        .merge(coordinators)
-        .route_layer(from_fn_with_state(inbox.clone(), require_staff));
+        .route_layer(from_fn_with_state(Role::Typist, account::require_role));
+    let staff = coordinators
+        .merge(callers)
+        .merge(typists)
+        .route("/{language}/account", route_page(account::show, account::change))
+        .route_layer(from_fn_with_state(inbox.clone(), account::require_staff));
     Router::new()
-        .route("/s", get(|headers: HeaderMap| async move { render_sign_in(&headers, None, StatusCode::OK) }))
-        .route("/s", post(sign_in))
+        .route("/s", post(account::sign_in).get(account::show_sign_in))
         .route("/inbox.css", get(|| async { stylesheet(include_str!("inbox.css")) }))
         .route("/inbox.js", get(|| async { script(include_str!("inbox.js")) }))
         .merge(staff)
@@ -143,15 +180,20 @@ pub(crate) fn layout(inbox: &Inbox, person: &Person, language: Language, path: &
     let layout = Layout::new(language, path, title).stylesheet("/inbox.css").place(place);
     let layout = layout.rehearsal(inbox.election().plan().file().rehearsal);
     let layout = layout.footer(html! { script src="/inbox.js" defer {} });
-    match person.role {
+    let layout = match person.role {
         Role::Coordinator => layout
             .link("", language.say("Overview"))
             .link("/calls", language.say("Whom to call"))
             .link("/type", language.say("Type copies"))
+            .link("/check", language.say("Check photographs"))
             .link("/copies", language.say("All copies"))
             .link("/people", language.say("People and links")),
-        Role::Typist | Role::Volunteer => layout.link("/type", language.say("Type copies")),
-    }
+        Role::Typist | Role::Volunteer => {
+            layout.link("/type", language.say("Type copies")).link("/check", language.say("Check photographs"))
+        }
+        Role::Caller => layout.link("/calls", language.say("Whom to call")),
+    };
+    layout.link("/account", language.say("Sign out"))
 }
 
 /// Renders an error as a page.
@@ -175,6 +217,7 @@ const fn describe_role(role: Role, language: Language) -> &'static str {
     match role {
         Role::Volunteer => language.say("Volunteer"),
         Role::Typist => language.say("Typist"),
+        Role::Caller => language.say("Caller"),
         Role::Coordinator => language.say("Coordinator"),
     }
 }
@@ -203,88 +246,4 @@ async fn serve_image(State(inbox): State<Inbox>, Path(digest): Path<Digest>) -> 
 
 fn find_language(path: &str) -> Option<Language> {
     Language::ALL.into_iter().find(|language| path.split('/').nth(1) == Some(tamga_web::language_code(*language)))
-}
-
-/// Renders the page that asks for a link. Its script submits the token from the address, if there is one.
-fn render_sign_in(headers: &HeaderMap, error: Option<&InboxError>, status: StatusCode) -> Response {
-    let language = first_language(Language::En, headers);
-    let title = language.say("Open your personal link");
-    let main = html! {
-        h1 { (title) }
-        @if let Some(error) = error { (error_notice(&language.translate_error(error))) }
-        form #sign-in method="post" action="/s" {
-            (FormField::password("token", language.say("Or paste the link here")))
-            button { (language.say("Continue")) }
-        }
-        script src="/inbox.js" defer {}
-    };
-    (status, Layout::new(language, "", title).render(&main)).into_response()
-}
-
-async fn sign_in(State(inbox): State<Inbox>, headers: HeaderMap, form: FormData) -> Response {
-    if !is_own_origin(&inbox, &headers) {
-        return StatusCode::FORBIDDEN.into_response();
-    }
-    let token = form.text("token").rsplit('#').next().unwrap_or_default().to_owned();
-    if let Err(refusal) = find_staff(&inbox, &headers, token.clone()).await {
-        return refusal;
-    }
-    let is_secure = header_text(&headers, &header::ORIGIN).starts_with("https:");
-    let secure = if is_secure { "; Secure" } else { "" };
-    let cookie = format!("{}={token}; Path=/; HttpOnly; SameSite=Strict{secure}", cookie_name(&headers));
-    ([(header::SET_COOKIE, cookie)], redirect(first_language(Language::En, &headers), "")).into_response()
-}
-
-async fn find_staff(inbox: &Inbox, headers: &HeaderMap, token: String) -> Result<Person, Response> {
-    match inbox.run(move |inbox| inbox.find_link(&token)).await {
-        Ok(person) if person.role != Role::Volunteer => Ok(person),
-        Ok(_) | Err(InboxError::Link) => Err(render_sign_in(headers, Some(&InboxError::Link), StatusCode::FORBIDDEN)),
-        // The details may name the server's files, and this visitor is unknown.
-        Err(_) => Err(StatusCode::SERVICE_UNAVAILABLE.into_response()),
-    }
-}
-
-async fn require_staff(State(inbox): State<Inbox>, mut request: Request, next: Next) -> Response {
-    let headers = request.headers();
-    if request.method() != Method::GET && !is_own_origin(&inbox, headers) {
-        return StatusCode::FORBIDDEN.into_response();
-    }
-    let name = cookie_name(headers);
-    let mut cookies = header_text(headers, &header::COOKIE).split("; ");
-    let Some(token) = cookies.find_map(|cookie| cookie.strip_prefix(&name)?.strip_prefix('=')).map(str::to_owned)
-    else {
-        return render_sign_in(headers, None, StatusCode::FORBIDDEN);
-    };
-    let person = match find_staff(&inbox, headers, token.clone()).await {
-        Ok(person) => person,
-        Err(refusal) => return refusal,
-    };
-    request.extensions_mut().insert(person);
-    request.extensions_mut().insert(Token(token));
-    next.run(request).await
-}
-
-/// Sends a typist who asks for a coordinator's page to their own.
-async fn require_coordinator(Extension(person): Extension<Person>, request: Request, next: Next) -> Response {
-    if person.role == Role::Coordinator {
-        return next.run(request).await;
-    }
-    redirect(find_language(request.uri().path()).unwrap_or(Language::En), "/type")
-}
-
-/// Returns whether a form was sent from the inbox's own pages. A web server in front of the inbox may change `Host`.
-fn is_own_origin(inbox: &Inbox, headers: &HeaderMap) -> bool {
-    let origin = header_text(headers, &header::ORIGIN);
-    let host = header_text(headers, &header::HOST);
-    origin == inbox.url() || origin.split_once("://").is_some_and(|(_, name)| name == host)
-}
-
-/// Returns the cookie's name. It includes the port, because browsers share cookies between the ports of one host.
-fn cookie_name(headers: &HeaderMap) -> String {
-    let port = header_text(headers, &header::HOST).rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());
-    format!("tamga-inbox-{}", port.unwrap_or_default())
-}
-
-fn header_text<'a>(headers: &'a HeaderMap, name: &header::HeaderName) -> &'a str {
-    headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }

@@ -1,41 +1,58 @@
-//! The coordinator's overview, and the list of people to call.
+//! The coordinator's overview.
 
-use super::copies::{describe_person, describe_reason};
 use super::{Page, Visit};
 use crate::election::{position_labels, select_title};
+use crate::ledger::LedgerView;
 use crate::{Coverage, Election, Estimate, FilingPanel, Progress, RunningTotal};
 use maud::{Markup, html};
 use tamga_ledger::parallel::RELIABLE_STATIONS_MIN;
-use tamga_web::url;
+use tamga_web::{FormData, error_notice, url};
 use tamga_words::{Language, say};
 
-pub(super) fn show(visit: &Visit, filing: Option<&dyn FilingPanel>) -> Page {
+/// The most copies that one warning links to, and the most constituencies on one page.
+const LINKS_MAX: usize = 12;
+const TOTALS_PER_PAGE: usize = 5;
+
+pub(super) fn show(visit: &Visit, form: &FormData, filing: Option<&dyn FilingPanel>) -> Page {
     let language = visit.language;
     let election = visit.inbox.election();
     let progress = visit.inbox.progress()?;
     let Progress { coverage, conflicts, impossible, .. } = &progress;
     let counted: Vec<_> = progress.totals.iter().filter(|total| total.counted > 0).collect();
+    let pages: Vec<_> = counted.chunks(TOTALS_PER_PAGE).collect();
+    let shown = form.text("page").parse().ok().and_then(|page: usize| pages.get(page)).or(pages.first());
     let main = html! {
         div #live data-refresh {
+            (render_warnings(visit, coverage))
             p #coverage data-confirmed=(coverage.confirmed) data-total=(coverage.total) {
                 strong { (describe_coverage(coverage, language)) }
             }
             p #queue { (describe_queue(&progress, language)) }
+            @for line in list_details(&progress, language) { p { (line) } }
             (render_copy_links(
                 conflicts,
+                "conflict",
                 language.say("These copies contradict each other, and are not counted until you set one aside:"),
-                language,
+                visit,
             ))
             (render_copy_links(
                 impossible,
+                "impossible",
                 language.say("The figures on these copies do not add up, so they are not counted:"),
-                language,
+                visit,
             ))
             @if let Some(filing) = filing { section #filing { (filing.render(language)) } }
-            @if !counted.is_empty() {
+            @if let Some(totals) = shown {
                 h2 { (language.say("Running total")) }
                 p.hint { (describe_limits(&progress, language)) }
-                @for total in counted { (render_total(total, election, language)) }
+                @if pages.len() > 1 {
+                    nav aria-label=(language.say("Running total")) {
+                        @for (page, totals) in pages.iter().enumerate() {
+                            a href=(format!("?page={page}")) { (totals[0].constituency) "…" }
+                        }
+                    }
+                }
+                @for total in totals.iter() { (render_total(total, election, language)) }
             }
             (render_coverage_table(&progress, election, language))
         }
@@ -43,10 +60,47 @@ pub(super) fn show(visit: &Visit, filing: Option<&dyn FilingPanel>) -> Page {
     Ok(visit.render("", language.say("Overview"), &main))
 }
 
+fn render_warnings(visit: &Visit, coverage: &Coverage) -> Markup {
+    let language = visit.language;
+    let view = LedgerView::read(&visit.inbox);
+    let disk = visit.inbox.find_disk_shortage(coverage).map(|(free, needed)| {
+        say!(
+            language,
+            "The disk may fill up: {free} MiB are free, and about {needed} MiB are needed. Free some space now.",
+            free = free >> 20,
+            needed = needed >> 20
+        )
+    });
+    html! {
+        @if let Some(warning) = disk { (error_notice(&warning)) }
+        @if !view.unknown.is_empty() {
+            p.notice.bad[view.count_undecided() > 0] {
+                a href=(url(language, "/records")) { (language.say("Unknown records")) ": " (view.unknown.len()) }
+            }
+        }
+    }
+}
+
+pub(super) fn describe_unchecked(count: usize, language: Language) -> String {
+    say!(language, "Copies whose photographs wait for a check: {count}", count)
+}
+
+fn list_details(progress: &Progress, language: Language) -> impl Iterator<Item = String> {
+    let Progress { coverage: Coverage { total, confirmed, from_partners, .. }, unchecked, rehearsals, .. } = *progress;
+    let joint = confirmed + from_partners;
+    let lines = [
+        (from_partners, say!(language, "Together with your partners: {joint} of {total}.", joint, total)),
+        (unchecked, describe_unchecked(unchecked, language)),
+        (rehearsals, say!(language, "Rehearsal copies, which are not counted: {rehearsals}", rehearsals)),
+    ];
+    lines.into_iter().filter(|(count, _)| *count > 0).map(|(_, line)| line)
+}
+
 /// Describes the coverage and the totals for a terminal.
 #[must_use]
 pub fn describe_progress(progress: &Progress, election: &Election, language: Language) -> String {
     let mut lines = vec![describe_coverage(&progress.coverage, language), describe_queue(progress, language)];
+    lines.extend(list_details(progress, language));
     let left_out = progress.conflicts.len() + progress.impossible.len();
     if left_out > 0 {
         lines.push(say!(language, "Copies left out because they conflict or do not add up: {left_out}", left_out));
@@ -63,7 +117,7 @@ pub fn describe_progress(progress: &Progress, election: &Election, language: Lan
     lines.join("\n")
 }
 
-fn describe_coverage(&Coverage { total, received, confirmed }: &Coverage, language: Language) -> String {
+fn describe_coverage(&Coverage { total, received, confirmed, .. }: &Coverage, language: Language) -> String {
     say!(language, "Protocols received: {received} of {total}. Confirmed: {confirmed}.", received, total, confirmed)
 }
 
@@ -71,8 +125,12 @@ fn describe_queue(&Progress { typing, disputed, .. }: &Progress, language: Langu
     say!(language, "Copies waiting for a typist: {typing}. Waiting for a third person: {disputed}.", typing, disputed)
 }
 
-const fn describe_limits(progress: &Progress, language: Language) -> &'static str {
+fn describe_limits(progress: &Progress, language: Language) -> &'static str {
     match progress.sample {
+        Some(_) if progress.totals.iter().all(|total| total.estimate.is_none()) => language.say(
+            "The total covers only the confirmed copies, and is not a forecast. An estimate is shown only while most \
+             of the sample is counted and the count has not overtaken it.",
+        ),
         Some(_) => language.say(
             "The total covers only the confirmed copies, and is not a forecast. The estimate uses only the sample that \
              was drawn in advance.",
@@ -149,12 +207,18 @@ fn render_total(total: &RunningTotal, election: &Election, language: Language) -
     }
 }
 
-fn render_copy_links(copies: &[u32], text: &str, language: Language) -> Markup {
+fn render_copy_links(copies: &[u32], status: &str, text: &str, visit: &Visit) -> Markup {
+    let language = visit.language;
     html! {
         @if !copies.is_empty() {
             p.notice.bad {
                 (text)
-                @for id in copies { " " a href=(url(language, &format!("/copies/{id}"))) { "№\u{a0}" (id) } }
+                @for copy in copies.iter().take(LINKS_MAX).filter_map(|id| visit.inbox.copy(*id).ok()) {
+                    @let address = url(language, &format!("/copies/{}", copy.id));
+                    " " a href=(address) { (visit.describe_unit(copy.station, copy.unit)) } " ·"
+                }
+                @let address = url(language, &format!("/copies?status={status}"));
+                " " a href=(address) { (language.say_as("inbox", "All")) " (" (copies.len()) ")" }
             }
         }
     }
@@ -166,54 +230,25 @@ fn render_coverage_table(progress: &Progress, election: &Election, language: Lan
         Some((select_title(&election.definition().territory(*number)?.title, language), coverage))
     });
     let rows: Vec<_> = sample.chain(regions).collect();
+    let has_partners = progress.coverage.from_partners > 0;
     html! {
         @if !rows.is_empty() {
             h2 { (language.say("Coverage")) }
-            table {
+            table.totals {
                 tr {
                     td {}
                     th.n scope="col" { (language.say("Protocols")) }
                     th.n scope="col" { (language.say_as("inbox", "Received")) }
                     th.n scope="col" { (language.say_as("inbox", "Confirmed")) }
+                    @if has_partners { th.n scope="col" { (language.say("With partners")) } }
                 }
-                @for (title, Coverage { total, received, confirmed }) in rows {
-                    tr { th scope="row" { (title) } td.n { (total) } td.n { (received) } td.n { (confirmed) } }
+                @for (title, Coverage { total, received, confirmed, from_partners }) in rows {
+                    tr {
+                        th scope="row" { (title) } td.n { (total) } td.n { (received) } td.n { (confirmed) }
+                        @if has_partners { td.n { (confirmed + from_partners) } }
+                    }
                 }
             }
         }
     }
-}
-
-pub(super) fn show_calls(visit: &Visit) -> Page {
-    let language = visit.language;
-    let calls = visit.inbox.list_calls()?;
-    let contacts = visit.inbox.read_contacts(&visit.token)?;
-    let main = html! {
-        p.hint {
-            (language.say("The inbox has no usable copy from these stations. A station is listed if it has a volunteer \
-                or is in the sample."))
-        }
-        table #calls {
-            tr {
-                th scope="col" { (language.say("Station")) }
-                th scope="col" { (language.say("Reason")) }
-                th scope="col" { (language.say("Whom to call")) }
-            }
-            @for call in calls {
-                tr data-station=(call.station) {
-                    th scope="row" {
-                        (visit.describe_unit(call.station, call.unit))
-                        @if call.is_sampled { " · " (language.say("Sample")) }
-                    }
-                    @let reason = call.reason.map(|reason| describe_reason(reason, language));
-                    td { (reason.unwrap_or(language.say("Nothing has arrived"))) }
-                    td {
-                        @for person in &call.people { div { (describe_person(*person, &contacts)) } }
-                        @if call.people.is_empty() { span.waits { (language.say("No volunteer")) } }
-                    }
-                }
-            }
-        }
-    };
-    Ok(visit.render("/calls", language.say("Whom to call"), &main))
 }

@@ -1,35 +1,51 @@
-//! The page on which a coordinator makes and revokes links, and the cards on which links are handed out.
+//! The page on which a coordinator makes and revokes links.
 
 use super::copies::describe_person;
+use super::links::{self, join_stations};
+use super::list::{ListQuery, ROWS_PER_PAGE};
 use super::{Page, Visit, describe_role};
+use crate::contacts::Contacts;
+use crate::election::select_title;
 use crate::people_table::parse_stations;
-use crate::{InboxError, Invitation, Invitee, Role, read_people_table};
-use maud::{DOCTYPE, Markup, PreEscaped, html};
-use tamga_site::qr_svg;
-use tamga_web::{FormData, FormField, language_code, notice, redirect, url};
+use crate::{InboxError, Invitee, Person, Role, read_people_table};
+use maud::{Markup, html};
+use tamga_tables::write::{Cell, Column, Table};
+use tamga_web::{FormData, FormField, url};
 use tamga_words::{Language, say};
 
-const ROLES: [(&str, Role); 3] =
-    [("volunteer", Role::Volunteer), ("typist", Role::Typist), ("coordinator", Role::Coordinator)];
+const ROLES: [(&str, Role); 4] = [
+    ("volunteer", Role::Volunteer),
+    ("typist", Role::Typist),
+    ("caller", Role::Caller),
+    ("coordinator", Role::Coordinator),
+];
 /// The number of a table's errors that the page lists.
 const ERRORS_SHOWN_MAX: usize = 20;
 
 pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
     let language = visit.language;
     let action = url(language, "/people");
-    let people = visit.inbox.read(|state| state.people.all().to_vec())?;
     let (contacts, faults) = visit.inbox.read_contacts_and_faults(&visit.token)?;
+    let query = ListQuery::new(visit, "/people", form);
+    let people = list_people(visit, &query, &contacts)?;
+    if let Some(format) = query.export_form() {
+        return query.export(&tabulate(visit, &people, &contacts), format);
+    }
+    let regions = visit.inbox.election().regions().map(|one| (one.ru.clone(), select_title(one, language).to_owned()));
+    let regions: Vec<_> = [(String::new(), "–".to_owned())].into_iter().chain(regions).collect();
+    let is_browsing = !form.has_errors() && ["search", "page", "status"].iter().any(|name| form.has(name));
     let roles = ROLES.map(|(value, role)| (value.to_owned(), describe_role(role, language).to_owned()));
     let main = html! {
         (form.render_errors(language))
         @for fault in &faults { p.notice.bad { (language.translate_error(fault)) } }
-        div.columns {
+        div.columns hidden[is_browsing] {
             form method="post" action=(action) autocomplete="off" {
                 h2 { (language.say("One person")) }
                 (FormField::select("role", language.say_as("inbox", "Role"), roles.to_vec()).state(form))
                 (FormField::text("name", language.say("Name or nickname")).state(form))
                 (FormField::text("phone", language.say("Phone number")).state(form))
                 (FormField::text("stations", language.say("A volunteer's stations, separated by commas")).state(form))
+                (FormField::select("region", language.say("A caller's region"), regions).state(form))
                 button #invite name="step" value="invite" { (language.say("Make a link")) }
             }
             form method="post" action=(action) enctype="multipart/form-data" {
@@ -40,23 +56,67 @@ pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
                 button #invite-table name="step" value="table" { (language.say("Make the links")) }
             }
         }
-        form method="post" action=(action) data-confirm=(language.say("A revoked link never works again. Revoke it?")) {
-            table #people {
-                tr {
+        (render_list(visit, &query, &people, &contacts))
+    };
+    Ok(visit.render("/people", language.say("People and links"), &main))
+}
+
+/// A person, with the title of their link's status.
+type Row = (Person, &'static str);
+
+const fn list_statuses(language: Language) -> [(&'static str, &'static str); 4] {
+    [
+        ("unopened", language.say("Not opened yet")),
+        ("opened", language.say_as("inbox", "Opened")),
+        ("ended", language.say("Needs a new link")),
+        ("revoked", language.say_as("inbox", "Revoked")),
+    ]
+}
+
+fn list_people(visit: &Visit, query: &ListQuery<'_>, contacts: &Contacts) -> Result<Vec<Row>, InboxError> {
+    let [unopened, opened, ended, revoked] = list_statuses(visit.language);
+    let (people, opened_links) =
+        visit.inbox.read(|state| (state.people.all().to_vec(), state.signals.opened_links.clone()))?;
+    let select = |person: Person| {
+        let (code, title) = match opened_links.contains(&person.id) {
+            _ if person.is_revoked => revoked,
+            _ if !person.has_access(visit.inbox.now_ms()) => ended,
+            true => opened,
+            false => unopened,
+        };
+        let (role, _) = ROLES.into_iter().find(|(_, role)| *role == person.role)?;
+        let is_listed = query.has_status(&[code, role]) && query.matches(&person.stations, &[person.id], contacts, "");
+        is_listed.then_some((person, title))
+    };
+    Ok(people.into_iter().filter_map(select).collect())
+}
+
+fn render_list(visit: &Visit, query: &ListQuery<'_>, people: &[Row], contacts: &Contacts) -> Markup {
+    let language = visit.language;
+    let statuses = [list_statuses(language), ROLES.map(|(code, role)| (code, describe_role(role, language)))].concat();
+    let (rows, pager) = query.paginate(people, ROWS_PER_PAGE);
+    let question = language.say("This person's current link will never work again. Continue?");
+    html! {
+        (query.render_filter(&statuses))
+        form method="post" action=(url(language, "/people")) data-confirm=(question) {
+            (query.render_position())
+            table #people.list {
+                tr.head {
                     th scope="col" { (language.say_as("inbox", "Link")) }
                     th scope="col" { (language.say_as("inbox", "Role")) }
                     th scope="col" { (language.say("Stations")) }
+                    th scope="col" { (language.say("Status")) }
                     td {}
                 }
-                @for person in people {
+                @for (person, status) in rows {
                     tr {
-                        th scope="row" { (describe_person(person.id, &contacts)) }
+                        th scope="row" { (describe_person(person.id, contacts)) }
                         td { (describe_role(person.role, language)) }
-                        td { (join_stations(&person.stations)) }
+                        td { (join_stations(&person.stations)) (person.region.as_deref().unwrap_or_default()) }
+                        td { (status) }
                         td {
-                            @if person.is_revoked {
-                                (language.say_as("inbox", "Revoked"))
-                            } @else if person.id != visit.person.id {
+                            @if !person.is_revoked && person.id != visit.person.id {
+                                button.quiet name="renew" value=(person.id) { (language.say("New link")) } " "
                                 button.quiet name="revoke" value=(person.id) { (language.say_as("inbox", "Revoke")) }
                             }
                         }
@@ -64,33 +124,50 @@ pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
                 }
             }
         }
-    };
-    Ok(visit.render("/people", language.say("People and links"), &main))
+        (pager)
+    }
 }
 
-pub(super) fn change(visit: &Visit, mut form: FormData) -> Page {
+fn tabulate(visit: &Visit, people: &[Row], contacts: &Contacts) -> Table {
+    let language = visit.language;
+    let mut table = links::start_table(Column::new("status", language.say("Status")), language);
+    for (person, status) in people {
+        let contact = contacts.get(&person.id).cloned().unwrap_or_default();
+        table.push([
+            Cell::from(person.id),
+            contact.name.into(),
+            contact.phone.into(),
+            describe_role(person.role, language).into(),
+            join_stations(&person.stations).into(),
+            (*status).into(),
+        ]);
+    }
+    table
+}
+
+pub(super) fn change(visit: &Visit, form: &FormData) -> Page {
     let language = visit.language;
     if let Ok(person) = form.text("revoke").parse() {
-        return visit.inbox.revoke(person).map(|()| redirect(language, "/people"));
+        visit.inbox.revoke(person)?;
     }
+    if let Ok(person) = form.text("renew").parse() {
+        let (invitee, invitation) = visit.inbox.renew(person, Some(&visit.token))?;
+        return links::present(visit, vec![invitee], vec![invitation], "");
+    }
+    if !form.has("step") && !form.has("role") {
+        return show(visit, form);
+    }
+    let mut form = form.clone();
     let read = if form.text("step") == "table" { read_table(visit, &mut form) } else { read_one(visit, &mut form) };
     let Some((invitees, omitted)) = read else { return show(visit, &form) };
     let invitations = match visit.inbox.invite(&invitees, Some(&visit.token)) {
-        Err(error @ (InboxError::ContactTooLong | InboxError::TooManyPeople { .. })) => {
+        Err(error @ (InboxError::ContactTooLong | InboxError::Region { .. } | InboxError::TooManyPeople { .. })) => {
             form.reject("", language.translate_error(&error));
             return show(visit, &form);
         }
         other => other?,
     };
-    let main = html! {
-        div.screen {
-            (notice(language.say("Print or copy these links now. The inbox cannot show them again.")))
-            @for line in omitted.lines() { p.hint { (line) } }
-            button data-print { (language.say("Print")) }
-        }
-        (render_cards(&invitees, &invitations, true, language))
-    };
-    Ok(visit.render("/people", language.say("New links"), &main))
+    links::present(visit, invitees, invitations, &omitted)
 }
 
 /// Parses the form for one person. Like [`read_table`], it also returns what was left out, which is nothing.
@@ -100,7 +177,13 @@ fn read_one(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, String)
         return None;
     };
     let role = ROLES.iter().find(|(value, _)| *value == form.text("role")).map_or(Role::Volunteer, |(_, role)| *role);
-    let invitee = Invitee { role, name: form.text("name").to_owned(), phone: form.text("phone").to_owned(), stations };
+    let invitee = Invitee {
+        role,
+        name: form.text("name").to_owned(),
+        phone: form.text("phone").to_owned(),
+        stations,
+        region: form.text("region").to_owned(),
+    };
     Some((vec![invitee], String::new()))
 }
 
@@ -131,45 +214,4 @@ pub fn describe_repeated_rows(count: usize, language: Language) -> String {
     } else {
         say!(language, "rows left out, because the person has a link: {count}", count)
     }
-}
-
-/// Renders the cards as a file to print. It has no names, because it is not encrypted and may be forgotten.
-#[must_use]
-pub fn render_cards_file(invitees: &[Invitee], invitations: &[Invitation], language: Language) -> String {
-    let page = html! {
-        (DOCTYPE)
-        html lang=(language_code(language)) {
-            head {
-                meta charset="utf-8";
-                title { (language.say("New links")) }
-                style { (PreEscaped(include_str!("inbox.css"))) }
-            }
-            body { (render_cards(invitees, invitations, false, language)) }
-        }
-    };
-    page.into_string()
-}
-
-/// Renders a card with a QR code for each link. Names are never printed.
-fn render_cards(invitees: &[Invitee], invitations: &[Invitation], shows_names: bool, language: Language) -> Markup {
-    html! {
-        div.cards {
-            @for (invitee, Invitation { person, link, .. }) in invitees.iter().zip(invitations) {
-                section.card {
-                    h2 { (describe_role(invitee.role, language)) " №\u{a0}" (person) }
-                    @if shows_names { p.screen { (invitee.name) } }
-                    @if !invitee.stations.is_empty() {
-                        p { (language.say("Stations")) ": " (join_stations(&invitee.stations)) }
-                    }
-                    div aria-hidden="true" { (PreEscaped(qr_svg(link).unwrap_or_default())) }
-                    a.link href=(link) { (link) }
-                    p { (language.say("This link is yours alone. Do not pass it on, and report it if you lose it.")) }
-                }
-            }
-        }
-    }
-}
-
-fn join_stations(stations: &[u32]) -> String {
-    stations.iter().map(u32::to_string).collect::<Vec<_>>().join(", ")
 }

@@ -81,6 +81,8 @@ class CopyForm {
     this.fields = [];
     /** @type {ArrayBuffer[]} */
     this.pages = [];
+    /** Rotating starts from the original, so it costs no quality. @type {WeakMap<ArrayBuffer, { file: Blob, turns: number }>} */
+    this.originals = new WeakMap();
     /** @type {Ballot | undefined} */
     this.ballot = undefined;
     /** The votes typed for each ballot. @type {Map<Ballot | undefined, string[]>} */
@@ -105,7 +107,7 @@ class CopyForm {
 
   /** Shows the stored draft, or an empty form for the first own station that has no copy yet. */
   async load() {
-    const sent = (await readCopies()).filter((copy) => copy.election === this.forms.election).map((copy) => copy.station);
+    const sent = (await readCopies()).filter((copy) => copy.election === this.forms.election && copy.held !== "rehearsal").map((copy) => copy.station);
     const next = this.ownStations.find((station) => !sent.includes(station)) ?? this.ownStations[0];
     /** @type {Draft} */
     const draft = (await readValue("draft")) ?? { station: String(next ?? ""), unit: "", figures: [] };
@@ -167,6 +169,7 @@ class CopyForm {
       const remove = () => this.act(() => this.setPages(this.pages.filter((other) => other !== page)));
       const values = { number: index + 1 };
       return create("li", {}, create("img", { src: photoUrl(page), alt: say("page", values) }),
+        create("button", { type: "button", className: "quiet rotate", onclick: () => this.act(() => this.rotatePage(page)) }, pictureText("rotate")),
         create("button", { type: "button", className: "quiet", onclick: remove }, say("removePage", values)));
     }));
     byId("photo-error").textContent = "";
@@ -179,17 +182,34 @@ class CopyForm {
     this.showPages();
   }
 
+  /** Returns the file to send for a picture, or says why there is none. @param {Blob} file @param {number} turns */
+  async preparePage(file, turns) {
+    byId("working").hidden = false;
+    try {
+      const page = await (await Pictures.prepare(file, { sideMax: SIDE_MAX, bytesMax: Number(this.element.dataset.bytesMax), turns })).arrayBuffer();
+      this.originals.set(page, { file, turns });
+      return page;
+    } catch (error) {
+      return void this.rejectPhoto(pictureText(/** @type {any} */ (error).code) || pictureText("unreadable"));
+    } finally {
+      byId("working").hidden = true;
+    }
+  }
+
+  /** @param {ArrayBuffer} page */
+  async rotatePage(page) {
+    const { file, turns } = this.originals.get(page) ?? { file: new Blob([page]), turns: 0 };
+    const turned = await this.preparePage(file, (turns + 1) % 4);
+    if (turned) await this.setPages(this.pages.map((other) => (other === page ? turned : other)));
+  }
+
   /** @param {File[]} files */
   async addPhotos(files) {
-    const { pagesMax, bytesMax } = this.element.dataset;
+    const { pagesMax } = this.element.dataset;
     for (const file of files) {
       if (this.pages.length >= Number(pagesMax)) return this.rejectPhoto(say("tooManyPages", { count: pagesMax }));
-      byId("working").hidden = false;
-      const url = URL.createObjectURL(file);
-      const page = await drawPhoto(url).then((canvas) => encodePhoto(canvas, 0.7, Number(bytesMax))).catch(() => null);
-      URL.revokeObjectURL(url);
-      byId("working").hidden = true;
-      if (!page) return this.rejectPhoto(say("notAnImage"));
+      const page = await this.preparePage(file, 0);
+      if (!page) return;
       const bytes = new Uint8Array(page);
       const isSame = (/** @type {ArrayBuffer} */ other) =>
         other.byteLength === bytes.length && new Uint8Array(other).every((byte, index) => byte === bytes[index]);
@@ -213,7 +233,7 @@ class CopyForm {
     }
     /** @type {Copy} */
     const copy = {
-      id: crypto.getRandomValues(new Uint32Array(4)).join("-"), election: this.forms.election, savedMs: Date.now(),
+      id: drawId(), election: this.forms.election, savedMs: Date.now(),
       station: Number(this.station.value), unit: this.unit.disabled ? 1 : Number(this.unit.value),
       figures: this.photoOnly.checked ? [] : this.readFigures(), pages: this.pages, state: "waiting",
     };

@@ -14,8 +14,9 @@
   /** Sets up one photograph. Resolves with a function that uploads it if it has boxes. @param {HTMLElement} section */
   const setUp = async (section) => {
     const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (section.querySelector(selector));
-    const photo = await drawPhoto(section.dataset.image ?? "");
-    const { width, height } = photo;
+    let photo = await Pictures.draw(section.dataset.image ?? "", SIDE_MAX);
+    let { width, height } = photo;
+    let turns = 0;
     const canvas = Object.assign(/** @type {HTMLCanvasElement} */ (find("canvas")), { width, height });
     const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
     const step = Math.ceil(STEP * Math.max(width, height));
@@ -82,23 +83,34 @@
       canvas.focus();
     };
     find(".undo").onclick = undo;
+    find(".rotate").textContent = pictureText("rotate");
+    find(".rotate").onclick = () => {
+      const turned = Object.assign(document.createElement("canvas"), { width: height, height: width });
+      turned.getContext("2d")?.setTransform(0, 1, -1, 0, height, 0);
+      turned.getContext("2d")?.drawImage(photo, 0, 0);
+      boxes.forEach((box, index) => (boxes[index] = new DOMRect(height - box.y, box.x, -box.height, box.width)));
+      ({ width, height } = photo = turned);
+      Object.assign(canvas, { width, height });
+      turns = (turns + 1) % 4;
+      draw();
+    };
     draw();
 
     return async () => {
-      if (boxes.length === 0) return;
+      if (boxes.length === 0 && turns === 0) return;
       draw(false);
-      const body = await encodePhoto(canvas, 0.85, Number(save.dataset.bytesMax));
+      const body = await Pictures.encode(canvas, 0.85, Number(save.dataset.bytesMax));
       const response = await fetch(section.dataset.action ?? "", { method: "POST", body });
       if (!response.ok) throw response.status === 422 ? await response.text() : new Error(response.statusText);
       // If a later page fails, the next attempt must skip this one.
-      boxes.length = 0;
+      boxes.length = turns = 0;
       section.hidden = true;
     };
   };
 
-  /** @param {unknown} error a text from the inbox, or any other failure */
+  /** @param {any} error a text from the inbox, or any other failure */
   const showError = (error) => {
-    byId("mask-error").textContent = typeof error === "string" ? error : byId("mask-error").dataset.text ?? "";
+    byId("mask-error").textContent = typeof error === "string" ? error : pictureText(error?.code) || (byId("mask-error").dataset.text ?? "");
   };
 
   Promise.all([.../** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll("section[data-image]"))].map(setUp)).then((uploads) => {

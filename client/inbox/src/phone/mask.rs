@@ -1,11 +1,12 @@
 //! The page on which a typist blacks out faces and a recipient's name.
 //!
-//! The browser paints the boxes and uploads a new image, so the server decodes none. The new image replaces the
-//! original before the copy is filed, which means that no record names the original's digest.
+//! The browser paints the boxes and uploads a new image. If the copy has been filed, it is filed again, and the old
+//! photograph is taken down.
 
+use super::page::render_picture_texts;
 use super::upload::PAGE_BYTES_MAX;
 use crate::pages::{failure, layout};
-use crate::{Inbox, InboxError, Person, ProtocolCopy};
+use crate::{Inbox, Person, ProtocolCopy};
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, Path, State};
 use axum::http::StatusCode;
@@ -13,23 +14,20 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
 use maud::{Markup, html};
+use std::sync::LazyLock;
 use tamga_ledger::ids::Digest;
 use tamga_web::{PageLanguage, script, url};
 use tamga_words::{Language, say};
 
-const SCRIPT: &str = concat!(include_str!("photo.js"), include_str!("mask.js"));
+static SCRIPT: LazyLock<String> =
+    LazyLock::new(|| [tamga_pictures::SCRIPT, include_str!("common.js"), include_str!("mask.js")].concat());
 
 /// Returns the masking routes. The caller must admit only staff, and add the [`Person`] as an extension.
 pub(crate) fn routes() -> Router<Inbox> {
     Router::new()
-        .route("/mask.js", get(|| async { script(SCRIPT) }))
+        .route("/mask.js", get(|| async { script(&SCRIPT) }))
         .route("/{language}/mask/{copy}", get(show))
         .route("/{language}/mask/{copy}/{image}", post(replace).layer(DefaultBodyLimit::max(PAGE_BYTES_MAX)))
-}
-
-/// Reads a copy that can still be masked.
-fn read_open_copy(inbox: &Inbox, id: u32) -> Result<ProtocolCopy, InboxError> {
-    Some(inbox.copy(id)?).filter(|copy| !copy.is_frozen).ok_or(InboxError::Outdated)
 }
 
 async fn show(
@@ -39,7 +37,7 @@ async fn show(
     Path((_, id)): Path<(String, u32)>,
 ) -> Response {
     let title = language.say("Mask faces and names");
-    match inbox.run(move |inbox| read_open_copy(inbox, id)).await {
+    match inbox.run(move |inbox| inbox.copy_to_mask(person.id, id)).await {
         Ok(copy) => layout(&inbox, &person, language, &format!("/mask/{id}"), title)
             .stylesheet("/v/phone.css")
             .render(&html! { h1 { (title) } (render(&copy, language)) }),
@@ -48,7 +46,8 @@ async fn show(
 }
 
 fn render(copy: &ProtocolCopy, language: Language) -> Markup {
-    let back = url(language, &format!("/type/{}", copy.id));
+    let step = if copy.figures().is_some() { "check" } else { "type" };
+    let back = url(language, &format!("/{step}/{}", copy.id));
     html! {
         p {
             (language.say("Drag a box over each face, and over the name of the person who received the copy. Leave the \
@@ -65,6 +64,7 @@ fn render(copy: &ProtocolCopy, language: Language) -> Markup {
                 h2 { (label) }
                 button.add.quiet { (language.say("Add a box")) }
                 button.undo.quiet { (language.say("Remove the last box")) }
+                button.rotate.quiet {}
                 canvas.mask tabindex="0" role="application" aria-label=(label) aria-describedby="keys" {}
                 p.hint { output {} }
             }
@@ -75,11 +75,12 @@ fn render(copy: &ProtocolCopy, language: Language) -> Markup {
             (language.say("Save the masked images"))
         }
         a.button.quiet href=(back) { (language.say("Go back without saving")) }
+        (render_picture_texts(language))
         script src="/mask.js" defer {}
     }
 }
 
-/// Replaces one of a copy's images, unless somebody else has replaced it or the copy is being filed.
+/// Replaces one of a copy's images, unless somebody else has replaced it.
 async fn replace(
     State(inbox): State<Inbox>,
     Extension(person): Extension<Person>,
@@ -88,7 +89,7 @@ async fn replace(
     body: Bytes,
 ) -> Response {
     let replace = move |inbox: &Inbox| {
-        read_open_copy(inbox, id)?;
+        inbox.copy_to_mask(person.id, id)?;
         inbox.replace_image(person.id, id, old, inbox.store_image(&body)?)
     };
     match inbox.run(replace).await {

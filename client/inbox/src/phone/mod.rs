@@ -8,7 +8,8 @@
 //! | `mask` | blacks out faces and names |
 //! | `phone.js`, `form.js` | the list of copies, and the form |
 //! | `queue.js`, `worker.js` | storage on the phone, sending, and working offline |
-//! | `photo.js` | shrinks and encodes images |
+//! | `signals.js` | "I have arrived", "They refused me a copy" and "I need help" |
+//! | `common.js` | what the page and the masking tool share |
 //!
 //! A link carries its token in the fragment, which browsers never put in a request or a referrer. The page sends the
 //! token in the `Authorization` header, so no access log has it, and no other site can make a phone use it.
@@ -20,16 +21,18 @@ mod page;
 mod tests;
 mod upload;
 
+use crate::signals::{Signal, SignalKind, SignalStatus};
 use crate::{CopyStatus, Inbox, InboxError, Person, Role, SetAsideReason};
 use axum::extract::{FromRequestParts, State};
 use axum::http::request::Parts;
-use axum::http::{StatusCode, header};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Extension, Json, Router};
 use forms::Forms;
+use serde::Deserialize;
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 use tamga_words::Language;
 
@@ -54,6 +57,9 @@ pub(crate) fn routes() -> Router<Inbox> {
         .route("/v/api/link", get(describe_link))
         .route("/v/api/forms", get(serve_forms))
         .route("/v/api/copies", post(upload::receive))
+        .route("/v/api/pages", post(upload::receive_page))
+        .route("/v/api/signals", post(receive_signal))
+        .route("/v/api/forget", post(forget_link))
         .layer(Extension(Arc::<PhoneState>::default()))
 }
 
@@ -108,24 +114,65 @@ impl FromRequestParts<Inbox> for Volunteer {
     type Rejection = Failure;
 
     async fn from_request_parts(parts: &mut Parts, inbox: &Inbox) -> Result<Self, Failure> {
-        let value = parts.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-        let token = value.and_then(|value| value.strip_prefix("Bearer ")).ok_or(InboxError::Link)?.to_owned();
+        let token = read_token(&parts.headers)?;
         let person = inbox.run(move |inbox| inbox.find_link(&token)).await?;
         if person.role == Role::Volunteer { Ok(Self(person)) } else { Err(InboxError::Link.into()) }
     }
 }
 
-/// Answers with the volunteer's stations, those that need a new photograph, and the digest of the forms.
+fn read_token(headers: &HeaderMap) -> Result<String, InboxError> {
+    let value = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+    value.and_then(|value| value.strip_prefix("Bearer ")).map(str::to_owned).ok_or(InboxError::Link)
+}
+
+/// Ends a link at its holder's request, because it stays in the browser's history.
+async fn forget_link(State(inbox): State<Inbox>, _: Volunteer, headers: HeaderMap) -> Result<Json<Value>, Failure> {
+    inbox.run(move |inbox| inbox.sign_out(&read_token(&headers)?)).await?;
+    Ok(Json(json!({})))
+}
+
+#[derive(Deserialize)]
+struct SentSignal {
+    id: String,
+    kind: SignalKind,
+    station: u32,
+    #[serde(default)]
+    age_ms: u64,
+}
+
+async fn receive_signal(
+    State(inbox): State<Inbox>,
+    Volunteer(sender): Volunteer,
+    Json(SentSignal { id, kind, station, age_ms }): Json<SentSignal>,
+) -> Result<Json<Value>, Failure> {
+    let at_ms = inbox.now_ms().saturating_sub(age_ms);
+    let signal = Signal { person: sender.id, id: id.clone(), kind, station, at_ms, status: SignalStatus::Delivered };
+    let accept = move |inbox: &Inbox| {
+        inbox.accept_signal(&sender, signal)?;
+        inbox.read(|state| state.signals.sent_by(sender.id).iter().find(|one| one.id == id).map(|one| one.status))
+    };
+    Ok(Json(json!({ "status": inbox.run(accept).await? })))
+}
+
+/// Answers with the volunteer's stations, those that need a new photograph, the digest of the forms, and the copies
+/// that the inbox has. The phone sends any others again.
 async fn describe_link(
     State(inbox): State<Inbox>,
     Extension(state): Extension<Arc<PhoneState>>,
     Volunteer(person): Volunteer,
 ) -> Result<Json<Value>, Failure> {
     let describe = move |inbox: &Inbox| {
+        inbox.note_opened_link(person.id)?;
+        let mut held = BTreeMap::new();
         let copies = inbox.copies_from(person.id)?;
         let mut resend = BTreeSet::new();
         // Copies are in order of arrival, so each unit's last one decides.
         for (copy, status) in copies {
+            if copy.is_rehearsal {
+                held.insert(copy.sent.id, "rehearsal");
+                continue;
+            }
+            held.insert(copy.sent.id, if copy.is_secured { "secured" } else { "stored" });
             if matches!(status, CopyStatus::SetAside(SetAsideReason::Unreadable | SetAsideReason::NotAProtocol)) {
                 resend.insert((copy.station, copy.unit));
             } else {
@@ -133,7 +180,8 @@ async fn describe_link(
             }
         }
         let resend: BTreeSet<u32> = resend.into_iter().map(|(station, _)| station).collect();
-        Ok(Json(json!({ "stations": person.stations, "resend": resend, "forms": state.forms(inbox).digest })))
+        let forms = &state.forms(inbox).digest;
+        Ok(Json(json!({ "stations": person.stations, "resend": resend, "forms": forms, "copies": held })))
     };
     inbox.run(describe).await
 }

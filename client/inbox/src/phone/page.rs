@@ -10,12 +10,22 @@ use axum::http::{HeaderMap, header};
 use axum::response::{Html, Redirect};
 use axum::routing::get;
 use maud::{DOCTYPE, Markup, html};
+use std::sync::LazyLock;
 use tamga_web::{first_language, language_code, language_name, script, stylesheet};
 use tamga_words::Language;
 
 const STYLESHEET: &str = include_str!("phone.css");
-const SCRIPT: &str =
-    concat!(include_str!("photo.js"), include_str!("queue.js"), include_str!("form.js"), include_str!("phone.js"));
+static SCRIPT: LazyLock<String> = LazyLock::new(|| {
+    [
+        tamga_pictures::SCRIPT,
+        include_str!("common.js"),
+        include_str!("queue.js"),
+        include_str!("form.js"),
+        include_str!("signals.js"),
+        include_str!("phone.js"),
+    ]
+    .concat()
+});
 const WORKER: &str = concat!(include_str!("queue.js"), include_str!("worker.js"));
 /// The files that the service worker caches.
 const FILES: [&str; 7] = ["/v/", "/v/ky", "/v/ru", "/v/en", "/v/phone.js", "/v/phone.css", "/kit.css"];
@@ -26,7 +36,7 @@ pub(super) fn routes() -> Router<Inbox> {
         .route("/v", get(|| async { Redirect::to("/v/") }))
         .route("/v/", get(first_page))
         .route("/v/phone.css", get(|| async { stylesheet(STYLESHEET) }))
-        .route("/v/phone.js", get(|| async { script(SCRIPT) }))
+        .route("/v/phone.js", get(|| async { script(&SCRIPT) }))
         .route("/v/worker.js", get(|| async { ([(header::CONTENT_TYPE, "text/javascript")], render_worker()) }));
     for language in Language::ALL {
         routes = routes.route(&page_path(language), get(move || async move { render(language) }));
@@ -40,7 +50,7 @@ fn page_path(language: Language) -> String {
 
 fn render_worker() -> String {
     let pages = Language::ALL.map(|language| render(language).0).concat();
-    let digest = blake3::hash([&pages, SCRIPT, STYLESHEET].concat().as_bytes());
+    let digest = blake3::hash([pages.as_str(), SCRIPT.as_str(), STYLESHEET].concat().as_bytes());
     format!("self.CACHE = \"tamga-{digest}\";\nself.FILES = {FILES:?};\n{WORKER}")
 }
 
@@ -66,6 +76,7 @@ fn render(language: Language) -> Html<String> {
                     h1 { (title) }
                     p #election {}
                     (render_notices(language))
+                    (render_signals(language))
                     (render_queue(language))
                     (render_form(language))
                 }
@@ -74,6 +85,7 @@ fn render(language: Language) -> Html<String> {
                     p.hint { (language.say("This does not clear the browser's history or the phone's gallery.")) }
                 }
                 (render_script_texts(language))
+                (render_picture_texts(language))
             }
         }
     };
@@ -103,6 +115,13 @@ fn render_notices(language: Language) -> Markup {
         p #unsupported.notice.bad {
             (language.say("This page needs JavaScript and a recent browser. Open your link in Chrome or Safari."))
         }
+        div #messenger.notice.bad hidden {
+            p {
+                (language.say("This page is open inside another app, where the camera and offline sending may not \
+                    work. Choose “Open in browser” in the app's menu, or copy this link into Chrome or Safari:"))
+            }
+            input #own-link readonly aria-label=(language.say_as("inbox", "Link"));
+        }
         div role="status" {
             p #storage-error.notice.bad hidden {
                 (language.say("The phone could not save your last change. Free some space, leave private mode, and try \
@@ -122,6 +141,26 @@ fn render_notices(language: Language) -> Markup {
             }
             p #resend.notice.bad hidden {}
             p #ready.hint hidden { "✓ " (language.say("This page now works offline.")) }
+        }
+    }
+}
+
+pub(super) fn render_picture_texts(language: Language) -> Markup {
+    html! { @for (code, text) in tamga_pictures::script_texts(language) { span hidden data-picture=(code) { (text) } } }
+}
+
+fn render_signals(language: Language) -> Markup {
+    let kinds = [
+        ("arrived", language.say("I have arrived")),
+        ("refused", language.say("They refused me a copy")),
+        ("help", language.say("I need help")),
+    ];
+    html! {
+        section #signals hidden {
+            @for (kind, title) in kinds {
+                button.quiet id=(kind) { (title) }
+                p id=(format!("{kind}-status")) role="status" {}
+            }
         }
     }
 }
@@ -210,18 +249,30 @@ fn render_script_texts(language: Language) -> Markup {
             data-remove-page=(language.say("Remove page {number}"))
             data-save-page=(language.say("Save page {number} as a file"))
             data-too-many-pages=(language.say("A copy cannot have more pages than this: {count}."))
-            data-not-an-image=(language.say("The phone cannot open this file as an image. Take a new photograph."))
             data-no-photo=(language.say("Add a photograph of the protocol first."))
             data-waiting=(language.say("Not delivered yet. Saved on this phone."))
             data-delivered=(language.say_as("phone", "Delivered"))
             data-refused=(language.say("Not delivered. The inbox refused this copy."))
             data-too-large=(language.say("This copy is too large for the inbox's web server. Ask your coordinator to \
                 raise its upload limit."))
+            data-kept=(language.say("This phone keeps the photographs until a second server has them."))
+            data-rehearsal=(language.say("Rehearsal: not counted"))
+            data-interrupted=(language.say("Sending was interrupted, and will be tried again."))
+            data-bad-answer=(language.say("A server on the way answered instead of the inbox (code {status}). If this \
+                lasts, try another network or call your coordinator."))
+            data-help-waiting=(language.say("Not delivered yet. If you are in danger, phone for help now."))
+            data-help-delivered=(language.say("Delivered, but nobody has seen it yet. If you are in danger, phone for \
+                help now."))
+            data-help-seen=(language.say("Your coordinator has seen this."))
+            data-help-closed=(language.say("Marked as resolved. Press again if you still need help."))
+            data-forget-offline=(language.say("The inbox could not be reached, so the link in this browser's history \
+                still works. Ask your coordinator to revoke it."))
+            data-forget-kept=(language.say("Only one server has some of your photographs so far."))
             data-correct=(language.say("Correct and send again"))
             data-replace-draft=(language.say("Discard the copy that you are filling in now?"))
             data-resend=(language.say("Your photograph could not be used. Send a new copy for these stations: \
                 {stations}"))
-            data-forget=(language.say("Remove your link and the list of your copies from this phone?"))
+            data-forget=(language.say("Remove your copies from this phone? Your link will stop working."))
             data-forget-unsent=(language.say("Some copies are not delivered, and will be lost. Remove them anyway?")) {}
     }
 }

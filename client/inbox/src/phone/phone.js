@@ -6,6 +6,10 @@
   const RETRY_MS_MAX = 60000;
   /** How often an open page asks whether a photograph must be taken again. */
   const POLL_MS = 120000;
+  /** How long removing everything waits for the inbox to end the link. */
+  const FORGET_MS = 5000;
+  /** Android marks the browsers inside apps with "wv", and those on iOS do not call themselves Safari. */
+  const IS_INSIDE_APP = /; wv\)|FBA[NV]|Instagram|Telegram|(iPhone|iPad)(?!.*Safari)/.test(navigator.userAgent) || "TelegramWebviewProxy" in self || "TelegramWebview" in self;
 
   /** The token in the address, until the inbox has confirmed it. */
   let newToken = location.hash.match(/^#(\w{1,64})/)?.[1] ?? "";
@@ -34,12 +38,13 @@
 
   /** @param {Copy} copy */
   const renderCopy = (copy) => {
-    const time = new Date(copy.savedMs).toLocaleTimeString("ru", { hour: "2-digit", minute: "2-digit" });
     const item = create("li", { className: copy.state === "delivered" ? "done" : "todo" },
-      `${say("station", copy)} · ${time}`, create("strong", {}, say(copy.state)));
+      `${say("station", copy)} · ${formatTime(copy.savedMs)}`, create("strong", {}, say(copy.state)));
     Object.assign(item.dataset, { station: copy.station, state: copy.state });
-    const reason = typeof copy.error === "string" ? say(copy.error) : copy.error?.[LANGUAGE];
+    const reason = typeof copy.error === "string" ? say(copy.error, copy) : copy.error?.[LANGUAGE];
     if (reason) item.append(create("p", { className: "error" }, reason));
+    if (copy.held === "rehearsal") item.append(create("p", { className: "error" }, say("rehearsal")));
+    else if (copy.state === "delivered" && copy.pages.length > 0) item.append(create("p", { className: "hint" }, say("kept")));
     item.append(...copy.pages.map((page, index) => create("a",
       { href: photoUrl(page), download: `${copy.station}-${index + 1}.jpg` }, say("savePage", { number: index + 1 }))));
     const reopen = () => act(async () => form?.reopen(copy).then(render));
@@ -61,31 +66,37 @@
     await form.load();
     shownForms = `${link.forms} ${stations}`;
     byId("copy").hidden = false;
-    void installed?.then(() => (byId("ready").hidden = false));
+    byId("signals").hidden = false;
+    void installed?.then(() => (byId("ready").hidden = IS_INSIDE_APP));
   };
 
   /** Shows what is stored on the phone. */
   const render = async () => {
     const link = await readValue("link");
     byId("first-time").hidden = Boolean(link);
+    if (IS_INSIDE_APP) Object.assign(byId("own-link"), { value: `${location.origin}/v/#${newToken || link?.token || ""}` });
     if (link) await renderLink(link);
     // A copy from the first round must not look like a delivery in the second.
     const copies = (await readCopies()).filter((copy) => copy.state !== "delivered" || copy.election === form?.forms.election);
     // Screen readers announce the list whenever it is replaced.
-    const states = JSON.stringify(copies.map(({ id, state, error }) => [id, state, error]));
+    const states = JSON.stringify(copies.map(({ id, state, error, status, held }) => [id, state, error, status, held]));
     if (states !== shownCopies) show("copies", copies.map(renderCopy).reverse());
     shownCopies = states;
     byId("queue").hidden = copies.length === 0;
     byId("waiting").hidden = !copies.some((copy) => copy.state === "waiting");
   };
 
+  const sendInBackground = () => {
+    // Neither feature exists in every browser, and the page works without them.
+    navigator.storage?.persist?.().catch(() => undefined);
+    installed?.then((registration) => /** @type {any} */ (registration).sync.register("send")).catch(() => undefined);
+  };
+
   const showQueued = async () => {
     byId("storage-error").hidden = true;
     await render();
     byId("queue").focus();
-    // Neither feature exists in every browser, and the page works without them.
-    navigator.storage?.persist?.().catch(() => undefined);
-    installed?.then((registration) => /** @type {any} */ (registration).sync.register("send")).catch(() => undefined);
+    sendInBackground();
     sendNow();
   };
 
@@ -94,7 +105,7 @@
     if (newToken && state === "active") {
       newToken = "";
       // Keep the token out of screenshots and shared addresses, unless the link must be moved to a better browser.
-      void installed?.then(() => history.replaceState(null, "", location.pathname));
+      if (!IS_INSIDE_APP) void installed?.then(() => history.replaceState(null, "", location.pathname));
     }
     await act(render);
     document.body.dataset.link = state;
@@ -127,14 +138,20 @@
   };
 
   const forget = async () => {
-    const isUnsent = (await readCopies()).some((copy) => copy.state !== "delivered");
-    if (!confirm(say(isUnsent ? "forgetUnsent" : "forget"))) return;
+    const copies = await readCopies();
+    const warning = copies.some((copy) => copy.state !== "delivered") ? "forgetUnsent" : copies.some((copy) => copy.held === "stored") ? "forgetKept" : "";
+    if (!confirm(`${say("forget")} ${say(warning)}`)) return;
+    const token = (await readValue("link"))?.token ?? newToken;
+    const ending = callInbox("forget", token, new Blob()).then(({ status, answer }) => answer && [200, 401].includes(status));
+    const isEnded = await Promise.race([ending, new Promise((resolve) => setTimeout(resolve, FORGET_MS))]);
     await (await navigator.serviceWorker?.getRegistration())?.unregister();
     for (const name of (await self.caches?.keys()) ?? []) await caches.delete(name);
     await transact("readwrite", (values, copies) => {
       values.clear();
       return copies.clear();
     });
+    document.body.hidden = true;
+    if (token && !isEnded) alert(say("forgetOffline"));
     location.replace("about:blank");
   };
 
@@ -154,13 +171,16 @@
     addEventListener("online", sendNow);
     document.addEventListener("visibilitychange", () => document.hidden || sendNow());
     byId("retry").onclick = sendNow;
+    startSignals(sendInBackground, reportFailure);
     sendNow();
   };
 
   byId("unsupported").hidden = Boolean(self.indexedDB && Blob.prototype.hasOwnProperty("arrayBuffer"));
+  byId("messenger").hidden = !IS_INSIDE_APP;
+  byId("own-link").onfocus = ({ target }) => /** @type {HTMLInputElement} */ (target).select();
   byId("forget").onclick = () => act(forget);
   for (const other of document.querySelectorAll("nav a")) {
-    other.addEventListener("click", () => Object.assign(other, { hash: newToken }));
+    other.addEventListener("click", () => Object.assign(other, { hash: location.hash }));
   }
   // Opening another link in the same tab does not load the page again.
   addEventListener("hashchange", () => /^#\w{32}/.test(location.hash) && location.reload());

@@ -4,6 +4,7 @@
 
 use super::upload::{BODY_BYTES_MAX, PAGE_BYTES_MAX, UPLOADS_PER_LINK, UploadLimits};
 use super::{Forms, staff_routes};
+use crate::tests::{NIGHT_MS, build_jpeg};
 use crate::{IMAGES_MAX, Inbox, Invitation, Invitee, Platform, Role, router};
 use axum::body::{Body, to_bytes};
 use axum::http::{Request, StatusCode};
@@ -13,6 +14,7 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_author::election::shipped_election;
 use tamga_platform::blocking::Inline;
+use tamga_platform::clock::ManualClock;
 use tamga_platform::entropy::{SeededEntropy, random_bytes};
 use tamga_platform::sim_disk::SimDisk;
 use tamga_words::Language;
@@ -20,12 +22,6 @@ use tower::ServiceExt as _;
 
 const FOLDER: &str = "/inbox";
 const LOCATION: &[u8] = b"\xff\xe1\0\x0cExif\0\0GPS!";
-
-/// Builds a JPEG container with the given metadata segment.
-fn build_jpeg(metadata: &[u8], pixels: &[u8]) -> Vec<u8> {
-    let frame = b"\xff\xc0\0\x0b\x08\0\x10\0\x10\x01\x01\x11\0\xff\xda\0\x08\x01\x01\0\0\x3f\0";
-    [b"\xff\xd8", metadata, frame, pixels, b"\xff\xd9"].concat()
-}
 
 struct Fixture {
     disk: SimDisk,
@@ -39,7 +35,12 @@ struct Fixture {
 impl Fixture {
     fn new() -> Self {
         let disk = SimDisk::new(1);
-        let platform = Platform { disk: Arc::new(disk.clone()), blocking: Arc::new(Inline), ..Platform::system() };
+        let platform = Platform {
+            disk: Arc::new(disk.clone()),
+            blocking: Arc::new(Inline),
+            clock: Arc::new(ManualClock::at(NIGHT_MS)),
+            ..Platform::system()
+        };
         let files = shipped_election("example-small-v5").unwrap().files.iter();
         let files = files.map(|(name, bytes)| ((*name).to_owned(), *bytes)).collect();
         let inbox = Inbox::create(platform, Path::new(FOLDER), &files, "https://inbox.example").unwrap();
@@ -181,7 +182,14 @@ async fn only_a_volunteers_valid_link_is_served() {
     assert_eq!(fixture.call("GET", "link", token, Vec::new()).await.0, StatusCode::OK);
     fixture.inbox.revoke(fixture.volunteer.person).unwrap();
     for token in [token, &typist.token, ""] {
-        for (method, route) in [("GET", "link"), ("GET", "forms"), ("POST", "copies")] {
+        for (method, route) in [
+            ("GET", "link"),
+            ("GET", "forms"),
+            ("POST", "copies"),
+            ("POST", "pages"),
+            ("POST", "signals"),
+            ("POST", "forget"),
+        ] {
             let body = fixture.build_upload(&json!({}), &[&build_jpeg(b"", b"a")]);
             assert_eq!(fixture.call(method, route, token, body).await.0, StatusCode::UNAUTHORIZED);
         }
@@ -244,7 +252,7 @@ fn derived_checks_give_the_same_messages_as_a_station() {
 }
 
 #[tokio::test]
-async fn mask_replaces_an_image_only_if_it_is_current_and_not_filed() {
+async fn typist_replaces_an_image_only_if_it_is_current_and_not_cleared() {
     let fixture = Fixture::new();
     let inbox = &fixture.inbox;
     fixture.upload(fixture.build_upload(&json!({}), &[&build_jpeg(b"", b"face")])).await;
@@ -262,5 +270,24 @@ async fn mask_replaces_an_image_only_if_it_is_current_and_not_filed() {
     assert_eq!(inbox.read_image(&copy.images[0]).unwrap(), build_jpeg(b"", b"black"));
     inbox.type_copy(typist.id, &copy, copy.first_entry().unwrap().to_vec()).unwrap();
     assert_eq!(inbox.freeze(&[1]).unwrap()[0].images, copy.images);
+    [typist.id, typist.id + 1].into_iter().for_each(|by| inbox.check_images(by, &copy).unwrap());
     assert!(!mask(copy.images[0], build_jpeg(b"", b"late")).await);
+}
+
+#[tokio::test]
+async fn copy_arrives_page_by_page_and_the_phone_learns_when_it_may_drop_it() {
+    let fixture = Fixture::new();
+    let call = |method, route, body| fixture.call(method, route, &fixture.volunteer.token, body);
+    let lost = fixture.build_upload(&json!({ "images": ["0".repeat(64)] }), &[]);
+    assert_eq!(fixture.upload(lost).await, StatusCode::SERVICE_UNAVAILABLE);
+    assert_eq!(call("POST", "pages", b"text".to_vec()).await.0, StatusCode::UNPROCESSABLE_ENTITY);
+    let image = call("POST", "pages", build_jpeg(LOCATION, b"a")).await.1["image"].take();
+    for head in [json!({ "images": [image] }), json!({ "id": "trial", "images": [image], "age_ms": u64::MAX })] {
+        assert_eq!(fixture.upload(fixture.build_upload(&head, &[])).await, StatusCode::OK);
+    }
+    assert_eq!(call("GET", "link", Vec::new()).await.1["copies"], json!({ "one": "stored", "trial": "rehearsal" }));
+    fixture.inbox.mark_secured(&[1]).unwrap();
+    assert_eq!(call("GET", "link", Vec::new()).await.1["copies"]["one"], "secured");
+    assert_eq!(call("POST", "forget", Vec::new()).await.0, StatusCode::OK);
+    assert_eq!(call("GET", "link", Vec::new()).await.0, StatusCode::UNAUTHORIZED);
 }

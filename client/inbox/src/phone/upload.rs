@@ -1,10 +1,13 @@
-//! Receives a copy from a phone: one line of JSON, followed by the photographs whose sizes that line gives.
+//! Receives a copy from a phone: each photograph by itself, and then one line of JSON with their digests. A page that
+//! an earlier version has cached sends that line with their sizes instead, followed by the photographs.
 //!
 //! The body is spooled to disk, so a slow phone holds little memory, and only a few complete uploads are processed at
 //! once. The answer is sent after the photographs and then the journal have been synced. A crash before that loses
 //! nothing, because the phone still has the copy and sends it again under the same id.
 
 use super::{Failure, PhoneState, Volunteer};
+use crate::images::prepare_image;
+use crate::review::COPIES_PER_LINK_MAX;
 use crate::{IMAGES_MAX, Inbox, InboxError, Spool, Submission};
 use axum::body::{Body, HttpBody as _};
 use axum::extract::State;
@@ -17,7 +20,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_ledger::documents::{MediaType, digest_file, remove_metadata};
+use tamga_ledger::documents::digest_file;
 use tamga_ledger::ids::Digest;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
@@ -39,11 +42,13 @@ const STORED_AT_ONCE: usize = 8;
 pub(super) struct UploadLimits {
     by_person: Mutex<BTreeMap<u32, Arc<Semaphore>>>,
     storing: Arc<Semaphore>,
+    /// The number of single photographs that each link has sent since the server started.
+    pages: Mutex<BTreeMap<u32, usize>>,
 }
 
 impl Default for UploadLimits {
     fn default() -> Self {
-        Self { by_person: Mutex::default(), storing: Arc::new(Semaphore::new(STORED_AT_ONCE)) }
+        Self { pages: Mutex::default(), by_person: Mutex::default(), storing: Arc::new(Semaphore::new(STORED_AT_ONCE)) }
     }
 }
 
@@ -63,8 +68,15 @@ struct Head {
     station: u32,
     unit: u32,
     figures: Vec<u32>,
-    /// The size of each photograph.
+    /// The size of each photograph that follows.
+    #[serde(default)]
     pages: Vec<usize>,
+    /// The photographs that were sent before.
+    #[serde(default)]
+    images: Vec<Digest>,
+    /// How long ago the copy was made. Unlike a time, this does not depend on the phone's clock being right.
+    #[serde(default)]
+    age_ms: u64,
 }
 
 fn interrupted(status: StatusCode) -> Failure {
@@ -83,15 +95,37 @@ pub(super) async fn receive(
     Volunteer(person): Volunteer,
     body: Body,
 ) -> Result<Json<Value>, Failure> {
-    let admitted = state.uploads.admit(person.id)?;
+    store_body(inbox, state, person.id, body, store_copy).await
+}
+
+pub(super) async fn receive_page(
+    State(inbox): State<Inbox>,
+    Extension(state): Extension<Arc<PhoneState>>,
+    Volunteer(person): Volunteer,
+    body: Body,
+) -> Result<Json<Value>, Failure> {
+    store_body(inbox, state, person.id, body, store_page).await
+}
+
+/// Stores the body that a person has sent, and returns the answer.
+type Store = fn(&Inbox, &PhoneState, u32, &[u8]) -> Result<Value, Failure>;
+
+async fn store_body(
+    inbox: Inbox,
+    state: Arc<PhoneState>,
+    person: u32,
+    body: Body,
+    store: Store,
+) -> Result<Json<Value>, Failure> {
+    let admitted = state.uploads.admit(person)?;
     let spool = spool_body(&inbox, body).await?;
     let turn = Arc::clone(&state.uploads.storing).acquire_owned().await;
     let store = move |inbox: &Inbox| {
         // The work continues if the phone disconnects, so the permits must last as long as it does.
         let _permits = (admitted, turn);
-        store_copy(inbox, person.id, &state.forms(inbox).election, &spool.read()?)
+        store(inbox, &state, person, &spool.read()?)
     };
-    Ok(Json(json!({ "delivered": inbox.run(store).await? })))
+    Ok(Json(inbox.run(store).await?))
 }
 
 async fn spool_body(inbox: &Inbox, mut body: Body) -> Result<Spool, Failure> {
@@ -132,29 +166,36 @@ fn parse(body: &[u8]) -> Option<(Head, Vec<&[u8]>)> {
     rest.is_empty().then_some((head, pages))
 }
 
-/// Stores an upload durably, and returns the id that the phone gave it.
-fn store_copy(inbox: &Inbox, person: u32, election: &str, body: &[u8]) -> Result<String, Failure> {
+fn store_page(inbox: &Inbox, state: &PhoneState, person: u32, body: &[u8]) -> Result<Value, Failure> {
+    if body.len() > PAGE_BYTES_MAX {
+        return Err(malformed());
+    }
+    let count = *state.uploads.pages.lock().entry(person).and_modify(|count| *count += 1).or_insert(1);
+    if count > COPIES_PER_LINK_MAX * IMAGES_MAX {
+        return Err(InboxError::TooManyCopies.into());
+    }
+    Ok(json!({ "image": inbox.store_image(body)? }))
+}
+
+/// Stores a copy durably, and answers with the id that the phone gave it.
+fn store_copy(inbox: &Inbox, state: &PhoneState, person: u32, body: &[u8]) -> Result<Value, Failure> {
     let (head, pages) = parse(body).ok_or_else(malformed)?;
-    if head.election != election {
+    if head.election != state.forms(inbox).election {
         return Err(Failure::new(StatusCode::UNPROCESSABLE_ENTITY, |language| {
             language.say("This copy was made for another election.")
         }));
     }
-    let Head { id, station, unit, figures, .. } = head;
-    let images = pages.iter().map(|page| digest_image(page)).collect::<Result<_, _>>()?;
+    let Head { id, station, unit, figures, mut images, age_ms, .. } = head;
+    if pages.len() > IMAGES_MAX {
+        return Err(InboxError::ImageCount { max: IMAGES_MAX }.into());
+    }
+    let pages = pages.into_iter().map(prepare_image).collect::<Result<Vec<_>, _>>()?;
+    images.extend(pages.iter().map(|page| digest_file(page)));
     let submission = Submission { id: id.clone(), station, unit, figures, images };
     // Nothing is stored for a refused or repeated upload, or one link could fill the disk.
     if inbox.check_submission(person, &submission)?.is_none() {
-        pages.iter().try_for_each(|page| inbox.store_image(page).map(drop))?;
-        inbox.accept(person, submission)?;
+        pages.iter().try_for_each(|page| inbox.store_prepared(page).map(drop))?;
+        inbox.accept_aged(person, submission, age_ms)?;
     }
-    Ok(id)
-}
-
-/// Checks a photograph, and returns the digest that it has without its metadata.
-fn digest_image(bytes: &[u8]) -> Result<Digest, InboxError> {
-    if !MediaType::from_start(bytes).is_image() {
-        return Err(InboxError::NotAnImage);
-    }
-    Ok(digest_file(&remove_metadata(bytes)?))
+    Ok(json!({ "delivered": id }))
 }

@@ -24,8 +24,8 @@
 
   // The browser repeats a failed sync later.
   worker.addEventListener("sync", (/** @type {any} */ event) => {
-    event.waitUntil(sendQueue("", async () => undefined).then(readCopies).then((copies) => {
-      if (copies.some((copy) => copy.state === "waiting")) throw new Error("copies are still waiting");
+    event.waitUntil(Promise.all([sendSignals(), sendQueue("", async () => undefined).then(readCopies)]).then(([isPending, copies]) => {
+      if (isPending || copies.some((copy) => copy.state === "waiting")) throw new Error("something is still waiting");
     }));
   });
 }

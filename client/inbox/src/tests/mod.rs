@@ -1,5 +1,7 @@
 //! Tests of the inbox on a simulated disk.
 
+mod access;
+mod night;
 mod pages;
 mod people;
 mod review;
@@ -25,6 +27,9 @@ const URL: &str = "https://inbox.example";
 const COORDINATOR: u32 = 1;
 const VOLUNTEER: u32 = 2;
 const TYPISTS: [u32; 3] = [3, 4, 5];
+const HOUR_MS: u64 = 3_600_000;
+/// 21:00 in Bishkek on 24 January 2027.
+pub(crate) const NIGHT_MS: u64 = 1_800_802_800_000;
 
 /// Returns the files of a presidential election with two candidates at stations 101 to 104.
 fn presidential_files() -> DefinitionFiles {
@@ -63,7 +68,7 @@ fn platform(disk: &SimDisk, clock: &Arc<ManualClock>) -> Platform {
 }
 
 fn reopen(disk: &SimDisk) -> Result<Inbox, crate::InboxError> {
-    Inbox::open(platform(disk, &Arc::default()), Path::new(FOLDER))
+    Inbox::open(platform(disk, &Arc::new(ManualClock::at(NIGHT_MS))), Path::new(FOLDER))
 }
 
 /// Returns a consistent protocol with these votes for the two candidates, and one invalid ballot.
@@ -73,9 +78,13 @@ fn protocol(first: u32, second: u32) -> Vec<u32> {
 
 /// Returns a tiny JPEG file that is different for each `mark`. It has a comment, which counts as metadata.
 fn photograph(mark: u32) -> Vec<u8> {
-    let start = b"\xff\xd8\xff\xfe\x00\x0aLOCATION\xff\xc0\x00\x0b\x08\x00\x01\x00\x01\x01\x01\x11\x00";
-    let scan = b"\xff\xda\x00\x08\x01\x01\x00\x00\x3f\x00";
-    [start.as_slice(), scan, format!("pixels-{mark}.").as_bytes(), b"\xff\xd9"].concat()
+    build_jpeg(b"\xff\xfe\x00\x0aLOCATION", format!("pixels-{mark}.").as_bytes())
+}
+
+/// Builds a JPEG file with a metadata segment, and with extra bytes at the end of its pixel data.
+pub(crate) fn build_jpeg(metadata: &[u8], pixels: &[u8]) -> Vec<u8> {
+    let image = tamga_pictures::prepare_image(&tamga_pictures::samples::jpeg("")).unwrap();
+    [&image[..2], metadata, &image[2..image.len() - 2], pixels, b"\xff\xd9"].concat()
 }
 
 /// An inbox with a coordinator, a volunteer at station 101, and three typists.
@@ -89,13 +98,14 @@ struct TestInbox {
 impl TestInbox {
     fn new(files: &DefinitionFiles) -> Self {
         let disk = SimDisk::new(1);
-        let clock = Arc::default();
+        let clock = Arc::new(ManualClock::at(NIGHT_MS));
         let inbox = Inbox::create(platform(&disk, &clock), Path::new(FOLDER), files, URL).unwrap();
         let volunteer = Invitee {
             role: Role::Volunteer,
             name: "Aigul".into(),
             phone: "+996 555 123456".into(),
             stations: vec![101],
+            region: String::new(),
         };
         let typists = TYPISTS.map(|_| Invitee::new(Role::Typist));
         let mut links = inbox.invite(&[Invitee::new(Role::Coordinator)], None).unwrap();

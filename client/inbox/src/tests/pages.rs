@@ -29,11 +29,11 @@ impl TestInbox {
         Answer { status: head.status, text: String::from_utf8_lossy(text).into_owned() }
     }
 
-    async fn get(&self, person: u32, path: &str) -> String {
+    pub(super) async fn get(&self, person: u32, path: &str) -> String {
         self.request(person, path, None, URL).await.text
     }
 
-    async fn post(&self, person: u32, path: &str, form: &str) -> String {
+    pub(super) async fn post(&self, person: u32, path: &str, form: &str) -> String {
         self.request(person, path, Some(form), URL).await.text
     }
 }
@@ -50,7 +50,8 @@ async fn each_role_opens_only_its_own_pages_and_a_revoked_link_opens_none() {
     let image = format!("/images/{}", test.inbox.copy(copy).unwrap().images[0]);
     test.inbox.revoke(TYPISTS[2]).unwrap();
     let shared = ["/en/type/1", "/en/mask/1", &image].map(|path| (path, StatusCode::OK));
-    let private = ["/en", "/ru/calls", "/ky/copies", "/en/copies/1", "/en/people"];
+    let private =
+        ["/en", "/ru/calls", "/ky/copies", "/en/copies/1", "/en/people", "/en/help", "/en/alerts", "/en/records"];
     for (path, for_typist) in shared.into_iter().chain(private.map(|path| (path, StatusCode::SEE_OTHER))) {
         let expected = [
             (COORDINATOR, StatusCode::OK),

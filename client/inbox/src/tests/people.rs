@@ -74,7 +74,7 @@ fn erasing_removes_contacts_and_originals_but_keeps_the_evidence() {
     test.inbox.reopen(COORDINATOR, &test.inbox.copy(copy).unwrap()).unwrap();
     assert_eq!(test.inbox.copy(copy).unwrap().images, [masked]);
     assert!(test.inbox.find_link(test.token(VOLUNTEER)).is_ok());
-    assert_eq!(test.inbox.erase(true).unwrap().links, 1);
+    assert_eq!(test.inbox.erase(true).unwrap().links, 5);
     assert!(test.inbox.find_link(test.token(VOLUNTEER)).is_err() && !test.stores("[101]"));
 }
 

@@ -55,16 +55,23 @@ fn repeat_is_counted_once_and_contradicting_copies_wait_for_the_coordinator() {
 }
 
 #[test]
-fn only_a_coordinator_masks_or_resets_a_confirmed_copy_and_nobody_a_frozen_one() {
+fn photograph_needs_two_checks_after_every_mask_and_a_frozen_copy_is_not_reset() {
     let test = TestInbox::new(&presidential_files());
     let copy = test.send_and_confirm(101, protocol(5, 3));
     let (original, masked) = test.mask(copy, 77);
     test.inbox.reopen(COORDINATOR, &test.inbox.copy(copy).unwrap()).unwrap();
     assert_eq!((test.status(copy), test.inbox.copy(copy).unwrap().images), (CopyStatus::Typing, vec![original]));
     test.type_copy(TYPISTS[1], copy, protocol(5, 3)).unwrap();
+    let check = |by| {
+        test.inbox.check_images(by, &test.inbox.copy(copy).unwrap()).unwrap();
+        test.inbox.copy(copy).unwrap().is_cleared()
+    };
+    assert_eq!([TYPISTS[1], TYPISTS[1], TYPISTS[2]].map(check), [false, false, true]);
     assert!(matches!(test.inbox.replace_image(TYPISTS[0], copy, original, masked), Err(InboxError::Outdated)));
     let frozen = test.inbox.freeze(&[copy]).unwrap().remove(0);
-    assert!(matches!(test.inbox.replace_image(COORDINATOR, copy, original, masked), Err(InboxError::Outdated)));
+    test.inbox.replace_image(COORDINATOR, copy, original, masked).unwrap();
+    assert!(matches!(test.inbox.check_images(TYPISTS[0], &frozen), Err(InboxError::Outdated)));
+    assert_eq!([TYPISTS[1], TYPISTS[2]].map(check), [false, true]);
     assert!(matches!(test.inbox.reopen(COORDINATOR, &frozen), Err(InboxError::Outdated)));
 }
 
@@ -95,13 +102,16 @@ fn margin_needs_a_sample_drawn_before_the_first_copy_and_uses_only_its_stations(
     assert!(matches!(test.inbox.draw_sample(2), Err(InboxError::SampleTooLate)));
     let sample = test.inbox.drawn_sample().unwrap().unwrap().stations;
     let mut sampled_votes = [(60, 39), (40, 59)].into_iter();
-    for station in 101..=104 {
+    let last = (101..).find(|station| !sample.contains(station)).unwrap();
+    for station in (101..=104).filter(|station| *station != last) {
         let (first, second) = if sample.contains(&station) { sampled_votes.next().unwrap() } else { (999, 0) };
         test.send_and_confirm(station, protocol(first, second));
     }
     let estimate = test.inbox.progress().unwrap().totals.remove(0).estimate.unwrap();
     // Two of four equal stations with 60% and 40%: the variance is (1 - 1/2) * 0.02 / 2.
     assert!((estimate.shares[0] - 0.5).abs() < 1e-9 && (estimate.margins[0] - 1.96 * 0.005_f64.sqrt()).abs() < 1e-9);
+    test.send_and_confirm(last, protocol(5, 3));
+    assert!(test.inbox.progress().unwrap().totals[0].estimate.is_none(), "the count is complete");
 }
 
 #[test]
@@ -111,7 +121,7 @@ fn confirmed_copy_that_does_not_add_up_is_kept_for_filing_but_left_out_of_the_to
     let impossible = test.send_and_confirm(103, vec![2_000, 9, 8, 33_333, 3, 0, 1]);
     test.send(104, Vec::new());
     let progress = test.inbox.progress().unwrap();
-    assert_eq!(progress.coverage, Coverage { total: 4, received: 3, confirmed: 2 });
+    assert_eq!(progress.coverage, Coverage { total: 4, received: 3, confirmed: 2, from_partners: 0 });
     assert_eq!(progress.regions.values().map(|region| region.received).collect::<Vec<_>>(), [1, 2]);
     assert_eq!((progress.impossible, &progress.totals[0].votes), (vec![impossible], &vec![5, 3, 0, 1]));
     assert_eq!(test.inbox.list_confirmed().unwrap().len(), 2);

@@ -164,3 +164,9 @@ fn parse_node_address(text: &str) -> Result<(u32, String), String> {
     let node = node.parse().map_err(|_| format!("{node:?} is not a node id"))?;
     Ok((node, address.to_owned()))
 }
+
+/// Parses `NAME=VALUE`.
+pub fn parse_pair(text: &str) -> Result<(String, String), String> {
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
+    Ok((name.trim().to_owned(), value.trim().to_owned()))
+}

@@ -176,7 +176,7 @@ async fn check_inbox(campaign: &mut Campaign) {
         script: expect_output("--json inbox file inbox", "\"filed\": 1"),
         folders: &["inbox"],
         essential: &["inbox/journal$", "journal.json", "people.json", "connection.json", "/checkpoint"],
-        rebuilt: &["/audit/", "report.json", ".synced"],
+        rebuilt: &["/audit/", "report.json", "view.json", ".synced"],
         edited: &[".toml"],
     };
     role.script.run_intact(&site).await;

@@ -97,7 +97,12 @@ impl Script<'_> {
         let mut words = log.rsplit_once('\n')?.0.split_whitespace();
         if let Access::Inbox(address) = self.access {
             words.find(|word| word.contains(address))?;
-            return Some(Pages::from_inbox_token(address, text(&site.facts, "coordinator")).await);
+            // Signing in uses up the link, which the next case needs. The server keeps the session in memory.
+            let people = site.path("inbox/people.json");
+            let unused = fs::read(&people).unwrap();
+            let pages = Pages::from_inbox_token(address, text(&site.facts, "coordinator")).await;
+            fs::write(people, unused).unwrap();
+            return Some(pages);
         }
         let pages = Pages::from_url(words.find(|word| word.contains("?start="))?).await;
         if self.access == Access::Station {

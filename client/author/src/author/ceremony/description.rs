@@ -91,7 +91,9 @@ pub(super) fn describe_draft(
         closes
     ));
     let hours = election.official_hours.iter().map(|hour| hour.label.as_str()).collect::<Vec<_>>().join(", ");
-    if !definition.is_protocols_only() {
+    // Earlier parallel counts keep the lines that their founders compared.
+    let has_no_desks = !definition.has_roll() && election.rules_version >= 6;
+    if !has_no_desks {
         lines.push(say!(language, "turnout is announced at {hours}", hours));
     }
     let embargo = format_time(election.embargo_ms);
@@ -105,7 +107,7 @@ pub(super) fn describe_draft(
     let members = election.member_quorum;
     let offline = election.offline_identifications_max;
     let months = election.retention_months;
-    lines.push(if definition.is_protocols_only() {
+    lines.push(if has_no_desks {
         say!(language, "checkpoints every {interval} ms; a station is small below {cell} ballots", interval, cell)
     } else {
         say!(

@@ -1,6 +1,7 @@
 //! The arguments of `tamga inbox`.
 
 use super::ledger_args::InboxLedgerCommand;
+use crate::support::args::parse_pair;
 use clap::{Args, Subcommand, ValueEnum};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -35,12 +36,15 @@ pub(crate) enum InboxCommand {
     Status(InboxFolderArgs),
     #[command(flatten)]
     Ledger(InboxLedgerCommand),
-    /// Erase all names, phone numbers and unmasked originals, at once and for good.
+    /// Erase all names, phone numbers, links, times of uploads and unused photographs, at once and for good.
     Erase {
         #[command(flatten)]
         inbox: InboxFolderArgs,
-        /// Also erase the volunteers' links. Copies that are still on phones can then not be delivered.
+        /// Keep the links working, so that the count can continue.
         #[arg(long)]
+        keep_links: bool,
+        /// Erase the links too. This is the default.
+        #[arg(long, hide = true, conflicts_with = "keep_links")]
         links: bool,
     },
 }
@@ -83,6 +87,18 @@ pub(crate) struct InboxCreateArgs {
     /// Draw a sample of this many stations for the estimate.
     #[arg(long, value_name = "NUMBER")]
     pub(crate) sample: Option<usize>,
+    /// Use the sample.json of another inbox, such as your coalition's founder's.
+    #[arg(long, value_name = "FILE", conflicts_with = "sample")]
+    pub(crate) sample_file: Option<PathBuf>,
+    /// Keep the people and links of this inbox, after a correction of the lists or for a second round.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) people_from: Option<PathBuf>,
+    /// The counting rule: plurality, majority (two rounds), reserved-seats, referendum, closed-lists or totals-only.
+    #[arg(long, value_name = "NAME", requires = "stations")]
+    pub(crate) rule: Option<String>,
+    /// A parameter of the rule, such as method=dhondt, threshold=3% or turnout=30%. May be repeated.
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_pair, requires = "rule")]
+    pub(crate) parameter: Vec<(String, String)>,
     /// The address at which phones reach the inbox, such as `https://inbox.example.org`. Links begin with it.
     #[arg(long, value_name = "URL")]
     pub(crate) url: Option<String>,
@@ -101,6 +117,9 @@ pub(crate) struct InboxStartArgs {
     /// The certificate's private key, in PEM format.
     #[arg(long, value_name = "FILE", requires = "certificate")]
     pub(crate) key: Option<PathBuf>,
+    /// A loopback address for /healthz, /readyz and /metrics.
+    #[arg(long, value_name = "HOST:PORT")]
+    pub(crate) admin: Option<SocketAddr>,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -108,6 +127,7 @@ pub(crate) enum InboxRole {
     Volunteer,
     Typist,
     Coordinator,
+    Caller,
 }
 
 #[derive(Debug, Args)]
@@ -138,4 +158,10 @@ pub(crate) struct InboxInviteArgs {
     /// Write the links with their QR codes into this HTML file, for printing.
     #[arg(long, value_name = "FILE")]
     pub(crate) cards: Option<PathBuf>,
+    /// Write the names, phone numbers and links into this table (.xlsx or .csv), for sending.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: Option<PathBuf>,
+    /// The region whose volunteers a caller looks after.
+    #[arg(long, value_name = "NAME", requires = "role", conflicts_with = "table")]
+    pub(crate) region: Option<String>,
 }

@@ -2,18 +2,19 @@
 
 use super::args::InboxCreateArgs;
 use super::ledger::filing_failure;
-use super::{NAME, system_platform};
+use super::{NAME, open_inbox, system_platform};
 use crate::support::definition::{MAIN_FILE, read_plan};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error};
-use crate::support::files::read_text;
+use crate::support::files::{read_file, read_text};
 use crate::support::import_report::report_import_error;
+use crate::support::labels::abbreviate_list;
 use crate::support::output::Output;
 use serde::Serialize;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_analysis::{AnalysisError, Sample};
+use tamga_analysis::{AnalysisError, SAMPLE_BYTES_MAX, Sample};
 use tamga_client::author::time_in_words;
 use tamga_client::document::DOCUMENT_BYTES_MAX;
 use tamga_client::election::import::{
@@ -40,9 +41,11 @@ pub(super) struct NewInbox {
     stations: usize,
     constituencies: usize,
     candidates: usize,
-    /// When the last station closes. Counts are embargoed until then.
+    /// When the last station closes.
     closes_ms: u64,
-    coordinator_link: String,
+    /// Absent if the coordinators come from another inbox.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    coordinator_link: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     sample: Option<SampleOutput>,
 }
@@ -82,7 +85,10 @@ pub(super) fn create(
     let files = match arguments {
         InboxCreateArgs { election: Some(path), .. } => copy_definition(path, &**disk, output)?,
         InboxCreateArgs { stations: Some(stations), candidates: Some(candidates), day: Some(day), .. } => {
-            let template = import_tables(arguments, stations, candidates, &**disk, output)?;
+            let mut template = import_tables(arguments, stations, candidates, &**disk, output)?;
+            if let Some(rule) = &arguments.rule {
+                template.set_counting_rule(rule, &arguments.parameter).map_err(library_error)?;
+            }
             let files = template.finish(&day.to_string(), arguments.title.as_deref()).map_err(library_error)?;
             files.into_iter().map(|(name, text)| (name, text.into_bytes())).collect()
         }
@@ -93,13 +99,21 @@ pub(super) fn create(
             ));
         }
     };
-    let stations = tamga_inbox::read_plan(&files).map_err(library_error)?.definition().stations().len();
+    let plan = tamga_inbox::read_plan(&files).map_err(library_error)?;
+    let stations = plan.definition().stations().len();
+    let given = arguments.sample_file.as_deref().map(|path| read_sample(path, &plan, disk)).transpose()?;
+    let earlier = arguments.people_from.as_deref().map(|folder| open_inbox(folder, disk)).transpose()?;
+    let url = &earlier.as_ref().filter(|_| arguments.url.is_none()).map_or_else(|| url.to_owned(), Inbox::url);
     if arguments.sample.is_some_and(|size| !(2..=stations).contains(&size)) {
         return Err(library_error(AnalysisError::SampleSize { stations }));
     }
     let inbox = Inbox::create(system_platform(disk), &arguments.inbox.folder, &files, url).map_err(library_error)?;
     let sample = arguments.sample.map(|size| inbox.draw_sample(size)).transpose().map_err(library_error)?;
-    let invitations = inbox.invite(&[Invitee::new(Role::Coordinator)], None).map_err(library_error)?;
+    given.iter().try_for_each(|sample| inbox.adopt_sample(sample)).map_err(library_error)?;
+    let invitations = match &earlier {
+        Some(earlier) => adopt_people(&inbox, earlier, output).map(|()| Vec::new())?,
+        None => inbox.invite(&[Invitee::new(Role::Coordinator)], None).map_err(library_error)?,
+    };
     let ballots = inbox.election().definition().constituencies();
     let closing_times = inbox.election().definition().stations().values().map(|station| station.closes_ms);
     let closes_ms = closing_times.max().unwrap_or(0);
@@ -114,10 +128,30 @@ pub(super) fn create(
         constituencies: ballots.len(),
         candidates: ballots.iter().map(|ballot| ballot.candidates.len()).sum(),
         closes_ms,
-        coordinator_link: invitations.into_iter().map(|invitation| invitation.link).collect(),
+        coordinator_link: invitations.into_iter().map(|invitation| invitation.link).next(),
         sample: sample.as_ref().map(SampleOutput::new),
     };
     Ok((inbox, created))
+}
+
+fn read_sample(path: &Path, plan: &ElectionPlan, disk: &Arc<dyn Disk>) -> Result<Sample, Failure> {
+    let sample = Sample::from_bytes(read_file(disk, path, SAMPLE_BYTES_MAX)?, None)
+        .map_err(|error| invalid_file(path, error))?;
+    tamga_inbox::check_sample(&sample, plan.definition()).map_err(|error| invalid_file(path, error))?;
+    Ok(sample)
+}
+
+fn adopt_people(inbox: &Inbox, earlier: &Inbox, output: &Output) -> CliResult {
+    let lost: Vec<String> = inbox.adopt_people(earlier).map_err(library_error)?.iter().map(u32::to_string).collect();
+    if !lost.is_empty() {
+        let stations = abbreviate_list(&lost);
+        output.print_notice(&say!(
+            output.language(),
+            "Warning: these volunteers' stations are not in the new list: {stations}",
+            stations
+        ));
+    }
+    Ok(())
 }
 
 /// Reads the two tables, and reports the rows and columns that were left out.
@@ -193,10 +227,15 @@ impl NewInbox {
         );
         let day = say!(language, "The last station closes at {time}.", time = time_in_words(*closes_ms));
         let sample = sample.as_ref().map(|sample| sample.text(language) + "\n").unwrap_or_default();
-        let advice = language.say(
-            "This is the coordinator's link. It is shown only once, and it is the key to the contact details, so keep \
-             it safe and not on this server:",
-        );
+        let advice = match link {
+            Some(_) => language.say(
+                "This is the coordinator's link. It is shown once and signs in once. Until then it is the key to the \
+                 contact details, so open it now:",
+            ),
+            None => language
+                .say("Everybody keeps their link. Serve this folder at the old address, and erase the old inbox."),
+        };
+        let link = link.as_deref().unwrap_or_default();
         format!("{lists}\n{day}\n{sample}{advice}\n{link}\n")
     }
 }

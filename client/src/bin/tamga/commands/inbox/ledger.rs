@@ -1,10 +1,13 @@
-//! `tamga inbox found`, `connect`, `file` and `official`: the steps from an inbox to a ledger.
+//! The commands of `tamga inbox` that use a ledger.
 
-use super::ledger_args::{InboxConnectArgs, InboxFoundArgs, InboxLedgerCommand, InboxOfficialArgs};
+use super::ledger_args::{
+    InboxAdmitArgs, InboxConnectArgs, InboxConnectionArgs, InboxFoundArgs, InboxJoinArgs, InboxLedgerCommand,
+    InboxOfficialArgs, InboxRecordsArgs,
+};
 use super::{NAME, open_inbox};
 use crate::support::definition::read_plan;
-use crate::support::error::{CliResult, Failure, library_error, usage_error, write_error};
-use crate::support::files::{read_file, write_file};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error, write_error};
+use crate::support::files::{read_file, write_file, write_json};
 use crate::support::keys::load_record_key;
 use crate::support::labels::abbreviate_list;
 use crate::support::output::{Output, advance};
@@ -13,12 +16,19 @@ use crate::support::protocol_tables::report_unusable_table;
 use crate::support::sender::find_nodes;
 use crate::support::source::open_source;
 use serde::Serialize;
+use serde_json::json;
 use std::sync::Arc;
+use tamga_client::author::GenesisDraft;
 use tamga_client::election::import::{ImportError, OfficialTable};
 use tamga_client::source::SourceError;
 use tamga_client::verify::{FailureKind, VerifiedSource};
-use tamga_inbox::ledger::{self, Connection, FilingError, ImportReport, LedgerSession, Notices, ParallelSettings};
+use tamga_inbox::ledger::{
+    self, Connection, FilingError, ImportReport, LedgerSession, Notices, ParallelSettings, PartnerRequest,
+    UnknownRecord,
+};
 use tamga_ledger::ids::KeyId;
+use tamga_ledger::kinds::Title;
+use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_tables::read::{BOOK_BYTES_MAX, Table};
@@ -29,6 +39,9 @@ pub(super) fn run(command: &InboxLedgerCommand, disk: &Arc<dyn Disk>, output: &O
     match command {
         InboxLedgerCommand::Found(arguments) => found_count(arguments, disk, output),
         InboxLedgerCommand::Connect(arguments) => connect(arguments, disk, output),
+        InboxLedgerCommand::Join(arguments) => join(arguments, disk, output),
+        InboxLedgerCommand::Admit(arguments) => admit(arguments, disk, output),
+        InboxLedgerCommand::Records(arguments) => decide_records(arguments, disk, output),
         InboxLedgerCommand::File { folder } => {
             let report = ledger::file_confirmed(&open_inbox(folder, disk)?).map_err(filing_failure)?;
             output.print(NAME, "filed", &report, || report.text(output.language()));
@@ -60,7 +73,17 @@ fn found_count(arguments: &InboxFoundArgs, disk: &Arc<dyn Disk>, output: &Output
     }
     let plan = read_plan(NAME, &definition, &**disk, output)?;
     ledger::remember_definition(&inbox, plan.parts()).map_err(filing_failure)?;
-    draft_and_sign(cards, key, passphrase, disk, output)
+    draft_and_sign(cards, key, passphrase, disk, output)?;
+    let draft = read_file(disk, &cards.join("draft.cbor"), RECORD_BYTES_MAX as u64)?;
+    let draft = GenesisDraft::from_bytes(&draft).map_err(library_error)?;
+    let nodes: Vec<usize> = draft.election().organisations.iter().map(|one| one.nodes.len()).collect();
+    if matches!(nodes[..], [2] | [_, _]) {
+        output.print_notice(output.language().say(
+            "WARNING: with two nodes or two founders, the count stops whenever one of them does. Found it alone, with \
+             one or three nodes, and let your partners use tamga inbox join.",
+        ));
+    }
+    Ok(())
 }
 
 #[derive(Serialize)]
@@ -69,8 +92,8 @@ struct ConnectionOutput {
     held: Notices,
 }
 
-fn connect(arguments: &InboxConnectArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let inbox = open_inbox(&arguments.folder, disk)?;
+/// Returns the connection that the arguments describe, and the ledger's title.
+fn read_connection(arguments: &InboxConnectionArgs, disk: &Arc<dyn Disk>) -> Result<(Connection, Title), Failure> {
     let place = &arguments.place;
     let source = open_source(&place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
@@ -81,16 +104,80 @@ fn connect(arguments: &InboxConnectArgs, disk: &Arc<dyn Disk>, output: &Output) 
         batch_seconds: arguments.batch_seconds,
         has_own_sheets: arguments.own_sheets,
     };
+    Ok((connection, opened.trust.election().title.clone()))
+}
+
+fn connect(arguments: &InboxConnectArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let inbox = open_inbox(&arguments.connection.folder, disk)?;
+    let (connection, title) = read_connection(&arguments.connection, disk)?;
     let record_key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
     let connected = ledger::connect(&inbox, connection, record_key.signer(), arguments.replace_keys);
     let (key, held) = connected.map_err(filing_failure)?;
     let content = ConnectionOutput { key, held };
     output.print(NAME, "connected", &content, || {
         let language = output.language();
-        let title = &opened.trust.election().title;
         let title = language.select(&title.ky, &title.ru, &title.en);
         let text = say!(language, "The inbox now files on “{title}”, with the key {key}.", title, key);
         format!("{text}\n{}", content.held.lines(language).join("\n"))
+    });
+    Ok(())
+}
+
+fn join(arguments: &InboxJoinArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let inbox = open_inbox(&arguments.connection.folder, disk)?;
+    let (connection, _) = read_connection(&arguments.connection, disk)?;
+    let (request, held) = ledger::join(&inbox, connection, &arguments.name).map_err(filing_failure)?;
+    write_json(disk, &arguments.out, &request)?;
+    let content = ConnectionOutput { key: request.key.id(), held };
+    output.print(NAME, "written", &content, || {
+        let text = say!(
+            output.language(),
+            "Give {file} to the founder, and confirm this key with them by phone: {key}",
+            file = arguments.out.display(),
+            key = request.key
+        );
+        format!("{text}\n{}", content.held.lines(output.language()).join("\n"))
+    });
+    Ok(())
+}
+
+fn admit(arguments: &InboxAdmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let InboxAdmitArgs { folder, request: path, key, passphrase } = arguments;
+    let inbox = open_inbox(folder, disk)?;
+    let bytes = read_file(disk, path, RECORD_BYTES_MAX as u64)?;
+    let request: PartnerRequest =
+        serde_json::from_slice(&bytes).map_err(|error| invalid_file(path, error.to_string()))?;
+    ledger::admit(&inbox, &request, load_record_key(disk, key, passphrase, output)?.signer())
+        .map_err(filing_failure)?;
+    let PartnerRequest { organisation, key, .. } = &request;
+    output.print(NAME, "written", &json!({ "organisation": organisation, "key": key.id() }), || {
+        say!(output.language(), "{organisation} now files on your count, with the key {key}.", organisation, key)
+    });
+    Ok(())
+}
+
+fn decide_records(arguments: &InboxRecordsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let InboxRecordsArgs { folder, keep, withdraw, withdraw_all } = arguments;
+    let language = output.language();
+    let inbox = open_inbox(folder, disk)?;
+    let mut view = ledger::compare_with_ledger(&inbox).map_err(filing_failure)?;
+    let stations = keep.as_ref().unwrap_or(withdraw);
+    if let Some(station) = stations.iter().find(|one| view.unknown.iter().all(|record| record.unit.station != **one)) {
+        return Err(usage_error!("cli.no_unknown_record", "station {station} has no unknown record", station));
+    }
+    let is_withdrawn = *withdraw_all || !withdraw.is_empty();
+    if is_withdrawn || keep.is_some() {
+        let is_selected =
+            |one: &UnknownRecord| stations.contains(&one.unit.station) || (stations.is_empty() && !one.is_kept);
+        view.decide(&inbox, is_withdrawn, is_selected).map_err(library_error)?;
+    }
+    if is_withdrawn {
+        output.print_notice(&ledger::file_confirmed(&inbox).map_err(filing_failure)?.text(language));
+    }
+    output.print(NAME, "shown", &json!({ "unknown": view.unknown }), || {
+        let describe = |one: &UnknownRecord| format!("{}\n  {}\n", one.unit, one.describe(language).join("\n  "));
+        let records: String = view.unknown.iter().map(describe).collect();
+        format!("{records}{}: {}", language.say("Unknown records"), view.unknown.len())
     });
     Ok(())
 }

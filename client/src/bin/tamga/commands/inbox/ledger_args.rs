@@ -12,6 +12,12 @@ pub(crate) enum InboxLedgerCommand {
     /// Register the inbox's own key on an official ledger or a parallel count. A running inbox then files its confirmed
     /// copies there.
     Connect(InboxConnectArgs),
+    /// Ask to file on a coalition's parallel count as a partner, without a node.
+    Join(InboxJoinArgs),
+    /// Let a partner file on your parallel count. This revokes the partner's earlier keys.
+    Admit(InboxAdmitArgs),
+    /// List your organisation's records that this inbox does not know, and keep or withdraw them.
+    Records(InboxRecordsArgs),
     /// File all confirmed copies now, without waiting for a batch.
     File {
         /// The inbox's folder.
@@ -46,7 +52,7 @@ pub(crate) struct InboxFoundArgs {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct InboxConnectArgs {
+pub(crate) struct InboxConnectionArgs {
     /// The inbox's folder.
     #[arg(value_name = "DIR")]
     pub(crate) folder: PathBuf,
@@ -54,11 +60,6 @@ pub(crate) struct InboxConnectArgs {
     pub(crate) place: SourceArgs,
     #[command(flatten)]
     pub(crate) nodes: NodeArgs,
-    /// Your organisation's record.key. The inbox does not keep it.
-    #[arg(long, value_name = "FILE")]
-    pub(crate) key: PathBuf,
-    #[command(flatten)]
-    pub(crate) passphrase: PassphraseArgs,
     /// The time between batches. A batch of fewer than ten copies waits up to four times as long.
     #[arg(long, value_name = "SECONDS", default_value_t = 300, value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) batch_seconds: u64,
@@ -66,9 +67,63 @@ pub(crate) struct InboxConnectArgs {
     /// scans of units with such ballots are withheld.
     #[arg(long)]
     pub(crate) own_sheets: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct InboxConnectArgs {
+    #[command(flatten)]
+    pub(crate) connection: InboxConnectionArgs,
+    /// Your organisation's record.key. The inbox does not keep it.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) key: PathBuf,
+    #[command(flatten)]
+    pub(crate) passphrase: PassphraseArgs,
     /// First revoke all your organisation's keys that only file copies. Use this if a server was seized or stolen.
     #[arg(long)]
     pub(crate) replace_keys: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct InboxJoinArgs {
+    #[command(flatten)]
+    pub(crate) connection: InboxConnectionArgs,
+    /// The organisation's short name: letters, digits and hyphens.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) name: String,
+    /// The file for your request to the founder.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct InboxAdmitArgs {
+    /// The inbox's folder.
+    #[arg(value_name = "DIR")]
+    pub(crate) folder: PathBuf,
+    /// The partner's request. First confirm the key in it with the partner, by phone.
+    #[arg(value_name = "FILE")]
+    pub(crate) request: PathBuf,
+    /// Your organisation's record.key. The inbox does not keep it.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) key: PathBuf,
+    #[command(flatten)]
+    pub(crate) passphrase: PassphraseArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct InboxRecordsArgs {
+    /// The inbox's folder.
+    #[arg(value_name = "DIR")]
+    pub(crate) folder: PathBuf,
+    /// Leave the records of these stations in force. Without stations, all of them.
+    #[arg(long, value_name = "NUMBER", num_args = 0..)]
+    pub(crate) keep: Option<Vec<u32>>,
+    /// Withdraw the records of these stations with their photographs, and file this inbox's copies instead.
+    #[arg(long, value_name = "NUMBER", num_args = 1.., conflicts_with = "keep")]
+    pub(crate) withdraw: Vec<u32>,
+    /// Withdraw every record that you have not kept.
+    #[arg(long, conflicts_with_all = ["keep", "withdraw"])]
+    pub(crate) withdraw_all: bool,
 }
 
 #[derive(Debug, Args)]

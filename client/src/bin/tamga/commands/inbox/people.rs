@@ -11,9 +11,10 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_inbox::{
     ErasureReport, Inbox, Invitation, Invitee, PEOPLE_TABLE_BYTES_MAX, Role, describe_repeated_rows, erase_contacts,
-    read_people_table, render_cards_file,
+    read_people_table, render_cards_file, tabulate_links,
 };
 use tamga_platform::disk::Disk;
+use tamga_tables::write::Form;
 use tamga_words::say;
 
 /// The number of a table's errors that are printed.
@@ -56,6 +57,15 @@ pub(super) fn invite(arguments: &InboxInviteArgs, disk: &Arc<dyn Disk>, output: 
                 .say("A coordinator can read earlier contact details only with a link made on a coordinator's page."),
         );
     }
+    if invitees.iter().any(|invitee| invitee.role == Role::Caller) {
+        output.print_notice(
+            language.say("A caller can read earlier contact details only with a link made on a coordinator's page."),
+        );
+    }
+    if let Some(path) = &arguments.out {
+        let form = path.extension().and_then(|ending| Form::of_ending(ending.to_str()?)).unwrap_or(Form::Csv);
+        write_file(disk, path, &tabulate_links(&invitees, &invitations, language).write(form).map_err(library_error)?)?;
+    }
     let write = |path| write_file(disk, path, render_cards_file(&invitees, &invitations, language).as_bytes());
     arguments.cards.as_deref().map_or(Ok(()), write)
 }
@@ -71,10 +81,17 @@ fn read_invitees(
             InboxRole::Volunteer => Role::Volunteer,
             InboxRole::Typist => Role::Typist,
             InboxRole::Coordinator => Role::Coordinator,
+            InboxRole::Caller => Role::Caller,
         };
         let name = arguments.name.clone().unwrap_or_default();
         let phone = arguments.phone.clone().unwrap_or_default();
-        return Ok(vec![Invitee { role, name, phone, stations: arguments.station.clone() }]);
+        return Ok(vec![Invitee {
+            role,
+            name,
+            phone,
+            stations: arguments.station.clone(),
+            region: arguments.region.clone().unwrap_or_default(),
+        }]);
     };
     let bytes = read_file(disk, path, PEOPLE_TABLE_BYTES_MAX as u64)?;
     let (rows, omitted) = read_people_table(&bytes, inbox.election(), &arguments.ignore_column)

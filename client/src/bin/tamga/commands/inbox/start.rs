@@ -9,9 +9,10 @@ use crate::support::output::Output;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_inbox::{Inbox, PublicCertificate, Server, ServerError};
+use tamga_inbox::{Inbox, InboxMonitor, PublicCertificate, Server, ServerError};
 use tamga_platform::disk::Disk;
 use tamga_platform::process::stop_requested;
+use tamga_web::admin::{AdminPort, bind_loopback};
 use tamga_words::say;
 use zeroize::Zeroizing;
 
@@ -42,14 +43,25 @@ pub(super) fn run(arguments: &InboxStartArgs, disk: &Arc<dyn Disk>, output: &Out
     let runtime = builder.max_blocking_threads(BLOCKING_THREADS_MAX).enable_all().build().map_err(library_error)?;
     let server = runtime.block_on(Server::bind(arguments.listen, tls));
     let server = server.map_err(|error| invalid_file(arguments.listen.to_string().as_ref(), error))?;
+    let bind = |address| {
+        runtime
+            .block_on(bind_loopback(address))
+            .map_err(|error| invalid_file(format!("--admin {address}").as_ref(), error))
+    };
+    let admin = arguments.admin.map(bind).transpose()?;
     let (inbox, created) = open_or_create(arguments, &server, disk, output)?;
+    let monitor = Arc::new(InboxMonitor::new(inbox.clone()));
+    let _admin = admin.map(|listener| runtime.block_on(async { AdminPort::spawn(listener, monitor.clone()) }));
     if let Some((certificate, (chain, key))) = certificate.zip(files) {
         let terminal = output.clone();
         let warn = move |warnings: &[String]| warnings.iter().for_each(|warning| terminal.print_notice(warning));
         warn(&certificate.warnings(&inbox, output.language()));
         let disk = Arc::clone(disk);
         let read = move || read_certificate(&disk, &chain, &key).ok();
-        let report = move |warnings: &[String], _left_s| warn(warnings);
+        let report = move |warnings: &[String], left_s| {
+            monitor.set_certificate_expiry(left_s);
+            warn(warnings);
+        };
         runtime.spawn(certificate.keep_renewed(inbox.clone(), output.language(), read, report));
     }
     runtime.block_on(async {
@@ -86,7 +98,11 @@ fn open_or_create(
     if !Inbox::exists(&**disk, &settings.inbox.folder) {
         return create(settings, &choose_url()?, disk, output).map(|(inbox, created)| (inbox, Some(created)));
     }
-    if settings.stations.is_some() || settings.day.is_some() || settings.election.is_some() || settings.sample.is_some()
+    if settings.stations.is_some()
+        || settings.day.is_some()
+        || settings.election.is_some()
+        || settings.sample.is_some()
+        || settings.sample_file.is_some()
     {
         output.print_notice(
             output

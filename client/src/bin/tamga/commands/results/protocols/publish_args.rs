@@ -1,6 +1,6 @@
 //! Arguments of `tamga protocols define`, `rehearse` and `publish`.
 
-use crate::support::args::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs};
+use crate::support::args::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs, parse_pair};
 use clap::{Args, ValueEnum};
 use std::path::PathBuf;
 use tamga_workflows::prepare::election::args::parse_date;
@@ -174,11 +174,6 @@ pub(crate) enum CorrectionReason {
     Decision = 4,
     Illegible = 5,
     Other = 7,
-}
-
-fn parse_pair(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
-    Ok((name.trim().to_owned(), value.trim().to_owned()))
 }
 
 fn parse_seats(text: &str) -> Result<(String, u32), String> {

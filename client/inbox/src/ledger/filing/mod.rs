@@ -9,10 +9,14 @@
 //! | sending | finds the record in the ledger, or sends it again; a node never records it twice |
 //! | publication | uploads the photograph, which is safe to repeat |
 
+mod takedown;
+mod unknown;
+
 use super::journal::{FilingJournal, JournalEntry, SignedRecord};
 use super::matching::{BallotMatcher, has_form};
 use super::report::{FilingReport, Notices, REPORT_FILE};
 use super::session::{LedgerSession, sign};
+use super::view::{LedgerView, UnknownRecord};
 use super::{FilingError, ledger_file};
 use crate::{CopyStatus, Inbox, InboxError, ProtocolCopy};
 use std::collections::BTreeMap;
@@ -23,7 +27,7 @@ use tamga_keys::Key;
 use tamga_ledger::codec;
 use tamga_ledger::documents::{Document, MediaType, NewPage, Page, digest_file};
 use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::Countersign;
+use tamga_ledger::kinds::{Basis, Countersign};
 use tamga_ledger::parallel::{self, SampleStatus, sample_status, withdrawn_copy};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::Verdict;
@@ -39,8 +43,7 @@ pub fn file_confirmed(inbox: &Inbox) -> Result<FilingReport, FilingError> {
 
 /// Like [`file_confirmed`], but signs no new records unless at least `records_min` are due.
 pub(super) fn file_batch(inbox: &Inbox, records_min: usize) -> Result<FilingReport, FilingError> {
-    let session = LedgerSession::open(inbox)?;
-    let mut pass = FilingPass { key: session.usable_key()?, journal: FilingJournal::read(&session)?, session };
+    let mut pass = FilingPass::open(inbox)?;
     let mut plan = pass.plan()?;
     pass.send(&mut plan)?;
     if plan.due.len() >= records_min {
@@ -51,15 +54,27 @@ pub(super) fn file_batch(inbox: &Inbox, records_min: usize) -> Result<FilingRepo
         pass.sign_due(&plan)?;
         pass.send(&mut plan)?;
     }
+    pass.take_down_retired(&mut plan)?;
+    pass.save_view(&plan)?;
     let (mut report, upload_failure) = pass.complete(plan)?;
     pass.reveal_sample(&mut report.held)?;
     ledger_file(inbox, REPORT_FILE).write_json(&report)?;
     upload_failure.map_or(Ok(report), |error| Err(error.into()))
 }
 
+/// Compares the inbox with the ledger, and files nothing.
+///
+/// # Errors
+/// Fails like [`file_confirmed`].
+pub fn compare_with_ledger(inbox: &Inbox) -> Result<LedgerView, FilingError> {
+    let pass = FilingPass::open(inbox)?;
+    pass.save_view(&pass.plan()?)
+}
+
 struct FilingPass {
     session: LedgerSession,
     key: Key,
+    organisation: String,
     journal: FilingJournal,
 }
 
@@ -70,6 +85,15 @@ struct FilingPlan {
     /// The units that need a new record, which the rules would accept now.
     due: Vec<UnitId>,
     held: Notices,
+    unknown: Vec<UnknownRecord>,
+}
+
+impl FilingPlan {
+    fn note_not_withdrawn(&mut self, unit: UnitId) {
+        self.held.add(Some(unit), "not-withdrawn", |language| {
+            language.say("An official ledger keeps the copy that you took back. File a correct one.").to_owned()
+        });
+    }
 }
 
 /// The record that the ledger should hold for a unit.
@@ -90,13 +114,27 @@ impl WantedRecord {
 
 /// How far a wanted record has come.
 enum Progress<'a> {
-    /// It is not signed yet, or the ledger has rejected it, or its key was revoked before it arrived.
+    /// It is not signed yet, or the ledger has rejected or replaced it, or its key was revoked before it arrived.
     Unsigned,
     Unpublished(&'a JournalEntry),
     Accepted(&'a JournalEntry),
 }
 
 impl FilingPass {
+    fn open(inbox: &Inbox) -> Result<Self, FilingError> {
+        let session = LedgerSession::open(inbox)?;
+        let key = session.usable_key()?;
+        let organisation =
+            session.state.organisation_of(&key.signer().public_key().id()).unwrap_or_default().to_owned();
+        Ok(Self { key, organisation, journal: FilingJournal::read(&session)?, session })
+    }
+
+    fn save_view(&self, plan: &FilingPlan) -> Result<LedgerView, FilingError> {
+        let view = LedgerView::new(&self.session, &self.organisation, plan.unknown.clone())?;
+        view.save(&self.session.inbox)?;
+        Ok(view)
+    }
+
     fn want(&self, copy: Option<ProtocolCopy>, body: Countersign) -> WantedRecord {
         let mut wanted = WantedRecord { copy, body, fingerprint: Digest([0; 32]) };
         // A parallel count takes an organisation's latest copy. After a stolen key, a new one files everything again.
@@ -111,7 +149,7 @@ impl FilingPass {
         let Some(entry) = self.journal.get(unit).filter(|entry| entry.fingerprint == wanted.fingerprint) else {
             return Progress::Unsigned;
         };
-        let is_accepted = |leaf| state.unit(unit).is_some_and(|it| it.countersigned.iter().any(|one| one.leaf == leaf));
+        let is_accepted = |leaf| self.find_latest(unit).is_some_and(|(latest, _)| latest == leaf);
         let key = self.key.signer().public_key().id();
         match state.leaf_of(&entry.record.id()) {
             None if entry.record.0.signed.parse().is_ok_and(|record| record.signers == [key]) => {
@@ -126,6 +164,7 @@ impl FilingPass {
         let mut plan = FilingPlan::default();
         self.plan_copies(&mut plan)?;
         self.plan_withdrawals(&mut plan)?;
+        self.plan_unknown(&mut plan)?;
         for (unit, wanted) in &plan.wanted {
             if matches!(self.progress(*unit, wanted), Progress::Unsigned)
                 && self.review(*unit, wanted, &mut plan.held)?
@@ -153,7 +192,18 @@ impl FilingPass {
                 }
             };
             let (lines, counts) = election.split(copy.figures().unwrap_or_default());
-            let counts = positions.iter().filter_map(|index| counts.get(*index).copied()).collect();
+            let mut counts: Vec<u64> = positions.iter().filter_map(|index| counts.get(*index).copied()).collect();
+            if state.reveals_small_box(unit, counts.iter().sum()) {
+                if state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand)).is_none() {
+                    plan.held.add(Some(unit), "small-box", |language| {
+                        language
+                            .say("Held until the station's own protocol is filed, to keep a mobile box secret.")
+                            .to_owned()
+                    });
+                    continue;
+                }
+                counts.clear();
+            }
             let lines = if has_lines { lines } else { Vec::new() };
             let mut body = state.build_copy(unit.station, lines.clone(), counts, None);
             // If every line is secret, the builder adds a blank one, which would differ from an official protocol.
@@ -193,9 +243,7 @@ impl FilingPass {
             if self.session.state.definition().is_parallel() {
                 plan.wanted.insert(unit, self.want(None, withdrawn_copy()));
             } else if self.session.state.leaf_of(&entry.record.id()).is_some() {
-                plan.held.add(Some(unit), "not-withdrawn", |language| {
-                    language.say("An official ledger keeps the copy that you took back. File a correct one.").to_owned()
-                });
+                plan.note_not_withdrawn(unit);
             }
         }
         Ok(())
@@ -237,14 +285,15 @@ impl FilingPass {
             let copy = match &wanted.copy {
                 Some(copy) if !copy.is_frozen => continue,
                 Some(copy) => copy.id,
-                None => self.journal.get(*unit).map_or(0, |entry| entry.copy),
+                None => 0,
             };
             // One unreadable image must not stop the other stations. `complete` reports it.
             let Ok(document) = self.read_document(wanted) else { continue };
             let body = Countersign { photo: Maybe(document.map(|document| document.digest())), ..wanted.body.clone() };
             let record = SignedRecord(sign(builder.draft(Scope::Unit(*unit), &[key], &body)?, self.key.signer())?);
             let fingerprint = wanted.fingerprint;
-            self.journal.insert(*unit, JournalEntry { copy, fingerprint, record, is_photo_stored: false });
+            let late_masks = wanted.copy.as_ref().map_or(0, |copy| copy.late_masks);
+            self.journal.insert(*unit, JournalEntry { copy, fingerprint, record, is_photo_stored: false, late_masks });
         }
         self.journal.last_sequence = builder.last_used(&key.id());
         self.journal.save(&self.session)
@@ -276,6 +325,7 @@ impl FilingPass {
         let ledger = self.session.connection.election.to_string();
         let mut newly_filed = Vec::new();
         let mut newly_stored = Vec::new();
+        let mut newly_secured = Vec::new();
         for (unit, wanted) in &plan.wanted {
             let Progress::Accepted(entry) = self.progress(*unit, wanted) else {
                 if plan.due.binary_search(unit).is_ok() {
@@ -298,6 +348,8 @@ impl FilingPass {
                     Err(error) => upload_failure = Some(error),
                 }
             }
+            let is_stored = entry.is_photo_stored || newly_stored.last() == Some(unit);
+            newly_secured.extend((is_stored && !copy.is_secured).then_some(copy.id));
             report.photographs += usize::from(entry.is_photo_stored);
             self.note_uncounted(*unit, &mut report.held);
         }
@@ -309,10 +361,14 @@ impl FilingPass {
         if !newly_filed.is_empty() {
             self.session.inbox.mark_filed(&ledger, &newly_filed)?;
         }
+        if !newly_secured.is_empty() && self.session.connection.stores_elsewhere() {
+            self.session.inbox.mark_secured(&newly_secured)?;
+        }
         Ok((report, upload_failure))
     }
 
-    /// Uploads a published record's photograph if the ledger's rules allow it, and returns whether it is stored.
+    /// Uploads a published record's photograph if two people have checked it and the ledger's rules allow it. Returns
+    /// whether it is stored.
     fn upload_photo(
         &self,
         unit: UnitId,
@@ -334,6 +390,12 @@ impl FilingPass {
         };
         if let Some(withheld) = wanted.images().iter().find_map(|image| state.check_page(named, &page(image)).err()) {
             return hold(withheld.slug(), &|language| language.translate_error(&withheld));
+        }
+        // A pass can take minutes, during which somebody may have found a name.
+        let current = wanted.copy.as_ref().and_then(|copy| self.session.inbox.copy(copy.id).ok());
+        if !current.is_some_and(|copy| copy.is_cleared() && copy.set_aside.is_none() && copy.images == wanted.images())
+        {
+            return hold("unchecked", &|language| language.say("two people must check it first").to_owned());
         }
         let document = match self.read_document(wanted) {
             Ok(Some(document)) => document,

@@ -1,0 +1,78 @@
+//! Volunteers' requests for help. The open ones are at the top of every page of a coordinator or a caller.
+
+use super::copies::describe_person;
+use super::list::{ListQuery, ROWS_PER_PAGE};
+use super::{Page, Visit};
+use crate::InboxError;
+use crate::signals::{Signal, SignalStatus};
+use axum::response::{Html, IntoResponse as _};
+use maud::{Markup, html};
+use tamga_web::{FormData, redirect, url};
+use tamga_words::say;
+
+const ALERTS_MAX: usize = 3;
+
+fn list_requests(visit: &Visit) -> Result<Vec<Signal>, InboxError> {
+    let mut requests = visit.inbox.read(|state| state.signals.list_help_requests())?;
+    requests.retain(|request| visit.person.covers(request.station, visit.inbox.election()));
+    Ok(requests)
+}
+
+pub(super) fn render_alerts(visit: &Visit) -> Result<Markup, InboxError> {
+    let language = visit.language;
+    let mut open = list_requests(visit)?;
+    open.retain(|request| request.status != SignalStatus::Closed);
+    let count = open.len();
+    open.truncate(ALERTS_MAX);
+    Ok(html! {
+        div #alerts.screen aria-live="assertive" data-refresh=(url(language, "/alerts")) {
+            @if count > 0 {
+                section.notice.bad {
+                    a.waits href=(url(language, "/help")) { (say!(language, "Volunteers who need help: {count}", count)) }
+                    (render_requests(visit, &open)?)
+                }
+            }
+        }
+    })
+}
+
+pub(super) fn serve_alerts(visit: &Visit, _: &FormData) -> Page {
+    Ok(Html(render_alerts(visit)?.into_string()).into_response())
+}
+
+fn render_requests(visit: &Visit, requests: &[Signal]) -> Result<Markup, InboxError> {
+    let language = visit.language;
+    let contacts = visit.inbox.read_contacts(&visit.token)?;
+    Ok(html! {
+        @for Signal { person, id, station, at_ms, status, .. } in requests {
+            form.row.request method="post" action=(url(language, "/help")) {
+                span {
+                    (visit.describe_time(*at_ms)) " · "
+                    @if *station != 0 { strong { (visit.describe_unit(*station, 1)) } " · " }
+                    (describe_person(*person, &contacts))
+                }
+                input type="hidden" name="person" value=(person);
+                input type="hidden" name="id" value=(id);
+                @match status {
+                    SignalStatus::Delivered => { button name="step" value="seen" { (language.say("I have seen this")) } }
+                    SignalStatus::Seen => { button.quiet name="step" value="close" { (language.say("Mark as resolved")) } }
+                    SignalStatus::Closed => { "✓" }
+                }
+            }
+        }
+    })
+}
+
+pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
+    let requests = list_requests(visit)?;
+    let (rows, pager) = ListQuery::new(visit, "/help", form).paginate(&requests, ROWS_PER_PAGE);
+    let main = html! { (render_requests(visit, rows)?) (pager) };
+    Ok(visit.render("/help", visit.language.say("Requests for help"), &main))
+}
+
+pub(super) fn change(visit: &Visit, form: &FormData) -> Page {
+    let Ok(person) = form.text("person").parse() else { return show(visit, form) };
+    let status = if form.text("step") == "close" { SignalStatus::Closed } else { SignalStatus::Seen };
+    visit.inbox.answer_signal(&visit.person, person, form.get("id").unwrap_or_default(), status)?;
+    Ok(redirect(visit.language, ""))
+}
