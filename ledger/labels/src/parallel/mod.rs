@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::parallel::{ConstituencyEstimate, SampleStatus, sample_status};
+use tamga_ledger::parallel::{ConstituencyEstimate, NoEstimate, SampleEstimate, SampleStatus, sample_status};
 use tamga_ledger::state::State;
 use tamga_ledger::tally::counting::RuleCalculation;
 use tamga_ledger::tally::{
@@ -83,6 +83,9 @@ pub struct Contest {
     pub uncounted_ballots_max: Option<u64>,
     /// The estimate from the sample, if one was drawn in advance.
     pub estimate: Option<ConstituencyEstimate>,
+    /// Why there is no estimate, although the sample has been revealed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub no_estimate: Option<NoEstimate>,
     /// The counting rule's result for the copies, if the lead is [`Lead::ByRule`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by_rule: Option<CertainResult>,
@@ -168,7 +171,7 @@ impl ParallelReport {
             stations: version.stations.len(),
         });
         let overview = Overview {
-            contests: certain.iter().map(|result| Contest::new(result, definition, &estimates)).collect(),
+            contests: certain.iter().map(|result| Contest::new(result, definition, estimates.as_ref())).collect(),
             territories: sum_territories(definition, &stations, certain),
             sample,
             versions: versions.collect(),
@@ -226,7 +229,7 @@ impl Totals {
 }
 
 impl Contest {
-    fn new(result: &CertainResult, definition: &Definition, estimates: &[ConstituencyEstimate]) -> Self {
+    fn new(result: &CertainResult, definition: &Definition, estimates: Option<&SampleEstimate>) -> Self {
         let constituency = result.constituency;
         let (lead, leaders) = find_lead(result, definition);
         let totals = Totals {
@@ -242,7 +245,10 @@ impl Contest {
             leaders,
             by_rule: (lead == Lead::ByRule).then(|| result.clone()),
             uncounted_ballots_max: (result.outcome != Outcome::Voting).then(|| result.bound.total()),
-            estimate: estimates.iter().find(|one| one.constituency == constituency).cloned(),
+            estimate: estimates
+                .and_then(|all| all.constituencies.iter().find(|one| one.constituency == constituency))
+                .cloned(),
+            no_estimate: estimates.and_then(|all| Some(all.withheld.iter().find(|one| one.0 == constituency)?.1)),
         }
     }
 }
@@ -297,15 +303,15 @@ fn find_unreachable(result: &CertainResult) -> Option<u32> {
     (is_candidate && first - second > result.bound.total()).then_some(position)
 }
 
-fn read_sample(state: &State) -> (Sample, Vec<ConstituencyEstimate>) {
+fn read_sample(state: &State) -> (Sample, Option<SampleEstimate>) {
     match sample_status(state) {
-        SampleStatus::None => (Sample::None, Vec::new()),
-        SampleStatus::Sealed { .. } => (Sample::Sealed, Vec::new()),
-        SampleStatus::Late => (Sample::Late, Vec::new()),
+        SampleStatus::None => (Sample::None, None),
+        SampleStatus::Sealed { .. } => (Sample::Sealed, None),
+        SampleStatus::Late => (Sample::Late, None),
         SampleStatus::Revealed(estimate) => {
             let of = u32::try_from(estimate.drawn.len()).unwrap_or(u32::MAX);
             let n = of.saturating_sub(u32::try_from(estimate.missing.len()).unwrap_or(u32::MAX));
-            (Sample::Revealed { stations: Coverage { n, of } }, estimate.constituencies)
+            (Sample::Revealed { stations: Coverage { n, of } }, Some(estimate))
         }
     }
 }

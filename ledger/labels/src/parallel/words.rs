@@ -3,11 +3,13 @@
 use crate::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Election, Title};
-use tamga_ledger::parallel::CopyStatus;
+use tamga_ledger::parallel::{CopyStatus, NoEstimate};
 use tamga_ledger::tally::Coverage;
 use tamga_words::{Language, say};
 
-use super::{Baseline, Contest, CopyFigures, Difference, Lead, OfficialReport, Overview, Sample, StationReport, Version};
+use super::{
+    Baseline, Contest, CopyFigures, Difference, Lead, OfficialReport, Overview, Sample, StationReport, Version,
+};
 
 /// Returns the short label that marks a title, a table or a command's output.
 #[must_use]
@@ -120,7 +122,12 @@ pub fn estimate(contest: &Contest, sample: Sample, language: Language) -> String
             let few = (!estimate.is_reliable).then(|| language.say("With so few stations, the true margin is wider."));
             return [Some(basis.as_str()), missing, few].into_iter().flatten().collect::<Vec<_>>().join(" ");
         }
-        (Sample::Revealed { .. }, None) => language.say("No station of the random sample has been counted here."),
+        (Sample::Revealed { .. }, None) if contest.no_estimate == Some(NoEstimate::Overtaken) => {
+            return say!(language, "The estimate is no longer shown, because the count itself has overtaken it.");
+        }
+        (Sample::Revealed { .. }, None) => {
+            language.say("Too few stations of the random sample have been counted here.")
+        }
         (Sample::None, _) => language.say("No random sample was drawn in advance."),
         (Sample::Sealed, _) => language.say("A random sample was drawn in advance, but has not been revealed yet."),
         (Sample::Late, _) => language.say("The sample was only fixed after stations had closed."),
