@@ -274,7 +274,11 @@ fn a_confirmed_correction_ends_the_dispute_and_keeps_the_false_figures_visible()
     let mut night = Night::new(&[Witness::Copy], true);
     file(&mut night.world, night.station, [night.ballots, 0, 0, 0, 0]);
     confirm(&mut night.world, night.station);
-    let outputs = Outputs::new(&night, &night.save());
+    let ledger = night.save();
+    std::fs::create_dir(ledger.desk.path("tables")).unwrap();
+    ledger.desk.write("tables/accounts.csv", "an export from before the confirmation");
+    let outputs = Outputs::new(&night, &ledger);
+    assert!(!ledger.desk.path("tables/accounts.csv").exists());
     [outputs.titles, outputs.reports].concat().iter().for_each(|text| assert_says(text, &[], &ALARMS));
     outputs.tables.iter().for_each(|text| assert_says(text, &["superseded", &format!(">{}<", night.moved)], &ALARMS));
 }

@@ -36,7 +36,7 @@ pub use site::{Put, SiteGenerator};
 pub use crate::compat::mirror::*;
 
 use crate::evidence::Language;
-use crate::report::{Stamp, WORKBOOK_FILE, all_result_tables};
+use crate::report::{Stamp, WORKBOOK_FILE, all_result_tables, remove_resolved_tables};
 use crate::source::{
     BaseCopy, DirectorySource, Resource, Source, SourceError, bodies_are_erased, bodies_belong, download_with_base,
     merge_signatures,
@@ -412,7 +412,10 @@ impl Mirror {
         };
         let certain = CertainView::new(state);
         let mut files = Vec::new();
-        for (name, table) in all_result_tables(&shown, &certain, state.definition(), &stamp, Language::En) {
+        let plain = all_result_tables(&shown, &certain, state.definition(), &stamp, Language::En);
+        let data = self.folder.join("data");
+        remove_resolved_tables(&*self.disk, &data, &plain).map_err(self.disk_error(&data))?;
+        for (name, table) in plain {
             let csv = table.write(Form::Plain).map_err(|error| MirrorError::Tables(error.to_string()))?;
             files.push((format!("data/{name}"), csv));
         }

@@ -1,7 +1,7 @@
 //! Exports results as tables, for both spreadsheets and programs. Each row cites the checkpoint that it is based on.
 //! The columns are documented in docs/reference/exports.md.
 
-mod assessment;
+pub(super) mod assessment;
 mod certain;
 mod paper_audit;
 mod remote;

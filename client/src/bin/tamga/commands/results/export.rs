@@ -10,7 +10,9 @@ use crate::support::output::{Output, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::sync::Arc;
-use tamga_client::report::{NIST_FILE, Stamp, WORKBOOK_FILE, all_result_tables, nist_report_with};
+use tamga_client::report::{
+    NIST_FILE, Stamp, WORKBOOK_FILE, all_result_tables, nist_report_with, remove_resolved_tables,
+};
 use tamga_client::verify::{CertainView, VerifiedSource, cited_checkpoint, results};
 use tamga_labels::assessment::terms;
 use tamga_platform::disk::Disk;
@@ -40,6 +42,7 @@ pub(crate) fn run(arguments: &ExportArgs, disk: &Arc<dyn Disk>, output: &Output)
     let certain = CertainView::new(&state);
     let tables = all_result_tables(&view, &certain, state.definition(), &stamp, language);
     disk.create_dir_all(&arguments.out).map_err(|error| write_error(&arguments.out, error))?;
+    remove_resolved_tables(&**disk, &arguments.out, &tables).map_err(|error| write_error(&arguments.out, error))?;
     let mut files = Vec::new();
     let form = if arguments.spreadsheet { Form::Csv } else { Form::Plain };
     for (name, table) in &tables {
