@@ -16,11 +16,12 @@ use tamga_ledger::kinds::*;
 use tamga_ledger::record::{Scope, SignedRecord};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Submission, authenticate};
-use tamga_ledger::tally::tally;
+use tamga_ledger::tally::{results_digest, tally};
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_ledger::{codec, definition::part_digest, ids::Digest, ids::Maybe};
 use tamga_test_election::counted::{cells, hand_protocol, opening};
+use tamga_test_election::version_4::protocol_4;
 use tamga_test_election::{self as kit, EMBARGO_MS, NOON_MS, World, record_key, unit, version_2::CLOSES_MS};
 
 /// A way in which one record can be falsified.
@@ -98,10 +99,10 @@ fn parts() -> Vec<DefinitionPart> {
 impl Day {
     /// Simulates the whole election day, planting `lie` if one is given. The day ends early if the falsified record
     /// makes it impossible to continue.
-    pub(crate) fn run(seed: &str, lie: Option<Lie>) -> Self {
+    pub(crate) fn run(seed: &str, rules: u32, lie: Option<Lie>) -> Self {
         let parts = parts();
         let mut random = RandomStream::new(seed, "day");
-        let mut election = kit::version_2::election_under(3);
+        let mut election = kit::version_2::election_under(rules);
         election.title = Title {
             ky: "Каталары бар окуу шайлоосу".to_owned(),
             ru: "Учебные выборы с ошибками".to_owned(),
@@ -119,7 +120,12 @@ impl Day {
         for part in &parts {
             day.accept(Scope::Election, &[&record_key(1)], part);
         }
-        day.world.register_keys();
+        if day.has_holders() {
+            day.world.register_station_keys();
+            day.world.appoint_holders();
+        } else {
+            day.world.register_keys();
+        }
         for station in 1..=3 {
             day.world.roll(station);
         }
@@ -131,6 +137,10 @@ impl Day {
             day.publish();
         }
         day
+    }
+
+    fn has_holders(&self) -> bool {
+        self.trust.election().has_kind(RecordKind::Holders)
     }
 
     fn publish(&mut self) {
@@ -269,7 +279,7 @@ impl Day {
         self.publish();
         self.world.time_ms = daytime_ms;
         self.begin_lie(Lie::Backdated);
-        assert_eq!(self.world.identify(self.liar, self.liar, kit::voter(self.liar, 28)), Verdict::Accepted(vec![]));
+        assert!(self.world.identify(self.liar, self.liar, kit::voter(self.liar, 28)).is_accepted());
     }
 
     /// Plants an identification that has no confidential body. Its signer is a member of a different station's
@@ -356,9 +366,14 @@ impl Day {
 
     /// Draws a station's votes such that no seat has to be decided by lot.
     fn draw_ballots(&mut self, station: u32) -> BallotCounts {
+        // Holders never open the cells of a single station, so those must be too small to change a seat.
+        if self.has_holders() && station == 4 {
+            return [[1, 0, 0, 0, 0]; 2];
+        }
+        let lead_min = if self.has_holders() { 4 } else { 1 };
         let mut counts = || {
             let third = self.random.below(3);
-            let first = third + 1 + self.random.below(3);
+            let first = third + lead_min + self.random.below(3);
             [first, 2 + self.random.below(2), third, self.random.below(2), self.random.below(2)]
         };
         match station {
@@ -411,6 +426,9 @@ impl Day {
 
     /// Records the seals, totals, protocols and winners. Returns `None` if a falsified record ended the day early.
     fn count(&mut self, ballots: &[BallotCounts; 4]) -> Option<()> {
+        if self.has_holders() {
+            self.world.publish_admissions();
+        }
         let seal = VotingSeal { seal: self.world.seal_of(Stage::Voting), units: vec![] };
         let other = |body: &mut VotingSeal| body.seal.admitted_root = Maybe(Some(Digest([5; 32])));
         self.seal(Lie::OtherAdmitted, seal, other)?;
@@ -421,40 +439,18 @@ impl Day {
             return None;
         }
         self.world.time_ms = EMBARGO_MS;
-        let sum = |stations: &[usize], constituency: usize| -> [u64; 5] {
-            std::array::from_fn(|at| stations.iter().map(|station| ballots[station - 1][constituency - 1][at]).sum())
-        };
-        for (station, home) in [(1, 1), (2, 1), (3, 2)] {
-            let body = opening(home, sum(&[station as usize], home as usize), &[(station, 1)], Basis::Machine);
-            let moved =
-                |body: &mut TotalOpening| (body.counts[0], body.counts[2]) = (body.counts[0] - 1, body.counts[2] + 1);
-            self.report(Lie::MovedVote, station, body, moved);
-        }
-        for (station, home) in [(1_u32, 1_usize), (2, 1), (3, 2), (4, 0)] {
-            let own = if home > 0 { sum(&[station as usize], home).to_vec() } else { vec![] };
-            let cells: Vec<(u32, [u64; 5])> = [1, 2]
-                .into_iter()
-                .filter(|constituency| *constituency != home)
-                .map(|constituency| (constituency as u32, sum(&[station as usize], constituency)))
-                .collect();
-            let body = by_hand(station, &own, &cells);
-            let more = |body: &mut Protocol| {
-                let mut counts = body.counts.clone();
-                counts[2] += 1;
-                *body = by_hand(station, &counts, &cells);
-            };
-            self.report(Lie::HandCount, station, body, more);
-        }
-        for basis in [Basis::Machine, Basis::Hand] {
-            for (constituency, stations) in [(1, &[3, 4][..]), (2, &[1, 2, 4])] {
-                let from: Vec<(u32, u32)> = stations.iter().map(|station| (*station as u32, 1)).collect();
-                let mut counts = sum(stations, constituency as usize);
-                if self.lie == Some(Lie::BelowZero) && (basis, constituency) == (Basis::Machine, 1) {
-                    (counts[0], counts[1]) = (counts[0] + 1, counts[1] - 1);
-                }
-                let body = opening(constituency, counts, &from, basis);
-                self.accept(Scope::Constituency(constituency), &[&record_key(1)], &body);
+        if self.has_holders() {
+            self.file_protocols(ballots);
+            // A scanner that lacks the added ballot would reveal it.
+            if self.lie != Some(Lie::HandCount) {
+                self.open_scanners(ballots);
             }
+            let proven = self.world.prove(unit(4), &[(1, ballots[3][0]), (2, ballots[3][1])]);
+            assert!(self.world.file_proof(4, &proven).is_accepted());
+        } else {
+            self.open_scanners(ballots);
+            self.file_protocols(ballots);
+            self.open_totals(ballots);
         }
         for constituency in [1, 2] {
             let results = tally(&self.world.state);
@@ -478,19 +474,69 @@ impl Day {
                 other,
             );
         }
-        let seal = self.world.seal_of(Stage::Results);
+        let mut seal = self.world.seal_of(Stage::Results);
+        seal.tally = Maybe(Some(results_digest(&self.world.state, self.world.time_ms)));
         self.seal(Lie::OtherTally, seal, |body| body.tally = Maybe(Some(Digest([5; 32]))))
+    }
+
+    fn open_scanners(&mut self, ballots: &[BallotCounts; 4]) {
+        for (station, home) in [(1, 1), (2, 1), (3, 2)] {
+            let body = opening(home, sum(ballots, &[station as usize], home as usize), &[(station, 1)], Basis::Machine);
+            let moved =
+                |body: &mut TotalOpening| (body.counts[0], body.counts[2]) = (body.counts[0] - 1, body.counts[2] + 1);
+            self.report(Lie::MovedVote, station, body, moved);
+        }
+    }
+
+    fn file_protocols(&mut self, ballots: &[BallotCounts; 4]) {
+        for (station, home) in [(1_u32, 1_usize), (2, 1), (3, 2), (4, 0)] {
+            let own = if home > 0 { sum(ballots, &[station as usize], home).to_vec() } else { vec![] };
+            let cells: Vec<(u32, [u64; 5])> = [1, 2]
+                .into_iter()
+                .filter(|constituency| *constituency != home)
+                .map(|constituency| (constituency as u32, sum(ballots, &[station as usize], constituency)))
+                .collect();
+            let build = if self.has_holders() { protocol_4 } else { by_hand };
+            let body = build(station, &own, &cells);
+            let more = |body: &mut Protocol| {
+                let mut counts = body.counts.clone();
+                counts[2] += 1;
+                *body = build(station, &counts, &cells);
+            };
+            self.report(Lie::HandCount, station, body, more);
+        }
+    }
+
+    fn open_totals(&mut self, ballots: &[BallotCounts; 4]) {
+        for basis in [Basis::Machine, Basis::Hand] {
+            for (constituency, stations) in [(1, &[3, 4][..]), (2, &[1, 2, 4])] {
+                let from: Vec<(u32, u32)> = stations.iter().map(|station| (*station as u32, 1)).collect();
+                let mut counts = sum(ballots, stations, constituency as usize);
+                if self.lie == Some(Lie::BelowZero) && (basis, constituency) == (Basis::Machine, 1) {
+                    (counts[0], counts[1]) = (counts[0] + 1, counts[1] - 1);
+                }
+                let body = opening(constituency, counts, &from, basis);
+                self.accept(Scope::Constituency(constituency), &[&record_key(1)], &body);
+            }
+        }
     }
 
     /// Appends a stage seal. If this run plants the error `lie`, the seal is first falsified with `change`. In that
     /// case the method returns `None`, because the election cannot continue after a false seal.
     fn seal<B: Body>(&mut self, lie: Lie, seal: B, change: impl FnOnce(&mut B)) -> Option<()> {
-        if !self.append_or_falsify(lie, Scope::Election, &[&record_key(1)], seal, change) {
+        let keys = [1, 2].map(record_key);
+        let signers = if self.has_holders() { 2 } else { 1 };
+        if !self.append_or_falsify(lie, Scope::Election, &keys.each_ref()[..signers], seal, change) {
             return Some(());
         }
         self.publish();
         None
     }
+}
+
+/// Adds up these stations' votes in one constituency.
+fn sum(ballots: &[BallotCounts; 4], stations: &[usize], constituency: usize) -> [u64; 5] {
+    std::array::from_fn(|at| stations.iter().map(|station| ballots[station - 1][constituency - 1][at]).sum())
 }
 
 /// Moves one vote from the second candidate to the first. In an empty cell, this makes a count negative.

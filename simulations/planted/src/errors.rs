@@ -73,6 +73,14 @@ const fn files(name: &'static str, class: &'static str, change: Change, check: C
     Error { name, class, said, due: Due::Found(check), make: Method::Files(change) }
 }
 
+/// [`ERRORS`] under the newest rules, where a false outcome is a finding of its own rather than a false verdict.
+pub static NEWEST_ERRORS: std::sync::LazyLock<[Error; 38]> = std::sync::LazyLock::new(|| {
+    ERRORS.each_ref().map(|error| {
+        let is_outcome = matches!(error.make, Method::Lie(Lie::OtherElected | Lie::OtherTally));
+        Error { due: if is_outcome { Due::Found(Check::OutcomeFalse) } else { error.due }, ..*error }
+    })
+});
+
 /// All errors that can be planted under rules version 3, grouped by class.
 pub static ERRORS: [Error; 38] = [
     files(
@@ -501,7 +509,12 @@ fn other_past(honest: &HonestLedger<'_>, _: &mut RandomStream, files: &mut Files
 }
 
 fn other_election(honest: &HonestLedger<'_>, _: &mut RandomStream, files: &mut Files) -> Option<u64> {
-    *files = crate::publish::build_copy(&Day::run(&format!("{}, another one", honest.seed), None)).files();
+    *files = crate::publish::build_copy(&Day::run(
+        &format!("{}, another one", honest.seed),
+        honest.day.world.state.rules(),
+        None,
+    ))
+    .files();
     None
 }
 

@@ -28,7 +28,7 @@ mod publish;
 mod random;
 mod set;
 
-pub use errors::{Due, ERRORS, ERRORS_V4, Error};
+pub use errors::{Due, ERRORS, ERRORS_V4, Error, NEWEST_ERRORS};
 pub use set::{PlantedCopy, Set};
 
 #[doc(hidden)]

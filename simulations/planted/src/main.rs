@@ -3,6 +3,7 @@
 use clap::Parser;
 use std::path::PathBuf;
 use std::process::ExitCode;
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_planted::Set;
 
 /// Writes a small honest ledger and copies of it with one error each, to test people who audit elections, and their
@@ -17,8 +18,8 @@ struct Arguments {
     /// The random seed: any text. The same seed gives the same ledgers, so an unguessable one keeps the answers secret
     #[arg(long, value_name = "WORDS")]
     seed: String,
-    /// The rules version: 3 for errors in the log, 4 for forgeries of hidden counts
-    #[arg(long, value_name = "VERSION", default_value_t = 3, value_parser = clap::value_parser!(u32).range(3..=4))]
+    /// The rules version: the newest or 3 for errors in the log, 4 for forgeries of hidden counts
+    #[arg(long, value_name = "VERSION", default_value_t = RULES_VERSION)]
     rules: u32,
 }
 
@@ -28,7 +29,15 @@ fn main() -> ExitCode {
         eprintln!("{} exists already", folder.display());
         return ExitCode::from(2);
     }
-    let set = if rules == 4 { Set::version_4(&seed) } else { Set::from_seed(&seed) };
+    let set = match rules {
+        3 => Set::version_3(&seed),
+        4 => Set::version_4(&seed),
+        RULES_VERSION => Set::from_seed(&seed),
+        _ => {
+            eprintln!("--rules must be 3, 4 or {RULES_VERSION}");
+            return ExitCode::from(2);
+        }
+    };
     if let Err(error) = set.write(&folder) {
         eprintln!("cannot write {}: {error}", folder.display());
         return ExitCode::from(2);

@@ -1,12 +1,13 @@
 //! Builds the folder that auditors receive, and the answers that the organiser keeps.
 
 use crate::day::{Day, Lie};
-use crate::errors::{Due, ERRORS, ERRORS_V4, Error, HonestLedger, Method};
+use crate::errors::{Due, ERRORS, ERRORS_V4, Error, HonestLedger, Method, NEWEST_ERRORS};
 use crate::publish::build_copy;
 use crate::random::RandomStream;
 use sha2::{Digest as _, Sha256};
 use std::path::Path;
 use tamga_ledger::audit::{Check, Class};
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_test_election::copy::{Files, write};
 use tamga_words::Language;
 
@@ -34,11 +35,17 @@ pub struct PlantedCopy {
 }
 
 impl Set {
-    /// Builds an honest ledger and its faulty copies under rules version 3. The seed determines every byte, including
-    /// which copy has which error.
+    /// Builds an honest ledger and its faulty copies under the newest rules. The seed determines every byte,
+    /// including which copy has which error.
     #[must_use]
     pub fn from_seed(seed: &str) -> Self {
-        Self::with_errors(seed, Day::run(seed, None), &ERRORS)
+        Self::with_errors(seed, Day::run(seed, RULES_VERSION, None), &*NEWEST_ERRORS)
+    }
+
+    /// Like [`from_seed`](Self::from_seed), but under rules version 3.
+    #[must_use]
+    pub fn version_3(seed: &str) -> Self {
+        Self::with_errors(seed, Day::run(seed, 3, None), &ERRORS)
     }
 
     /// Like [`from_seed`](Self::from_seed), but under rules version 4. Each planted error forges hidden vote counts.
@@ -54,7 +61,7 @@ impl Set {
             Method::Lie(lie) => {
                 let day = match lie {
                     Lie::Version4(forgery) => Day::version_4(seed, Some(forgery)),
-                    _ => Day::run(seed, Some(lie)),
+                    _ => Day::run(seed, day.world.state.rules(), Some(lie)),
                 };
                 PlantedCopy { error, leaf: day.place, files: build_copy(&day).files() }
             }

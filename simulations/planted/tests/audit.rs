@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::process::Command;
 use tamga_ledger::audit::{Class, Report};
 use tamga_ledger::ids::ElectionId;
-use tamga_planted::{Due, ERRORS, ERRORS_V4, Set};
+use tamga_planted::{Due, ERRORS_V4, NEWEST_ERRORS, Set};
 use tamga_test_election::copy::Files;
 use tamga_verify::source::{FetchOutcome, Resource, Source, SourceError};
 use tamga_verify::verify::{VerifiedSource, VerifyError, audit};
@@ -37,6 +37,12 @@ fn run_audit(files: &Files, genesis: &ElectionId) -> Result<Report, VerifyError>
 #[test]
 fn every_planted_error_is_found_and_nothing_else() {
     seeds().split_whitespace().for_each(|seed| assert_errors_are_found(&Set::from_seed(seed)));
+}
+
+#[test]
+#[ignore = ".ci/release: repeats the test above under older rules"]
+fn every_planted_error_of_version_3_is_found_and_nothing_else() {
+    seeds().split_whitespace().for_each(|seed| assert_errors_are_found(&Set::version_3(seed)));
 }
 
 #[test]
@@ -129,7 +135,7 @@ fn manual() -> BTreeMap<String, Vec<String>> {
 #[test]
 fn manual_lists_every_planted_error() {
     let manual = manual();
-    for error in ERRORS.iter().chain(&ERRORS_V4) {
+    for error in NEWEST_ERRORS.iter().chain(&ERRORS_V4) {
         let row = &manual
             .get(error.name)
             .unwrap_or_else(|| panic!("docs/guides/test-an-auditor.md lacks {}", error.name))[1..];
