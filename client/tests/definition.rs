@@ -51,7 +51,7 @@ fn shipped_2025_election_has_the_expected_structure() {
 
 #[test]
 fn every_shipped_election_is_valid_and_marked_as_a_rehearsal() {
-    assert_eq!(shipped_elections().len(), 11);
+    assert_eq!(shipped_elections().len(), 15);
     for shipped in shipped_elections() {
         let election = ElectionFile::from_shipped(shipped.code).unwrap_or_else(|problems| panic!("{problems}"));
         assert!(election.rehearsal, "{}", shipped.code);

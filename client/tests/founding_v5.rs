@@ -37,6 +37,17 @@ fn national_elections_of_version_5_keep_their_stations_and_break_ties_by_filing_
 }
 
 #[test]
+fn definitions_of_version_6_differ_only_in_counting_each_box_with_its_room() {
+    for name in ["example-small", "example-president-small", "kg-2025-parliament", "kg-2027-president"] {
+        let [earlier, plan] = [5, 6].map(|rules| ElectionPlan::from_shipped(&format!("{name}-v{rules}")).unwrap());
+        assert_eq!(plan.rules_version(), 6);
+        assert!(plan.definition().units().eq(earlier.definition().units().filter(|unit| !unit.is_mobile())), "{name}");
+        assert_eq!(plan.definition().constituencies(), earlier.definition().constituencies());
+        assert_eq!(plan.definition().choices(), earlier.definition().choices());
+    }
+}
+
+#[test]
 fn a_station_overrides_the_usual_limits_and_founders_read_both() {
     let desk = Desk::new();
     desk.write(

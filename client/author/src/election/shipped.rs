@@ -33,14 +33,14 @@ macro_rules! forms {
     };
 }
 
-/// Lists each election's own files and, after `+`, the files that it shares with the election in another folder.
+/// Lists each election's own files and, after `+`, the files that it shares with elections in other folders.
 macro_rules! elections {
-    ($($code:literal: [$($file:literal),*] $(+ $other:literal [$($shared:literal),*])?),* $(,)?) => {
+    ($($code:literal: [$($file:literal),*] $(+ $other:literal [$($shared:literal),*])*),* $(,)?) => {
         &[$(ShippedElection {
             code: $code,
             files: &[
                 $(($file, include_bytes!(concat!("../../../data/elections/", $code, "/", $file))),)*
-                $($(($shared, include_bytes!(concat!("../../../data/elections/", $other, "/", $shared))),)*)?
+                $($(($shared, include_bytes!(concat!("../../../data/elections/", $other, "/", $shared))),)*)*
             ],
         }),*]
     };
@@ -60,6 +60,11 @@ const ELECTIONS: &[ShippedElection] = elections![
     "example-president-small-v5": ["election.toml"],
     "kg-2025-parliament-v5": ["election.toml", "constituencies.toml"] + "kg-2025-11-30" ["stations.toml", "decree.txt"],
     "kg-2027-president-v5": ["election.toml"] + "kg-2027-president" ["territories.toml", "stations.toml"],
+    "example-small-v6": ["election.toml"],
+    "example-president-small-v6": ["election.toml"],
+    "kg-2025-parliament-v6": ["election.toml"]
+        + "kg-2025-parliament-v5" ["constituencies.toml"] + "kg-2025-11-30" ["stations.toml", "decree.txt"],
+    "kg-2027-president-v6": ["election.toml", "stations.toml"] + "kg-2027-president" ["territories.toml"],
 ];
 
 /// Returns all built-in protocol forms.
