@@ -259,6 +259,9 @@ fn protocol(body: &Protocol, record: &Record, wording: TextOptions) -> String {
         let corrects = language.say("corrects");
         text += &format!("\n  {corrects} {earlier}, {} {}", language.say("reason"), body.explanation);
     }
+    if let Some(order) = tamga_ledger::kinds::OrderedRecount::order_of(record) {
+        text += &format!("\n  {} {order}", language.say("recount order"));
+    }
     text += &figures(&body.lines, &body.counts, language);
     for cell in &body.cells {
         text += &format!("\n  {}: {}", wording.label_hidden_cell(cell.constituency), cell.papers);

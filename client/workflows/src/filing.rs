@@ -75,6 +75,10 @@ impl<'a> DraftChecker<'a> {
     pub(crate) fn draft(&self, scope: Scope, body: &impl Body, replaced: Option<RecordId>) -> Result<Draft, Problem> {
         let draft = self.builder.draft(scope, &[self.author], body);
         let draft = draft.and_then(|draft| replaced.into_iter().try_fold(draft, Draft::superseding)).map_err(reject)?;
+        let draft = match self.state.election() {
+            Some(election) => draft.with_recount_order(election, self.state.acts(), self.now_ms).map_err(reject)?,
+            None => draft,
+        };
         match self.state.review_draft(self.now_ms, draft.bytes()).map_err(reject)? {
             Some(Verdict::Refused(refusal)) => Err(explain_refusal(refusal)),
             _ => Ok(draft),

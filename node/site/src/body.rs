@@ -17,8 +17,8 @@ use tamga_ledger::kinds::{
     StationPhase, SummaryTable, Topic, TotalOpening, UnitClosure, VoidedBallot, VotingSeal,
 };
 use tamga_ledger::kinds::{
-    AdmissionRow, AdmissionTable, BettingPlan, ClaimedBody, DelegatedGrant, Delegation, KeyReplacement, PileCount,
-    ProtocolNotice, ProtocolScan, RemoteTotal, ReplacementKey, Setup, Takedown, TerritorialTable, UnitSetup,
+    AdmissionRow, AdmissionTable, BettingPlan, ClaimedBody, DelegatedGrant, Delegation, KeyReplacement, OrderedRecount,
+    PileCount, ProtocolNotice, ProtocolScan, RemoteTotal, ReplacementKey, Setup, Takedown, TerritorialTable, UnitSetup,
 };
 use tamga_ledger::parallel::{OfficialFigures, ParallelCount};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
@@ -45,7 +45,14 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
         ),
         RecordKind::BallotBatch => read(body, ballot_batch),
         RecordKind::TotalOpening => read(body, total_opening),
-        RecordKind::Protocol => read(body, protocol),
+        RecordKind::Protocol => match OrderedRecount::from_bytes(body) {
+            Ok(recount) => {
+                let mut value = protocol(&recount.protocol);
+                value["order"] = json!(recount.order);
+                value
+            }
+            Err(_) => read(body, protocol),
+        },
         RecordKind::Countersign if OfficialFigures::from_bytes(body).is_ok() => read(body, official_figures),
         RecordKind::Countersign => read(body, countersign),
         RecordKind::SummaryTable if TerritorialTable::from_bytes(body).is_ok() => read(body, territorial_table),

@@ -6,9 +6,10 @@ use ed25519_dalek::SigningKey;
 use serde::{Deserialize, Serialize};
 use tamga_ledger::codec;
 use tamga_ledger::ids::{Digest, Maybe, PublicKey, RecordId, Signature};
-use tamga_ledger::record::{RECORD_BYTES_MAX, Record, SIGNERS_MAX, SignedRecord};
+use tamga_ledger::kinds::{Election, OrderedRecount};
+use tamga_ledger::record::{RECORD_BYTES_MAX, Record, SIGNERS_MAX, Scope, SignedRecord};
 use tamga_ledger::sign::{self, Domain, Signer};
-use tamga_ledger::state::State;
+use tamga_ledger::state::{RecordedAct, State, in_force};
 use tamga_ledger::submission::{Submission, confidential_digest};
 
 /// One signer's signature over a draft.
@@ -86,6 +87,24 @@ impl Draft {
     /// Returns [`AuthorError::TooLong`] if the record no longer fits the size limit.
     pub fn superseding(self, earlier: RecordId) -> Result<Self, AuthorError> {
         let draft = Self::new(Record { supersedes: Maybe(Some(earlier)), ..self.record })?;
+        Ok(Self { confidential: self.confidential, ..draft })
+    }
+
+    /// Names the order that a recount or a transcription obeys, if the election's rules require that. `acts` are the
+    /// recorded acts. Any other draft is returned unchanged.
+    ///
+    /// # Errors
+    /// Returns [`AuthorError::TooLong`] if the record no longer fits the size limit.
+    pub fn with_recount_order(
+        self,
+        election: &Election,
+        acts: &[RecordedAct],
+        now_ms: u64,
+    ) -> Result<Self, AuthorError> {
+        let Scope::Unit(unit) = self.record.scope else { return Ok(self) };
+        let order = in_force(acts, now_ms).into_iter().rfind(|act| act.orders_recount(unit));
+        let Some(order) = order.filter(|_| election.names_recount_orders()) else { return Ok(self) };
+        let draft = Self::new(OrderedRecount::attach(order.id, self.record))?;
         Ok(Self { confidential: self.confidential, ..draft })
     }
 

@@ -12,10 +12,9 @@ use tamga_device::DeviceError;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{
-    ActEffect, Body as _, IdentificationVoid, Kind, LegalAct, Phase, Protocol, ProtocolBasis, StationPhase,
-    TotalOpening,
+    ActEffect, Body as _, IdentificationVoid, Kind, LegalAct, Phase, StationPhase, TotalOpening,
 };
-use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::LeafIndex;
 
@@ -76,7 +75,7 @@ impl UnitContext {
                     if let Some(opening) = read_scanner_opening(receipt.entry(), self.unit()) {
                         self.ledger_facts().scanner_opening = Some(opening);
                     }
-                    if let Some(protocol) = read_hand_protocol(receipt.entry(), self.unit()) {
+                    if let Some(protocol) = read_protocol(receipt.entry(), self.unit()) {
                         self.note_hand_protocol(leaf.get(), &protocol);
                     }
                     self.storage
@@ -151,14 +150,10 @@ fn read_scanner_opening(entry: &Entry, unit: UnitId) -> Option<TotalOpening> {
     TotalOpening::from_bytes(&record.body).ok().filter(|_| record.kind == Kind::TotalOpening as u16)
 }
 
-/// Returns the entry's protocol, if it is an accepted protocol of the unit's hand count.
-fn read_hand_protocol(entry: &Entry, unit: UnitId) -> Option<Protocol> {
-    let Payload::Full(signed) = &entry.payload else { return None };
-    let record = signed.parse().ok()?;
-    if !entry.verdict.is_accepted() || record.kind != Kind::Protocol as u16 || record.scope != Scope::Unit(unit) {
-        return None;
-    }
-    Protocol::from_bytes(&record.body).ok().filter(|protocol| protocol.basis != ProtocolBasis::Machine as u8)
+/// Returns the entry's record, if it is an accepted protocol of the unit.
+fn read_protocol(entry: &Entry, unit: UnitId) -> Option<Record> {
+    let record = record_of(entry).filter(|record| entry.verdict.is_accepted() && record.scope == Scope::Unit(unit))?;
+    (record.kind == Kind::Protocol as u16).then_some(record)
 }
 
 impl Day {

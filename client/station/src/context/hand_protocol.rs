@@ -5,7 +5,8 @@ use super::ledger_facts::HandBallots;
 use crate::storage::Day;
 use std::io;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::Protocol;
+use tamga_ledger::kinds::{OrderedRecount, Protocol, ProtocolBasis};
+use tamga_ledger::record::Record;
 
 impl UnitContext {
     /// Holds the scanner's counts back until there is a new hand protocol, because they were refused as too revealing.
@@ -20,25 +21,28 @@ impl UnitContext {
     }
 
     /// Remembers a hand protocol of this unit that was read from the ledger, wherever it was signed.
-    pub(crate) fn note_hand_protocol(&self, leaf: u64, protocol: &Protocol) {
-        let mut facts = self.ledger_facts();
-        facts.hand_protocol = facts.hand_protocol.max(Some(self.hand_ballots(leaf, protocol)));
+    pub(crate) fn note_hand_protocol(&self, leaf: u64, record: &Record) {
+        self.ledger_facts().hand_protocols.extend(self.hand_ballots(leaf, record));
     }
 
     /// Returns the unit's newest hand protocol among those that were read from the ledger.
     pub(crate) fn hand_ballots_in_ledger(&self) -> Option<HandBallots> {
-        self.ledger_facts().hand_protocol
+        self.ledger_facts().hand_protocols.last().copied()
     }
 
     pub(crate) fn hand_ballots_in_force(&self, day: &Day) -> Option<HandBallots> {
         let recorded = day.count.iter().chain(&day.corrected).filter(|count| count.is_recorded());
-        let signed_here = recorded.filter_map(|count| Some(self.hand_ballots(count.leaf?, &count.protocol()?)));
-        signed_here.max().max(self.hand_ballots_in_ledger())
+        let signed_here = recorded.filter_map(|count| self.hand_ballots(count.leaf?, count.decode_draft()?.record()));
+        let in_ledger = self.ledger_facts().hand_protocols.clone();
+        let stands = |hand: &HandBallots| hand.order.is_none_or(|order| !self.is_set_aside(&order));
+        signed_here.chain(in_ledger).max_by_key(|hand| (stands(hand), hand.leaf))
     }
 
-    fn hand_ballots(&self, leaf: u64, protocol: &Protocol) -> HandBallots {
+    fn hand_ballots(&self, leaf: u64, record: &Record) -> Option<HandBallots> {
+        let protocol = Protocol::from_record(record).ok().filter(|one| one.basis != ProtocolBasis::Machine as u8)?;
         let home = self.definition().shown_constituency(self.unit().station);
         let hidden = protocol.cells.iter().filter(|cell| cell.constituency == home).map(|cell| u64::from(cell.papers));
-        HandBallots { leaf, own: hidden.chain(protocol.counts.iter().copied()).fold(0, u64::saturating_add) }
+        let own = hidden.chain(protocol.counts.iter().copied()).fold(0, u64::saturating_add);
+        Some(HandBallots { leaf, own, order: OrderedRecount::order_of(record) })
     }
 }

@@ -6,12 +6,14 @@
 
 use super::{DeskError, PATIENCE, RECEIPT_WITHIN, UnitContext};
 use serde::Deserialize;
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::{MutexGuard, PoisonError};
 use tamga_author::author::embargo_end_ms;
 use tamga_author::counting::ShareRecipients;
 use tamga_device::DeliveryError;
 use tamga_ledger::entry::{Entry, Payload};
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{ActEffect, Body as _, Kind, LegalAct, TotalOpening};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
 use tamga_ledger::state::{RecordedAct, in_force};
@@ -38,6 +40,8 @@ pub(crate) struct HandBallots {
     pub(crate) leaf: u64,
     /// The number of ballots for the constituency whose counts the unit shows.
     pub(crate) own: u64,
+    /// The recount order that the protocol names.
+    pub(crate) order: Option<RecordId>,
 }
 
 /// The facts that the desk has read from the ledger since the program started, and how far it has searched.
@@ -55,8 +59,8 @@ pub(super) struct LedgerFacts {
     pub(super) has_been_read: bool,
     /// The most recent summary of the unit's ballot batches received from a node.
     pub(super) batches: Option<RecordedBatches>,
-    /// The unit's newest hand protocol that has been seen in the ledger, wherever it was signed.
-    pub(super) hand_protocol: Option<HandBallots>,
+    /// The unit's hand protocols that have been seen in the ledger, wherever they were signed.
+    pub(super) hand_protocols: BTreeSet<HandBallots>,
     /// The counts that the unit's scanner has published.
     pub(super) scanner_opening: Option<TotalOpening>,
 }
@@ -175,17 +179,24 @@ impl UnitContext {
     /// Returns the latest order in force to recount this unit's ballots.
     pub(crate) fn recount_order(&self) -> Option<RecordedAct> {
         let now_ms = self.node_time_ms();
-        let here = [Scope::Station(self.unit().station), Scope::Unit(self.unit())];
         let facts = self.ledger_facts();
-        let acts = in_force(facts.acts.as_deref()?, now_ms).into_iter();
-        let orders = acts.filter(|act| here.contains(&act.scope) && act.act.effect == ActEffect::Recount);
-        orders.max_by_key(|act| act.leaf).cloned()
+        in_force(facts.acts.as_deref()?, now_ms).into_iter().rfind(|act| act.orders_recount(self.unit())).cloned()
     }
 
-    /// Returns the order to recount this unit's ballots, if the ledger has no later hand protocol.
+    /// Returns whether a recount order is known to be cancelled or suspended.
+    pub(super) fn is_set_aside(&self, order: &RecordId) -> bool {
+        let facts = self.ledger_facts();
+        let acts = in_force(facts.acts.as_deref().unwrap_or_default(), u64::MAX);
+        acts.iter().any(|act| act.act.effect.about() == Some(order))
+    }
+
+    /// Returns the order to recount this unit's ballots, if no hand protocol has answered it.
     pub(crate) fn awaited_recount(&self) -> Option<RecordedAct> {
         let order = self.recount_order()?;
-        self.hand_ballots_in_force(&self.day()).is_none_or(|hand| hand.leaf < order.leaf).then_some(order)
+        let answers = |hand: HandBallots| {
+            if self.election().names_recount_orders() { hand.order == Some(order.id) } else { hand.leaf > order.leaf }
+        };
+        (!self.hand_ballots_in_force(&self.day()).is_some_and(answers)).then_some(order)
     }
 
     /// Returns the scanner's counts for a constituency: those signed here, or else those that it published itself. They

@@ -3,6 +3,9 @@
 //! If they lack a few of the unit's ballots, subtracting them from the hand count reveals those ballots, and the ledger
 //! shows who was admitted last. Nodes refuse such counts, but a node has then seen them. So the station applies the
 //! test of `State::withholds_scanner_counts` itself, in the strict form of rules version 5, under every version.
+//!
+//! If they have a few ballots too many, those may be a mobile box's. This machine cannot know how many ballots a box
+//! holds, so it assumes a small one unless the members have declared it unused.
 
 use super::BallotCount;
 use crate::storage::{Count, Day, Figures};
@@ -12,7 +15,9 @@ use crate::storage::{Count, Day, Figures};
 pub(crate) enum WithheldReason {
     /// The scanner may have missed ballots, and only the hand protocol can show how many.
     UntilHandProtocol,
-    /// The counts lack a few of the ballots of the hand protocol in force, or the nodes have refused them as unsafe.
+    /// The scanner may have read a mobile box's ballots, and only the hand protocol can show that.
+    MayIncludeBox,
+    /// The counts differ from the hand protocol in force by a few ballots, or the nodes have refused them as unsafe.
     WhileProtocolStands,
 }
 
@@ -30,16 +35,22 @@ impl BallotCount {
         // A protocol or correction that is still being prepared already tells what the ledger will hold.
         let is_next = |count: &&Count| !count.is_recorded() && (in_force.is_none() || count.corrects.is_some());
         let typed = day.count.iter().filter(is_next).flat_map(typed_figures);
-        let is_typed_higher = typed.map(|figures| ballots_of(&figures, home)).any(|own| own > scanned_own);
+        let boxes = self.context.mobile_boxes().len();
+        let small = 1..u64::from(self.context.election().cell_papers_min);
+        // With several boxes, a larger surplus may be a shown box plus a small one.
+        let may_reveal_box =
+            |own: u64| own < scanned_own && (boxes > 1 || (boxes == 1 && small.contains(&(scanned_own - own))));
+        let is_typed_unsafe =
+            typed.map(|figures| ballots_of(&figures, home)).any(|own| own > scanned_own || may_reveal_box(own));
         let must_wait = match in_force {
             Some(hand) => {
-                let small = 1..u64::from(self.context.election().cell_papers_min);
-                if is_refused || small.contains(&hand.own.saturating_sub(scanned_own)) {
+                if is_refused || may_reveal_box(hand.own) || small.contains(&hand.own.saturating_sub(scanned_own)) {
                     return Some(WithheldReason::WhileProtocolStands);
                 }
-                is_typed_higher
+                is_typed_unsafe
             }
-            None => is_refused || is_typed_higher || !day.accounts_for_every_voter(scanned_own, scanner.ballots()?),
+            None if boxes > 0 => return Some(WithheldReason::MayIncludeBox),
+            None => is_refused || is_typed_unsafe || !day.accounts_for_every_voter(scanned_own, scanner.ballots()?),
         };
         must_wait.then_some(WithheldReason::UntilHandProtocol)
     }

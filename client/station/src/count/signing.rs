@@ -43,7 +43,8 @@ impl BallotCount {
         protocol.seals.clone_from(&seals);
         protocol.explanation = count.explanation;
         // An ordered recount outranks a plain protocol, so its own corrections must be recounts too.
-        if self.context.recount_order().is_some() {
+        let order = self.context.recount_order();
+        if order.is_some() {
             protocol.basis = tamga_ledger::kinds::ProtocolBasis::Recount as u8;
         }
         protocol.dissenting = dissenting.to_vec();
@@ -60,6 +61,7 @@ impl BallotCount {
         }
         self.context.resume_author(signers, false)?;
         let draft = self.context.builder().draft(Scope::Unit(unit), signers, &protocol)?;
+        let draft = draft.with_recount_order(self.context.election(), order.as_slice(), self.context.node_time_ms())?;
         let draft = match count.corrects {
             Some(earlier) => draft.superseding(earlier)?,
             None => draft,

@@ -76,6 +76,11 @@ pub(super) fn render_withholding(site: &PageState, language: Language) -> Markup
             language
                 .say("The scanner may have missed ballots, so its counts wait until the protocol is in the ledger."),
         ),
+        Some(WithheldReason::MayIncludeBox) => {
+            notice(language.say(
+                "The scanner's counts may include a mobile box, so they wait until the protocol is in the ledger.",
+            ))
+        }
         Some(WithheldReason::WhileProtocolStands) => notice(language.say(
             "The scanner's counts are not published, because comparing them with the hand count could reveal how a \
              few people voted.",

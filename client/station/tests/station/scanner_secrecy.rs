@@ -19,6 +19,10 @@ const ONE_MISSED: &str = "step=type&also=2&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=0&f2
 
 /// Admits four voters, enters the scanner's counts of `scanned` ballots, and closes the polls.
 async fn closed_station(rules: u32, counts: &str, scanned: u32) -> (Town, Browser, TempDir) {
+    close_with_box(rules, counts, scanned, "unused").await
+}
+
+async fn close_with_box(rules: u32, counts: &str, scanned: u32, answer: &str) -> (Town, Browser, TempDir) {
     let town = Town::from_world(world(rules, true, LegalChoices::default(), Vec::new())).await;
     let desk = town.desk();
     desk.catch_up().await.unwrap();
@@ -28,7 +32,7 @@ async fn closed_station(rules: u32, counts: &str, scanned: u32) -> (Town, Browse
     browser.post(SCANNER, &format!("{counts}&total={scanned}")).await;
     let day = browser.get("/en/day").await;
     let version = field_value(&day, "scanner_counts");
-    let closing = format!("{COUNTERS}&scanned={scanned}&scanner_counts={version}&box2=unused&different=yes{SIGNED}");
+    let closing = format!("{COUNTERS}&scanned={scanned}&scanner_counts={version}&box2={answer}&different=yes{SIGNED}");
     let page = browser.post("/en/day", &closing).await;
     assert!(page.contains("The polls are closed."), "{page}");
     (town, browser, folder)
@@ -84,4 +88,16 @@ async fn counts_that_the_ledger_refuses_as_too_revealing_count_as_withheld() {
     wait_for(&browser, SWITCH_OFF).await;
     let page = browser.get("/en/finish").await;
     assert!(!page.contains("counts were rejected"), "{page}");
+}
+
+#[tokio::test]
+async fn counts_with_one_ballot_more_than_the_room_are_sent_only_if_the_box_was_unused() {
+    for (answer, is_sent) in [("used", false), ("unused", true)] {
+        let (town, browser, _folder) = close_with_box(5, TYPED, 4, answer).await;
+        set_time(&town, EMBARGO_MS + 60_000);
+        assert_eq!(browser.get(SCANNER).await.contains("may include a mobile box"), !is_sent);
+        browser.protocol(&FIGURES.replace("f0-3=1", "f0-3=0").replace("f1-4=1", "f1-4=0")).await;
+        wait_for(&browser, SWITCH_OFF).await;
+        assert_eq!(opened_counts(&town).is_some(), is_sent);
+    }
 }

@@ -82,7 +82,9 @@ fn seal_results_and_order_recount(world: &mut World) {
     seal_voting(world);
     let head = world.cut_head();
     let seal = results_seal(&head, results_digest(&world.state, world.time_ms));
-    let sealed = world.submit(world.scribe.write(Scope::Election, &[&commission, &university], &seal).unwrap());
+    let signers = [&commission, &university];
+    let draft = world.scribe.draft(Scope::Election, &signers.map(tamga_ledger::sign::public_key), &seal).unwrap();
+    let sealed = world.submit(draft.with_claim(&world.state, world.time_ms).unwrap().sign(&signers).unwrap());
     assert!(sealed.is_accepted(), "{sealed}");
     let order = LegalAct {
         number: "17".to_owned(),
@@ -99,7 +101,16 @@ fn seal_results_and_order_recount(world: &mut World) {
 
 #[tokio::test]
 async fn an_ordered_recount_is_announced_and_filed_without_a_flag_after_the_results_seal() {
-    let town = Town::from_world(world(5, false, LegalChoices::default(), Vec::new())).await;
+    file_ordered_recount(5).await;
+}
+
+#[tokio::test]
+async fn an_ordered_recount_names_its_order_under_version_6() {
+    file_ordered_recount(6).await;
+}
+
+async fn file_ordered_recount(rules: u32) {
+    let town = Town::from_world(world(rules, false, LegalChoices::default(), Vec::new())).await;
     let (browser, _folder) = station_after_voting(&town, &["chair", "secretary"]).await;
     browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
     set_time(&town, EMBARGO_MS + 60_000);

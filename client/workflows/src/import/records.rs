@@ -106,10 +106,8 @@ impl<'a> RowDrafter<'a> {
 
     /// Returns whether the user has named the unit as recounted, and the order still awaits its protocol.
     fn answers_recount_order(&self, unit: UnitId) -> bool {
-        let filed =
-            self.checker.state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand)).map(|protocol| protocol.leaf);
         self.request.basis == Basis::Hand
             && self.recounted.contains(&unit.station)
-            && self.legal.recounts.get(&unit).copied() > filed
+            && self.checker.state.awaits_recount(unit, &self.legal)
     }
 }

@@ -120,6 +120,11 @@ pub fn read_accepted_records(
     Ok(records)
 }
 
+/// Reads the acts from which a recount takes its order. Reads nothing if this ledger's recounts name none.
+pub fn read_acts_for_recounts(opened: &VerifiedSource<'_>, output: &Output) -> Result<Vec<RecordedAct>, Failure> {
+    if opened.trust.election().names_recount_orders() { read_recorded_acts(opened, output) } else { Ok(Vec::new()) }
+}
+
 /// Reads the published acts, in the order of recording.
 pub fn read_recorded_acts(opened: &VerifiedSource<'_>, output: &Output) -> Result<Vec<RecordedAct>, Failure> {
     let act = |AcceptedRecord { leaf, time_ms, id, record }| {

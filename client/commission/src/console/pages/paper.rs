@@ -8,7 +8,6 @@
 //! console stores nothing until the draft is queued.
 
 use super::super::names;
-use super::describe::body;
 use super::fields::{self, Cosigners, place_value, read_choice};
 use super::page::Page;
 use super::{Routes, documents, tables};
@@ -307,7 +306,10 @@ impl<'a> Sheet<'a> {
         protocol.explanation = earlier.map_or(0, |_| BY_DECISION);
         let draft_all = || -> Result<Vec<Draft>, AuthorError> {
             let builder = page.builder();
-            let draft = builder.draft(Scope::Unit(self.unit), &signers, &protocol)?;
+            let mut draft = builder.draft(Scope::Unit(self.unit), &signers, &protocol)?;
+            if let Some(election) = page.state().election() {
+                draft = draft.with_recount_order(election, page.state().acts(), page.now_ms)?;
+            }
             let mut drafts = vec![match earlier {
                 Some(earlier) => draft.superseding(earlier.id)?,
                 None => draft,
@@ -325,7 +327,8 @@ impl<'a> Sheet<'a> {
 fn find_transcription(drafts: &[Draft]) -> Option<(UnitId, Protocol)> {
     let (first, proofs) = drafts.split_first()?;
     let scope @ Scope::Unit(unit) = first.record().scope else { return None };
-    let protocol = body::<Protocol>(first.record()).filter(|one| one.basis == ProtocolBasis::Transcribed as u8)?;
+    let protocol = Protocol::from_record(first.record()).ok().filter(|_| first.record().kind == Kind::Protocol as u16);
+    let protocol = protocol.filter(|one| one.basis == ProtocolBasis::Transcribed as u8)?;
     let is_proof = |draft: &Draft| draft.record().kind == Kind::CellProof as u16 && draft.record().scope == scope;
     proofs.iter().all(is_proof).then_some((unit, protocol))
 }

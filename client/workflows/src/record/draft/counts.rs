@@ -250,8 +250,25 @@ pub(super) fn open_own_count(
     Ok(opening)
 }
 
+/// Warns if the nodes would turn `counts` away because they may include a small mobile box, and returns whether it did.
+pub(super) fn warn_of_small_box(state: &State, unit: UnitId, counts: &[u64], output: &Output) -> bool {
+    let is_revealed =
+        !counts.is_empty() && state.reveals_small_box(unit, counts.iter().copied().fold(0, u64::saturating_add));
+    if is_revealed {
+        let warning = output.language().say(
+            "The nodes turn these counts away while they may include a small mobile box, because the room's protocol \
+             would then reveal the votes in it.",
+        );
+        print_warning(warning, output);
+    }
+    is_revealed
+}
+
 /// Warns if the nodes would turn a scanner's `counts` away, because they may lack a few of the unit's ballots.
 pub(super) fn warn_of_withheld_counts(state: &State, unit: UnitId, counts: &[u64], output: &Output) {
+    if warn_of_small_box(state, unit, counts, output) {
+        return;
+    }
     if !counts.is_empty() && state.withholds_scanner_counts(unit, counts.iter().copied().fold(0, u64::saturating_add)) {
         print_warning(describe_admission_refusal(Refusal::SmallCell, output.language()), output);
     }

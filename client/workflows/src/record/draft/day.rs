@@ -1,6 +1,6 @@
 //! Drafts the records that commissions, observers and custodians make on election day.
 
-use super::counts::{BatchFiles, draft_batch, open_own_count, open_total, warn_of_withheld_counts};
+use super::counts::{BatchFiles, draft_batch, open_own_count, open_total, warn_of_small_box, warn_of_withheld_counts};
 use super::proofs::{draft_protocol_proofs, redraft_proofs};
 use super::protocol::{build_protocol, build_summary_table, check_majority, explain_broken_protocol, find_form};
 use super::schedule::warn_of_early_close;
@@ -18,7 +18,9 @@ use crate::support::audit_cache::resume_audit_with_earlier;
 use crate::support::documents::DocumentFile;
 use crate::support::embargo::is_held_by_embargo;
 use crate::support::error::{CliResult, Failure, draft_error, library_error, localized_error, usage_error};
-use crate::support::ledger::{has_rules_4, record_builder, require_definition, require_rules_4, scope_from_args};
+use crate::support::ledger::{
+    has_rules_4, read_acts_for_recounts, record_builder, require_definition, require_rules_4, scope_from_args,
+};
 use crate::support::output::Output;
 use crate::support::signers::{
     commission_names, organisation_record_keys, require_second_signer, resolve_key, resolve_key_id,
@@ -38,6 +40,7 @@ use tamga_ledger::kinds::{
     LineValue, MemberRole, Phase, Setup, StationPhase, UnitClosure, UnitSetup, VoidedBallot,
 };
 use tamga_ledger::record::Scope;
+use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 
@@ -71,6 +74,18 @@ pub(crate) fn draft_day_record(
     if let Some(earlier) = arguments.supersedes {
         draft = draft.superseding(earlier).map_err(library_error)?;
     }
+    if matches!(kind, DayRecord::Protocol(one) if matches!(one.basis, BasisName::Recount | BasisName::Transcribed)) {
+        let acts = read_acts_for_recounts(&opened, output)?;
+        draft =
+            draft.with_recount_order(opened.trust.election(), &acts, SystemClock.now_ms()).map_err(library_error)?;
+    }
+    if let (DayRecord::Countersign { counts, .. }, Scope::Unit(unit)) = (kind, drafter.scope)
+        && !counts.is_empty()
+        && has_box(&require_definition(&opened)?, unit.station)
+    {
+        let (audit, _) = resume_audit_with_earlier(&opened, &AuditCacheArgs::default(), None, output)?;
+        warn_of_small_box(&audit.state, unit, counts, output);
+    }
     let scan = match kind {
         DayRecord::Countersign { photo, .. } => photo.as_deref(),
         DayRecord::Protocol(protocol) => protocol.figures.scan.as_deref(),
@@ -92,6 +107,10 @@ pub(crate) fn draft_day_record(
         return propose(family, &opened, proposal, &arguments.out, disk, output);
     }
     propose_set(family, &opened, (proposal, followers), &arguments.out, disk, output)
+}
+
+fn has_box(definition: &Definition, station: u32) -> bool {
+    definition.station(station).is_some_and(|station| station.units.len() > 1)
 }
 
 /// Extra outputs from drafting a protocol: the soft relations that it breaks, the secret openings of its hidden cells,
@@ -200,8 +219,10 @@ impl DayDrafter<'_> {
             (BasisName::Hand | BasisName::Recount, Scope::Unit(unit)) => {
                 check_majority(self.opened.trust.election(), &definition, unit, self.signers.len())?;
             }
-            // Before rules version 5, a node's preview does not show that it would turn these counts away.
-            (BasisName::Machine, Scope::Unit(unit)) if self.opened.trust.election().rules_version < 5 => {
+            // Under older rules, a node's preview does not show that it would turn these counts away.
+            (BasisName::Machine, Scope::Unit(unit))
+                if self.opened.trust.election().rules_version < 5 || has_box(&definition, unit.station) =>
+            {
                 let (audit, _) = resume_audit_with_earlier(self.opened, &AuditCacheArgs::default(), None, self.output)?;
                 warn_of_withheld_counts(&audit.state, unit, &body.counts, self.output);
             }

@@ -12,7 +12,7 @@ use crate::support::documents::DocumentFile;
 use crate::support::error::{CliResult, Failure, draft_error, library_error, read_error, usage_error, write_error};
 use crate::support::files::write_file;
 use crate::support::keys::load_record_key;
-use crate::support::ledger::{has_rules_4, record_builder, require_definition, select_form};
+use crate::support::ledger::{has_rules_4, read_acts_for_recounts, record_builder, require_definition, select_form};
 use crate::support::output::{Output, advance};
 use crate::support::preview::{assign_sequences, preview_drafts};
 use crate::support::protocol_tables::{SkippedRows, TypedBy, read_protocol_table, report_unusable_table};
@@ -36,6 +36,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::{Form, Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 use tamga_workflows::record::day_args::{BasisName, FiguresArgs, ProtocolArgs};
@@ -116,12 +117,15 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     for folder in std::iter::once(&arguments.out).chain(&arguments.secrets) {
         disk.create_dir_all(folder).map_err(|error| write_error(folder, error))?;
     }
+    let acts = read_acts_for_recounts(&opened, output)?;
     let mut drafts = Vec::new();
     let bar = output.progress("reading");
     for (done, (one, (_, scan))) in (1..).zip(typed.protocols.iter().zip(&scans)) {
         let remote = hidden.get(&one.row).cloned().unwrap_or_default();
         let (body, openings) = transcribe(one, remote, *scan, arguments, (&opened, &definition, form), disk, output)?;
         let protocol = record_builder(&opened).draft(Scope::Unit(one.unit), &signers, &body).map_err(library_error)?;
+        let protocol =
+            protocol.with_recount_order(opened.trust.election(), &acts, SystemClock.now_ms()).map_err(library_error)?;
         let proofs = draft_protocol_proofs(&protocol, openings, &signers, &opened, output)?;
         drafts.extend(std::iter::once(protocol).chain(proofs));
         advance(&bar, done, rows as u64);
