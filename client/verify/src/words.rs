@@ -60,7 +60,7 @@ pub fn record_in_wording(record: &Record, wording: TextOptions) -> Result<Option
         Some(Kind::IdentificationVoid) => void(&IdentificationVoid::from_bytes(body)?, language),
         Some(Kind::BallotBatch) => batch(&BallotBatch::from_bytes(body)?, wording),
         Some(Kind::TotalOpening) => opening(&TotalOpening::from_bytes(body)?, record.scope, wording),
-        Some(Kind::Protocol) => protocol(&Protocol::from_bytes(body)?, record, wording),
+        Some(Kind::Protocol) => protocol(&Protocol::from_record(record)?, record, wording),
         Some(Kind::Countersign) => countersign(&Countersign::from_bytes(body)?, language),
         Some(Kind::SummaryTable) => table(&SummaryTable::from_bytes(body)?, language),
         Some(Kind::Custody) => custody(&Custody::from_bytes(body)?, language),

@@ -5,7 +5,7 @@ use http::header;
 use maud::{Markup, html};
 use tamga_labels::ballot::omits_against_all;
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{Body as _, Kind, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::summary::paper_code;
@@ -85,7 +85,7 @@ fn read(scene: &Scene, code: &str) -> Option<PublishedProtocol> {
         leaf: leaf.get(),
         id: id.to_string(),
         unit,
-        protocol: Protocol::from_bytes(&record.body).ok()?,
+        protocol: Protocol::from_record(&record).ok()?,
     })
 }
 

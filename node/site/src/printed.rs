@@ -187,7 +187,7 @@ fn read_accepted(scene: &Scene, lines: &[Line], kind: Kind) -> impl Iterator<Ite
 }
 
 fn describe_version((entry, record): (Entry, Record)) -> Option<Value> {
-    let protocol = Protocol::from_bytes(&record.body).ok().filter(|one| one.basis != ProtocolBasis::Machine as u8)?;
+    let protocol = Protocol::from_record(&record).ok().filter(|one| one.basis != ProtocolBasis::Machine as u8)?;
     let Scope::Unit(unit) = record.scope else { return None };
     Some(json!({
         "id": entry.record_id().to_string(),

@@ -52,7 +52,7 @@ fn earlier(scene: &Scene, leaf: u64) -> Option<(u64, Protocol)> {
     let leaf = check_leaf(leaf, scene.published.checkpoint.size)?;
     let bytes = scene.site.core.entry(leaf)?;
     let record = record_of(&Entry::from_bytes(&bytes).ok()?).filter(|record| record.kind == Kind::Protocol as u16)?;
-    Some((leaf.get(), Protocol::from_bytes(&record.body).ok()?))
+    Some((leaf.get(), Protocol::from_record(&record).ok()?))
 }
 
 fn about(scene: &Scene, entry: &Entry, record: Option<&Record>) -> Markup {
@@ -141,7 +141,7 @@ fn remarks(scene: &Scene, verdict: &Verdict, record: Option<&Record>) -> Markup 
 
 /// Renders the figures that differ between a corrected protocol and its previous version.
 fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> Markup {
-    let Ok(after) = Protocol::from_bytes(&record.body) else { return html! {} };
+    let Ok(after) = Protocol::from_record(record) else { return html! {} };
     let form = station::form_of(scene, &after.lines);
     let mut rows: Vec<(String, u64, u64)> = Vec::new();
     for line in &after.lines {

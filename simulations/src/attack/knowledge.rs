@@ -147,7 +147,7 @@ impl AttackerKnowledge {
                 }
             }
             (Some(Kind::Protocol), Scope::Unit(unit)) => {
-                if let Ok(protocol) = Protocol::from_bytes(body) {
+                if let Ok(protocol) = Protocol::from_record(record) {
                     self.tables.insert(id, unit);
                     self.read_protocol(unit, &protocol);
                 }

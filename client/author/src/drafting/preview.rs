@@ -65,7 +65,7 @@ pub fn preview_draft(
 pub fn discloses_counts(opened: &VerifiedSource<'_>, record: &Record) -> Result<bool, DraftError> {
     let body = &record.body;
     let figures = match RecordKind::from_number(record.kind) {
-        Some(RecordKind::Protocol) => Protocol::from_bytes(body).map(|body| (body.lines, body.counts)),
+        Some(RecordKind::Protocol) => Protocol::from_record(record).map(|body| (body.lines, body.counts)),
         // Official figures wait for the embargo even if their counts are withheld.
         _ if OfficialFigures::are_in(record) => return Ok(true),
         Some(RecordKind::Countersign) => Countersign::from_bytes(body).map(|body| (body.lines, body.counts)),

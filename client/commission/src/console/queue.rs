@@ -13,7 +13,7 @@ use std::sync::Arc;
 use tamga_author::author::{Draft, DraftSet, Share};
 use tamga_ledger::documents::named_digest;
 use tamga_ledger::ids::{Digest, ElectionId, KeyId};
-use tamga_ledger::kinds::{Body as _, Kind, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Kind, Protocol, ProtocolBasis};
 use tamga_ledger::letter::Letter;
 use tamga_ledger::record::Record;
 use tamga_ledger::sign::{self, Domain};
@@ -51,7 +51,7 @@ const KINDS: [Kind; 13] = [
 fn is_supported(record: &Record) -> bool {
     let is_transcribed = |protocol: Protocol| protocol.basis == ProtocolBasis::Transcribed as u8;
     KINDS.iter().any(|kind| *kind as u16 == record.kind)
-        || (record.kind == Kind::Protocol as u16 && Protocol::from_bytes(&record.body).is_ok_and(is_transcribed))
+        || (record.kind == Kind::Protocol as u16 && Protocol::from_record(record).is_ok_and(is_transcribed))
 }
 
 /// A signer's statement that they will not sign an item.

@@ -5,7 +5,7 @@ use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::{Draft, Share};
 use tamga_ledger::ids::{KeyId, PublicKey, RecordId, Signature};
-use tamga_ledger::kinds::{Body as _, Protocol};
+use tamga_ledger::kinds::Protocol;
 use tamga_ledger::submission::Submission;
 
 /// A field of the paper protocol: a line of the form, or a position on the ballot of a constituency.
@@ -119,7 +119,7 @@ impl Count {
     /// Returns the drafted protocol, or `None` if there is no draft yet.
     #[must_use]
     pub fn protocol(&self) -> Option<Protocol> {
-        Protocol::from_bytes(&self.decode_draft()?.record().body).ok()
+        Protocol::from_record(self.decode_draft()?.record()).ok()
     }
 
     pub(crate) fn decode_draft(&self) -> Option<Draft> {

@@ -66,7 +66,7 @@ impl CountEntry {
     pub(super) fn new(leaf: u64, entry: &Entry, record: &Record) -> Option<Self> {
         let Scope::Unit(unit) = record.scope else { return None };
         let body = match Kind::from_number(record.kind).filter(|_| entry.verdict.is_accepted())? {
-            Kind::Protocol => CountBody::Protocol(Box::new(Protocol::from_bytes(&record.body).ok()?)),
+            Kind::Protocol => CountBody::Protocol(Box::new(Protocol::from_record(record).ok()?)),
             Kind::TotalOpening => CountBody::Opening(TotalOpening::from_bytes(&record.body).ok()?.counts),
             Kind::AuditCount => {
                 let (_, piles) = AuditCount::from_any_version(&record.body).ok()?;

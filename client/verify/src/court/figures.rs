@@ -38,7 +38,7 @@ pub(super) fn describe_record(record: &Record, definition: &Definition, language
 fn figures(record: &Record, definition: &Definition, language: Language) -> Option<Vec<String>> {
     let (constituency, counts, mut figures) = match RecordKind::from_number(record.kind)? {
         RecordKind::Protocol => {
-            let body = Protocol::from_bytes(&record.body).ok()?;
+            let body = Protocol::from_record(record).ok()?;
             let form = definition.form(&body.form, body.form_version)?;
             let title = |code: &str| form.lines.iter().find(|line| line.code == code).map(|line| &line.title);
             let line = |line: &LineValue| {

@@ -5,7 +5,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{KeyId, RecordId};
-use tamga_ledger::kinds::{Basis, Body as _, Kind, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Basis, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Record, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
@@ -22,7 +22,7 @@ pub(super) struct OtherSigners {
 /// Returns the members who signed a hand protocol. Returns `None` for a machine protocol, and for a transcription,
 /// which members do not sign.
 pub(super) fn signing_members(record: &Record) -> Option<Vec<KeyId>> {
-    let basis = ProtocolBasis::from_number(Protocol::from_bytes(&record.body).ok()?.basis)?;
+    let basis = ProtocolBasis::from_number(Protocol::from_record(record).ok()?.basis)?;
     matches!(basis, ProtocolBasis::Hand | ProtocolBasis::Recount).then(|| record.signers.clone())
 }
 

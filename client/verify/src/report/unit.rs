@@ -244,7 +244,7 @@ pub fn unit_report<E: AsRef<[u8]>>(
             let roles = body.roles.into_iter().map(|one| PresentMember { key: one.key, role: one.role }).collect();
             report.phases.push(PhaseLine { leaf, time_ms: entry.time_ms, phase, seals, equipment, roles, flags });
         } else if record.kind == Kind::Protocol as u16
-            && let Ok(protocol) = Protocol::from_bytes(&record.body)
+            && let Ok(protocol) = Protocol::from_record(&record)
         {
             let id = entry.record_id();
             let replaced = state.replaced_protocol(unit, &id, record.supersedes.0).and_then(|id| before.get(&id));

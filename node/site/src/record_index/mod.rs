@@ -299,7 +299,7 @@ fn detail(record: &Record) -> u8 {
     let body = &record.body;
     match Kind::from_number(record.kind) {
         Some(Kind::StationPhase) => StationPhase::from_bytes(body).map_or(0, |phase| phase.phase),
-        Some(Kind::Protocol) => Protocol::from_bytes(body).map_or(0, |protocol| protocol.basis.saturating_add(1)),
+        Some(Kind::Protocol) => Protocol::from_record(record).map_or(0, |protocol| protocol.basis.saturating_add(1)),
         Some(Kind::Seal) => VotingSeal::of_record(record).map_or(0, |body| body.seal.stage),
         Some(Kind::Custody) => Custody::from_bytes(body).map_or(0, |custody| custody.event),
         Some(Kind::Countersign) if record.kind_version == OfficialFigures::VERSION => OFFICIAL_FIGURES,

@@ -22,7 +22,7 @@ use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_labels::parallel::words::choice;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{Basis, Body as _, Form, Kind, LineValue, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Basis, Form, Kind, LineValue, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
@@ -264,7 +264,7 @@ fn find_matching_protocol(
     let Ok(entry) = Entry::from_bytes(entry) else { return };
     let record = record_of(&entry).filter(|_| entry.verdict.is_accepted());
     let Some(record) = record.filter(|record| record.kind == Kind::Protocol as u16) else { return };
-    let Ok(protocol) = Protocol::from_bytes(&record.body) else { return };
+    let Ok(protocol) = Protocol::from_record(&record) else { return };
     let Some(basis) = ProtocolBasis::from_number(protocol.basis) else { return };
     for one in differing.iter_mut().filter(|one| record.scope == Scope::Unit(one.id)) {
         let home = home_constituency(one.id, state);

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use tamga_client::author::{DraftSet, SET_BYTES_MAX};
 use tamga_client::verify::FailureKind;
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Body as _, Kind, Protocol};
+use tamga_ledger::kinds::{Kind, Protocol};
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::Disk;
 
@@ -51,7 +51,7 @@ pub(super) fn run(arguments: &ProtocolsScansArgs, disk: &Arc<dyn Disk>, output: 
     let mut recorded = Vec::new();
     for record in set.drafts().iter().map(|draft| draft.record()).filter(|one| one.kind == Kind::Protocol as u16) {
         let Scope::Unit(unit) = record.scope else { continue };
-        let digest = Protocol::from_bytes(&record.body).map_err(|error| invalid_file(drafts, error))?.scan.0;
+        let digest = Protocol::from_record(record).map_err(|error| invalid_file(drafts, error))?.scan.0;
         let files = digest.and_then(|digest| files.get(&digest.0)).map_or(&[][..], Vec::as_slice);
         recorded.push(RecordedScan { unit: unit.to_string(), digest, files });
     }
