@@ -269,6 +269,16 @@ async fn check_official_versions(rehearsal: &mut Rehearsal) {
     rehearsal.write("official.csv", format!("{heading}\n1001;Сокулук;250;200;50;0;0;500\n"));
     let report = rehearsal.tamga(&format!("{} --ignore-column 8", import("22:40"))).await;
     assert_eq!([&report["recorded"], &report["unused_columns"]], [&json!(1), &json!(["Район", "Всего голосов"])]);
+    assert_eq!([&report["vanished"], &report["absent"]], [&json!([]), &json!([1002])], "a part accuses nobody");
+    let kept = rehearsal.reader.desk().join("inbox/official").join(report["digest"].as_str().unwrap());
+    assert!(std::fs::read_to_string(kept).unwrap().contains("Сокулук"));
+    let heading = "УИК;Бекова;Асанов;Исаков;Против всех;Недействительные";
+    rehearsal.write("official.csv", format!("{heading}\n5002;90;80;70;0;0\n"));
+    assert_eq!(rehearsal.tamga(&format!("{} --partial", import("22:40"))).await["absent"], json!([]));
+    rehearsal.write("official.csv", format!("{heading}\n1001;0;0;0;0;0\n1002;122;411;55;7;5\n"));
+    let report = rehearsal.tamga(&import("22:41")).await;
+    assert_eq!(report["vanished"], json!([1001, 5002]));
+    assert!([1001, 5002].iter().all(|station| report["differing"].as_array().unwrap().contains(&json!(station))));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

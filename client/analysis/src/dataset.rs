@@ -94,6 +94,9 @@ pub(crate) struct Station {
     pub(crate) voters: Option<u64>,
     /// The number of voters on the station's roll who voted at this station.
     pub(crate) voted: Option<u64>,
+    /// The number of ballots issued to the station's own voters, if a table states it.
+    #[serde(skip)]
+    pub(crate) issued: Option<u64>,
     /// The published hand counts. Empty unless the status is [`Status::Counted`].
     pub(crate) counts: Vec<u64>,
     /// The machine counts, limited to units that also have published hand counts.
@@ -114,6 +117,9 @@ pub(crate) struct SecondCount {
     pub(crate) counts: Vec<u64>,
     /// The official hand counts of the units that `counts` covers. Empty if they are not available.
     pub(crate) official: Vec<u64>,
+    /// The ballot positions for which one of the two tables has no column. They are not compared.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) unknown: Vec<usize>,
 }
 
 /// The observer's copies of one station's protocols.
@@ -212,7 +218,8 @@ impl SecondCount {
     /// Returns the ballot position with the largest difference between this count and the official count, or `None` if
     /// the two counts agree.
     pub(crate) fn largest_difference(&self) -> Option<CountDifference> {
-        let pairs = self.counts.iter().zip(&self.official).enumerate();
+        let pairs =
+            self.counts.iter().zip(&self.official).enumerate().filter(|(position, _)| !self.unknown.contains(position));
         let differences = pairs.map(|(position, (&other, &official))| CountDifference { position, other, official });
         differences.rev().max_by_key(CountDifference::votes).filter(|difference| difference.votes() > 0)
     }

@@ -82,6 +82,8 @@ struct Stations<'a> {
     all: usize,
     counted: usize,
     copies: Vec<&'a [u64]>,
+    /// The ballot positions that the copies or the official table lack.
+    unknown: &'a [usize],
 }
 
 impl QuickCount {
@@ -101,6 +103,7 @@ impl QuickCount {
             let Some(copy) = station.usable_copy() else { continue };
             if is_used[index] {
                 group.copies.push(&copy.counts);
+                group.unknown = &copy.unknown;
             }
             if let Some(difference) = copy.largest_difference() {
                 named.push(DifferingStation { station: dataset.station_ref(index), difference });
@@ -174,7 +177,9 @@ fn estimate_constituency(
 ) -> ConstituencyEstimate {
     let sizes: Vec<u64> = group.copies.iter().map(|counts| counts.iter().sum()).collect();
     let ballots = sizes.iter().sum();
-    let official_ballots = official.iter().sum();
+    // Official shares must have the same base as the copies, which may lack a column.
+    let find_official = |position: usize| official.get(position).filter(|_| !group.unknown.contains(&position));
+    let official_ballots = (0..official.len()).filter_map(find_official).sum();
     // Incomplete official results overstate the sampled fraction, which would narrow the margin. So take the lowest of
     // the available estimates, and assume an infinite population if there is none.
     let fractions = [
@@ -190,7 +195,7 @@ fn estimate_constituency(
             votes: votes.iter().sum(),
             share,
             margin: variance.map(|variance| Z_95 * variance.sqrt()),
-            official: official.get(position).map(|votes| ratio(*votes, official_ballots)),
+            official: find_official(position).map(|votes| ratio(*votes, official_ballots)),
         }
     };
     let positions = group.copies.first().map_or(0, |counts| counts.len());

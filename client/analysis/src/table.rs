@@ -10,6 +10,7 @@ use tamga_author::election::form_lines::{find_invalid_line, list_quantities};
 use tamga_author::protocols::{FaultKind, ProtocolRow, ProtocolTable};
 use tamga_ledger::forms::Operand;
 use tamga_ledger::kinds::{Form, Relation, Title};
+use tamga_tables::read::vocabulary::recognise_heading;
 use tamga_tables::read::{same, same_heading};
 
 /// The maximum number of constituencies in a table.
@@ -44,6 +45,8 @@ pub struct TableDataset {
     unnamed_rows: u64,
     broken_protocols: u64,
     filled_rows: u64,
+    /// Whether the first table has "against all", and whether it has the invalid ballots.
+    has_piles: [bool; 2],
 }
 
 /// The position of each quantity, such as the number of voters, among a table row's figures.
@@ -53,6 +56,8 @@ struct Layout {
     voters: Option<usize>,
     local: Option<usize>,
     visitors: Option<usize>,
+    /// The lines that count ballots issued to voters.
+    issued: Vec<usize>,
     /// The line that counts invalid ballots, if the mapping has no column for them under `[votes]`.
     invalid: Option<usize>,
     /// For each relation of the form, whether it would expose a mistyped vote.
@@ -105,6 +110,7 @@ impl TableDataset {
                 stations: Vec::new(),
                 desks: None,
             },
+            has_piles: layout.find_piles(like),
             layout,
             candidates: like.candidates.iter().map(|name| untranslated(name)).collect(),
             stations: HashMap::new(),
@@ -143,6 +149,9 @@ impl TableDataset {
                 station.voters = layout.voters.map(|line| figures[line]);
                 let line = |line: Option<usize>| line.map_or(0, |line| figures[line]);
                 station.voted = Some(station.ballots().saturating_sub(line(layout.visitors)).max(line(layout.local)));
+                station.issued = layout
+                    .count_issued(figures, station.ballots())
+                    .map(|issued| issued.saturating_sub(line(layout.visitors)));
             }
         })
     }
@@ -152,10 +161,14 @@ impl TableDataset {
     /// # Errors
     /// Same as [`add_official`](Self::add_official).
     pub fn add_machine(&mut self, table: &ProtocolTable) -> Result<(), AnalysisError> {
+        let unknown = self.list_unknown_positions(table);
         self.add_figures(table, false, |station, rows, layout| {
             if let (StationRows::Figures(figures), Status::Counted) = (rows, station.status) {
-                station.machine =
-                    Some(SecondCount { counts: layout.counts(figures), official: station.counts.clone() });
+                station.machine = Some(SecondCount {
+                    counts: layout.counts(figures),
+                    official: station.counts.clone(),
+                    unknown: unknown.clone(),
+                });
             }
         })
     }
@@ -165,6 +178,7 @@ impl TableDataset {
     /// # Errors
     /// Same as [`add_official`](Self::add_official).
     pub fn add_copies(&mut self, table: &ProtocolTable) -> Result<(), AnalysisError> {
+        let unknown = self.list_unknown_positions(table);
         self.add_figures(table, true, |station, rows, layout| {
             station.copy = match rows {
                 StationRows::Blank => None,
@@ -172,7 +186,11 @@ impl TableDataset {
                 StationRows::Malformed | StationRows::Conflicting => Some(ObserverCopy::Unusable),
                 StationRows::Figures(figures) => {
                     let official = station.counts.clone();
-                    Some(ObserverCopy::Usable(SecondCount { counts: layout.counts(figures), official }))
+                    Some(ObserverCopy::Usable(SecondCount {
+                        counts: layout.counts(figures),
+                        official,
+                        unknown: unknown.clone(),
+                    }))
                 }
             };
         })
@@ -187,6 +205,15 @@ impl TableDataset {
             *filled_rows = self.filled_rows;
         }
         self.dataset
+    }
+
+    /// Returns the ballot positions for which either this table or the first one has a column, but not both.
+    fn list_unknown_positions(&self, table: &ProtocolTable) -> Vec<usize> {
+        let has_piles = self.layout.find_piles(table);
+        (0..2)
+            .filter(|pile| has_piles[*pile] != self.has_piles[*pile])
+            .map(|pile| self.candidates.len() + pile)
+            .collect()
     }
 
     fn add_figures(
@@ -328,7 +355,11 @@ impl Layout {
         let first =
             mapped().next().map(|(index, _)| index).filter(|index| *index == 0 && starts_with_roll(form, table));
         let invalid = find_invalid_line(form, is_mapped);
+        let is_issued = |Title { ru, en, .. }: &Title| {
+            [ru, en].into_iter().any(|title| recognise_heading(title) == Some("other/issued"))
+        };
         Ok(Self {
+            issued: mapped().filter(|(_, line)| is_issued(&line.title)).map(|(index, _)| index).collect(),
             lines: form.lines.len(),
             voters: select(lines.voters, "listed")?.or(first),
             local: by_title("admitted-own"),
@@ -336,6 +367,16 @@ impl Layout {
             invalid: invalid.filter(|_| !table.has_invalid),
             checks_votes: form.relations.iter().map(checks_votes).collect(),
         })
+    }
+
+    const fn find_piles(&self, table: &ProtocolTable) -> [bool; 2] {
+        [table.has_against_all, table.has_invalid || self.invalid.is_some()]
+    }
+
+    /// Returns the ballots issued. A sum far from the `ballots` counted means that its lines count something else.
+    fn count_issued(&self, figures: &[u64], ballots: u64) -> Option<u64> {
+        let issued = self.issued.iter().map(|line| figures[*line]).sum();
+        (ballots..=ballots + ballots / 4).contains(&issued).then_some(issued)
     }
 
     /// Returns whether the table has the columns for a relation that would expose a mistyped vote.

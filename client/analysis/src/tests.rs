@@ -65,7 +65,7 @@ fn honest_day(seed: u64, stations: usize) -> Dataset {
             status: Status::Counted,
             voters: Some(voters),
             voted: Some(voted),
-            machine: Some(SecondCount { counts: machine, official: counts.clone() }),
+            machine: Some(SecondCount { counts: machine, official: counts.clone(), unknown: Vec::new() }),
             counts,
             identifications: Some(Identifications { total: voted, offline, above_allowance: false }),
             ..Station::default()
@@ -100,7 +100,8 @@ fn indexes<'a>(stations: impl IntoIterator<Item = &'a StationRef>) -> BTreeSet<u
 
 fn copy_all(dataset: &mut Dataset) {
     for station in &mut dataset.stations {
-        let copy = SecondCount { counts: station.counts.clone(), official: station.counts.clone() };
+        let copy =
+            SecondCount { counts: station.counts.clone(), official: station.counts.clone(), unknown: Vec::new() };
         station.copy = Some(ObserverCopy::Usable(copy));
     }
 }
@@ -285,7 +286,8 @@ fn the_quick_count_agrees_with_the_oracle() {
     let mut day = honest_day(0, 2_000);
     day.stations.iter_mut().for_each(|station| station.counts = vec![700, 0, 0, 0]);
     for ((station, votes), ballots) in day.stations.iter_mut().zip(votes).zip(ballots) {
-        let copy = SecondCount { counts: vec![votes, ballots - votes, 0, 0], official: Vec::new() };
+        let copy =
+            SecondCount { counts: vec![votes, ballots - votes, 0, 0], official: Vec::new(), unknown: Vec::new() };
         station.copy = Some(ObserverCopy::Usable(copy));
     }
     let count = analyse(day).quick_count.unwrap();

@@ -51,8 +51,10 @@ impl Roundness {
     /// above 99 % are left out, because they reach 100 % honestly.
     pub(crate) fn new(dataset: &Dataset, station: &Station) -> Option<Self> {
         let share = dataset.charted_votes(station)?;
-        let proportions = || std::iter::once(share).chain(station.turnout());
-        let size = station.turnout().unwrap_or(share).1;
+        // The method takes turnout from the ballots issued, because that is the figure that gets announced.
+        let turnout = station.turnout().map(|(voted, voters)| (station.issued.unwrap_or(voted), voters));
+        let proportions = || std::iter::once(share).chain(turnout);
+        let size = turnout.unwrap_or(share).1;
         let is_tested = |(part, whole): (u64, u64)| whole <= VOTERS_MAX && part <= whole && part * 100 <= whole * 99;
         (size >= VOTERS_MIN && proportions().all(is_tested)).then(|| Self {
             is_whole: proportions().any(|(part, whole)| is_near_whole(part, whole)),

@@ -59,3 +59,5 @@ pub mod parties;
 pub mod protocols;
 pub mod registry;
 pub mod streams;
+#[doc(hidden)]
+pub mod table;

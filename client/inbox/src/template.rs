@@ -69,6 +69,11 @@ impl ElectionTemplate {
         Ok(())
     }
 
+    /// Declares that the candidates have no sex, as lists and answers do not. Call this before importing them.
+    pub fn omit_sex(&mut self) {
+        self.files.entry(MAIN_FILE.to_owned()).or_default().push_str("\n[ballot]\nsex = false\n");
+    }
+
     fn set_list(&mut self, key: &str, file: &str, list: String) -> Result<(), InboxError> {
         Ok(with_list(&mut self.files, MAIN_FILE, (key, file, list)).map_err(io::Error::other)?)
     }

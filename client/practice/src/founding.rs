@@ -155,6 +155,8 @@ fn submit_roll(cluster: &Cluster) -> StepResult {
     cluster.run(|tasks| {
         tasks.import_roll(RollImport {
             table: cluster.path("voters.csv"),
+            sheet: None,
+            ignored_columns: Vec::new(),
             pin_column: "pin",
             station_column: "station",
             definition: cluster.path("founding/election"),

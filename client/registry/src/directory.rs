@@ -34,7 +34,7 @@ impl VoterDirectory {
         keys: &TagKeys,
         progress: impl FnMut(u64),
     ) -> Result<Self, VoterListError> {
-        Self::import(table, roll, keys, progress).map(|(directory, _)| directory)
+        Self::import(table, &Format::default(), roll, keys, progress).map(|(directory, _)| directory)
     }
 
     /// Like [`read`](Self::read), but also returns what was left out, which the user must be shown.
@@ -44,11 +44,12 @@ impl VoterDirectory {
     #[doc(hidden)]
     pub fn import(
         table: impl Read,
+        format: &Format,
         roll: &dyn RegistryAdapter,
         keys: &TagKeys,
         mut progress: impl FnMut(u64),
     ) -> Result<(Self, SkippedNames), VoterListError> {
-        let mut table = Table::open(table, &Format::default())?;
+        let mut table = Table::open(table, format)?;
         let (heading, number_column, name_columns) = find_optional_name_columns(&mut table)?;
         let mut builders = BTreeMap::new();
         let mut has_names = false;

@@ -125,7 +125,7 @@ impl OfflineVoterList {
     /// [`VoterListError::Names`] if the table cannot be read, lacks those columns, or has a damaged row or a wrong
     /// total.
     pub fn add_names(&mut self, table: impl Read) -> Result<usize, VoterListError> {
-        self.import_names(table).map(|(named, _)| named)
+        self.import_names(table, &Format::default()).map(|(named, _)| named)
     }
 
     /// Like [`add_names`](Self::add_names), but also returns what was left out, which the user must be shown.
@@ -133,8 +133,8 @@ impl OfflineVoterList {
     /// # Errors
     /// The same as for [`add_names`](Self::add_names).
     #[doc(hidden)]
-    pub fn import_names(&mut self, table: impl Read) -> Result<(usize, SkippedNames), VoterListError> {
-        let mut table = Table::open(table, &Format::default())?;
+    pub fn import_names(&mut self, table: impl Read, format: &Format) -> Result<(usize, SkippedNames), VoterListError> {
+        let mut table = Table::open(table, format)?;
         let (heading, pin, columns) = find_name_columns(&mut table)?;
         let mut names: Zeroizing<Vec<Option<String>>> = Zeroizing::new(vec![None; self.voters.len()]);
         let mut births = vec![BirthDate::default(); self.voters.len()];

@@ -4,13 +4,13 @@ use super::assert_error;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use tamga_commission::service::{Appointee, Appointments, MemberImport, MemberTable, MemberWarning, Role};
-use tamga_tables::read::Format;
 use tamga_words::Language;
+use tamga_workflows::table::TableInput;
 
 const HEADING: &str = "УИК;ФИО;Должность;Телефон";
 
 fn import_with(table: &str, ignored: &[String], current: Option<&Appointments>) -> Result<MemberImport, String> {
-    let import = MemberTable::import(table.as_bytes(), &Format::default(), ignored, current);
+    let import = MemberTable::import(&TableInput::new(table).ignoring(ignored), current);
     import.map_err(|problems| problems.iter().map(|problem| format!("{problem}\n")).collect())
 }
 

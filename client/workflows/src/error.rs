@@ -1,6 +1,7 @@
 //! The reasons why a step stops.
 
 use crate::RowProblem;
+use crate::table::ReadingError;
 use std::path::{Path, PathBuf};
 use tamga_author::author::AuthorError;
 use tamga_device::DeviceError;
@@ -13,19 +14,6 @@ use tamga_verify::verify::VerifyError;
 #[error_code("workflow")]
 #[non_exhaustive]
 pub enum WorkflowError {
-    #[error("write ROLE=COLUMN, where the role is one of: {roles}")]
-    UnknownRole { roles: String },
-    #[error("“{name}” is not the heading or number of exactly one column. The headings are {headings}")]
-    UnknownColumn { name: String, headings: String },
-    #[error("a column is missing: name it with --column {role}=COLUMN. The headings are {headings}")]
-    MissingColumn { role: String, headings: String },
-    #[error("the columns {headings} seem to hold the same thing: choose with --column {role}=COLUMN")]
-    SeveralColumns { role: String, headings: String },
-    #[error(
-        "the table's sums do not show whether the columns {headings} hold votes. Name the candidates with --column \
-         \"candidate={range}\" or --candidates, and leave other columns out with --ignore-column"
-    )]
-    UnconfirmedVotes { headings: String, range: String },
     #[error(
         "the columns {headings} have figures, but match no candidate or line of the form. Give the election's \
          columns.toml with --mapping, a ballot number with --column number:N=COLUMN, or use --ignore-column"
@@ -33,10 +21,6 @@ pub enum WorkflowError {
     UnmatchedColumns { headings: String },
     #[error("no column holds line {code} of the form ({title}): name it with --column line:{code}=COLUMN")]
     MissingLine { code: String, title: String },
-    #[error(
-        "no column holds the invalid ballots: name it with --column invalid=COLUMN, or record none with --no-invalid"
-    )]
-    MissingInvalid,
     #[error(
         "no column holds the electorate: name it with --column electorate=COLUMN, or give the most ballots that a \
          station can have with --ceiling"
@@ -106,6 +90,15 @@ impl WorkflowError {
         match self {
             Self::Other(message) => message,
             own => own.to_message(),
+        }
+    }
+}
+
+impl From<ReadingError> for WorkflowError {
+    fn from(error: ReadingError) -> Self {
+        match error {
+            ReadingError::Other(message) => Self::Other(message),
+            own => Self::from_other(own),
         }
     }
 }

@@ -14,7 +14,6 @@
 //! | [`holders`] | opens the totals of hidden counts |
 //! | [`verify`] | audits, receipts, bundles and copies |
 //! | [`support`] | files, keys, sources, reports, errors and the process runner |
-//! | [`table`] | reads a table, and works out what each column holds |
 //! | [`define`] | writes an election's files from a table of stations or results |
 //! | [`rehearsal`] | founds a rehearsal whose keys are all on this machine |
 //! | [`import`] | finds the rows that are new or have changed |
@@ -32,20 +31,18 @@ mod error;
 pub mod filing;
 pub mod holders;
 pub mod import;
-mod notice;
 pub mod prepare;
 pub mod record;
 pub mod registry;
 pub mod rehearsal;
 pub mod scans;
 pub mod support;
-pub mod table;
 pub mod tasks;
 pub mod verify;
 pub mod warnings;
 
 pub use error::WorkflowError;
-pub use notice::{Notice, Problem, RowProblem};
+pub use tamga_author::table::{self, Notice, Problem, RowProblem};
 
 /// Receives the number of finished items, and their total.
 pub type Progress<'a> = &'a (dyn Fn(u64, u64) + Sync);

@@ -71,8 +71,17 @@ const PRINTED_BY: &[(&str, &[&str])] = &[
             "protocols enter",
             "protocols compare",
             "analyse ledger",
+            "analyse table",
+            "inbox create",
+            "inbox invite",
+            "inbox official",
+            "protocols define",
+            "protocols publish",
         ],
     ),
+    ("author/src/table/analysis.rs", &["analyse table", "analyse sample table"]),
+    ("author/src/table/error.rs", &["protocols define", "protocols publish", "inbox official"]),
+    ("author/src/table/people/", &["enrolment import", "inbox invite"]),
 ];
 
 /// Options that a message asks the user to give to another program, each with the source file.

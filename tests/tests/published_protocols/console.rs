@@ -57,10 +57,12 @@ async fn console_publishes_only_the_reviewed_table_and_remembers_its_columns() {
     console.wait_for("Table of results").await;
 
     let renamed = SAMPLE.replace("Ulguev", "<U>");
-    let question = console.review(&renamed, ("columns", "")).await;
-    assert!(question.contains("&lt;U&gt;") && question.contains("match no candidate"), "{question}");
-    let replaced = console.review(&correct_sample(), ("columns", "")).await;
-    let review = console.review(&renamed, ("columns", "number:2=<U>")).await;
+    let question = console.review(&renamed, ("table-column", "")).await;
+    assert!(question.contains("&lt;U&gt;") && question.contains("What does each of them hold?"), "{question}");
+    let (_, rest) = question.split_once("name=\"table-kept\" value=\"").unwrap();
+    let kept = ("table-kept", rest.split('"').next().unwrap());
+    let replaced = console.review(&correct_sample(), ("table-column", "")).await;
+    let review = console.post("/en/import", &[kept, ("count", "hand"), ("table-column", "number:2=<U>")]).await;
     assert!(review.contains("New: 12") && review.contains("nothing was sent"), "{review}");
     assert!(console.sign(&replaced).await.contains("signed or replaced"));
     console.sign(&review).await;

@@ -52,6 +52,16 @@ pub fn read_counts(
     bytes: &[u8],
     definition: &Definition,
 ) -> Result<BTreeMap<u32, CountsByConstituency>, Vec<CountsFault>> {
+    read_counts_from_sheet(bytes, &Format::default(), definition)
+}
+
+/// Like [`read_counts`], for a workbook whose sheet the user has chosen.
+#[doc(hidden)]
+pub fn read_counts_from_sheet(
+    bytes: &[u8],
+    format: &Format,
+    definition: &Definition,
+) -> Result<BTreeMap<u32, CountsByConstituency>, Vec<CountsFault>> {
     let fault = |line, what: String| CountsFault { line, what };
     if bytes.len() > COUNTS_BYTES_MAX {
         return Err(vec![fault(
@@ -59,7 +69,7 @@ pub fn read_counts(
             format!("{} bytes; a file of counts may have at most {COUNTS_BYTES_MAX}", bytes.len()),
         )]);
     }
-    let table = Table::open(bytes, &Format::default()).map_err(TableError::without_sheet_option);
+    let table = Table::open(bytes, format).map_err(TableError::without_sheet_option);
     let mut table = table.map_err(|error| vec![fault(1, error.to_string())])?;
     let mut reader = CountsReader::default();
     let mut faults = Vec::new();

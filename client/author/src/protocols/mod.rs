@@ -11,7 +11,6 @@
 //! | `heading` | locates a table's heading, and explains why a mapping does not fit it |
 //! | `columns` | applies the mapping to a heading to get column indexes |
 //! | `draft` | [`draft`]: generates a starter mapping from a header |
-//! | `infer` | works out a form and a mapping for analysis, when the user gives none |
 //! | `areas` | the territories of each row, with merged cells filled in |
 //! | `check` | [`check`]: checks the whole file |
 //! | `rows` | [`ProtocolTable`]: the figures that [`read`] keeps for analysis |
@@ -31,7 +30,6 @@ mod columns;
 mod draft;
 mod finding;
 mod heading;
-mod infer;
 mod malformed;
 mod mapping;
 mod neighbours;
@@ -45,10 +43,9 @@ pub use crate::compat::protocols::*;
 pub use check::{CheckError, check, read};
 pub use draft::{draft, draft_of};
 pub use finding::{Broken, CheckReport, FaultKind, RelationReport, RowFault, RowLocation, TableFinding};
-#[doc(hidden)]
-pub use infer::{ChosenColumns, InferredLayout, infer_layout, recognise_heading};
 pub use malformed::MalformedReason;
 pub use mapping::{COLUMNS_MAX, ColumnRef, EmptyCells, HEADER_ROWS_MAX, Mapping, Separator};
 pub use notice::{Notice, Unlikely};
+pub(crate) use rows::label;
 pub use rows::{KEPT_FIGURES_MAX, KEPT_ROWS_MAX, ProtocolRow, ProtocolTable};
 pub use tamga_tables::read::{Encoding, ROW_BYTES_MAX};

@@ -21,6 +21,9 @@ pub struct ProtocolTable {
     pub has_line: Vec<bool>,
     /// Whether the mapping names a column of invalid ballots under `[votes]`.
     pub has_invalid: bool,
+    /// Whether the table has a column of votes "against all".
+    #[doc(hidden)]
+    pub has_against_all: bool,
     /// Three flags that say whether the region, the constituency and the commission are needed to identify a station.
     pub is_identifying: [bool; 3],
     /// The distinct combinations of region, constituency and commission. A value is empty if no column is mapped to it.
@@ -106,6 +109,7 @@ impl RowCollector {
             candidates: columns.candidates.iter().flatten().map(heading).collect(),
             has_line: columns.lines.iter().map(Option::is_some).collect(),
             has_invalid: columns.invalid.is_some(),
+            has_against_all: columns.against_all.is_some(),
             is_identifying: [region, constituency, commission],
             report,
             ..self.table
@@ -114,7 +118,7 @@ impl RowCollector {
 }
 
 /// Normalises the whitespace of an untrusted name, removes its control characters and limits its length.
-pub(super) fn label(text: &str) -> String {
+pub(crate) fn label(text: &str) -> String {
     const LETTERS_MAX: usize = 200;
     if text.len() <= LETTERS_MAX && text.bytes().all(|byte| byte.is_ascii_digit()) {
         return text.to_owned();

@@ -13,6 +13,7 @@ use std::ops::ControlFlow;
 use tamga_ledger::ids::RollLeaf;
 use tamga_tables::read::{
     Column, Defect, Format, Heading, Marks, NotWhole, Noun, Omissions, Row, RowStream, Table, TableError, Usage, plain,
+    vocabulary,
 };
 use zeroize::Zeroizing;
 
@@ -93,32 +94,6 @@ pub struct RollRead {
     /// The line numbers of the first few rows of totals, which were skipped.
     pub sums: Vec<u64>,
 }
-
-const PINS: &[&str] =
-    &["pin", "ПИН*", "*(ПИН)", "ИНН*", "ЖИН*", "Персональный*номер*", "Жеке*номер*", "Personal*number*"];
-const STATIONS: &[&str] = &[
-    "station",
-    "УИК",
-    "*УИК",
-    "УИК №",
-    "ШУК",
-    "*ШУК",
-    "ШУК №",
-    "Участок",
-    "Избирательный участок",
-    "*участка",
-    "Шайлоо участкасы",
-    "Участка",
-    "Участоктун номери",
-    "Polling station",
-];
-
-/// The accepted headings for the column of voters' full names. The first match is used.
-const NAMES: &[&str] =
-    &["name", "ФИО", "ФИО*", "Фамилия*имя*", "Аты-жөнү", "*аты-жөнү*", "Фамилиясы*аты*", "Full name"];
-const SURNAMES: &[&str] = &["Фамилия", "Фамилиясы", "Surname", "Last name"];
-const GIVEN_NAMES: &[&str] = &["Имя", "Аты", "Given name", "First name"];
-const FATHERS_NAMES: &[&str] = &["Отчество", "Атасынын аты", "Patronymic", "Middle name"];
 
 /// Headings of a column that says whether each voter is to be added or removed.
 const ACTIONS: &[&str] = &["действие", "операция", "изменение", "аракет", "өзгөртүү", "action", "operation", "change"];
@@ -219,11 +194,12 @@ impl<R: Read> RollFile<R> {
         // A number always selects a column by position, whatever the heading says.
         let number = |name: &&str| name.trim().parse::<usize>().ok().filter(|number| *number > 0);
         let names = columns.map(|columns| columns.map(|name| [name]));
+        let stations = [vocabulary::STATION.names, vocabulary::VOTER_STATION.names].concat();
         let wanted: Vec<Column<'_>> = match &names {
             Some(names) => {
                 names.iter().filter(|[name]| number(name).is_none()).map(|name| Column::due("", name)).collect()
             }
-            None => vec![Column::due("pin", PINS), Column::due("station", STATIONS)],
+            None => vec![vocabulary::PIN.required(), Column::due("station", &stations)],
         };
         let is_data = |cells: &[String]| cells.iter().any(|cell| parse_number_cell(cell).is_ok());
         let heading = match table.heading_unless(&wanted, is_data) {
@@ -300,11 +276,11 @@ impl<R: Read> RollFile<R> {
 #[doc(hidden)]
 pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize, Vec<usize>), TableError> {
     let mut columns = [
-        Column::due("pin", PINS),
-        Column::due("name", NAMES),
-        Column::optional("surname", SURNAMES),
-        Column::optional("given name", GIVEN_NAMES),
-        Column::optional("father's name", FATHERS_NAMES),
+        vocabulary::PIN.required(),
+        vocabulary::FULL_NAME.required(),
+        vocabulary::SURNAME,
+        vocabulary::GIVEN_NAME,
+        vocabulary::PATRONYMIC,
     ];
     let heading = match table.heading(&columns) {
         // No rows have been consumed yet, so the search can be retried.
@@ -326,7 +302,7 @@ pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize
 pub fn find_optional_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize, Vec<usize>), TableError> {
     match find_name_columns(table) {
         Err(TableError::Columns { .. }) => {
-            let heading = table.heading(&[Column::due("pin", PINS)])?;
+            let heading = table.heading(&[vocabulary::PIN.required()])?;
             let pin = heading.places.first().copied().flatten().unwrap_or_default();
             Ok((heading, pin, Vec::new()))
         }

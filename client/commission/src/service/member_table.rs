@@ -1,23 +1,25 @@
 //! The commission's table of appointed members: one row for each person, with the station, name, role and phone number.
 
 mod cells;
-mod names;
 mod stations;
 
-use cells::{MemberColumns, STATION};
+#[doc(inline)]
+pub use tamga_author::table::people::TableProblem;
+
 use serde::{Deserialize, Serialize};
 use stations::MembersByStation;
 use std::collections::BTreeMap;
-use tamga_author::election::import::{OmittedView, RowFault, format_skipped_totals};
+use tamga_author::election::import::{OmittedView, format_skipped_totals};
+use tamga_author::table::TableInput;
+use tamga_author::table::people::{PHONE_BYTES_MAX, PeopleList};
 use tamga_station::enrolment::{MEMBERS_MAX, Role, Seat};
-use tamga_tables::read::{Format, ImportErrors, ImportPlan, Table, TableError, UnreadColumn};
+use tamga_tables::read::TableError;
 use tamga_words::Language;
 
 /// The maximum size, in bytes, of a file that holds the table of appointed members.
 pub const TABLE_BYTES_MAX: usize = 32 << 20;
 /// The maximum number of members in one table. Kyrgyzstan has about 29,000.
 const ROWS_MAX: usize = 60_000;
-const PHONE_BYTES_MAX: usize = 64;
 
 /// A person whom the commission has appointed to a station.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,60 +30,6 @@ pub struct Appointee {
     pub role: Role,
     /// The phone number as it was written, or an empty string.
     pub phone: String,
-}
-
-/// The reason a table of members cannot be imported.
-#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
-#[error_code("member_table")]
-#[non_exhaustive]
-#[allow(missing_docs, reason = "the messages describe the variants and their fields")]
-pub enum TableProblem {
-    #[error(transparent)]
-    Table(#[from] TableError),
-    #[error("the table is larger than {megabytes} MB")]
-    TooLarge { megabytes: usize },
-    #[error("row {line}: “{text}” is not a station number")]
-    Station { line: u64, text: String },
-    #[error("row {line}: the name is missing or longer than {letters} letters")]
-    Name { line: u64, letters: usize },
-    #[error("row {line}: “{text}” is not a role; write chair, deputy chair, secretary or member")]
-    Role { line: u64, text: String },
-    #[error("row {line}: the phone number is too long")]
-    Phone { line: u64 },
-    #[error(
-        "row {line}: station {station} already has a member with this name; delete a repeated row, or give namesakes \
-         their own phone numbers"
-    )]
-    NameTwice { line: u64, station: u32 },
-    #[error("row {line}: station {station} already has a chair or a secretary in an earlier row")]
-    RoleTwice { line: u64, station: u32 },
-    #[error("row {line}: station {station} has more than {max} members")]
-    TooManyMembers { line: u64, station: u32, max: usize },
-    #[error("row {line}: the station's number is missing")]
-    NoStation { line: u64 },
-    #[error("row {line}: station {station} is not in this election, or not in this commission's territory")]
-    ForeignStation { line: u64, station: u32 },
-    #[error("row {line}: the row says station {station}, but the subheading above it says {other}")]
-    OtherSubheading { line: u64, station: u32, other: u32 },
-    #[error("row {line}: “{text}” is not just a person's name; delete the row of a vacancy or of someone who has left")]
-    NotAName { line: u64, text: String },
-    #[error(
-        "row {line}: “{text}” says more than a role; write only the role of a voting member, and delete the row of \
-         anyone else"
-    )]
-    RoleRemark { line: u64, text: String },
-    #[error(
-        "row {line}: the column “{column}” says “{text}”; delete the row, or clear the cell if this is a serving member"
-    )]
-    NotServing { line: u64, column: String, text: String },
-    #[error("row {line}: a spreadsheet has cut the phone number to “{text}”; format the column as text and retype it")]
-    PhoneCut { line: u64, text: String },
-    #[error("row {line}: “{text}” is not a phone number; check whether the row's cells have shifted")]
-    PhoneText { line: u64, text: String },
-    #[error("row {line}: “{text}” names more than one person; give each member a row")]
-    SeveralPeople { line: u64, text: String },
-    #[error("row {line}: {fault}")]
-    Letters { line: u64, fault: RowFault },
 }
 
 /// Something in a table of members that is possible, but more likely a mistake.
@@ -128,9 +76,13 @@ impl MemberImport {
     #[must_use]
     pub fn describe(&self, language: Language) -> Vec<String> {
         let omitted = self.omitted.text(language) + &format_skipped_totals(&self.totals, language);
+        omitted.lines().map(str::to_owned).chain(self.describe_warnings(language)).collect()
+    }
+
+    pub(crate) fn describe_warnings(&self, language: Language) -> Vec<String> {
         let warn =
             |warning| tamga_words::say!(language, "WARNING: {warning}", warning = language.translate_error(warning));
-        omitted.lines().map(str::to_owned).chain(self.warnings.iter().map(warn)).collect()
+        self.warnings.iter().map(warn).collect()
     }
 }
 
@@ -144,51 +96,28 @@ impl MemberTable {
     /// # Errors
     /// The first [`TableProblem`].
     pub fn read(bytes: &[u8]) -> Result<Self, TableProblem> {
-        match Self::import(bytes, &Format::default(), &[], None) {
+        match Self::import(&TableInput::new(bytes), None) {
             Ok(import) => Ok(import.table),
             Err(problems) => Err(problems.into_iter().next().unwrap_or(TableError::NoRows.into())),
         }
     }
 
-    /// Reads a table and checks it against the `current` appointments. `ignored` lists the unread columns that the user
-    /// has confirmed.
+    /// Reads a table and checks it against the `current` appointments.
     ///
     /// # Errors
     /// Every [`TableProblem`]: first that of the whole table, and then those of the rows in order.
     #[doc(hidden)]
-    pub fn import(
-        bytes: &[u8],
-        format: &Format,
-        ignored: &[String],
-        current: Option<&Appointments>,
-    ) -> Result<MemberImport, Vec<TableProblem>> {
-        if bytes.len() > TABLE_BYTES_MAX {
+    pub fn import(input: &TableInput, current: Option<&Appointments>) -> Result<MemberImport, Vec<TableProblem>> {
+        if input.bytes.len() > TABLE_BYTES_MAX {
             return Err(vec![TableProblem::TooLarge { megabytes: TABLE_BYTES_MAX >> 20 }]);
         }
-        let mut table = Table::open(bytes, format).map_err(|error| vec![error.into()])?;
-        let columns = MemberColumns::for_table(&mut table).map_err(|error| vec![error.into()])?;
-        let is_important = |column: &UnreadColumn| columns.is_important(column);
-        let plan = ImportPlan::new(&columns.list, ROWS_MAX)
-            .confirming(&is_important, ignored)
-            .filling_down(STATION, &|_| true)
-            .listing_error_values();
-        let imported = table.import(
-            &plan,
-            |line, defect| TableError::Row { line, defect }.into(),
-            |contents, problems| {
-                let rows = cells::read_rows(contents, problems)?;
-                Ok(MembersByStation::from_rows(rows, current, problems))
-            },
-        );
-        let imported = imported.map_err(|ImportErrors { table, rows, .. }| {
-            table.map(TableProblem::from).into_iter().chain(rows.into_iter().map(|(_, row)| row)).collect::<Vec<_>>()
-        })?;
-        Ok(imported.report(|MembersByStation { stations, warnings }, omitted| MemberImport {
-            table: Self(stations),
-            warnings,
-            totals: omitted.totals.clone(),
-            omitted: omitted.into(),
-        }))
+        let list = PeopleList { are_appointed: true, rows_max: ROWS_MAX, needs_station: |_| true };
+        let (MembersByStation { stations, warnings }, omitted) =
+            list.import::<_, TableProblem>(input, |rows, problems| {
+                let rows = rows.into_iter().filter_map(|row| cells::read_member(row, problems)).collect();
+                MembersByStation::from_rows(rows, current, problems)
+            })?;
+        Ok(MemberImport { table: Self(stations), warnings, totals: omitted.totals.clone(), omitted: omitted.into() })
     }
 
     /// Returns the number of stations.

@@ -7,10 +7,17 @@ use super::session::{LedgerSession, sign};
 use crate::Inbox;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use tamga_ledger::parallel::{OfficialCounts, SOURCE_BYTES_MAX, official_differences};
+use std::path::PathBuf;
+use tamga_author::table::OfficialTable;
+use tamga_ledger::parallel::{OfficialCounts, OfficialVersion, SOURCE_BYTES_MAX, official_differences};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::state::State;
 use tamga_ledger::verdict::Verdict;
+use tamga_verify::stored::{StoredError, StoredFile};
 use tamga_words::say;
+
+/// What separates the source of a version from the digest of its table.
+const DIGEST_LABEL: &str = " sha256:";
 
 /// The outcome of an import.
 #[derive(Debug, Clone, Default, Serialize)]
@@ -23,8 +30,56 @@ pub struct ImportReport {
     pub rejected: usize,
     /// The stations where the official figures differ from a copy or an earlier version, largest difference first.
     pub differing: Vec<u32>,
+    /// The stations that had votes in an earlier version, and are now recorded as having none.
+    pub vanished: Vec<u32>,
+    /// The other stations that had votes and are not in the table. It may be only a part, so nothing was recorded.
+    pub absent: Vec<u32>,
     /// The stations that were rejected, or whose votes are withheld or implausible.
     pub held: Notices,
+}
+
+impl Inbox {
+    /// Keeps the `bytes` of an official table as evidence, in a file that is named after their digest.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be written.
+    pub fn keep_official_table(&self, table: &OfficialTable, bytes: &[u8]) -> Result<PathBuf, StoredError> {
+        let path = self.folder().join("official").join(table.digest.to_string());
+        StoredFile::new(self.disk(), &path).write(bytes).map(|()| path)
+    }
+}
+
+/// Finds the stations that have votes in an organisation's `versions` up to `as_of_ms`, but none in the table.
+///
+/// An absent station has only lost its votes if the table seems complete: it has most of those stations, every row
+/// names its station, and no other table has supplied the station for the same time.
+fn find_lost_votes(
+    versions: &[&OfficialVersion],
+    as_of_ms: u64,
+    table: &OfficialTable,
+    is_partial: bool,
+) -> ImportReport {
+    let mut latest: BTreeMap<u32, (u64, &[u64])> = BTreeMap::new();
+    for version in versions.iter().filter(|version| version.as_of_ms <= as_of_ms) {
+        latest.extend(version.stations.iter().map(|(station, row)| (*station, (version.as_of_ms, &row.counts[..]))));
+    }
+    latest.retain(|_, (_, counts)| counts.iter().any(|count| *count > 0));
+    let covered = latest.keys().filter(|station| table.listed.contains(*station)).count();
+    let is_whole = !is_partial && !table.has_nameless_rows && covered * 2 > latest.len();
+    let mut report = ImportReport::default();
+    for (station, _) in latest.into_iter().filter(|(_, (time_ms, _))| *time_ms < as_of_ms) {
+        if table.without_votes.contains(&station) || (is_whole && !table.listed.contains(&station)) {
+            report.vanished.push(station);
+        } else if !is_partial && !table.listed.contains(&station) {
+            report.absent.push(station);
+        }
+    }
+    report
+}
+
+fn list_zeros(state: &State, station: u32) -> Vec<u64> {
+    let definition = state.definition();
+    vec![0; definition.constituency(definition.shown_constituency(station)).map_or(0, |one| one.positions())]
 }
 
 impl LedgerSession {
@@ -37,7 +92,7 @@ impl LedgerSession {
         if session.state.definition().is_parallel() { Ok(session) } else { Err(FilingError::NotParallel) }
     }
 
-    /// Records the official counts of each station in `rows`, as `source` gave them at `as_of_ms`. Importing the same
+    /// Records the official counts of each station in `table`, as `source` gave them at `as_of_ms`. Importing the same
     /// date again adds the stations that are missing, and replaces those that differ. `progress` is called with the
     /// number of records sent so far, and their total.
     ///
@@ -47,7 +102,8 @@ impl LedgerSession {
         &mut self,
         as_of_ms: u64,
         source: &str,
-        rows: &BTreeMap<u32, Vec<u64>>,
+        table: &OfficialTable,
+        is_partial: bool,
         progress: &dyn Fn(u64, u64),
     ) -> Result<ImportReport, FilingError> {
         let state = &self.state;
@@ -66,17 +122,29 @@ impl LedgerSession {
         let public = key.signer().public_key();
         let mut journal = FilingJournal::read(self)?;
         let builder = self.builder(public.id(), journal.last_sequence);
-        let earlier = state.official_versions().iter().find(|version| {
-            version.as_of_ms == as_of_ms && Some(version.organisation.as_str()) == state.organisation_of(&public.id())
+        let is_own =
+            |version: &&OfficialVersion| Some(version.organisation.as_str()) == state.organisation_of(&public.id());
+        let versions: Vec<_> = state.official_versions().iter().filter(is_own).collect();
+        let earlier = versions.iter().find(|version| {
+            version.as_of_ms == as_of_ms
+                && version.source.split(DIGEST_LABEL).next() == source.split(DIGEST_LABEL).next()
         });
-        let earlier = earlier.filter(|version| version.source == source);
-        let mut report = ImportReport::default();
+        let mut report = find_lost_votes(&versions, as_of_ms, table, is_partial);
+        let mut rows = table.counts.clone();
+        rows.extend(report.vanished.iter().map(|station| (*station, list_zeros(state, *station))));
+        // Readers of older counts expect the source exactly as it was given.
+        let with_digest = format!("{source}{DIGEST_LABEL}{}", table.digest);
+        let source = if state.takes_official_counts() && with_digest.len() <= SOURCE_BYTES_MAX {
+            with_digest.as_str()
+        } else {
+            source
+        };
         let mut units = Vec::new();
         let mut records = Vec::new();
-        for (station, counts) in rows {
+        for (station, counts) in &rows {
             let unit = UnitId { station: *station, unit: 1 };
             let body = state.build_official_figures(*station, as_of_ms, source, counts.clone());
-            if body.counts.is_empty() {
+            if body.counts.is_empty() && table.counts.contains_key(station) {
                 report.held.add(Some(unit), "secret-counts", |language| {
                     language
                         .say("The official votes are withheld: they could reveal how a few people voted.")

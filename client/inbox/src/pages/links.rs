@@ -15,7 +15,7 @@ const CARDS_SHOWN_MAX: usize = 12;
 /// How long new links stay in memory for their files.
 const KEPT_MS: u64 = 3_600_000;
 
-pub(super) fn present(visit: &Visit, invitees: Vec<Invitee>, invitations: Vec<Invitation>, omitted: &str) -> Page {
+pub(super) fn present(visit: &Visit, invitees: Vec<Invitee>, invitations: Vec<Invitation>, reading: &Markup) -> Page {
     let language = visit.language;
     let count = invitees.len();
     let shown = count.min(CARDS_SHOWN_MAX);
@@ -23,7 +23,7 @@ pub(super) fn present(visit: &Visit, invitees: Vec<Invitee>, invitations: Vec<In
     let main = html! {
         div.screen {
             (notice(language.say("Print or copy these links now. The inbox cannot show them again.")))
-            @for line in omitted.lines() { p.hint { (line) } }
+            (reading)
             @if shown == count {
                 button data-print { (language.say("Print")) }
             } @else {

@@ -7,8 +7,9 @@ use super::{Page, Visit, describe_role};
 use crate::contacts::Contacts;
 use crate::election::select_title;
 use crate::people_table::parse_stations;
-use crate::{InboxError, Invitee, Person, Role, read_people_table};
+use crate::{InboxError, Invitee, PEOPLE_COLUMNS_FILE, Person, Role, read_people_table};
 use maud::{Markup, html};
+use tamga_import_page::{TableField, is_check, render_check_button, render_reading};
 use tamga_tables::write::{Cell, Column, Table};
 use tamga_web::{FormData, FormField, url};
 use tamga_words::{Language, say};
@@ -21,6 +22,8 @@ const ROLES: [(&str, Role); 4] = [
 ];
 /// The number of a table's errors that the page lists.
 const ERRORS_SHOWN_MAX: usize = 20;
+
+static TABLE: TableField = TableField::new("table");
 
 pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
     let language = visit.language;
@@ -51,9 +54,10 @@ pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
             form method="post" action=(action) enctype="multipart/form-data" {
                 h2 { (language.say("Many people")) }
                 @let label = language.say("A table with the columns Name, Phone, Station and Role");
-                (FormField::file("table", label).state(form))
+                (TABLE.render(FormField::file("table", label).state(form), form, language))
                 (FormField::checkbox("again", language.say("Invite everybody again")).state(form))
                 button #invite-table name="step" value="table" { (language.say("Make the links")) }
+                (render_check_button(language))
             }
         }
         (render_list(visit, &query, &people, &contacts))
@@ -152,14 +156,18 @@ pub(super) fn change(visit: &Visit, form: &FormData) -> Page {
     }
     if let Ok(person) = form.text("renew").parse() {
         let (invitee, invitation) = visit.inbox.renew(person, Some(&visit.token))?;
-        return links::present(visit, vec![invitee], vec![invitation], "");
+        return links::present(visit, vec![invitee], vec![invitation], &Markup::default());
     }
-    if !form.has("step") && !form.has("role") {
+    if !form.has("step") && !form.has("role") && !is_check(form) {
         return show(visit, form);
     }
     let mut form = form.clone();
-    let read = if form.text("step") == "table" { read_table(visit, &mut form) } else { read_one(visit, &mut form) };
-    let Some((invitees, omitted)) = read else { return show(visit, &form) };
+    let read = if form.text("step") == "table" || is_check(&form) {
+        read_table(visit, &mut form)
+    } else {
+        read_one(visit, &mut form)
+    };
+    let Some((invitees, reading)) = read else { return show(visit, &form) };
     let invitations = match visit.inbox.invite(&invitees, Some(&visit.token)) {
         Err(error @ (InboxError::ContactTooLong | InboxError::Region { .. } | InboxError::TooManyPeople { .. })) => {
             form.reject("", language.translate_error(&error));
@@ -167,11 +175,11 @@ pub(super) fn change(visit: &Visit, form: &FormData) -> Page {
         }
         other => other?,
     };
-    links::present(visit, invitees, invitations, &omitted)
+    links::present(visit, invitees, invitations, &reading)
 }
 
 /// Parses the form for one person. Like [`read_table`], it also returns what was left out, which is nothing.
-fn read_one(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, String)> {
+fn read_one(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, Markup)> {
     let Some(stations) = parse_stations(form.text("stations"), visit.inbox.election()) else {
         form.reject("stations", visit.language.say("Enter the numbers of this election's stations."));
         return None;
@@ -184,26 +192,24 @@ fn read_one(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, String)
         stations,
         region: form.text("region").to_owned(),
     };
-    Some((vec![invitee], String::new()))
+    Some((vec![invitee], Markup::default()))
 }
 
-fn read_table(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, String)> {
+fn read_table(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, Markup)> {
     let language = visit.language;
-    let (rows, omitted) = match read_people_table(form.file("table").unwrap_or_default(), visit.inbox.election(), &[]) {
-        Ok(table) => table,
-        Err(errors) => {
-            let errors = errors.iter().take(ERRORS_SHOWN_MAX).map(|error| language.translate_error(error));
-            form.reject("table", errors.collect::<Vec<_>>().join("\n"));
-            return None;
-        }
-    };
-    if form.has("again") {
-        return Some((rows, omitted.text(language)));
-    }
-    let invitees = visit.inbox.select_uninvited(&rows, Some(&visit.token));
+    let saved = visit.inbox.folder().join(PEOPLE_COLUMNS_FILE);
+    let input = TABLE.read(form, visit.inbox.disk(), &saved, language)?;
+    let rows = read_people_table(&input, visit.inbox.election()).map_err(|errors| {
+        let errors = errors.iter().take(ERRORS_SHOWN_MAX).map(|error| language.translate_error(error));
+        TABLE.reject(form, &input, &errors.collect::<Vec<_>>().join("\n"), language);
+    });
+    let rows = rows.ok().filter(|_| !is_check(form))?;
+    let count = rows.len();
+    let invitees = if form.has("again") { Ok(rows) } else { visit.inbox.select_uninvited(&rows, Some(&visit.token)) };
     let invitees = invitees.map_err(|error| form.reject("table", language.translate_error(&error))).ok()?;
-    let text = omitted.text(language) + &describe_repeated_rows(rows.len() - invitees.len(), language);
-    Some((invitees, text))
+    TABLE.finish(form, &input, visit.inbox.disk(), &saved, language)?;
+    let repeated = describe_repeated_rows(count - invitees.len(), language);
+    Some((invitees, html! { (render_reading(&input.reading(), language)) p.hint { (repeated) } }))
 }
 
 /// Says how many rows of a table were left out because their people have a link. Returns an empty string for none.

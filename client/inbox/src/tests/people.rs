@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::{InboxError, read_people_table};
+use tamga_author::table::TableInput;
 use tamga_platform::entropy::random_bytes;
 
 #[test]
@@ -32,7 +33,7 @@ fn table_that_is_invited_again_gives_links_only_to_new_people() {
     let test = TestInbox::new(&presidential_files());
     let select = |rows: &str, by| {
         let table = format!("Name;Phone;Station;Role\n{rows}");
-        let rows = read_people_table(table.as_bytes(), test.inbox.election(), &[]).unwrap().0;
+        let rows = read_people_table(&TableInput::new(table), test.inbox.election()).unwrap();
         let new = test.inbox.select_uninvited(&rows, by)?;
         Ok::<_, InboxError>(new.into_iter().map(|one| one.name).collect::<Vec<_>>())
     };
@@ -81,10 +82,10 @@ fn erasing_removes_contacts_and_originals_but_keeps_the_evidence() {
 #[test]
 fn table_of_people_is_read_as_saved_and_every_bad_row_is_named() {
     let test = TestInbox::new(&presidential_files());
-    let read = |bytes: &[u8]| read_people_table(bytes, test.inbox.election(), &[]);
+    let read = |bytes: &[u8]| read_people_table(&TableInput::new(bytes), test.inbox.election());
     let table = "Volunteers\n\nSurname;First name;Mobile;Station;Role\nBekova;Aigul;0555 12 34 56;No. 101;\n\
                  Isakov;Daniyar;;\"102, 103\";Volunteer\nSamatov;Nurlan;;;typist\n";
-    let people = read(table.as_bytes()).unwrap().0;
+    let people = read(table.as_bytes()).unwrap();
     assert_eq!((people[0].name.as_str(), people[0].phone.as_str()), ("Bekova Aigul", "0555 12 34 56"));
     let duties: Vec<_> = people.iter().map(|one| (one.role, one.stations.clone())).collect();
     assert_eq!(duties, [(Role::Volunteer, vec![101]), (Role::Volunteer, vec![102, 103]), (Role::Typist, vec![])]);
@@ -97,7 +98,7 @@ fn table_of_people_is_read_as_saved_and_every_bad_row_is_named() {
         let [place, byte] = random_bytes(&entropy);
         let mut changed = table.as_bytes().to_vec();
         changed[usize::from(place) % table.len()] = byte;
-        let stations = read(&changed).into_iter().flat_map(|(people, _)| people).flat_map(|one| one.stations);
+        let stations = read(&changed).into_iter().flatten().flat_map(|one| one.stations);
         assert!(stations.into_iter().all(|station| (101..=104).contains(&station)));
     }
 }

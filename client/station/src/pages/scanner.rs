@@ -14,8 +14,9 @@ use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use std::sync::Arc;
-use tamga_author::counting::{CountsByConstituency, read_counts};
+use tamga_author::counting::{CountsByConstituency, read_counts_from_sheet};
 use tamga_ledger::sign::Signer;
+use tamga_tables::read::Format;
 use tamga_words::{Language, say};
 
 pub(super) fn routes() -> Router<Arc<PageState>> {
@@ -168,6 +169,9 @@ fn render_entry(site: &PageState, count: &ScannerCount, form: &FormData, languag
                         .hint(language.say("A table with the columns: batch, constituency, each candidate, against \
                              all, invalid."))
                         .state(form))
+                    @if form.error("file").is_some() {
+                        (FormField::text("sheet", language.say("Sheet of the workbook")).state(form))
+                    }
                     button.quiet id="upload" { (language.say("Read the file")) }
                 }
                 @if site.desk().definition().constituencies().len() > 1 {
@@ -224,7 +228,9 @@ fn read_typed(site: &PageState, form: &mut FormData, language: Language) -> Opti
 
 /// Parses the uploaded file of scanner counts, and adds up the counts of all its ballot batches.
 fn read_file(site: &PageState, form: &mut FormData, language: Language) -> Option<CountsByConstituency> {
-    let error = match form.file("file").map(|bytes| read_counts(bytes, site.desk().definition())) {
+    let sheet = Some(form.text("sheet").to_owned()).filter(|name| !name.is_empty());
+    let format = Format { sheet, ..Format::default() };
+    let error = match form.file("file").map(|bytes| read_counts_from_sheet(bytes, &format, site.desk().definition())) {
         None => language.say("Choose a file.").to_owned(),
         Some(Err(errors)) => {
             let errors: Vec<String> = errors.iter().map(|error| language.translate_error(&error.to_string())).collect();

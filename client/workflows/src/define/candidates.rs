@@ -1,39 +1,11 @@
 //! Reads the optional table of candidates, and pairs its rows with the columns of the results.
 
-use crate::table::{Grid, Role, find_ballot_number, find_column, is_against_all, is_named_by};
+use crate::table::{Grid, Role, TableInput, find_ballot_number, is_against_all, is_named_by};
 use crate::{Problem, WorkflowError};
-use tamga_author::election::import::{CANDIDATE_COLUMNS, RowFault, parse_is_woman, parse_status};
+use tamga_author::election::import::{RowFault, parse_is_woman, parse_status};
 use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
 use tamga_message::ToMessage as _;
-use tamga_tables::read::{Column, Format, ImportPlan, NotWhole, Noun, Record, Table, TableError, places_of};
-
-/// Each role, with the title of the same column in `tamga election import` and the further headings accepted here.
-const ROLES: [(&str, &str, &[&str]); 12] = [
-    ("constituency", "constituency", &[]),
-    ("number", "place on the ballot", &["Ballot number", "List number", "Number", "Номер"]),
-    (
-        "name",
-        "name in Russian",
-        &["Party name", "Party", "List", "Option", "Название", "Наименование", "Партия", "Аталышы"],
-    ),
-    ("name-ky", "name in Kyrgyz", &[]),
-    ("surname", "surname", &[]),
-    ("given-name", "given name", &[]),
-    ("patronymic", "father's name", &[]),
-    ("sex", "sex", &[]),
-    ("status", "status", &[]),
-    ("seats", "seats", &[]),
-    ("reserved", "", &["Reserved*", "Резерв*", "*для женщин", "Аялдар үчүн*"]),
-    ("column", "", &["Column", "Heading", "Столбец", "Колонка", "Мамыча", "Тилке"]),
-];
-
-/// A table of candidates, with the columns that the user has named as pairs of a role and a heading.
-#[derive(Debug, Clone, Default)]
-pub struct CandidatesInput {
-    pub bytes: Vec<u8>,
-    pub sheet: Option<String>,
-    pub columns: Vec<(String, String)>,
-}
+use tamga_tables::read::{Column, ImportPlan, NotWhole, Noun, Record, TableError, vocabulary};
 
 /// A candidate, a list or an option. Whatever the tables do not state is empty.
 #[derive(Debug, Clone, Default)]
@@ -57,22 +29,33 @@ pub(super) struct CandidateList {
     /// Whether a row is "against all". It is not among `candidates`.
     pub(super) has_against_all: bool,
     /// The heading and role of each column.
-    pub(super) columns: Vec<(String, &'static str)>,
+    pub(super) columns: Vec<(String, Role)>,
 }
 
 impl CandidateList {
-    pub(super) fn read(input: &CandidatesInput) -> Result<Self, WorkflowError> {
-        let open = || Table::open(&input.bytes[..], &Format { sheet: input.sheet.clone(), ..Format::default() });
-        let headings = open()?.heading_unless(&[], |_| false)?.names;
-        let roles = assign_roles(&headings, &input.columns)?;
-        let names: Vec<[&str; 1]> = headings.iter().map(|heading| [heading.as_str()]).collect();
-        let used = roles.iter().zip(&names).filter(|(role, _)| **role != "ignore");
-        let columns: Vec<Column<'_>> = used.map(|(role, names)| Column::due(role, names)).collect();
+    pub(super) fn read(input: &TableInput) -> Result<Self, WorkflowError> {
+        let mut numbers = [vocabulary::BALLOT_NUMBER.names, vocabulary::OPTION_NUMBER.names].concat();
+        numbers.sort_by_key(|name| *name == "№");
+        let names = [vocabulary::CANDIDATE_NAME.names, vocabulary::OPTION_NAME.names].concat();
+        let columns = [
+            vocabulary::CONSTITUENCY,
+            Column::optional("number", &numbers),
+            Column::optional("name", &names),
+            vocabulary::CANDIDATE_NAME_KY,
+            vocabulary::SURNAME,
+            vocabulary::GIVEN_NAME,
+            vocabulary::PATRONYMIC,
+            vocabulary::SEX,
+            vocabulary::STATUS,
+            vocabulary::SEATS,
+            vocabulary::RESERVED_SEATS,
+            vocabulary::VOTES_HEADING,
+        ];
         let index = |role: &str| columns.iter().position(|column| column.title == role).unwrap_or(columns.len());
         let plan = ImportPlan::new(&columns, 2 * CONSTITUENCIES_MAX * CANDIDATES_MAX)
             .confirming(&|_| false, &[])
             .filling_down(index("constituency"), &|_| true);
-        let imported = open()?.import(
+        let imported = input.open()?.import(
             &plan,
             |_, defect| Problem::Defect(defect),
             |table, problems| {
@@ -90,7 +73,7 @@ impl CandidateList {
         Ok(Self {
             candidates,
             has_against_all: !against_all.is_empty(),
-            columns: headings.iter().cloned().zip(roles).collect(),
+            columns: input.reading().columns.into_iter().map(|column| (column.heading, column.role)).collect(),
         })
     }
 
@@ -133,26 +116,6 @@ pub(super) fn find_name(grid: &Grid, column: usize) -> &str {
         Some(Role::Candidate(name)) => name,
         _ => &grid.headings[column],
     }
-}
-
-/// Returns each column's role. Among several headings for one role, the earlier in the vocabulary wins.
-fn assign_roles(headings: &[String], chosen: &[(String, String)]) -> Result<Vec<&'static str>, WorkflowError> {
-    let known = || ROLES.iter().map(|(role, ..)| *role).chain(["ignore"]);
-    let mut roles = vec![None; headings.len()];
-    for (role, name) in chosen {
-        let unknown = || WorkflowError::UnknownRole { roles: known().collect::<Vec<_>>().join(", ") };
-        roles[find_column(headings, name)?] = Some(known().find(|known| known == role).ok_or_else(unknown)?);
-    }
-    for (role, title, further) in ROLES {
-        let shared = CANDIDATE_COLUMNS.iter().filter(|column| column.title == title).flat_map(|column| column.names);
-        // A bare number sign may only number the rows, so it comes last.
-        let (weak, strong): (Vec<&str>, Vec<&str>) = shared.chain(further).partition(|name| **name == "№");
-        let mut found = strong.into_iter().chain(weak).flat_map(|name| places_of(headings, &[name]));
-        if let Some(column) = found.find(|column| roles[*column].is_none()).filter(|_| !roles.contains(&Some(role))) {
-            roles[column] = Some(role);
-        }
-    }
-    Ok(roles.into_iter().map(|role| role.unwrap_or("ignore")).collect())
 }
 
 /// Reads one row. Returns `None` for a candidate who is not on the ballot.

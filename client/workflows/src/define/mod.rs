@@ -16,7 +16,6 @@ mod counting;
 mod places;
 mod write;
 
-pub use candidates::CandidatesInput;
 pub(crate) use places::index_constituencies;
 
 use crate::table::{Grid, MAPPING_FILE, Role, TableInput, TableReading};
@@ -85,13 +84,13 @@ pub struct DefinedElection {
     pub plan: ElectionPlan,
     pub reading: TableReading,
     /// The heading and role of each column in the table of candidates.
-    pub candidate_columns: Vec<(String, &'static str)>,
+    pub candidate_columns: Vec<(String, Role)>,
 }
 
 /// Defines an election. It fails if a station cannot be read, because none can be added after the founding.
 pub fn define_election(
     table: &TableInput,
-    candidates: Option<&CandidatesInput>,
+    candidates: Option<&TableInput>,
     settings: &ElectionSettings,
 ) -> Result<DefinedElection, WorkflowError> {
     if parse_utc_offset(&settings.utc_offset).is_none() {
@@ -106,8 +105,8 @@ pub fn define_election(
     grid.require(&Role::Station)?;
     // Unrecognised invalid ballots would complete the sums, and so pass for a candidate.
     let has_votes = !grid.select(Role::is_votes).is_empty() || grid.unknown_columns().len() > 1;
-    if has_votes && grid.columns(&Role::Invalid).is_empty() && !table.mapping.no_invalid {
-        return Err(WorkflowError::MissingInvalid);
+    if has_votes {
+        grid.require_invalid(&table.mapping)?;
     }
     let sizes = grid.select(|role| matches!(role, Role::Electorate | Role::Ceiling));
     if settings.ceiling.is_none() && grid.rows.iter().all(|row| grid.sum(row, &sizes) == 0) {

@@ -73,7 +73,9 @@ impl<'a> RowDrafter<'a> {
             Scope::Constituency(number) => number,
             other => other.station().map_or(0, |station| state.definition().shown_constituency(station)),
         };
-        let Some(counts) = self.layout.read_counts(grid, row, constituency)? else { return Ok(RowChange::Empty) };
+        let Some(counts) = self.layout.ballots.read_counts(grid, row, constituency)? else {
+            return Ok(RowChange::Empty);
+        };
         let is_zero = counts.iter().all(|count| *count == 0);
         let replaced = self.find_published(scope);
         let explain = |reason: Option<u32>| match replaced {

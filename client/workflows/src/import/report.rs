@@ -6,9 +6,6 @@ use serde::Serialize;
 use tamga_tables::read::listed;
 use tamga_words::{Language, say};
 
-/// The most problems that are put into words. JSON has all of them.
-const PROBLEMS_SHOWN_MAX: usize = 50;
-
 /// The fate of every row. Stations are named by their codes, and constituencies by their numbers.
 #[derive(Debug, Serialize)]
 #[must_use]
@@ -53,11 +50,7 @@ impl ImportReport {
     /// Returns one line for each row that was not filed, and for each list of places.
     #[must_use]
     pub fn describe_rows(&self, language: Language) -> Vec<String> {
-        let shown = self.problems.iter().take(PROBLEMS_SHOWN_MAX);
-        let mut lines: Vec<String> = shown.map(|problem| language.translate_error(problem)).collect();
-        if self.problems.len() > PROBLEMS_SHOWN_MAX {
-            lines.push(format!("{} {}", language.say("and more:"), self.problems.len() - PROBLEMS_SHOWN_MAX));
-        }
+        let mut lines = RowProblem::describe_all(&self.problems, language);
         let lists = [
             (language.say("Corrections"), &self.corrected),
             (language.say("Withheld, because they have too few ballots"), &self.withheld),

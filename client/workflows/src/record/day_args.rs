@@ -230,6 +230,9 @@ pub enum DayRecord {
         /// position.
         #[arg(long, value_name = "FILE")]
         counts: PathBuf,
+        /// The sheet to read, if several contain data.
+        #[arg(long, value_name = "NAME")]
+        sheet: Option<String>,
         /// The unit's secret seed file, created by `tamga record seed`.
         #[arg(long, value_name = "FILE")]
         seed: PathBuf,

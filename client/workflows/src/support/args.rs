@@ -79,7 +79,7 @@ impl InputSheetArgs {
 /// The option that confirms the unread columns of an input table.
 #[derive(Debug, Args)]
 pub struct IgnoredColumnArgs {
-    /// Ignore this unrecognised column of the table. Give its heading or number; may be repeated.
+    /// Ignore this column of the table. Give its heading or number; may be repeated.
     #[arg(long, value_name = "COLUMN")]
     pub ignore_column: Vec<String>,
 }

@@ -26,4 +26,6 @@ pub mod sender;
 pub mod signers;
 pub mod source;
 pub mod submit_all;
+pub mod table_args;
+pub mod table_file;
 pub mod verdict;

@@ -15,6 +15,8 @@ pub enum Question {
     Removals,
     /// A voter's personal number, which must not appear in a command line.
     PersonalNumber,
+    /// A table's sheet, one of its columns, or a column's role.
+    Table { prompt: String },
 }
 
 /// The side of a workflow that faces its user.

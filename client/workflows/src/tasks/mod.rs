@@ -11,8 +11,8 @@ use crate::prepare::ceremony::args::{
     CeremonyArgs, CeremonyCardArgs, CeremonyDraftArgs, CeremonyFilesArgs, CeremonySignArgs, CeremonyStep,
 };
 use crate::prepare::election::args::{
-    BothRoundsArgs, CopyRevocationsArgs, DefinitionArgs, ElectionCommand, ElectionImportArgs, ElectionSubmitArgs,
-    SecondRoundArgs, VerifySecondRoundArgs, parse_date,
+    BothRoundsArgs, CopyRevocationsArgs, DefinitionArgs, ElectionCommand, ElectionSubmitArgs, SecondRoundArgs,
+    VerifySecondRoundArgs, parse_date,
 };
 use crate::prepare::key_args::{ClassName, KeyCommand, KeyNewArgs, KeyRequestArgs};
 use crate::prepare::{ceremony, election, key};
@@ -30,6 +30,7 @@ use crate::support::args::{
 };
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::output::Output;
+use crate::support::table_file::TableFile;
 use crate::verify;
 use crate::verify::args::{AuditArgs, BundleArgs, BundleSubjectArgs, DownloadArgs, VerifyArgs};
 use std::path::{Path, PathBuf};
@@ -63,6 +64,8 @@ pub struct DecreeFile {
 /// A table of voters, and the files that turn it into a roll.
 pub struct RollImport<'a> {
     pub table: PathBuf,
+    pub sheet: Option<String>,
+    pub ignored_columns: Vec<String>,
     pub pin_column: &'a str,
     pub station_column: &'a str,
     pub definition: PathBuf,
@@ -116,15 +119,9 @@ impl<'a> Tasks<'a> {
         ceremony::run(&CeremonyArgs { folder: PathBuf::new(), step: Some(step) }, &self.disk, self.output)
     }
 
-    pub fn import_lists(&self, definition: &Path, candidates: PathBuf, stations: PathBuf) -> CliResult {
-        self.run_election(&ElectionCommand::Import(ElectionImportArgs {
-            definition: definition.to_owned(),
-            candidates: Some(candidates),
-            stations: Some(stations),
-            sheet: None,
-            seats: None,
-            ignore_column: Vec::new(),
-        }))
+    /// Imports the tables of candidates and of stations into the definition with this `main` file.
+    pub fn import_lists(&self, main: &Path, tables: [TableFile; 2]) -> CliResult {
+        election::import::import_lists(main.to_owned(), tables.map(Some), None, &[], &self.disk, self.output)
     }
 
     pub fn show_definition(&self, definition: &Path) -> CliResult {
@@ -280,10 +277,10 @@ impl<'a> Tasks<'a> {
             typed: typed.into_iter().map(Passphrase::new).collect(),
         };
         let input = VoterTableArgs {
-            sheet: InputSheetArgs { sheet: None },
+            sheet: InputSheetArgs { sheet: import.sheet },
             pin_column: Some(import.pin_column.to_owned()),
             station_column: Some(import.station_column.to_owned()),
-            ignore_column: Vec::new(),
+            ignore_column: import.ignored_columns,
         };
         let arguments = RollImportArgs {
             table: import.table,

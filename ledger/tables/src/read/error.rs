@@ -255,6 +255,18 @@ pub enum TableError {
         /// The names of the sheets that contain data.
         names: String,
     },
+    /// The user has named a column that the table lacks.
+    #[doc(hidden)]
+    #[error("the table has no column “{name}”; its columns are {headings}")]
+    UnknownColumn { name: String, headings: String },
+    /// The user has given a column a role that this kind of table lacks.
+    #[doc(hidden)]
+    #[error("“{role}” is not a role in this kind of table; the roles are {roles}")]
+    UnknownRole { role: String, roles: String },
+    /// Several headings fit one role.
+    #[doc(hidden)]
+    #[error("the columns {columns} seem to hold the same thing: leave out all but one with --ignore-column")]
+    Rivals { columns: String },
 }
 
 impl TableError {

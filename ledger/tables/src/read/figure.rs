@@ -6,6 +6,7 @@
 //! | `1 234`, `1'234`, `1,234`, `1.234` | 1234, because counts have no thousandths |
 //! | `1,000`, `1.000` | 1 or 1000, depending on the other cells of the column ([`Marks::learn`]) |
 //! | `84.99999999999999` | 85, allowing for floating-point error |
+//! | `211 (35.2 %)` | 211 |
 //! | `20 0` | an error, because it may be two numbers in one cell |
 
 use super::names::trimmed;
@@ -165,6 +166,7 @@ impl Marks {
         let text = trimmed(text);
         // A leading apostrophe (`'123`) tells a spreadsheet to treat a number as text.
         let text = text.strip_prefix('\'').unwrap_or(text);
+        let text = strip_share(text).unwrap_or(text);
         if text.is_empty() {
             return Err(NotWhole::Empty);
         }
@@ -205,6 +207,16 @@ impl Marks {
             (false, false) => Err(NotWhole::Other),
         }
     }
+}
+
+/// Returns the count in a cell that also has its percentage, as in `211 (35,2 %)` or `211 35.17%`.
+fn strip_share(text: &str) -> Option<&str> {
+    let rest = text.trim_end_matches(')').strip_suffix('%')?.trim_end();
+    let (count, share) = rest.rsplit_once(|letter: char| letter == '(' || letter.is_whitespace())?;
+    // Three digits could be a group of thousands in one large percentage.
+    let is_share = share.replace(',', ".").parse::<f64>().is_ok_and(|share| (0.0..=100.0).contains(&share))
+        && !(share.starts_with('0') && share.len() == 3 && !share.contains(['.', ',']));
+    Some(count.trim_end()).filter(|count| is_share && count.ends_with(|letter: char| letter.is_ascii_digit()))
 }
 
 fn fraction(whole: &[&str], zeros: bool) -> Result<u64, NotWhole> {

@@ -1,9 +1,11 @@
 //! Locates a table's heading and matches its column names.
 
+use super::corrections::Corrections;
 use super::error::TableError;
 use super::figure::{Marks, NotWhole};
 use super::names::{plain, same_heading};
 use super::table::{Row, Table};
+use super::vocabulary::{is_share, is_unit};
 use std::io::Read;
 
 /// The number of leading rows that are searched for the heading.
@@ -38,6 +40,13 @@ impl<'a> Column<'a> {
     #[must_use]
     pub const fn optional(title: &'a str, names: &'a [&'a str]) -> Self {
         Self { due: false, ..Self::due(title, names) }
+    }
+
+    /// Makes this column required.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn required(self) -> Self {
+        Self { due: true, ..self }
     }
 
     /// Makes empty cells in this column take the value of the cell above.
@@ -116,16 +125,17 @@ impl<R: Read> Table<R> {
         self.heading_unless(columns, |cells| cells.iter().filter(|cell| is_text(cell)).count() * 2 <= filled(cells))
     }
 
-    /// Returns whether a row that could be the heading has a cell with one of these `names`. It consumes no rows.
+    /// Returns whether a row that could be the heading has this column. It consumes no rows.
     ///
     /// # Errors
     /// Returns [`TableError::Read`] if reading fails.
     #[doc(hidden)]
-    pub fn has_heading(&mut self, names: &[&str]) -> Result<bool, TableError> {
+    pub fn has_column(&mut self, column: Column<'_>) -> Result<bool, TableError> {
+        let corrections = self.corrections.clone();
         let mut is_found = false;
         let mut rows = 0;
         self.peek_rows(|row| {
-            is_found = !places_of(&RowText::from_row(&row).cells, names).is_empty();
+            is_found = !match_columns(&RowText::from_row(&row).cells, &[column], corrections.as_ref())[0].is_empty();
             rows += 1;
             !is_found && rows < ROWS_MAX
         })?;
@@ -154,16 +164,28 @@ impl<R: Read> Table<R> {
         if rows.iter().all(|row| row.filled() == 0) {
             return Err(TableError::Empty);
         }
-        let found =
-            if columns.is_empty() { guess_heading(&rows, is_data) } else { Some(find_by_columns(&rows, columns)?) };
-        let Some((at, names, places)) = found else { return Ok(Heading::default()) };
+        let corrections = self.corrections.as_ref();
+        let found = if columns.is_empty() {
+            guess_heading(&rows, is_data)
+        } else {
+            Some(find_by_columns(&rows, columns, corrections)?)
+        };
+        let Some((at, names)) = found else { return Ok(Heading::default()) };
         let mut end = at + 1;
         let mut names = names;
-        while let Some(row) = rows.get(end).filter(|row| row.numbers_columns() || continues(&names, row)) {
+        // A mapping for `tamga protocols check` refers to the headings as they stand.
+        let resolves_units = corrections.is_some();
+        let is_heading = |names: &[String], row: &RowText| {
+            row.numbers_columns() || continues(names, row) || (resolves_units && gives_units(names, row))
+        };
+        while let Some(row) = rows.get(end).filter(|row| is_heading(&names, row)) {
             if !row.numbers_columns() {
                 names = merge_rows(&[&names, &row.cells]);
             }
             end += 1;
+        }
+        if resolves_units {
+            name_units(&rows[..end], &mut names);
         }
         // Rows that lend their names to a merged heading are part of it.
         let is_title =
@@ -173,44 +195,63 @@ impl<R: Read> Table<R> {
         for _ in 0..end {
             self.next_unchecked_row()?;
         }
-        let places = if columns.is_empty() { places } else { find(&names, columns, rows[at].line)? };
+        let places = find(&names, columns, rows[at].line, self.corrections.as_ref())?;
         Ok(Heading { names, places, line: rows[at].line, rows: end as u64 })
     }
 }
 
-type HeadingMatch = (usize, Vec<String>, Vec<Option<usize>>);
+type HeadingMatch = (usize, Vec<String>);
 
 /// Guesses which row is the heading. It picks the first row that has more than half as many non-empty cells as the
 /// fullest row. Returns `None` if `is_data` says that the chosen row is data.
 fn guess_heading(rows: &[RowText], is_data: impl Fn(&[String]) -> bool) -> Option<HeadingMatch> {
     let widest = rows.iter().map(RowText::filled).max().unwrap_or_default();
     let at = rows.iter().position(|row| row.filled() * 2 > widest)?;
-    (!is_data(&rows[at].cells)).then(|| (at, names_at(rows, at, MERGED_MAX), Vec::new()))
+    (!is_data(&rows[at].cells)).then(|| (at, names_at(rows, at, MERGED_MAX)))
 }
 
 /// Finds the table's heading: the first row that names all required columns. A column's name may begin in the rows
 /// above that row.
-fn find_by_columns(rows: &[RowText], columns: &[Column<'_>]) -> Result<HeadingMatch, TableError> {
+fn find_by_columns(
+    rows: &[RowText],
+    columns: &[Column<'_>],
+    corrections: Option<&Corrections>,
+) -> Result<HeadingMatch, TableError> {
+    let widest = rows.iter().map(RowText::filled).max().unwrap_or_default();
     let mut best = (0, 0, 1);
+    // A title such as "Phone numbers" can match too, so a sparse row gives way to a full one.
+    let mut sparse = None;
     for at in 0..rows.len() {
-        for height in 1..=MERGED_MAX.min(at + 1) {
+        let height_max = if sparse.is_some() { 1 } else { MERGED_MAX.min(at + 1) };
+        for height in 1..=height_max {
             let names = names_at(rows, at, height);
-            let has = |column: &&Column<'_>| !matching(&names, column).is_empty();
-            let due = columns.iter().filter(|column| column.due).filter(has).count();
-            let all = columns.iter().filter(has).count();
-            if all > 0 && due == columns.iter().filter(|column| column.due).count() {
-                return Ok((at, names, Vec::new()));
+            let found = match_columns(&names, columns, corrections);
+            let all = found.iter().filter(|places| !places.is_empty()).count();
+            if all > 0 && columns.iter().zip(&found).all(|(column, places)| !column.due || !places.is_empty()) {
+                let is_full = filled(&names) * 2 > widest;
+                if corrections.is_none() || (is_full && (sparse.is_none() || rows[at].words() == rows[at].filled())) {
+                    return Ok((at, names));
+                }
+                sparse.get_or_insert((at, names));
+                break;
             }
             if all > best.0 {
                 best = (all, at, height);
             }
         }
     }
+    if let Some(found) = sparse {
+        return Ok(found);
+    }
     let (_, at, height) = best;
     // If no column matched, report the first row that looks like a heading.
     let at = if best.0 > 0 { at } else { guess_heading(rows, |_| false).map_or(0, |(at, ..)| at) };
     let names = names_at(rows, at, height);
-    let missing = columns.iter().filter(|column| column.due && matching(&names, column).is_empty());
+    if let Some(corrections) = corrections {
+        corrections.log_heading(&names, columns)?;
+    }
+    let found = columns.iter().zip(match_columns(&names, columns, corrections));
+    let missing = found.filter(|(column, places)| column.due && places.is_empty()).map(|(column, _)| column);
     Err(TableError::Columns {
         line: rows[at].line,
         missing: missing.map(Column::wanted).collect::<Vec<_>>().join(", "),
@@ -260,8 +301,33 @@ fn continues(names: &[String], row: &RowText) -> bool {
     fills && row.words() == row.filled()
 }
 
-fn matching(names: &[String], column: &Column<'_>) -> Vec<usize> {
-    places_of(names, column.names)
+/// Returns whether `row` adds nothing to the headings above it but units, such as "votes" and "%".
+fn gives_units(names: &[String], row: &RowText) -> bool {
+    let is_new = |(place, cell): &(usize, &String)| !cell.is_empty() && names.get(*place) != Some(*cell);
+    let mut added = row.cells.iter().enumerate().filter(is_new).peekable();
+    added.peek().is_some() && added.all(|(_, cell)| is_unit(cell))
+}
+
+/// Replaces each name that is only a unit with the name above it, which a merged cell may have further left.
+fn name_units(rows: &[RowText], names: &mut [String]) {
+    let rows: Vec<&RowText> =
+        rows.iter().rev().take(MERGED_MAX).filter(|row| row.filled() > 1 && !row.numbers_columns()).collect();
+    let mut group = None;
+    for (place, name) in names.iter_mut().enumerate() {
+        let mut cells = rows.iter().filter_map(|row| row.cells.get(place));
+        group = cells.find(|cell| !cell.is_empty() && !is_unit(cell)).or(group).filter(|_| is_unit(name));
+        if let Some(group) = group {
+            *name = if is_share(name) { format!("{group}, %") } else { group.clone() };
+        }
+    }
+}
+
+/// Returns the indexes of the `names` that could be each of `columns`.
+fn match_columns(names: &[String], columns: &[Column<'_>], corrections: Option<&Corrections>) -> Vec<Vec<usize>> {
+    match corrections {
+        Some(corrections) => corrections.match_columns(names, columns),
+        None => columns.iter().map(|column| places_of(names, column.names)).collect(),
+    }
 }
 
 /// Returns the indices of the `names` that match one of `patterns`. If there is no exact match, it tries again,
@@ -279,8 +345,16 @@ pub fn places_of(names: &[String], patterns: &[&str]) -> Vec<usize> {
     if exact.is_empty() { all(same_heading) } else { exact }
 }
 
-fn find(names: &[String], columns: &[Column<'_>], line: u64) -> Result<Vec<Option<usize>>, TableError> {
-    let place = |column: &Column<'_>| match matching(names, column)[..] {
+fn find(
+    names: &[String],
+    columns: &[Column<'_>],
+    line: u64,
+    corrections: Option<&Corrections>,
+) -> Result<Vec<Option<usize>>, TableError> {
+    if let Some(corrections) = corrections.filter(|_| !columns.is_empty()) {
+        corrections.log_heading(names, columns)?;
+    }
+    let place = |(column, found): (&Column<'_>, Vec<usize>)| match found[..] {
         [] => Ok(None),
         [place] => Ok(Some(place)),
         [first, second, ..] => {
@@ -288,12 +362,12 @@ fn find(names: &[String], columns: &[Column<'_>], line: u64) -> Result<Vec<Optio
             // accepted name wins.
             let named = column.names.iter().map(|name| places_of(names, &[*name])).find(|places| !places.is_empty());
             match named.as_deref() {
-                Some([place]) => Ok(Some(*place)),
+                Some([place]) if corrections.is_none() => Ok(Some(*place)),
                 _ => Err(TableError::Twice { line, first: first + 1, second: second + 1, name: column.wanted() }),
             }
         }
     };
-    columns.iter().map(place).collect()
+    columns.iter().zip(match_columns(names, columns, corrections)).map(place).collect()
 }
 
 /// Returns whether `text` matches `pattern`, in which `*` matches zero or more characters. Matching never backtracks.

@@ -4,11 +4,13 @@
 //! if no row has a defect and every important unread column has been confirmed, and only together with the list of what
 //! was left out or filled in.
 
+use super::corrections::Question;
 use super::error::{Defect, TableError};
 use super::heading::Column;
 use super::records::{Cell, ErrorValues, Record, TableContents};
 use super::screen::{Omissions, UnreadColumn};
 use super::table::Table;
+use super::vocabulary::is_ditto;
 use std::collections::BTreeSet;
 use std::io::Read;
 
@@ -22,6 +24,7 @@ pub struct ImportPlan<'a> {
     is_important: &'a dyn Fn(&UnreadColumn) -> bool,
     ignored: &'a [String],
     filled: Option<(usize, RowFilter<'a>)>,
+    places: Option<(&'a [usize], RowFilter<'a>)>,
     error_values: ErrorValues,
 }
 
@@ -37,6 +40,7 @@ impl<'a> ImportPlan<'a> {
             is_important: &|column| column.looks_important(&[]),
             ignored: &[],
             filled: None,
+            places: None,
             error_values: ErrorValues::Stop,
         }
     }
@@ -61,6 +65,14 @@ impl<'a> ImportPlan<'a> {
     #[must_use]
     pub fn filling_down(self, column: usize, needs_value: RowFilter<'a>) -> Self {
         Self { filled: Some((column, needs_value)), ..self }
+    }
+
+    /// Fills merged cells and ditto marks in columns of territories, which are listed from the largest to the smallest.
+    /// A territory never continues past a subheading, or into another of the larger ones.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn filling_places(self, columns: &'a [usize], needs_value: RowFilter<'a>) -> Self {
+        Self { places: Some((columns, needs_value)), ..self }
     }
 
     /// Reports every cell with an error value such as `#N/A`, instead of stopping at the first.
@@ -121,6 +133,7 @@ impl<R: Read> Table<R> {
     ) -> Result<ImportOutcome<T>, ImportErrors<F>> {
         // Only the plan may fill cells, because it reports them.
         let columns: Vec<Column<'_>> = plan.columns.iter().map(|column| Column { down: false, ..*column }).collect();
+        let corrections = self.corrections.clone().unwrap_or_default();
         let mut contents = self.read_contents(&columns, plan.first_summed, plan.rows_max, plan.error_values)?;
         if let Some((index, needs_value)) = plan.filled
             && let Some(column) = columns.get(index)
@@ -130,6 +143,10 @@ impl<R: Read> Table<R> {
             let name = heading.places[index].and_then(|place| heading.names.get(place)).map(String::as_str);
             name.or(column.names.first().copied()).unwrap_or_default().clone_into(&mut contents.omitted.filled_column);
         }
+        if let Some((places, needs_value)) = plan.places {
+            fill_places(&mut contents, places, needs_value);
+        }
+        corrections.log.lock().omitted.clone_from(&contents.omitted);
         let mut rows = Vec::new();
         let value = convert(&contents, &mut rows)?;
         if plan.first_summed < columns.len() {
@@ -140,7 +157,15 @@ impl<R: Read> Table<R> {
         rows.retain(|(line, _)| contents.defects.binary_search_by_key(line, |(line, _)| *line).is_err());
         rows.extend(contents.defects.iter().map(|(line, defect)| (*line, from_defect(*line, *defect))));
         rows.sort_by_key(|(line, _)| *line);
-        let table = contents.omitted.require_confirmation_of(plan.is_important, plan.ignored).err();
+        let confirmed = corrections.list_confirmed(&contents.records.heading.names, &contents.omitted);
+        let is_open = |column: &UnreadColumn| {
+            (plan.is_important)(column) && !confirmed.contains(&(column.number - 1)) && !column.is_among(plan.ignored)
+        };
+        let table = contents.omitted.require_confirmation_of(&is_open, &[]).err();
+        if table.is_some() {
+            let open = contents.omitted.columns.iter().filter(|column| is_open(column));
+            corrections.log.ask(Question::Unclear(open.map(|column| column.number - 1).collect()));
+        }
         if table.is_some() || !rows.is_empty() {
             return Err(ImportErrors { table, rows });
         }
@@ -163,22 +188,50 @@ fn drop_explained_defects<F>(contents: &mut TableContents, first_summed: usize, 
 fn fill_down(contents: &mut TableContents, column: usize, needs_value: RowFilter<'_>) -> Vec<u64> {
     let rows = &mut contents.records.rows;
     let mut subheadings = contents.subheadings.iter().peekable();
-    let repeats = |pair: &[Record]| !pair[0].text(column).is_empty() && pair[0].text(column) == pair[1].text(column);
-    if rows.windows(2).any(repeats) {
-        return Vec::new();
-    }
+    let is_merged = may_be_merged(rows, column);
     let mut above = Cell::default();
     let mut filled = Vec::new();
     for row in rows {
         while let Some((_, text)) = subheadings.next_if(|(line, _)| *line < row.line) {
             above = Cell { text: text.clone(), ..Cell::default() };
         }
-        if !row.text(column).is_empty() {
+        let has_ditto = is_ditto(row.text(column));
+        if !row.text(column).is_empty() && !has_ditto {
             above = row.cells[column].clone();
-        } else if !above.text.is_empty() && needs_value(row) {
+        } else if !above.text.is_empty() && (has_ditto || (is_merged && needs_value(row))) {
             row.cells[column] = above.clone();
             filled.push(row.line);
         }
     }
     filled
+}
+
+/// Returns whether a column may have merged cells. It has none if two consecutive rows spell out the same value.
+fn may_be_merged(rows: &[Record], column: usize) -> bool {
+    let repeats = |pair: &[Record]| !pair[0].text(column).is_empty() && pair[0].text(column) == pair[1].text(column);
+    !rows.windows(2).any(repeats)
+}
+
+/// Implements [`ImportPlan::filling_places`].
+fn fill_places(contents: &mut TableContents, columns: &[usize], needs_value: RowFilter<'_>) {
+    let TableContents { records, omitted, .. } = contents;
+    for (level, &column) in columns.iter().enumerate() {
+        let Some(place) = records.heading.places.get(column).copied().flatten() else { continue };
+        let is_merged = may_be_merged(&records.rows, column);
+        let section = |row: &Record| omitted.subheadings.partition_point(|line| *line < row.line);
+        let mut filled = Vec::new();
+        for index in 1..records.rows.len() {
+            let [above, row] = &mut records.rows[index - 1..=index] else { continue };
+            let continues = section(above) == section(row)
+                && columns[..level].iter().all(|outer| above.text(*outer) == row.text(*outer));
+            let is_covered = is_merged && continues && row.text(column).is_empty() && needs_value(row);
+            if !above.text(column).is_empty() && (is_covered || is_ditto(row.text(column))) {
+                row.cells[column] = above.cells[column].clone();
+                filled.push(row.line);
+            }
+        }
+        if !filled.is_empty() {
+            omitted.filled_places.push((records.heading.names[place].clone(), filled));
+        }
+    }
 }

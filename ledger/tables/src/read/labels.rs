@@ -1,7 +1,7 @@
 //! The words around numbers: `УИК № 5` is a station, `Округ № 5` is not, and `По округу № 5 всего` is a total.
 
 use super::figure::{Marks, NotWhole};
-use super::names::{is_total, same};
+use super::names::{compose_letters, is_total, same};
 
 /// Number signs and ordinal suffixes that may accompany any number, as in `No 5`, `5-й` or `5th`.
 const NEUTRAL: &[&str] =
@@ -123,6 +123,7 @@ pub enum Noun {
 /// Splits a text into lower-case words, dropping digits and punctuation.
 #[must_use]
 pub fn words(text: &str) -> Vec<String> {
+    let text = compose_letters(text);
     text.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }
 

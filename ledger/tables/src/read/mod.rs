@@ -45,6 +45,7 @@
 
 mod appearance;
 mod binary;
+mod corrections;
 mod csv_rows;
 mod dimensions;
 mod encoding;
@@ -62,8 +63,12 @@ mod stream;
 mod table;
 mod totals;
 mod transpose;
+#[doc(hidden)]
+pub mod vocabulary;
 mod workbook;
 
+#[doc(hidden)]
+pub use corrections::{Corrections, Outline, Question, ReadingLog, column_keys, find_named_columns, find_saved_roles};
 pub use csv_rows::{BetterSeparator, COLUMNS_MAX, ROW_BYTES_MAX};
 pub use encoding::Encoding;
 pub use error::{Defect, Measure, TableError};

@@ -2,6 +2,7 @@
 
 use super::labels::words;
 use std::borrow::Cow;
+use unicode_normalization::UnicodeNormalization as _;
 
 /// Returns whether a character is invisible, like a soft hyphen. Exports and web pages leave these in cells, even
 /// inside words.
@@ -20,14 +21,10 @@ pub(super) fn trimmed(text: &str) -> &str {
     text.trim_matches(is_blank)
 }
 
-/// Replaces the decomposed forms of `й` and `ё` (a letter plus a combining mark) with single characters. macOS and some
-/// PDF files use the decomposed forms. No other Kyrgyz or Russian letter has one.
-fn compose_letters(text: &str) -> Cow<'_, str> {
-    const LETTERS: [(&str, &str); 4] = [("и\u{306}", "й"), ("И\u{306}", "Й"), ("е\u{308}", "ё"), ("Е\u{308}", "Ё")];
-    if !text.contains(['\u{306}', '\u{308}']) {
-        return Cow::Borrowed(text);
-    }
-    Cow::Owned(LETTERS.iter().fold(text.to_owned(), |text, (parts, letter)| text.replace(parts, letter)))
+/// Joins each letter with its combining marks, as in `й` or `é`. macOS and some PDF files store them separately.
+pub(super) fn compose_letters(text: &str) -> Cow<'_, str> {
+    let is_plain = |letter: char| letter < '\u{300}' || ('Ѐ'..='ӿ').contains(&letter);
+    if text.chars().all(is_plain) { Cow::Borrowed(text) } else { Cow::Owned(text.nfc().collect()) }
 }
 
 /// Removes invisible characters and collapses whitespace, including line breaks and narrow spaces, to single spaces.

@@ -154,8 +154,13 @@ impl<R: Read> Table<R> {
             Usage { required: places(true), optional: places(false), summed },
         )?;
         screen.search_every_cell();
+        // Without any required column, rows are people, who may be grouped by their stations.
+        let has_column =
+            |title: &str| columns.iter().zip(&heading.places).any(|(one, at)| one.title == title && at.is_some());
+        screen.has_station_subheadings |=
+            columns.iter().all(|column| !column.due) && ["name", "surname", "given-name"].into_iter().any(has_column);
+        let corrections = self.corrections.take().unwrap_or_default();
         let mut rows: Vec<(u64, Vec<Cell>)> = Vec::new();
-        let mut subheadings = Vec::new();
         let mut defects = Vec::new();
         let mut empty = 0;
         let mut marks = vec![Marks::default(); columns.len()];
@@ -170,12 +175,13 @@ impl<R: Read> Table<R> {
                 return Err(TableError::Undecodable { line, encoding: row.encoding().name() });
             }
             match screen.inspect(&row) {
+                _ if corrections.skipped_rows.contains(&line) => {
+                    corrections.log.lock().skipped.push(line);
+                    continue;
+                }
                 Ok(Role::Data) => {}
                 Ok(role) => {
                     empty += u64::from(role == Role::Empty);
-                    if role == Role::Subheading && subheadings.len() < rows_max {
-                        subheadings.push((line, (0..row.width()).map(|place| row.text(place)).collect()));
-                    }
                     continue;
                 }
                 Err(Defect::ErrorValue { column }) if error_values == ErrorValues::Stop => {
@@ -201,8 +207,9 @@ impl<R: Read> Table<R> {
             }
             rows.push((line, cells));
         }
+        let subheadings = std::mem::take(&mut screen.subheadings);
         let (omitted, late_defects) = screen.finish();
-        defects.extend(late_defects);
+        defects.extend(late_defects.into_iter().filter(|(line, _)| !corrections.skipped_rows.contains(line)));
         defects.sort_by_key(|(line, _)| *line);
         if rows.is_empty() {
             let first = defects.first().map(|(line, defect)| TableError::Row { line: *line, defect: *defect });

@@ -122,6 +122,9 @@ pub struct Omissions {
     pub filled_down: Vec<u64>,
     /// The heading of the column in which those cells are.
     pub filled_column: String,
+    /// The same for columns of territories: each heading, with the rows that were filled.
+    #[doc(hidden)]
+    pub filled_places: Vec<(String, Vec<u64>)>,
 }
 
 impl Omissions {
@@ -200,10 +203,14 @@ pub struct Screen {
     numeric: Vec<bool>,
     unread: Vec<UnreadColumnScan>,
     cells_searched_max: u32,
+    /// Whether a station's name alone is a subheading. It is only where rows need more than that, as in a roll.
+    pub(super) has_station_subheadings: bool,
     totals: Totals,
     stated: Vec<StatedTotal>,
     /// The defects of titles and subheadings, each with its line number.
     heading_defects: Vec<(u64, Defect)>,
+    /// The text of each subheading so far, with its line number.
+    pub(super) subheadings: Vec<(u64, String)>,
     omitted: Omissions,
 }
 
@@ -265,6 +272,7 @@ impl Screen {
             Omissions { titles: table.titles.iter().map(|(line, _)| *line).collect(), ..Omissions::default() };
         Ok(Self {
             names,
+            has_station_subheadings: usage.required.len() > 1,
             usage,
             width,
             labelled,
@@ -274,6 +282,7 @@ impl Screen {
             totals: Totals::default(),
             stated: Vec::new(),
             heading_defects,
+            subheadings: Vec::new(),
             omitted,
         })
     }
@@ -305,6 +314,10 @@ impl Screen {
             }
             Role::Subheading => {
                 self.totals.mark();
+                if self.subheadings.len() < LINES_LISTED_MAX {
+                    let text = (0..row.width()).map(|place| row.text(place)).collect::<String>();
+                    self.subheadings.push((row.line, plain(&text).chars().take(200).collect()));
+                }
                 let is_removal = (0..row.width()).any(|place| announces_removal(&row.text(place)));
                 if is_removal && self.heading_defects.len() < LINES_LISTED_MAX {
                     self.heading_defects.push((row.line, Defect::RemovalHeading));
@@ -379,11 +392,11 @@ impl Screen {
         if !self.names.is_empty() && self.names.iter().enumerate().all(repeats) {
             return Role::RepeatedHeading;
         }
-        // A station's name alone is a subheading only where rows need more than that, as in a roll.
-        let is_station = self.usage.required.len() > 1
+        let is_station = self.has_station_subheadings
             && mentions_station(&first)
             && Marks::default().read_as(Noun::Station, &first).is_ok();
-        let stands_alone = (first_place == 0 || !key.is_empty()) && filled.next().is_none();
+        let stands_alone =
+            (first_place == 0 || !key.is_empty() || self.usage.required.is_empty()) && filled.next().is_none();
         let has_long_number = first.chars().filter(char::is_ascii_digit).count() > 8;
         let names_a_group = is_area(&first) || is_station || announces_removal(&first);
         if stands_alone && !has_long_number && names_a_group { Role::Subheading } else { Role::Data }

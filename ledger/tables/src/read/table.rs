@@ -1,6 +1,7 @@
 //! A uniform view of a table in any file format: rows with line numbers, and cells as text.
 
 use super::appearance::SHEET_ROWS_MAX;
+use super::corrections::Corrections;
 use super::csv_rows::{BetterSeparator, CsvRows, FileHead};
 use super::encoding::Encoding;
 use super::error::{Defect, TableError};
@@ -222,6 +223,7 @@ pub struct Table<R> {
     last_row: (u64, bool),
     /// The title rows above the heading, each with its line number.
     pub(super) titles: Vec<(u64, Vec<String>)>,
+    pub(super) corrections: Option<Corrections>,
 }
 
 enum RowSource<R> {
@@ -267,6 +269,7 @@ impl<R: Read> Table<R> {
             line: 0,
             last_row: (0, false),
             titles: Vec::new(),
+            corrections: None,
         })
     }
 

@@ -2,14 +2,12 @@
 
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency};
+use tamga_tables::read::vocabulary::{NUMBERED, SCANNER_POSITION, recognise_heading};
 use tamga_tables::read::{Row, is_one_of, plain, same_heading, words};
 
 /// The number of columns that precede the counts. They hold the batch number and the constituency.
 pub(super) const KEY_COLUMNS: usize = 2;
 
-const CONSTITUENCY: &[&str] = &["округ*", "constituency", "district"];
-const CANDIDATE: &[&str] =
-    &["к", "k", "c", "p", "т", "no", "кандидат*", "талапкер*", "candidate", "позиция", "pos", "position", "count"];
 /// Words used in generic headings such as "votes". A generic heading spans all count columns and does not name a ballot
 /// position.
 const ALL_COUNTS: &[&str] = &["голос*", "добуш*", "votes", "counts", "by", "ballot", "position"];
@@ -47,13 +45,13 @@ enum ColumnLabel {
 impl ColumnLabel {
     fn parse(text: &str) -> Self {
         let words = words(text);
-        let has = |list: &[&str]| words.iter().any(|word| is_one_of(word, list));
+        let meaning = recognise_heading(text);
         let has_only = |list: &[&str]| words.iter().all(|word| is_one_of(word, list));
         match text.trim_matches(|letter: char| !letter.is_ascii_digit()).parse::<usize>() {
             Ok(number) if words.is_empty() => Self::Position(number),
-            Ok(number) if has_only(CANDIDATE) => Self::Candidate(number),
-            _ if has(&["против", "каршы", "against"]) => Self::AgainstAll,
-            _ if has(&["недейств*", "жараксыз*", "invalid"]) => Self::Invalid,
+            Ok(number) if has_only(&[NUMBERED, SCANNER_POSITION].concat()) => Self::Candidate(number),
+            _ if meaning == Some("against-all") => Self::AgainstAll,
+            _ if meaning == Some("invalid") => Self::Invalid,
             Err(_) if has_only(ALL_COUNTS) => Self::None,
             _ => Self::Name(text.to_owned()),
         }
@@ -105,7 +103,9 @@ pub(super) struct CountsHeading {
 impl CountsHeading {
     /// Adds one row of a multi-row header. Each row overrides the rows above it.
     pub(super) fn add_row(&mut self, row: &Row<'_>, definition: &Definition) {
-        let is_constituency = |place| words(&row.text(place)).iter().any(|word| is_one_of(word, CONSTITUENCY));
+        let means_constituency =
+            |word: &String| word == "district" || recognise_heading(word) == Some("other/constituency");
+        let is_constituency = |place| words(&row.text(place)).iter().any(means_constituency);
         if !row.text(1).is_empty() {
             self.constituency_first = is_constituency(0) && !is_constituency(1);
         }

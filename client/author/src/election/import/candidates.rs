@@ -1,10 +1,9 @@
 //! Converts a table of candidates into a definition's constituencies.
 
-use super::{
-    CONSTITUENCY_NAMES, ImportError, ImportTarget, RowFault, RowFaults, import_rows, matches_phrase, number_in,
-};
+use super::{ImportError, ImportTarget, RowFault, RowFaults, import_rows, matches_phrase, number_in};
 use crate::election::lists::has_lost_letters;
 use crate::election::second_round::write::{quoted, title as format_title};
+use crate::table::is_against_all;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -13,7 +12,7 @@ use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
 use tamga_ledger::kinds::Title;
 use tamga_tables::read::{
     Column, ImportPlan, NotWhole, Noun, Omissions, Record, Table, TableContents, UnreadColumn, has_old_font_letters,
-    is_garbled,
+    is_garbled, is_one_of, mentions_removal, vocabulary, words,
 };
 
 const CONSTITUENCY: usize = 0;
@@ -31,109 +30,20 @@ const TITLE: usize = 10;
 /// under rules version 4.
 const REGISTRATION: usize = 11;
 
-/// The accepted headings for each column of a table of candidates, in the order of the column index constants.
-pub const COLUMNS: [Column<'static>; 12] = [
-    Column::due("constituency", CONSTITUENCY_NAMES),
-    Column::optional(
-        "place on the ballot",
-        &[
-            "№ в бюллетене",
-            "Номер в бюллетене",
-            "Место в бюллетене",
-            "Порядковый номер в*бюллетене",
-            "Номер в избирательном бюллетене",
-            "Бюллетендеги орду",
-            "Бюллетендеги номери",
-            "Ballot position",
-            "Position",
-            "Place on the ballot",
-            "№",
-        ],
-    ),
-    Column::optional(
-        "name in Kyrgyz",
-        &[
-            "Аты-жөнү",
-            "Аты-жөнү кыргызча",
-            "Талапкер",
-            "Талапкердин аты-жөнү",
-            "ФИО*кыргыз*",
-            "name_ky",
-            "Name in Kyrgyz",
-        ],
-    ),
-    Column::optional(
-        "name in Russian",
-        &[
-            "ФИО",
-            "Ф.И.О.",
-            "Ф. И. О.",
-            "Фамилия, имя, отчество",
-            "Фамилия имя отчество",
-            "Кандидат",
-            "ФИО кандидата",
-            "ФИО*русск*",
-            "Аты-жөнү орусча",
-            "name_ru",
-            "Name in Russian",
-            "Name",
-            "Candidate",
-        ],
-    ),
-    Column::optional("surname", &["Фамилия", "Фамилиясы", "Surname", "Last name"]),
-    Column::optional("given name", &["Имя", "Аты", "First name", "Given name"]),
-    Column::optional("father's name", &["Отчество", "Атасынын аты", "Patronymic", "Middle name"]),
-    Column::due("sex", &["Пол", "Жынысы", "Sex", "Gender"]),
-    Column::optional(
-        "status",
-        &[
-            "Статус",
-            "Состояние",
-            "Статусу",
-            "Абалы",
-            "Status",
-            "Статус кандидата",
-            "Статус регистрации",
-            "Талапкердин статусу",
-            "Candidate status",
-        ],
-    ),
-    Column::optional(
-        "seats",
-        &[
-            "Мандаты",
-            "Мандатов",
-            "Число мандатов",
-            "Количество мандатов",
-            "Мандаттар",
-            "Мандаттардын саны",
-            "Seats",
-            "Кол-во мандатов",
-            "Number of seats",
-        ],
-    ),
-    Column::optional(
-        "title of the constituency",
-        &[
-            "Название округа",
-            "Наименование округа",
-            "Округдун аталышы",
-            "Title of the constituency",
-            "Constituency name",
-        ],
-    ),
-    Column::optional(
-        "order of registration",
-        &[
-            "Очередность регистрации",
-            "Очерёдность регистрации",
-            "Порядок регистрации",
-            "Каттоо кезеги",
-            "Каттоо тартиби",
-            "Order of registration",
-            "Registration order",
-        ],
-    ),
+/// The columns of a table of candidates, in the order of the column index constants.
+const COLUMNS: [Column<'static>; 12] = [
+    vocabulary::CONSTITUENCY.required(),
+    vocabulary::BALLOT_NUMBER,
+    vocabulary::CANDIDATE_NAME_KY,
+    vocabulary::CANDIDATE_NAME,
+    vocabulary::SURNAME,
+    vocabulary::GIVEN_NAME,
+    vocabulary::PATRONYMIC,
+    vocabulary::SEX.required(),
+    vocabulary::STATUS,
+    vocabulary::SEATS,
+    vocabulary::CONSTITUENCY_NAME,
+    vocabulary::REGISTRATION,
 ];
 
 /// Words that mark a column as important. If an unrecognised column has one in its heading, ignoring the column could
@@ -187,7 +97,7 @@ struct CandidateRow {
     ru: String,
     /// Whether the name was given in only one language and copied to the other.
     one_language: bool,
-    woman: bool,
+    woman: Option<bool>,
     registration: Option<u32>,
     status: Option<&'static str>,
 }
@@ -244,6 +154,9 @@ pub fn read_candidates_for(
     let is_single = target.implies_constituency(&mut table)?;
     let mut columns = COLUMNS;
     columns[CONSTITUENCY].due = !is_single;
+    if target.lacks_sex {
+        columns[SEX] = Column::optional(vocabulary::SEX.title, &[]);
+    }
     let columns = if target.has_rules_4 { &columns[..] } else { &columns[..REGISTRATION] };
     let is_important = |column: &UnreadColumn| column.looks_important(SIGNIFICANT);
     let needs_constituency = |_: &Record| !is_single;
@@ -277,7 +190,7 @@ fn convert_candidates(
         if !constituency.merge_details(stated_seats, row.text(TITLE)) {
             faults.add(row.line, RowFault::Otherwise { constituency: number });
         }
-        if let Some(one) = parse_candidate(row, faults) {
+        if let Some(one) = parse_candidate(row, records.heading.places[SEX].is_some(), faults) {
             constituency.candidates.push(one);
         }
     }
@@ -323,7 +236,7 @@ fn convert_candidates(
     ballots
 }
 
-fn parse_candidate(row: &Record, faults: &mut RowFaults) -> Option<CandidateRow> {
+fn parse_candidate(row: &Record, has_sex: bool, faults: &mut RowFaults) -> Option<CandidateRow> {
     let parts = [SURNAME, GIVEN, FATHER].map(|column| row.text(column)).join(" ");
     let parts = parts.split_whitespace().collect::<Vec<_>>().join(" ");
     let or = |text: &str, other: &str| if text.is_empty() { other.to_owned() } else { text.to_owned() };
@@ -333,14 +246,19 @@ fn parse_candidate(row: &Record, faults: &mut RowFaults) -> Option<CandidateRow>
         faults.add(row.line, RowFault::Nameless);
         return None;
     }
+    let is_standing = parse_status(row.text(STATUS)) == Some(None);
+    if let Some(name) = [&ru, &ky].into_iter().find(|name| is_standing && is_not_a_candidate(name)) {
+        faults.add(row.line, RowFault::NotACandidate { name: name.clone() });
+        return None;
+    }
     if let Some(name) = [&ky, &ru].into_iter().find(|name| has_old_font_letters(name) && !is_garbled(name)) {
         faults.add(row.line, RowFault::OldFont { name: name.clone() });
     }
     let sex = row.text(SEX);
-    let woman = parse_is_woman(sex).unwrap_or_else(|| {
+    let woman = parse_is_woman(sex);
+    if has_sex && woman.is_none() {
         faults.add(row.line, RowFault::Sex { text: sex.to_owned() });
-        false
-    });
+    }
     let status = parse_status(row.text(STATUS)).unwrap_or_else(|| {
         faults.add(row.line, RowFault::Status { text: row.text(STATUS).to_owned() });
         None
@@ -357,6 +275,16 @@ fn parse_candidate(row: &Record, faults: &mut RowFaults) -> Option<CandidateRow>
     }
     let one_language = row.text(NAME_KY).is_empty() != (row.text(NAME_RU).is_empty() && parts.is_empty());
     Some(CandidateRow { line: row.line, place, ky, ru, one_language, woman, registration, status })
+}
+
+/// Returns whether a name is another line of the ballot or a vacancy, or says that the candidate has left.
+fn is_not_a_candidate(name: &str) -> bool {
+    is_against_all(name)
+        || mentions_removal(name)
+        || vocabulary::is_ditto(name)
+        || words(name)
+            .iter()
+            .any(|word| is_one_of(word, &["вакан*", "vacan*", "withdrew", "недейств*", "жараксыз", "invalid"]))
 }
 
 /// Returns whether a cell says "woman" rather than "man", or `None` if it says neither.
@@ -473,9 +401,9 @@ impl ConstituencyRows {
             let status = status.map_or_else(String::new, |status| format!(", status = \"{status}\""));
             let ky = quoted(ky);
             let ru = quoted(ru);
-            let sex = if *woman { "woman" } else { "man" };
+            let sex = woman.map_or("", |is_woman| if is_woman { ", sex = \"woman\"" } else { ", sex = \"man\"" });
             let rest = status + &registration.map_or_else(String::new, |number| format!(", registration = {number}"));
-            let _ = writeln!(file, "  {{ {place}name = {{ ky = {ky}, ru = {ru} }}, sex = \"{sex}\"{rest} }},");
+            let _ = writeln!(file, "  {{ {place}name = {{ ky = {ky}, ru = {ru} }}{sex}{rest} }},");
         }
         *file += "]\n";
     }

@@ -10,7 +10,6 @@
 mod candidates;
 mod folder;
 mod hidden_counts;
-mod official;
 mod omitted;
 mod protocols;
 mod scans;
@@ -20,14 +19,13 @@ mod territories;
 
 pub use candidates::{Ballots, candidates, read_candidates, read_candidates_for};
 #[doc(hidden)]
-pub use candidates::{COLUMNS as CANDIDATE_COLUMNS, parse_is_woman, parse_status};
+pub use candidates::{parse_is_woman, parse_status};
 pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
 #[doc(hidden)]
 pub use hidden_counts::{HiddenCounts, find_missing_ballots, find_other_ballots_line};
 #[doc(hidden)]
-pub use official::OfficialTable;
-#[doc(hidden)]
 pub use omitted::{OmittedView, format_skipped_totals, list_rows};
+pub(crate) use protocols::list_line_headings;
 pub use protocols::{TypedProtocol, TypedProtocols, complete, copies, protocols, read_protocols};
 #[doc(hidden)]
 pub use protocols::{check_complete, protocol_headings, read_confirmed_protocols};
@@ -51,19 +49,6 @@ pub const CONSTITUENCIES_FILE: &str = "constituencies.toml";
 pub const STATIONS_FILE: &str = "stations.toml";
 /// The name of the file that lists the territories.
 pub const TERRITORIES_FILE: &str = "territories.toml";
-
-/// The accepted headings for the column of constituency numbers.
-const CONSTITUENCY_NAMES: &[&str] = &[
-    "№ округа",
-    "Номер округа",
-    "Округ №",
-    "Округ",
-    "Избирательный округ*",
-    "Шайлоо округу*",
-    "Округдун номери",
-    "Constituency",
-    "District",
-];
 
 /// An error from importing a table.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
@@ -343,6 +328,10 @@ pub enum RowFault {
         /// The heading of the other.
         other: String,
     },
+    /// The name is "against all", a placeholder, or has a remark that the candidate has left.
+    #[doc(hidden)]
+    #[error("“{name}” is not just a candidate's name: delete the row, or move the remark to the column “Статус”")]
+    NotACandidate { name: String },
 }
 
 impl Serialize for RowFault {

@@ -9,7 +9,7 @@ const ROWS_LISTED_MAX: usize = 100;
 
 /// The rows and columns that an import skipped. Rows of totals are excluded, because each command reports them in a
 /// JSON field of its own.
-#[derive(Debug, Default, Serialize)]
+#[derive(Debug, Clone, Default, Serialize)]
 pub struct OmittedView {
     titles: Vec<u64>,
     subheadings: Vec<u64>,
@@ -19,6 +19,8 @@ pub struct OmittedView {
     filled_down: Vec<u64>,
     #[serde(skip)]
     filled_column: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    filled_places: Vec<(String, Vec<u64>)>,
 }
 
 impl From<Omissions> for OmittedView {
@@ -30,6 +32,7 @@ impl From<Omissions> for OmittedView {
             repeated_headings: omitted.repeated_headings,
             filled_down: omitted.filled_down,
             filled_column: omitted.filled_column,
+            filled_places: omitted.filled_places,
         }
     }
 }
@@ -59,13 +62,16 @@ impl OmittedView {
             let columns = self.unused_columns.join(", ");
             lines.push(say!(language, "columns that were not read: {columns}", columns));
         }
-        if !self.filled_down.is_empty() {
+        let places = self.filled_places.iter().map(|(column, rows)| (column, rows));
+        for (column, rows) in
+            places.chain([(&self.filled_column, &self.filled_down)]).filter(|(_, rows)| !rows.is_empty())
+        {
             lines.push(say!(
                 language,
                 "rows {rows} have nothing in the column “{column}”, so the value above was used, as for merged cells. \
                  If a cell was left empty by mistake, fill it in and import the table again",
-                rows = list_ranges(&self.filled_down),
-                column = self.filled_column
+                rows = list_ranges(rows),
+                column
             ));
         }
         lines.into_iter().map(|line| line + "\n").collect()

@@ -11,6 +11,7 @@
 
 use super::hidden_counts::{HiddenCounts, JoinedRows};
 use super::{ImportError, RowFault, RowFaults, import_rows, number_in};
+use crate::table::Role;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use tamga_ledger::definition::Definition;
@@ -18,7 +19,7 @@ use tamga_ledger::kinds::{Candidate, Form, FormLine};
 use tamga_ledger::record::UnitId;
 use tamga_tables::read::{
     Column, ImportPlan, Kind, Marks, NotWhole, Noun, Omissions, Record, Table, TableContents, TableError, UnreadColumn,
-    is_date, listed, plain, same_heading,
+    is_date, listed, plain, same_heading, vocabulary,
 };
 use tamga_words::Language;
 
@@ -38,10 +39,6 @@ const ROWS_MAX: usize = 4 * crate::election::lists::STATIONS_MAX;
 const NOTE_HEADINGS: &[&str] =
     &["заметк*", "замечан*", "пометк*", "отметк*", "коммент*", "верси*", "comment*", "version"];
 
-/// The headings of the [`BALLOT`] column in Kyrgyz, Russian and English. A plain "constituency" is not accepted,
-/// because tables use it for the constituency in which a station lies.
-const BALLOT_HEADINGS: [&str; 3] = ["Бюллетендин округу", "Округ бюллетеня", "Ballot constituency"];
-
 /// The kind of table, which decides how many rows a unit may have.
 #[derive(Clone, Copy)]
 struct Layout {
@@ -49,8 +46,6 @@ struct Layout {
     several: bool,
     /// Whether a protocol may have a row for each constituency whose ballots the unit counted.
     allows_hidden: bool,
-    /// Whether a row is skipped if the election shows no counts for its station.
-    skips_unknown: bool,
 }
 
 /// One protocol read from a table.
@@ -110,7 +105,7 @@ pub fn read_protocols(
     form: &Form,
     several: bool,
 ) -> Result<(TypedProtocols, Omissions), ImportError> {
-    let layout = Layout { several, allows_hidden: false, skips_unknown: false };
+    let layout = Layout { several, allows_hidden: false };
     let ((typed, _), omitted) = import_protocols(table, known, form, layout, &|_| false, &[])?;
     Ok((typed, omitted))
 }
@@ -131,23 +126,8 @@ pub fn read_confirmed_protocols(
     ignored: &[String],
 ) -> Result<((TypedProtocols, HiddenCounts), Omissions), ImportError> {
     let is_important = |column: &UnreadColumn| if several { column.mentions_removal } else { may_hold_notes(column) };
-    let layout = Layout { several, allows_hidden: true, skips_unknown: false };
+    let layout = Layout { several, allows_hidden: true };
     import_protocols(table, known, form, layout, &is_important, ignored)
-}
-
-/// Like [`protocols`], but skips the rows of unknown stations, and lists them in [`TypedProtocols::illegible`].
-///
-/// An unread column of figures stops the import, unless `ignored` has its heading or number. Its heading may be
-/// mistyped or name an unknown candidate, and no relation of a form would notice the missing votes.
-pub(super) fn read_known_protocols(
-    table: Table<impl Read>,
-    known: &Definition,
-    form: &Form,
-    ignored: &[String],
-) -> Result<TypedProtocols, ImportError> {
-    let layout = Layout { several: false, allows_hidden: false, skips_unknown: true };
-    let is_important = |column: &UnreadColumn| column.mentions_removal || column.has_figures;
-    import_protocols(table, known, form, layout, &is_important, ignored).map(|((typed, _), _)| typed)
 }
 
 fn may_hold_notes(column: &UnreadColumn) -> bool {
@@ -163,12 +143,14 @@ fn import_protocols(
     ignored: &[String],
 ) -> Result<((TypedProtocols, HiddenCounts), Omissions), ImportError> {
     table.transpose_station_columns()?;
-    let mut names = accepted_headings(known, form);
-    let end = names.len();
+    let mut accepted = accepted_headings(known, form);
+    let end = accepted.len();
     let called = find_candidate_headings(&mut table, known)?;
-    names.extend(called.values().map(|name| vec![name.clone()]));
-    let names: Vec<Vec<&str>> = names.iter().map(|names| names.iter().map(String::as_str).collect()).collect();
-    let columns: Vec<Column<'_>> = (0..).zip(&names).map(|(index, names)| column_spec(index, names)).collect();
+    accepted.extend(called.values().map(|name| (Role::Candidate(name.clone()).to_string(), vec![name.clone()])));
+    let names: Vec<Vec<&str>> = accepted.iter().map(|(_, names)| names.iter().map(String::as_str).collect()).collect();
+    let mut columns: Vec<Column<'_>> =
+        accepted.iter().zip(&names).map(|((role, _), names)| Column::optional(role, names)).collect();
+    columns[STATION].due = true;
     let plan = ImportPlan::new(&columns, ROWS_MAX).summing_from(LINES).confirming(is_important, ignored);
     import_rows(table, &plan, |table, faults| {
         let is_present = |column: usize| table.records.heading.places.get(column).is_some_and(Option::is_some);
@@ -206,10 +188,6 @@ fn convert_protocols(
             continue;
         }
         let (unit, constituency) = match ballot.locate(row, layout, || title(BALLOT)) {
-            Ok((_, 0)) | Err(RowFault::Unit { .. }) if layout.skips_unknown => {
-                typed.illegible.push((row.line, RowFault::Unit { unit: row.text(STATION).to_owned() }));
-                continue;
-            }
             Ok(found) => found,
             Err(fault) => {
                 faults.add(row.line, fault);
@@ -304,10 +282,6 @@ pub fn check_complete(
     faults.into_result(())
 }
 
-fn column_spec<'a>(index: usize, names: &'a [&'a str]) -> Column<'a> {
-    if index == STATION { Column::due("station", names) } else { Column::optional("figure", names) }
-}
-
 /// Parses a row's unit from `12`, `УИК № 12`, `12-участок` or `УИК 12/2`, or from a separate unit column. Dates are
 /// rejected, because spreadsheets convert values such as `12/2` to dates.
 fn parse_unit(row: &Record) -> Result<UnitId, RowFault> {
@@ -364,7 +338,7 @@ fn find_candidate_headings(
     table.peek_rows(|row| {
         for text in (0..row.width()).map(|index| row.text(index)) {
             let name = same_heading(&text);
-            if all.contains(&name) {
+            if all.contains(&name) && !text.contains('%') {
                 called.entry(name).or_insert_with(|| plain(&text));
             }
         }
@@ -484,33 +458,27 @@ fn invalid_line(form: &Form) -> Option<usize> {
     form.lines.iter().position(|line| line.code == *code).map(|index| LINES + index)
 }
 
-/// Returns the accepted headings for each column of a table of protocols. Candidates' names are not included.
-fn accepted_headings(known: &Definition, form: &Form) -> Vec<Vec<String>> {
-    let owned = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
-    let mut all = vec![owned(super::STATION_HEADINGS), owned(&["Пункт", "Бирдик", "Единица", "Unit"])];
-    all.push(owned(&BALLOT_HEADINGS));
-    all.extend(form.lines.iter().map(|line| {
-        let code = &line.code;
-        let title = &line.title;
-        let called = ["L", "Сап ", "Строка ", "Line "].map(|word| format!("{word}{code}"));
-        let titled = Language::ALL.map(|language| line_heading(line, language));
-        called.into_iter().chain(titled).chain([code, &title.ky, &title.ru, &title.en].map(Clone::clone)).collect()
-    }));
-    for place in 1..=longest_ballot(known) {
-        all.push(["Талапкер ", "Кандидат ", "Candidate ", "К"].iter().map(|word| format!("{word}{place}")).collect());
+/// Returns the role and the headings of each column of a table of protocols. Candidates' names are not included.
+fn accepted_headings(known: &Definition, form: &Form) -> Vec<(String, Vec<String>)> {
+    let owned = |column: Column<'_>| {
+        (column.title.to_owned(), column.names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>())
+    };
+    let mut all = Vec::from([vocabulary::STATION, vocabulary::UNIT, vocabulary::BALLOT_CONSTITUENCY].map(owned));
+    all.extend(form.lines.iter().map(|line| (Role::Line(line.code.clone()).to_string(), list_line_headings(line))));
+    for place in 1..=longest_ballot(known) as u32 {
+        let names = ["Талапкер ", "Кандидат ", "Candidate ", "К"].map(|word| format!("{word}{place}"));
+        all.push((Role::Number(place).to_string(), names.to_vec()));
     }
-    all.push(owned(&["Баарына каршы", "Против всех", "Against all"]));
-    all.push(owned(&[
-        "Жараксыз",
-        "Жараксыз бюллетендер",
-        "Недействительные",
-        "Недействительных",
-        "Недействительные бюллетени",
-        "Invalid",
-        "Invalid papers",
-        "Invalid ballots",
-    ]));
+    all.extend([vocabulary::AGAINST_ALL, vocabulary::INVALID].map(owned));
     all
+}
+
+/// Returns the headings that a line of the form may have.
+pub(crate) fn list_line_headings(line: &FormLine) -> Vec<String> {
+    let FormLine { code, title, .. } = line;
+    let called = ["L", "Сап ", "Строка ", "Line "].map(|word| format!("{word}{code}"));
+    let titled = Language::ALL.map(|language| line_heading(line, language));
+    called.into_iter().chain(titled).chain([code, &title.ky, &title.ru, &title.en].map(Clone::clone)).collect()
 }
 
 fn line_heading(line: &FormLine, language: Language) -> String {
@@ -533,7 +501,8 @@ pub fn protocol_headings(
     let mut headings = vec![select("ШУК", "УИК", "Station"), select("Бирдик", "Пункт", "Unit")];
     let has_hidden_counts = candidates.is_none() && known.constituencies().len() > 1;
     if has_hidden_counts {
-        headings.push(select(BALLOT_HEADINGS[0], BALLOT_HEADINGS[1], BALLOT_HEADINGS[2]));
+        let names = vocabulary::BALLOT_CONSTITUENCY.names;
+        headings.push(select(names[0], names[1], names[2]));
     }
     headings.extend(form.lines.iter().map(|line| line_heading(line, language)));
     if let Some(candidates) = candidates {

@@ -1,9 +1,7 @@
 //! Converts a table of stations into a definition's station list.
 
 use super::territories::TerritoryList;
-use super::{
-    CONSTITUENCY_NAMES, ImportError, ImportTarget, RowFault, RowFaults, import_rows, matches_phrase, number_in,
-};
+use super::{ImportError, ImportTarget, RowFault, RowFaults, import_rows, matches_phrase, number_in};
 use crate::election::instant::{offset_minutes, time_of_day};
 use crate::election::lists::STATIONS_MAX;
 use crate::election::second_round::write::quoted;
@@ -12,7 +10,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::Read;
 use tamga_tables::read::{
-    Column, ImportPlan, Noun, Omissions, Record, Table, TableContents, UnreadColumn, has_old_font_letters,
+    Column, ImportPlan, Noun, Omissions, Record, Table, TableContents, UnreadColumn, has_old_font_letters, vocabulary,
 };
 
 const NUMBER: usize = 0;
@@ -30,101 +28,22 @@ const DISTRICT: usize = 10;
 const SCANNER: usize = 11;
 
 /// The accepted headings for the column of station numbers, in any table that has one.
-pub const STATION_HEADINGS: &[&str] = &[
-    "УИК",
-    "№ УИК",
-    "УИК №",
-    "Номер УИК",
-    "№ участка",
-    "Номер участка",
-    "Участок",
-    "ШУК",
-    "ШУК №",
-    "№ ШУК",
-    "Участоктун номери",
-    "Station",
-    "Polling station",
-    "Precinct",
-];
+pub const STATION_HEADINGS: &[&str] = vocabulary::STATION.names;
 
-/// The accepted headings for each column of a table of stations, in the order of the column index constants.
+/// The columns of a table of stations, in the order of the column index constants.
 const COLUMNS: [Column<'static>; 12] = [
-    Column::due("station", STATION_HEADINGS),
-    Column::optional("constituency", CONSTITUENCY_NAMES),
-    Column::optional(
-        "title",
-        &[
-            "Адрес",
-            "Адрес участка",
-            "Название",
-            "Наименование",
-            "Название участка",
-            "Место нахождения*",
-            "Местонахождение*",
-            "Дареги",
-            "Дарек",
-            "Аталышы",
-            "Участоктун аталышы",
-            "Address",
-            "Title",
-            "Title of the station",
-            "Station name",
-        ],
-    ),
-    Column::optional("kind", &["Вид", "Тип", "Вид участка", "Тип участка", "Түрү", "Kind", "Type"]),
-    Column::optional(
-        "opens",
-        &[
-            "Открывается",
-            "Открытие",
-            "Время открытия",
-            "Ачылышы",
-            "Ачылат",
-            "Opens",
-            "Время начала голосования",
-            "Начало голосования",
-            "Opening time",
-        ],
-    ),
-    Column::optional(
-        "closes",
-        &[
-            "Закрывается",
-            "Закрытие",
-            "Время закрытия",
-            "Жабылышы",
-            "Жабылат",
-            "Closes",
-            "Время окончания голосования",
-            "Окончание голосования",
-            "Closing time",
-        ],
-    ),
-    Column::optional("offset from UTC", &["Часовой пояс", "UTC", "Убакыт алкагы", "Time zone", "utc_offset"]),
-    Column::optional(
-        "units",
-        &["Помещений", "Единиц", "Бирдиктер", "Units", "Количество помещений", "Число помещений"],
-    ),
-    Column::optional(
-        "mobile boxes",
-        &[
-            "Переносных ящиков",
-            "Переносные ящики",
-            "Көчмө урналар",
-            "Mobile boxes",
-            "mobile_units",
-            "Количество переносных ящиков",
-            "Число переносных ящиков",
-            "Кол-во переносных ящиков",
-            "Көчмө урналардын саны",
-        ],
-    ),
-    Column::optional("region", &["Область", "Регион", "Облус", "Облусу", "Region"]),
-    Column::optional(
-        "territorial commission",
-        &["ТИК", "Наименование ТИК", "Территориальная*комиссия", "АШК", "Аймактык*комиссия*", "Territorial commission"],
-    ),
-    Column::optional("scanner", &["АСУ", "Наличие АСУ", "Сканер", "АЭУ", "Scanner"]),
+    vocabulary::STATION.required(),
+    vocabulary::CONSTITUENCY,
+    vocabulary::STATION_NAME,
+    vocabulary::STATION_KIND,
+    vocabulary::OPENS,
+    vocabulary::CLOSES,
+    vocabulary::TIME_ZONE,
+    vocabulary::UNITS,
+    vocabulary::MOBILE_BOXES,
+    vocabulary::REGION,
+    vocabulary::DISTRICT,
+    vocabulary::SCANNER,
 ];
 
 /// Words that mark a column as important. If an unrecognised column's heading contains one of these words, ignoring the
@@ -165,6 +84,10 @@ const SIGNIFICANT: &[&str] = &[
     "box*",
     "unit*",
 ];
+
+/// The ways to write "abroad".
+const ABROAD: &[&str] =
+    &["за рубеж*", "за границ*", "зарубеж*", "загран*", "за пределами", "чет өлк*", "чет эл*", "abroad"];
 
 /// The stations imported from a table.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -234,9 +157,11 @@ pub fn read_stations_for(
     let is_important = |column: &UnreadColumn| column.looks_important(SIGNIFICANT);
     // Only ordinary stations have a constituency.
     let needs_constituency = |row: &Record| implied.is_none() && kind_of(row) == Some("ordinary");
+    let is_at_home = |row: &Record| kind_of(row) != Some("abroad");
     let plan = ImportPlan::new(columns, STATIONS_MAX)
         .confirming(&is_important, ignored)
-        .filling_down(CONSTITUENCY, &needs_constituency);
+        .filling_down(CONSTITUENCY, &needs_constituency)
+        .filling_places(&[REGION, DISTRICT], &is_at_home);
     let ((list, territories), omitted) =
         import_rows(table, &plan, |table, faults| Ok(convert_stations(table, implied, target, faults)))?;
     Ok((list, territories, omitted))
@@ -291,6 +216,9 @@ fn write_territory_number(
     faults: &mut RowFaults,
     file: &mut String,
 ) {
+    if [REGION, DISTRICT].iter().any(|column| vocabulary::is_ditto(row.text(*column))) {
+        return faults.add(row.line, RowFault::NoTerritory);
+    }
     let number = if !row.text(outermost).is_empty() {
         territories.find_or_add(row.text(REGION), row.text(DISTRICT))
     } else if kind_of(row) == Some("abroad") && row.text(DISTRICT).is_empty() {
@@ -341,7 +269,7 @@ fn kind_of(row: &Record) -> Option<&'static str> {
     let known: [(&str, &[&str]); 3] = [
         ("ordinary", &["", "обычн*", "кадимки*", "ordinary"]),
         ("remote", &["дистанц*", "аралык*", "remote"]),
-        ("abroad", &["за рубеж*", "за границ*", "зарубеж*", "чет өлк*", "чет эл*", "abroad"]),
+        ("abroad", ABROAD),
     ];
     known.into_iter().find(|(_, words)| matches_phrase(row.text(KIND), words, FILLER)).map(|(name, _)| name)
 }
@@ -382,8 +310,9 @@ fn write_station(number: u32, row: &Record, implied: Option<u32>, faults: &mut R
             (text, None) => faults.add(row.line, RowFault::Time { text: text.to_owned() }),
         }
     }
+    let lies_abroad = [REGION, DISTRICT].iter().any(|column| matches_phrase(row.text(*column), ABROAD, &["*"]));
     match (row.text(OFFSET), normalise_offset(row.text(OFFSET))) {
-        ("", _) if read == Some("abroad") => faults.add(row.line, RowFault::Clock),
+        ("", _) if read == Some("abroad") || lies_abroad => faults.add(row.line, RowFault::Clock),
         ("", _) => {}
         (_, Some(offset)) => {
             let _ = writeln!(file, "utc_offset = \"{offset}\"");

@@ -1,17 +1,19 @@
 //! The facts about a definition that decide how a table is imported into it.
 
+use super::ImportError;
 use super::folder::{DefinitionFiles, known_constituencies};
-use super::{CONSTITUENCY_NAMES, ImportError};
 use std::io::Read;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Title;
-use tamga_tables::read::Table;
+use tamga_tables::read::{Table, vocabulary};
 
 /// The election definition that a table is imported into. `ImportTarget::default()` describes an election with several
 /// constituencies under rules version 3.
 #[derive(Debug, Clone, Default)]
 pub struct ImportTarget {
     pub(super) has_rules_4: bool,
+    /// Whether the ballots state no sex, as for lists and answers.
+    pub(super) lacks_sex: bool,
     pub(super) has_one_constituency: bool,
     /// The territories that the definition already has. An import keeps their translations and their positions on the
     /// results map.
@@ -28,6 +30,7 @@ impl ImportTarget {
         let territories = tables.iter().filter_map(|table| table.get("territory")?.as_array()).flatten();
         Self {
             has_rules_4: version.is_some_and(|version| version >= 4),
+            lacks_sex: tables.iter().find_map(|table| table.get("ballot")?.get("sex")?.as_bool()) == Some(false),
             has_one_constituency: known_constituencies(files).into_keys().eq([1]),
             territories: territories.filter_map(read_territory).collect(),
         }
@@ -36,7 +39,7 @@ impl ImportTarget {
     /// Returns whether every row can be assumed to belong to constituency 1. This is the case if the definition has
     /// only one constituency and the table has no constituency column.
     pub(super) fn implies_constituency(&self, table: &mut Table<impl Read>) -> Result<bool, ImportError> {
-        Ok(self.has_one_constituency && !table.has_heading(CONSTITUENCY_NAMES)?)
+        Ok(self.has_one_constituency && !table.has_column(vocabulary::CONSTITUENCY)?)
     }
 }
 

@@ -1,27 +1,34 @@
 //! Builds the territories from the region and district names in a table of stations.
 
 use crate::election::second_round::write_territory;
+use std::collections::BTreeMap;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Title;
-use tamga_tables::read::same;
+use tamga_tables::read::vocabulary::place_key;
 use tamga_words::Language;
 
 /// The territories found in the table so far, numbered in order of appearance.
 pub(super) struct TerritoryList<'a> {
     known: &'a [Territory],
     list: Vec<Territory>,
+    /// The number of each region and district as the table has spelled them so far.
+    spellings: BTreeMap<[String; 2], u32>,
 }
 
 impl<'a> TerritoryList<'a> {
     /// Creates an empty list of territories. `known` holds the territories that the definition already has. When a
     /// known territory is added to the list, its translations and its position on the results map are preserved.
     pub(super) const fn new(known: &'a [Territory]) -> Self {
-        Self { known, list: Vec::new() }
+        Self { known, list: Vec::new(), spellings: BTreeMap::new() }
     }
 
     /// Returns the territory number of `district`, or of `region` if there is no district. Territories that are not in
     /// the list yet are added. Either name may be empty. A district without a region becomes a region itself.
     pub(super) fn find_or_add(&mut self, region: &str, district: &str) -> u32 {
+        let spelling = [region, district].map(str::to_owned);
+        if let Some(number) = self.spellings.get(&spelling) {
+            return *number;
+        }
         let mut parent = 0;
         let mut known_parent = Some(0);
         for name in [region, district].into_iter().filter(|name| !name.is_empty()) {
@@ -32,6 +39,7 @@ impl<'a> TerritoryList<'a> {
                 None => self.add(parent, name, known),
             };
         }
+        self.spellings.insert(spelling, parent);
         parent
     }
 
@@ -74,9 +82,9 @@ impl<'a> TerritoryList<'a> {
     }
 }
 
-/// Finds a child of `parent` by its name in any language, ignoring case and spacing.
+/// Finds a child of `parent` by its name in any language, ignoring case, spacing and abbreviations.
 fn find<'a>(territories: &'a [Territory], parent: u32, name: &str) -> Option<&'a Territory> {
-    let name = same(name);
-    let has_name = |Title { ky, ru, en }: &Title| [ky, ru, en].into_iter().any(|title| same(title) == name);
+    let name = place_key(name);
+    let has_name = |Title { ky, ru, en }: &Title| [ky, ru, en].into_iter().any(|title| place_key(title) == name);
     territories.iter().find(|territory| territory.parent == parent && has_name(&territory.title))
 }

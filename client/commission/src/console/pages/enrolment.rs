@@ -9,8 +9,8 @@ use super::fields::{Cosigners, read_signers, render_cosigners};
 use super::page::Page;
 use super::{Routes, download};
 use crate::service::{
-    Appointments, Board, EnrolmentError, EnrolmentState, MemberImport, MemberTable, PendingRequest, ServiceClient,
-    Sheet, TableProblem, approve, render_sheets,
+    Appointments, Board, EnrolmentError, EnrolmentState, MemberTable, PendingRequest, ServiceClient, Sheet, approve,
+    render_sheets,
 };
 use axum::extract::Path;
 use axum::response::Response;
@@ -18,17 +18,19 @@ use axum::routing::{get, post};
 use maud::{Markup, html};
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
+use tamga_import_page::{TableField, is_check, render_check_button, render_reading};
 use tamga_ledger::ids::{Digest, KeyId, PublicKey};
 use tamga_ledger::kinds::{Body as _, KeyRegistration, KeyReplacement, Kind};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::enrolment::{EnrolmentRequest, FormCode};
 use tamga_station::pages::kit::{FormData, FormField, error_notice, notice};
-use tamga_tables::read::{Format, TableError};
 use tamga_words::say;
 
 /// The maximum number of enrolment requests that the console displays. Pending requests that are not displayed can
 /// still be approved.
 const REQUESTS_SHOWN: usize = 200;
+
+static TABLE: TableField = TableField::new("table");
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -52,80 +54,72 @@ async fn show(page: Page) -> Response {
 async fn import(page: Page, mut form: FormData) -> Response {
     let language = page.language;
     let Some(service) = service(&page) else { return page.not_found() };
-    let done = match import_table(&page, service, &form).await {
-        Ok(import) => {
-            let done = say!(
-                language,
-                "The table is imported. Stations: {stations}. Members: {members}.",
-                stations = import.table.stations(),
-                members = import.table.members()
-            );
-            html! { (notice(&done)) (render_remarks(&import.describe(language))) }
-        }
-        Err(errors) => {
-            form.reject("table", errors.first().cloned().unwrap_or_default());
-            html! { @if errors.len() > 1 { (render_remarks(&errors)) } }
-        }
-    };
+    let done = import_table(&page, service, &mut form).await.unwrap_or_else(|error| {
+        form.reject("table", language.translate_error(&error));
+        Markup::default()
+    });
     respond(page, form, Some(done)).await
 }
 
-/// Checks the uploaded table of members and sends it to the service. Returns every error, translated.
-async fn import_table(page: &Page, service: &ServiceClient, form: &FormData) -> Result<MemberImport, Vec<String>> {
-    let language = page.language;
-    let unsent = |error: EnrolmentError| vec![language.translate_error(&error)];
-    let current = service.appointments().await.map_err(unsent)?;
-    let form = form.clone();
-    let import = page.clone().blocking(move |page| read_table(page, &form, current.as_ref())).await?;
-    service.import_members(&import.table).await.map_err(unsent)?;
-    Ok(import)
+/// Checks the uploaded table of members, and sends it to the service. Returns the report.
+async fn import_table(page: &Page, service: &ServiceClient, form: &mut FormData) -> Result<Markup, EnrolmentError> {
+    let current = service.appointments().await?;
+    let mut sent = std::mem::take(form);
+    let ((table, report), sent) =
+        page.clone().blocking(move |page| (read_table(page, &mut sent, current.as_ref()), sent)).await;
+    *form = sent;
+    let Some(table) = table else { return Ok(report) };
+    service.import_members(&table).await?;
+    let done = say!(
+        page.language,
+        "The table is imported. Stations: {stations}. Members: {members}.",
+        stations = table.stations(),
+        members = table.members()
+    );
+    Ok(html! { (notice(&done)) (report) })
 }
 
-/// Reads the table of members from the form of [`render_import`]. Returns every error, translated.
+/// Reads the table of members from the form of [`render_import`]. Returns the members, unless the table has errors or
+/// was only to be checked, and the report to show.
 pub(super) fn read_table(
     page: &Page,
-    form: &FormData,
+    form: &mut FormData,
     current: Option<&Appointments>,
-) -> Result<MemberImport, Vec<String>> {
+) -> (Option<MemberTable>, Markup) {
     let language = page.language;
-    let sheet = Some(form.text("sheet").to_owned()).filter(|name| !name.is_empty());
-    let format = Format { sheet, ..Format::default() };
-    let ignored: Vec<String> = form.text("ignored").lines().map(|line| line.trim().to_owned()).collect();
-    let import = MemberTable::import(form.file("table").unwrap_or_default(), &format, &ignored, current);
-    let describe = |problem: &TableProblem| match problem {
-        // These two errors name options of the command line, which are fields here.
-        TableProblem::Table(TableError::Sheets { names }) => {
-            say!(language, "The workbook has several sheets ({names}). Enter the name of one below.", names)
+    let disk = &*page.console.plan.disk;
+    let saved = page.console.plan.folder.join("members-columns.toml");
+    let Some(input) = TABLE.read(form, disk, &saved, language) else { return (None, Markup::default()) };
+    match MemberTable::import(&input, current) {
+        Ok(import) if is_check(form) => (None, render_remarks(&import.describe_warnings(language))),
+        Ok(import) => {
+            let warnings = render_remarks(&import.describe_warnings(language));
+            let report = html! { (warnings) (render_reading(&input.reading(), language)) };
+            (TABLE.finish(form, &input, disk, &saved, language).map(|()| import.table), report)
         }
-        TableProblem::Table(TableError::Unconfirmed { columns }) => say!(
-            language,
-            "These columns were not read, but could change who is a member: {columns}. Check them, and then enter \
-             them below.",
-            columns
-        ),
-        other => language.translate_error(other),
-    };
-    import.map_err(|problems| problems.iter().map(describe).collect())
+        Err(problems) => {
+            let mut errors = problems.iter().map(|problem| language.translate_error(problem));
+            TABLE.reject(form, &input, &errors.next().unwrap_or_default(), language);
+            (None, render_remarks(&errors.collect::<Vec<_>>()))
+        }
+    }
 }
 
 /// Renders the form that uploads a table of members to `path`.
 pub(super) fn render_import(page: &Page, form: &FormData, path: &str) -> Markup {
     let language = page.language;
     let hint = language.say("A spreadsheet with the columns station, name, role and phone.");
+    let file = FormField::file("table", language.say("Table of appointed members")).hint(hint).state(form);
     html! {
         form method="post" action=(page.url(path)) enctype="multipart/form-data" {
-            (FormField::file("table", language.say("Table of appointed members")).hint(hint).state(form))
-            details open[form.error("table").is_some()] {
-                summary { (language.say("Sheet and unread columns")) }
-                (FormField::text("sheet", language.say("Sheet of the workbook")).state(form))
-                (FormField::textarea("ignored", language.say("Columns to ignore, one per line")).state(form))
-            }
+            (TABLE.render(file, form, language))
             button id="import" { (language.say("Import")) }
+            (render_check_button(language))
         }
     }
 }
 
-pub(super) fn render_remarks(remarks: &[String]) -> Markup {
+fn render_remarks(remarks: &[String]) -> Markup {
     html! { @if !remarks.is_empty() { ul id="remarks" { @for remark in remarks { li { (remark) } } } } }
 }
 

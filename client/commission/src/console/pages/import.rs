@@ -12,6 +12,7 @@ use maud::{Markup, html};
 use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_device::DeviceClient;
+use tamga_import_page::{TableField, render_reading};
 use tamga_keys::Key;
 use tamga_labels::correction_reason;
 use tamga_ledger::kinds::Basis;
@@ -22,11 +23,14 @@ use tamga_words::{Language, say};
 use tamga_workflows::WorkflowError;
 use tamga_workflows::filing::{DraftChecker, FilingSession, LedgerAccess};
 use tamga_workflows::import::{ImportReport, ImportRequest, plan_import};
-use tamga_workflows::table::{Mapping, TableInput};
+use tamga_workflows::table::{MAPPING_FILE, Mapping, TableInput};
 use tokio::runtime::Handle;
 
 /// The codes of the reasons that a correction can have.
 const REASONS: [u32; 6] = [1, 2, 3, 4, 5, 7];
+
+static TABLE: TableField = TableField::new("table");
+static MAPPING: TableField = TableField::new("mapping");
 
 /// The console's latest import.
 #[derive(Default)]
@@ -56,8 +60,12 @@ async fn show(page: Page) -> Response {
 
 async fn review(page: Page, mut form: FormData) -> Response {
     let work = move |page: &Page| {
-        let Some(basis) = read_basis(&mut form, page.language) else { return render_form(page, &form) };
-        match read_request(page, &form, basis) {
+        let saved = session_folder(page).join(MAPPING_FILE);
+        let table = TABLE.read(&mut form, &*page.console.plan.disk, &saved, page.language);
+        let Some((table, basis)) = table.zip(read_basis(&mut form, page.language)) else {
+            return render_form(page, &form);
+        };
+        match read_request(table, &mut form, basis) {
             Ok(request) => render_review(page, request, form),
             Err(error) => reject(page, form, page.language.translate_error(&error)),
         }
@@ -71,41 +79,29 @@ fn reject(page: &Page, mut form: FormData, error: impl Into<String>) -> Response
 }
 
 fn read_basis(form: &mut FormData, language: Language) -> Option<Basis> {
-    if form.file("table").is_none() {
-        form.reject("table", language.say("Choose a file."));
-    }
     let choices = [("scanner".to_owned(), Basis::Machine), ("hand".to_owned(), Basis::Hand)];
     super::fields::read_choice(form, "count", choices, language).filter(|_| !form.has_errors())
 }
 
-fn read_request(page: &Page, form: &FormData, basis: Basis) -> Result<ImportRequest, WorkflowError> {
-    let list =
-        |name: &str, separator: char| form.text(name).split(separator).map(str::trim).filter(|item| !item.is_empty());
-    let mut mapping = match form.file("mapping") {
-        Some(bytes) => Mapping::from_bytes(bytes)?,
-        None => Mapping::from_folder(&*page.console.plan.disk, &session_folder(page))?,
-    };
-    mapping.empty_is_zero |= form.has("empty-is-zero");
-    mapping.no_invalid |= form.has("no-invalid");
-    let table = TableInput {
-        bytes: form.file("table").unwrap_or_default().to_vec(),
-        sheet: list("sheet", '\n').next().map(str::to_owned),
-        columns: list("columns", '\n').map(str::parse).collect::<Result<_, _>>()?,
-        skipped_rows: Vec::new(),
-        mapping,
-    };
+fn read_request(mut table: TableInput, form: &mut FormData, basis: Basis) -> Result<ImportRequest, WorkflowError> {
+    if let Some(file) = MAPPING.read_file(form) {
+        table.mapping = Mapping::from_bytes(&file.bytes)?;
+    }
+    table.mapping.empty_is_zero |= form.has("empty-is-zero");
+    table.mapping.no_invalid |= form.has("no-invalid");
+    let recounted = form.text("recounted").split(',').map(str::trim).filter(|item| !item.is_empty());
     Ok(ImportRequest {
         table,
         basis,
         is_remote: form.has("remote"),
         reason: form.text("reason").parse().ok().filter(|code| REASONS.contains(code)),
         confirms_zeros: form.has("confirm-zeros"),
-        recounted: list("recounted", ',').map(str::to_owned).collect(),
+        recounted: recounted.map(str::to_owned).collect(),
     })
 }
 
 /// Shows what a table would file, and keeps it for the signature.
-fn render_review(page: &Page, request: ImportRequest, form: FormData) -> Response {
+fn render_review(page: &Page, request: ImportRequest, mut form: FormData) -> Response {
     let language = page.language;
     let entropy = &page.console.plan.entropy;
     let Some(author) = page.console.local_keys().author(page.state()) else {
@@ -114,7 +110,10 @@ fn render_review(page: &Page, request: ImportRequest, form: FormData) -> Respons
     let checker = DraftChecker::new(page.state(), author, page.now_ms, Arc::clone(entropy));
     let report = match checker.and_then(|checker| plan_import(&request, &checker)) {
         Ok(plan) => plan.report,
-        Err(error) => return reject(page, form, language.translate_error(&error)),
+        Err(error) => {
+            TABLE.reject(&mut form, &request.table, &language.translate_error(&error), language);
+            return render_form(page, &form);
+        }
     };
     let token = hex::encode(random_bytes::<16>(&**entropy));
     let waiting = page
@@ -139,6 +138,9 @@ fn render_review(page: &Page, request: ImportRequest, form: FormData) -> Respons
                 (FormField::password("passphrase", language.say("Passphrase")).state(&form))
                 button #publish { (language.say("Sign and publish")) }
             }
+        }
+        @if form.has("count") {
+            details #correct { summary { (language.say("Correct the columns")) } (render_upload(page, &form)) }
         }
         p { a href=(page.url("/import")) { (language.say("Choose another file")) } }
     };
@@ -204,17 +206,12 @@ const fn name_basis(basis: Basis, language: Language) -> &'static str {
 }
 
 fn render_report(report: &ImportReport, language: Language) -> Markup {
-    let lines = [report.describe_rows(language), report.reading.describe_notices(language)].concat();
+    let lines = report.describe_rows(language);
     let summary = report.summarise(language);
     html! {
         @if report.is_complete() { (notice(&summary)) } @else { (error_notice(&summary)) }
         ul { @for line in lines { li { (line) } } }
-        table {
-            caption { (language.say("The columns were read as follows:")) }
-            @for (role, headings) in report.reading.describe_columns(language) {
-                tr { th scope="row" { (role) } td { (headings) } }
-            }
-        }
+        (render_reading(&report.reading, language))
     }
 }
 
@@ -234,16 +231,24 @@ fn render_form(page: &Page, form: &FormData) -> Response {
     }
     let language = page.language;
     let status = render_status(&page.console.import.lock(), language);
-    let counts = [("scanner", Basis::Machine), ("hand", Basis::Hand)];
-    let counts = counts.map(|(value, basis)| (value.to_owned(), name_basis(basis, language).to_owned()));
-    let mut reasons = vec![("0".to_owned(), language.say("none: only list the changed rows").to_owned())];
-    reasons.extend(REASONS.map(|code| (code.to_string(), correction_reason(code, language).to_owned())));
     let main = html! {
         (form.render_errors(language))
         div #import data-live=(page.url("/import")) { (status) }
         p { (language.say("Upload the whole export as often as you like. Only new and changed rows are filed.")) }
+        (render_upload(page, form))
+    };
+    page.render("/import", language.say("Publish protocols"), &main)
+}
+
+fn render_upload(page: &Page, form: &FormData) -> Markup {
+    let language = page.language;
+    let counts = [("scanner", Basis::Machine), ("hand", Basis::Hand)];
+    let counts = counts.map(|(value, basis)| (value.to_owned(), name_basis(basis, language).to_owned()));
+    let mut reasons = vec![("0".to_owned(), language.say("none: only list the changed rows").to_owned())];
+    reasons.extend(REASONS.map(|code| (code.to_string(), correction_reason(code, language).to_owned())));
+    html! {
         form method="post" action=(page.url("/import")) enctype="multipart/form-data" {
-            (FormField::file("table", language.say("Table of results")).state(form))
+            (TABLE.render(FormField::file("table", language.say("Table of results")).state(form), form, language))
             (FormField::radios("count", language.say("The table holds"), counts.to_vec()).state(form))
             @if page.definition().has_remote_votes() {
                 (FormField::checkbox("remote", language.say("Each row is a constituency's remote total")).state(form))
@@ -255,22 +260,19 @@ fn render_form(page: &Page, form: &FormData) -> Response {
             }
             button #review { (language.say("Review before signing")) }
         }
-    };
-    page.render("/import", language.say("Publish protocols"), &main)
+    }
 }
 
 /// Renders the rarely needed fields. Each shows the name of its option, because the messages use that name.
 fn render_options(form: &FormData, language: Language) -> Markup {
-    let columns = language.say("Columns, one on each line, such as invalid=Spoiled or ignore=Phone");
+    let mapping = FormField::file("mapping", language.say("The election's columns.toml")).state(form);
     let flags = [
         ("confirm-zeros", language.say("A row of zeros means that nobody voted")),
         ("empty-is-zero", language.say("An empty cell means zero")),
         ("no-invalid", language.say("The table has no invalid ballots")),
     ];
     html! {
-        (FormField::file("mapping", language.say("The election's columns.toml")).hint("--mapping").state(form))
-        (FormField::textarea("columns", columns).hint("--column, --ignore-column").state(form))
-        (FormField::text("sheet", language.say("Sheet of the workbook")).hint("--sheet").state(form))
+        (MAPPING.render_file(mapping, form, language))
         (FormField::text("recounted", language.say("Stations whose ordered recount changed nothing")).state(form))
         @for (name, label) in flags { (FormField::checkbox(name, &format!("{label} (--{name})")).state(form)) }
     }

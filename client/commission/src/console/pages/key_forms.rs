@@ -209,27 +209,22 @@ pub(super) fn read_checks(page: &Page, evidence: &Evidence<'_>, sent: &mut FormD
 }
 
 async fn show_appointments(page: Page) -> Response {
-    page.blocking(|page| render_appointments(page, &FormData::default(), &[])).await
+    page.blocking(|page| render_appointments(page, &FormData::default(), &Markup::default())).await
 }
 
 async fn submit_appointments(page: Page, mut form: FormData) -> Response {
     let import = move |page: &Page| {
         let language = page.language;
-        let remarks = enrolment::read_table(page, &form, None).and_then(|import| {
-            let remarks = import.describe(language);
-            import_appointments(&page.console, import.table).map_err(|error| vec![language.translate_error(&error)])?;
-            Ok(remarks)
-        });
-        let remarks = remarks.unwrap_or_else(|errors| {
-            form.reject("table", errors.first().cloned().unwrap_or_default());
-            errors.into_iter().skip(1).collect()
-        });
-        render_appointments(page, &form, &remarks)
+        let (table, report) = enrolment::read_table(page, &mut form, None);
+        if let Some(Err(error)) = table.map(|table| import_appointments(&page.console, table)) {
+            form.reject("table", language.translate_error(&error));
+        }
+        render_appointments(page, &form, &report)
     };
     page.blocking(import).await
 }
 
-fn render_appointments(page: &Page, form: &FormData, remarks: &[String]) -> Response {
+fn render_appointments(page: &Page, form: &FormData, report: &Markup) -> Response {
     let language = page.language;
     let main = html! {
         (form.render_errors(language))
@@ -251,7 +246,7 @@ fn render_appointments(page: &Page, form: &FormData, remarks: &[String]) -> Resp
                 ))
             }
         }
-        (enrolment::render_remarks(remarks))
+        (report)
         (enrolment::render_import(page, form, APPOINTMENTS_PATH))
         p { a href=(page.url("/queue")) { (language.say("To sign")) } }
     };

@@ -1,9 +1,9 @@
 //! Groups the rows of a table of members by station, and compares them with each other and with earlier imports.
 
 use super::cells::MemberRow;
-use super::names::{is_unusual, name_key, short_name_key};
 use super::{Appointee, Appointments, MemberWarning, TableProblem};
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_author::table::people::{is_unusual, name_key, short_name_key};
 use tamga_station::enrolment::{MEMBERS_MAX, Role};
 
 /// The number of digits in a Kyrgyz phone number, without the country code or the leading zero.

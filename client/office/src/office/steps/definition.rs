@@ -6,9 +6,10 @@ use super::round::{Round, clear, read, read_text, render_output};
 use super::{Card, Status, Step};
 use maud::{Markup, html};
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use tamga_author::author::iso_date;
 use tamga_author::election::{ElectionPlan, shipped_election};
+use tamga_import_page::{TableField, is_check, render_check_button};
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_station::enrolment::HexBytes;
@@ -16,12 +17,19 @@ use tamga_web::{FormData, FormField};
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::definition::{MAIN_FILE, read_plan_file};
 use tamga_workflows::support::error::{CliResult, Failure, invalid_file, library_error, read_error};
+use tamga_workflows::support::table_file::TableFile;
+use tamga_workflows::table::TableInput;
 use tamga_workflows::tasks::DecreeFile;
 
 pub(super) static DEFINE: Step =
     Step { id: "define", title: |language| language.say("Define the election"), show, take };
 pub(super) static SUBMIT: Step =
     Step { id: "submit", title: |language| language.say("Submit the definition"), show: show_submission, take: submit };
+
+static CANDIDATES: TableField = TableField::new("candidates");
+static STATIONS: TableField = TableField::new("stations");
+static DECREE: TableField = TableField::new("decree");
+static PROTOCOL_FORM: TableField = TableField::new("form");
 
 /// The built-in definition whose rules and legal choices the form starts with.
 const TEMPLATE: &str = "kg-2027-president-v5";
@@ -54,6 +62,7 @@ fn show(round: &Round<'_>, form: &FormData) -> Card {
     }
     let text = |name, label| round.field(DEFINE.id, FormField::text, name, label, form);
     let hours = if round.number == 1 { ["08:00", "20:00"] } else { ["", ""] };
+    let decree = round.field(DEFINE.id, FormField::file, "decree", language.say("Act that calls the election"), form);
     let fields = html! {
         @if round.number == 1 { (render_contest(round, form)) } @else {
             p {
@@ -68,12 +77,13 @@ fn show(round: &Round<'_>, form: &FormData) -> Card {
             (text("closes", language.say("Closing time")).value(hours[1]))
         }
         div.fields {
-            (round.field(DEFINE.id, FormField::file, "decree", language.say("Act that calls the election"), form))
+            (DECREE.render_file(decree, form, language))
             (text("number", language.say("Act's number")))
             (round.field(DEFINE.id, FormField::date, "date", language.say("Date"), form))
         }
         @if round.number == 1 { (render_advanced(round, form)) }
         button { (language.say("Check and send to the organisations")) }
+        @if round.number == 1 { (render_check_button(language)) }
     };
     match round.own(Item::Definition).is_file() {
         true => Card { fields: Some(fields), ..Card::done(summary) },
@@ -92,11 +102,9 @@ fn render_contest(round: &Round<'_>, form: &FormData) -> Markup {
         }
         (field(FormField::text, "origin", language.say("The ledger's name"))
             .hint(language.say("A name under your own domain, such as president-2027.example.org.")))
-        div.fields {
-            (field(FormField::file, "candidates", language.say("Table of candidates")))
-            (field(FormField::file, "stations", language.say("Table of stations")))
-            (field(FormField::number, "seats", language.say("Seats in a station's commission")))
-        }
+        (CANDIDATES.render(field(FormField::file, "candidates", language.say("Table of candidates")), form, language))
+        (STATIONS.render(field(FormField::file, "stations", language.say("Table of stations")), form, language))
+        (field(FormField::number, "seats", language.say("Seats in a station's commission")))
     }
 }
 
@@ -109,7 +117,7 @@ fn render_advanced(round: &Round<'_>, form: &FormData) -> Markup {
         }
         details {
             summary { (language.say("Protocol form, rules and legal choices")) }
-            (field(FormField::file, "form", language.say("Protocol form")))
+            (PROTOCOL_FORM.render_file(field(FormField::file, "form", language.say("Protocol form")), form, language))
             (field(FormField::textarea, "rules", language.say("Rules and legal choices")).value(split_template().0))
             (field(FormField::text, "prepared", language.say("Or the folder of a complete definition on this machine")))
         }
@@ -121,7 +129,7 @@ fn take(round: &Round<'_>, form: &mut FormData) -> CliResult {
     clear(&folder)?;
     match form.text("prepared") {
         _ if round.number == 2 => define_second_round(round, form, &folder)?,
-        "" => define_first_round(round, form, &folder)?,
+        prepared if prepared.is_empty() || is_check(form) => define_first_round(round, form, &folder)?,
         prepared => unpack(&pack(prepared.as_ref())?, &folder)?,
     }
     if form.has_errors() {
@@ -170,17 +178,25 @@ fn read_minutes(round: &Round<'_>, form: &mut FormData, name: &str) -> Option<us
 }
 
 fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> CliResult {
-    require(round, form, &["ky", "ru", "en", "origin", "number", "rules"], &["decree", "candidates", "stations"]);
+    require(round, form, &["ky", "ru", "en", "origin", "number", "rules"], &[]);
+    let language = round.language;
+    let candidates = CANDIDATES.read(form, &OsDisk, &locate_columns(round, "candidates"), language);
+    let stations = STATIONS.read(form, &OsDisk, &locate_columns(round, "stations"), language);
+    let protocol_form = PROTOCOL_FORM.read_file(form);
+    let act = DECREE.read_file(form).unwrap_or_default().bytes;
+    if act.is_empty() {
+        form.reject("decree", language.say("Choose a file."));
+    }
     let seats = form.number("seats", round.language);
     let hours = read_minutes(round, form, "opens").zip(read_minutes(round, form, "closes"));
     let Some((seats, (opens, closes))) = seats.zip(hours).filter(|_| !form.has_errors()) else { return Ok(()) };
-    let file = |name| form.file(name).unwrap_or_default();
+    let Some((candidates, stations)) = candidates.zip(stations) else { return Ok(()) };
     for (name, bytes) in template_files() {
         write(&folder.join(name), bytes)?;
     }
-    let decree = name_decree(file("decree"));
-    write(&folder.join(decree), file("decree"))?;
-    let protocol_form = form.file("form").map(|bytes| write(&folder.join(FORM_FILE), bytes)).transpose()?;
+    let decree = name_decree(&act);
+    write(&folder.join(decree), act)?;
+    let protocol_form = protocol_form.map(|file| write(&folder.join(FORM_FILE), file.bytes)).transpose()?;
     let quote = |text: &str| toml::Value::from(text).to_string();
     let time = |minutes: usize| quote(&format!("{:02}:{:02}", minutes / 60, minutes % 60));
     let announcements: Vec<String> =
@@ -212,16 +228,47 @@ fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> 
     lines.extend(form.text("rules").lines().map(with_seats).chain([String::new(), split_template().1.to_owned()]));
     let main = folder.join(MAIN_FILE);
     write(&main, lines.join("\n"))?;
-    for name in ["candidates", "stations"] {
-        write(&round.path(name), file(name))?;
+    import_tables(round, form, &main, [candidates, stations])?;
+    if form.has_errors() {
+        return Ok(());
     }
-    let ((), report) =
-        round.run(form, |tasks| tasks.import_lists(folder, round.path("candidates"), round.path("stations")))?;
-    // The report names the columns that were not read.
-    lock(&round.remarks).notices.push(report);
     let ends = BishkekTime::new(read_plan(folder)?.definition().last_closing_ms());
     let embargo = format!("embargo = {}T{}+06:00", ends.date(), ends.hour_minute_second());
     write(&main, read_text(&main).replacen(&provisional, &embargo, 1))
+}
+
+/// Returns the file that keeps a table's corrected columns. It lies outside the definition, which gets published.
+fn locate_columns(round: &Round<'_>, table: &str) -> PathBuf {
+    round.office.folder.join([table, "columns.toml"].join("-"))
+}
+
+/// Imports the candidates and the stations. Rejects the form if a table raises a question, or was only to be checked.
+fn import_tables(round: &Round<'_>, form: &mut FormData, main: &Path, inputs: [TableInput; 2]) -> CliResult {
+    let language = round.language;
+    let tables = [
+        (&CANDIDATES, "candidates", language.say("Table of candidates"), &inputs[0]),
+        (&STATIONS, "stations", language.say("Table of stations"), &inputs[1]),
+    ];
+    let files = tables.map(|(_, _, label, input)| TableFile::from_upload(label, input.clone()));
+    let imported = round.run(form, |tasks| tasks.import_lists(main, files));
+    if imported.is_err() || is_check(form) {
+        // The fields show the columns.
+        lock(&round.remarks).notices.clear();
+    }
+    if let Some((field, .., input)) = tables.iter().find(|(.., input)| input.question().is_some()) {
+        field.reject(form, input, "", language);
+        return Ok(());
+    }
+    let ((), report) = imported?;
+    if is_check(form) {
+        form.reject("", language.say("Nothing was sent yet. Check the columns below."));
+        return Ok(());
+    }
+    lock(&round.remarks).notices.push(report);
+    for (field, name, _, input) in tables {
+        field.finish(form, input, &OsDisk, &locate_columns(round, name), language);
+    }
+    Ok(())
 }
 
 fn define_second_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> CliResult {

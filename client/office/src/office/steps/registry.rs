@@ -11,10 +11,11 @@ use super::server::show_service;
 use super::{Card, Step};
 use maud::{Markup, html};
 use std::path::PathBuf;
+use tamga_import_page::{TableField, name_fields};
 use tamga_keys::{Passphrases, Purpose, read_key};
 use tamga_platform::disk::OsDisk;
 use tamga_web::{FormData, FormField};
-use tamga_workflows::support::error::{CliResult, library_error};
+use tamga_workflows::support::error::{CliResult, describe_failure, library_error};
 use tamga_workflows::support::programs::Readiness;
 use tamga_workflows::tasks::RollImport;
 
@@ -24,6 +25,9 @@ pub(super) static SUBMIT: Step =
     Step { id: "roll", title: |language| language.say("Submit the voter roll"), show: show_submission, take: submit };
 pub(super) static SERVE: Step =
     Step { id: "serve", title: |language| language.say("Start the registry service"), show: show_start, take: serve };
+
+/// The table is too large to keep in memory, so only this field's options are used.
+static TABLE: TableField = TableField::new("table");
 
 const ROLL_FILE: &str = "roll.tamga";
 /// The import's report. It exists only while the roll matches the table.
@@ -83,6 +87,10 @@ fn show_import(round: &Round<'_>, form: &FormData) -> Card {
             (field(FormField::text, "pin", language.say("Heading of the personal numbers")).value(pin))
             (field(FormField::text, "station", language.say("Heading of the stations")).value(station))
         }
+        details open[form.error("table").is_some()] {
+            summary { (language.say("Sheet and unread columns")) }
+            (TABLE.render_options(&format!("import-{}-", round.number), form, language))
+        }
         (round.render_passphrase(IMPORT.id, form))
         p.hint {
             (language.say(
@@ -121,7 +129,11 @@ fn import(round: &Round<'_>, form: &mut FormData) -> CliResult {
     round
         .of_commission(Item::Definition)
         .map_or(Ok(()), |packed| unpack(&read(&packed.path)?, &round.path("election")))?;
+    let sheet = TABLE.find_sheet(form).or_else(|| find_sheet(round).filter(|_| form.file("table").is_none()));
+    write(&locate_table(round).with_extension("sheet"), sheet.as_deref().unwrap_or_default())?;
     let import = RollImport {
+        sheet,
+        ignored_columns: TABLE.list_ignored(form),
         table: locate_table(round),
         pin_column: &pin,
         station_column: &station,
@@ -130,8 +142,21 @@ fn import(round: &Round<'_>, form: &mut FormData) -> CliResult {
         second_passphrase: Some(form.get("second").unwrap_or_default()),
         out: round.path(ROLL_FILE),
     };
-    let ((), report) = round.run(form, |tasks| tasks.import_roll(import))?;
-    write(&round.path(REPORT_FILE), report)
+    let failure = match round.run(form, |tasks| tasks.import_roll(import)) {
+        Ok(((), report)) => return write(&round.path(REPORT_FILE), report),
+        Err(failure) => failure,
+    };
+    let text = describe_failure(&failure, language);
+    let Some((_, cause)) = text.split_once(&format!("{}: ", locate_table(round).display())) else {
+        return Err(failure);
+    };
+    form.reject("table", name_fields(cause, language));
+    Ok(())
+}
+
+/// Returns the sheet from which the table of voters was last imported.
+fn find_sheet(round: &Round<'_>) -> Option<String> {
+    Some(read_text(&locate_table(round).with_extension("sheet"))).filter(|name| !name.is_empty())
 }
 
 fn show_submission(round: &Round<'_>, form: &FormData) -> Card {
@@ -201,6 +226,7 @@ fn serve(round: &Round<'_>, form: &mut FormData) -> CliResult {
             .option("commission-key", round.path("second.tag"))
             .passphrase(passphrase(form))
             .passphrase(form.get("second").unwrap_or_default());
+        let program = find_sheet(round).into_iter().fold(program, |program, sheet| program.option("sheet", sheet));
         round.service(instance.name).start(program, Readiness::Announces, String::new())?;
     }
     list_addresses(round).map_or(Ok(()), |addresses| round.publish(Item::RegistryAddress, addresses))

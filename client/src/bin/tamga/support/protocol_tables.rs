@@ -1,9 +1,10 @@
 //! Reads tables of protocols, and the forms and mappings that describe them.
 
 use super::error::{Failure, usage_error};
-use super::files::{read_file, read_text};
+use super::files::read_text;
 use super::import_report::report_import_error;
 use super::output::Output;
+use super::table_args::TableArgs;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::Path;
@@ -17,7 +18,7 @@ use tamga_client::verify::FailureKind;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Form;
 use tamga_platform::disk::Disk;
-use tamga_tables::read::{BOOK_BYTES_MAX, Format, Omissions, Table};
+use tamga_tables::read::Omissions;
 use tamga_words::{Language, say};
 
 /// The maximum size of a form or mapping file.
@@ -87,21 +88,20 @@ pub(crate) enum TypedBy {
     Observers,
 }
 
-/// Reads a table of protocols, with their votes for other constituencies. `ignored` lists the unread columns that the
-/// user has confirmed.
+/// Reads a table of protocols, with their votes for other constituencies.
 pub(crate) fn read_protocol_table(
-    (table, format, ignored): (&Path, &Format, &[String]),
+    (table, reading): (&Path, &TableArgs),
     typed_by: TypedBy,
     (known, form): (&Definition, &Form),
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<(TypedProtocols, HiddenCounts, SkippedRows), Failure> {
-    let bytes = read_file(disk, table, BOOK_BYTES_MAX)?;
-    let opened = Table::open(&bytes[..], format).map_err(ImportError::from);
+    let mut file = reading.read(table, None, &**disk)?;
     let several = typed_by == TypedBy::Observers;
-    let typed = opened.and_then(|rows| read_confirmed_protocols(rows, known, form, several, ignored));
+    let typed = file.import(output, |input| read_confirmed_protocols(input.open()?, known, form, several, &[]));
     let ((typed, hidden), omitted) = typed.map_err(|error| report_unusable_table(table, error, output))?;
     require_figures(table, &typed)?;
+    file.save(&**disk, output)?;
     let left_out = SkippedRows::new(&typed, omitted);
     Ok((typed, hidden, left_out))
 }

@@ -53,6 +53,7 @@ impl Frontend for Terminal {
             Question::Confirm { effect } => {
                 eprint!("{effect}. {} ", language.say("This cannot be undone. Continue? (yes / no)"))
             }
+            Question::Table { prompt } => eprint!("{prompt}: "),
             Question::Removals => eprint!("{} ", language.say("To continue, type the number of voters to be removed:")),
         }
         io::stdin().read_line(&mut line)?;

@@ -1,6 +1,7 @@
 //! Arguments of `tamga election`.
 
 use crate::support::args::{SourceArgs, SubmitAllArgs};
+use crate::support::table_args::ListTablesArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_author::author::iso_date;
@@ -103,15 +104,11 @@ pub struct ElectionImportArgs {
     /// Переносных ящиков.
     #[arg(long, value_name = "FILE")]
     pub stations: Option<PathBuf>,
-    /// The sheet to read, if several contain data. In that case, import candidates and stations separately.
-    #[arg(long, value_name = "NAME")]
-    pub sheet: Option<String>,
     /// Seats per constituency, if the table does not give them.
     #[arg(long, value_name = "NUMBER", requires = "candidates")]
     pub seats: Option<u32>,
-    /// Ignore this unrecognised column of the table. Give its heading or number; may be repeated.
-    #[arg(long, value_name = "COLUMN")]
-    pub ignore_column: Vec<String>,
+    #[command(flatten)]
+    pub tables: ListTablesArgs,
 }
 
 /// The value of `--day`: either `today` or a date.

@@ -3,13 +3,15 @@
 use super::NAME;
 use super::args::ElectionImportArgs;
 use crate::support::definition::{MAIN_FILE, read_plan_file};
-use crate::support::error::{CliResult, Failure, invalid_file, read_error, usage_error};
+use crate::support::error::{CliResult, Failure, invalid_file, usage_error};
 use crate::support::files::{read_text, write_file};
 use crate::support::import_report::report_import_error;
 use crate::support::output::Output;
+use crate::support::table_file::TableFile;
+use crate::table::ColumnReading;
 use serde::Serialize;
 use std::fmt::Write as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::document::{DOCUMENT_BYTES_MAX, Problems};
 use tamga_author::election::import::{
@@ -17,9 +19,7 @@ use tamga_author::election::import::{
     TERRITORIES_FILE, TerritoryImport, format_skipped_totals, includes, known_constituencies, read_candidates_for,
     read_stations_for, with_list,
 };
-use tamga_author::streams::FileReader;
 use tamga_platform::disk::Disk;
-use tamga_tables::read::{Format, Table};
 use tamga_verify::verify::FailureKind;
 use tamga_words::{Language, say};
 
@@ -30,6 +30,7 @@ struct ImportedList<T> {
     list: T,
     #[serde(flatten)]
     omitted: OmittedView,
+    columns: Vec<ColumnReading>,
 }
 
 /// The imported lists of candidates and stations, and any problems that remain in the election's definition.
@@ -47,15 +48,29 @@ struct ElectionImportOutput {
 }
 
 pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    if arguments.sheet.is_some() && arguments.candidates.is_some() && arguments.stations.is_some() {
+    if arguments.tables.sheet.is_some() && arguments.candidates.is_some() && arguments.stations.is_some() {
         return Err(usage_error!(
             "cli.sheet_for_two_tables",
             "--sheet applies to one table: import candidates and stations separately"
         ));
     }
-    let format = Format { sheet: arguments.sheet.clone(), ..Format::default() };
     let given = &arguments.definition;
     let path = if given.is_dir() { given.join(MAIN_FILE) } else { given.clone() };
+    let paths = [arguments.candidates.as_deref(), arguments.stations.as_deref()];
+    let tables = arguments.tables.read(paths, path.parent().unwrap_or_else(|| Path::new("")), &**disk)?;
+    import_lists(path, tables, arguments.seats, &arguments.tables.ignore_column, disk, output)
+}
+
+/// Imports the tables of candidates and of stations into the definition whose main file is at `path`. `confirmed` names
+/// unread columns of either table.
+pub(crate) fn import_lists(
+    path: PathBuf,
+    mut tables: [Option<TableFile>; 2],
+    seats: Option<u32>,
+    confirmed: &[String],
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
     let folder = path.parent().unwrap_or_else(|| Path::new(""));
     let main = path.file_name().map_or_else(String::new, |name| name.to_string_lossy().into_owned());
     let mut files = DefinitionFiles::new();
@@ -75,38 +90,35 @@ pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: 
     let put = |files: &mut DefinitionFiles, list, file, text| {
         with_list(files, &main, (list, file, text)).map_err(|error| invalid_file(&path, error.to_string()))
     };
-    let open = |table: &Path| {
-        let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
-        Table::open(file, &format).map_err(|error| invalid_file(table, error))
-    };
-    if let Some(table) = &arguments.candidates {
+    if let Some(table) = &mut tables[0] {
         let known = known_constituencies(&before);
-        let result = read_candidates_for(
-            open(table)?,
-            &known,
-            arguments.seats,
-            &arguments.ignore_column,
-            &ImportTarget::from_files(&files),
-        );
-        let (list, omitted) = result.map_err(|error| report_import_error(NAME, table, error, output))?;
+        let target = ImportTarget::from_files(&files);
+        let result =
+            table.import(output, |input| read_candidates_for(input.open()?, &known, seats, confirmed, &target));
+        let (list, omitted) = result.map_err(|error| report_import_error(NAME, &table.path, error, output))?;
         put(&mut files, "constituency", CONSTITUENCIES_FILE, list.file.clone())?;
-        imported.candidates = Some(ImportedList { list, omitted: omitted.into() });
+        imported.candidates =
+            Some(ImportedList { list, omitted: omitted.into(), columns: table.input.reading().columns });
     }
-    if let Some(table) = &arguments.stations {
-        let result = read_stations_for(open(table)?, &arguments.ignore_column, &ImportTarget::from_files(&files));
-        let (list, territories, omitted) = result.map_err(|error| report_import_error(NAME, table, error, output))?;
+    if let Some(table) = &mut tables[1] {
+        let target = ImportTarget::from_files(&files);
+        let result = table.import(output, |input| read_stations_for(input.open()?, confirmed, &target));
+        let (list, territories, omitted) =
+            result.map_err(|error| report_import_error(NAME, &table.path, error, output))?;
         put(&mut files, "stations", STATIONS_FILE, list.file.clone())?;
         if let Some(territories) = &territories {
             put(&mut files, "territory", TERRITORIES_FILE, territories.file.clone())?;
         }
         imported.territories = territories;
-        imported.stations = Some(ImportedList { list, omitted: omitted.into() });
+        imported.stations =
+            Some(ImportedList { list, omitted: omitted.into(), columns: table.input.reading().columns });
     }
     for (name, text) in files.iter().filter(|(name, text)| before.get(*name) != Some(*text)) {
         let path = folder.join(name);
         write_file(disk, &path, text.as_bytes())?;
         imported.files.push(path.display().to_string());
     }
+    tables.iter().flatten().try_for_each(|table| table.save(&**disk, output))?;
     if let Err(problems) = read_plan_file(&path, &**disk)? {
         imported.problems = problems;
     }
@@ -118,7 +130,7 @@ pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: 
 impl ElectionImportOutput {
     fn text(&self, language: Language) -> String {
         let mut text = String::new();
-        if let Some(ImportedList { list, omitted }) = &self.candidates {
+        if let Some(ImportedList { list, omitted, .. }) = &self.candidates {
             let Ballots { constituencies, candidates, not_on_ballot, first_and_last, one_language, totals, .. } = list;
             let (first, last) = first_and_last.clone().unwrap_or_default();
             text += &if *constituencies == 1 {
@@ -153,7 +165,7 @@ impl ElectionImportOutput {
             text += &omitted.text(language);
             text += &format_skipped_totals(totals, language);
         }
-        if let Some(ImportedList { list, omitted }) = &self.stations {
+        if let Some(ImportedList { list, omitted, .. }) = &self.stations {
             let StationList { stations, first_and_last, totals, .. } = list;
             let (first, last) = first_and_last.unwrap_or_default();
             text += &say!(language, "{stations} stations, from {first} to {last}\n", stations, first, last);

@@ -3,7 +3,7 @@
 
 pub mod args;
 mod copy;
-mod import;
+pub(crate) mod import;
 mod rounds;
 mod second_round;
 mod show;

@@ -17,7 +17,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::Draft;
-use tamga_author::counting::{COUNTS_BYTES_MAX, PART_BYTES_MAX, Part, UnitSeed, read_counts};
+use tamga_author::counting::{COUNTS_BYTES_MAX, PART_BYTES_MAX, Part, UnitSeed, read_counts_from_sheet};
 use tamga_author::drafting::{
     BatchInput, DraftError, NextBatch, PartProblem, TotalBuilder, check_embargo_ended, open_unit_count,
 };
@@ -30,6 +30,7 @@ use tamga_ledger::verdict::Refusal;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_tables::read::Format;
 use tamga_verify::report::is_single_office;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
@@ -122,6 +123,7 @@ pub(super) fn save_part(part: &Part, path: &Path, disk: &Arc<dyn Disk>) -> CliRe
 pub struct BatchFiles<'a> {
     pub seed: &'a Path,
     pub counts: &'a Path,
+    pub sheet: Option<String>,
     pub part: &'a Path,
 }
 
@@ -139,7 +141,8 @@ pub(super) fn draft_batch(
         return Err(usage_error!("cli.batch_needs_unit", "a batch belongs to a unit: pass --station and --unit"));
     };
     let text = Zeroizing::new(read_file(disk, files.counts, COUNTS_BYTES_MAX as u64)?);
-    let counts = read_counts(&text, known).map_err(|faults| {
+    let format = Format { sheet: files.sheet.clone(), ..Format::default() };
+    let counts = read_counts_from_sheet(&text, &format, known).map_err(|faults| {
         let path = files.counts.display();
         library_error(faults.iter().map(|fault| format!("{path}: {fault}")).collect::<Vec<_>>().join("\n"))
     })?;

@@ -1,6 +1,7 @@
 //! Arguments of `tamga analyse`.
 
-use crate::support::args::{AuditCacheArgs, IgnoredColumnArgs, InputSheetArgs, SourceArgs};
+use crate::support::args::{AuditCacheArgs, SourceArgs};
+use crate::support::table_args::TableArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_ledger::ids::Digest;
@@ -61,9 +62,7 @@ pub(crate) struct AnalyseLedgerArgs {
     #[command(flatten)]
     pub(crate) report: AnalysisReportArgs,
     #[command(flatten)]
-    pub(crate) input: InputSheetArgs,
-    #[command(flatten)]
-    pub(crate) ignored: IgnoredColumnArgs,
+    pub(crate) reading: TableArgs,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE", requires = "copies")]
     pub(crate) form: Option<String>,
@@ -86,6 +85,12 @@ pub(crate) struct AnalyseTableArgs {
     /// The machine protocols, in a table with the same columns.
     #[arg(long, value_name = "FILE", requires = "file")]
     pub(crate) machine: Option<PathBuf>,
+    /// The sheet that has the copies.
+    #[arg(long, value_name = "NAME", requires = "copies")]
+    pub(crate) copies_sheet: Option<String>,
+    /// The sheet that has the machine protocols.
+    #[arg(long, value_name = "NAME", requires = "machine")]
+    pub(crate) machine_sheet: Option<String>,
     /// The form line with the number of voters on the roll. Default: recognised by its title, or else the first line.
     #[arg(long, value_name = "CODE")]
     pub(crate) voters_line: Option<String>,
@@ -104,7 +109,7 @@ pub(crate) struct TableLayoutArgs {
     #[arg(long, value_name = "CODE|FILE", requires = "mapping")]
     pub(crate) form: Option<String>,
     /// The file that maps columns to lines of the form (docs/guides/check-protocols.md).
-    #[arg(long, value_name = "FILE", requires = "form")]
+    #[arg(long, value_name = "FILE", requires = "form", conflicts_with_all = ["column", "skip_rows", "columns_file"])]
     pub(crate) mapping: Option<PathBuf>,
     /// The heading or number of the column that names the station. Default: recognised by its heading.
     #[arg(long, value_name = "COLUMN", conflicts_with = "mapping")]
@@ -122,7 +127,10 @@ pub(crate) struct TableLayoutArgs {
     #[arg(long, num_args = 2, value_names = ["FIRST", "LAST"], conflicts_with = "mapping")]
     pub(crate) candidate_columns: Vec<String>,
     #[command(flatten)]
-    pub(crate) input: InputSheetArgs,
+    pub(crate) reading: TableArgs,
+    /// Read an empty cell as zero, in a row that has other votes.
+    #[arg(long, conflicts_with = "mapping")]
+    pub(crate) empty_is_zero: bool,
 }
 
 /// The options that reports on ledgers and on tables share.

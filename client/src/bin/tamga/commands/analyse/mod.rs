@@ -20,6 +20,7 @@ use tamga_analysis::{Analysis, LedgerDataset, Options, Summary};
 use tamga_client::verify::VerifiedSource;
 use tamga_platform::disk::Disk;
 use tamga_words::say;
+use tamga_workflows::table::TableReading;
 
 const NAME: &str = "analyse";
 
@@ -30,6 +31,9 @@ struct AnalyseOutput {
     #[serde(flatten)]
     summary: Summary,
     files: Vec<String>,
+    /// How each table without a form was read.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    readings: Vec<TableReading>,
 }
 
 pub(crate) fn run(arguments: &AnalyseArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -42,10 +46,10 @@ pub(crate) fn run(arguments: &AnalyseArgs, disk: &Arc<dyn Disk>, output: &Output
 
 fn analyse_tables(arguments: &AnalyseTableArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let sample = sample::read_sample(&arguments.report, disk)?;
-    let dataset = tables::read_dataset(arguments, &**disk, output)?;
+    let (dataset, readings) = tables::read_dataset(arguments, &**disk, output)?;
     let options = Options { sample: sample.as_ref(), candidate: arguments.report.candidate, ..Options::default() };
     let analysis = Analysis::new(dataset, &options).map_err(library_error)?;
-    write_report(&analysis, None, &arguments.report.out, disk, output)
+    write_report(&analysis, None, readings, &arguments.report.out, disk, output)
 }
 
 fn analyse_ledger(arguments: &AnalyseLedgerArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -58,7 +62,7 @@ fn analyse_ledger(arguments: &AnalyseLedgerArgs, disk: &Arc<dyn Disk>, output: &
     if let Some(path) = &arguments.report.copies {
         let definition = require_definition(&opened)?;
         let form = select_form(&definition, arguments.form.as_deref())?;
-        let input = (&**path, &arguments.input.format(), &*arguments.ignored.ignore_column);
+        let input = (&**path, &arguments.reading);
         let (typed, hidden, skipped) =
             read_protocol_table(input, TypedBy::Observers, (&definition, form), disk, output)?;
         skipped.text(output.language()).lines().for_each(|line| output.print_notice(line));
@@ -77,12 +81,13 @@ fn analyse_ledger(arguments: &AnalyseLedgerArgs, disk: &Arc<dyn Disk>, output: &
         desk_limit: arguments.desk_limit.unwrap_or(Options::default().desk_limit),
     };
     let analysis = Analysis::new(dataset.build(), &options).map_err(library_error)?;
-    write_report(&analysis, Some(checkpoint), &arguments.report.out, disk, output)
+    write_report(&analysis, Some(checkpoint), Vec::new(), &arguments.report.out, disk, output)
 }
 
 fn write_report(
     analysis: &Analysis,
     checkpoint: Option<CheckpointView>,
+    readings: Vec<TableReading>,
     folder: &Path,
     disk: &Arc<dyn Disk>,
     output: &Output,
@@ -102,7 +107,7 @@ fn write_report(
     write("analysis.xlsx", analysis.to_workbook(language).map_err(library_error)?)?;
     write("stations.xlsx", analysis.to_stations_workbook(language).map_err(library_error)?)?;
     bar.finish_and_clear();
-    let content = AnalyseOutput { checkpoint, summary: analysis.summary(), files };
+    let content = AnalyseOutput { checkpoint, summary: analysis.summary(), files, readings };
     output.print(NAME, "written", &content, || {
         let verified = |view: &CheckpointView| format!("{}\n  {}", headline(true, language), view.describe(language));
         let written = content.files.iter().map(|file| say!(language, "written to {file}", file));

@@ -4,27 +4,39 @@ use super::args::{AnalyseTableArgs, TableLayoutArgs};
 use crate::support::error::{Failure, invalid_file, library_error, read_error, usage_error};
 use crate::support::output::{Output, advance};
 use crate::support::protocol_tables::{read_form, read_mapping};
+use std::cell::RefCell;
 use std::collections::HashSet;
 use std::io::BufReader;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use tamga_analysis::{AnalysisError, Dataset, TableDataset, TurnoutLines};
 use tamga_client::election::FormFile;
-use tamga_client::protocols::{ChosenColumns, InferredLayout, Mapping, ProtocolTable, infer_layout, read};
+use tamga_client::protocols::{Mapping, ProtocolTable, read};
 use tamga_client::streams::FileReader;
 use tamga_platform::disk::Disk;
 use tamga_tables::read::station_key;
-use tamga_words::say;
+use tamga_workflows::table::{AnalysedTable, ColumnChoice, MAPPING_FILE, Role, RowProblem, TableReading, WantedVotes};
 
 const BUFFER_BYTES: usize = 1 << 18;
 
 /// A function that adds a table to a dataset as official protocols, machine protocols or observers' copies.
 type AddTable = fn(&mut TableDataset, &ProtocolTable) -> Result<(), AnalysisError>;
 
+struct TableSource<'a> {
+    path: &'a Path,
+    /// The sheet that was chosen for this table alone.
+    sheet: Option<&'a str>,
+    add: AddTable,
+}
+
 struct TableReader<'a> {
     layout: &'a TableLayoutArgs,
     /// The form and the mapping, if the user gave them.
     given: Option<(FormFile, Mapping)>,
     needs_votes: bool,
+    has_several_tables: bool,
+    /// The file that keeps the corrected columns.
+    saved: Option<PathBuf>,
+    readings: RefCell<Vec<TableReading>>,
     disk: &'a dyn Disk,
     output: &'a Output,
 }
@@ -34,14 +46,25 @@ impl<'a> TableReader<'a> {
         let mut given = None;
         if let (Some(form), Some(mapping)) = (&layout.form, &layout.mapping) {
             let form = read_form(disk, form)?;
-            let mapping = read_mapping(disk, mapping, &form)?.with_sheet(layout.input.sheet.as_deref());
+            let mapping = read_mapping(disk, mapping, &form)?.with_sheet(layout.reading.input.sheet.as_deref());
             given = Some((form, mapping));
         }
-        Ok(Self { layout, given, needs_votes: true, disk, output })
+        Ok(Self {
+            layout,
+            given,
+            needs_votes: true,
+            has_several_tables: false,
+            saved: None,
+            readings: RefCell::default(),
+            disk,
+            output,
+        })
     }
 
-    fn read(&self, path: &Path) -> Result<(FormFile, ProtocolTable), Failure> {
-        let (form, mapping) = self.given.clone().map_or_else(|| self.infer(path), Ok)?;
+    fn read(&self, source: &TableSource<'_>, wanted: WantedVotes<'_>) -> Result<(FormFile, ProtocolTable), Failure> {
+        let Some((form, mapping)) = self.given.clone() else { return self.recognise(source, wanted) };
+        let mapping = mapping.with_sheet(source.sheet);
+        let path = source.path;
         let file = FileReader::open(self.disk, path).map_err(|error| read_error(path, error))?;
         let bytes = file.len_bytes().map_err(|error| read_error(path, error))?;
         let bar = self.output.progress("reading");
@@ -52,40 +75,52 @@ impl<'a> TableReader<'a> {
     }
 
     /// Recognises a table's columns, and tells the user which were taken for what.
-    fn infer(&self, path: &Path) -> Result<(FormFile, Mapping), Failure> {
-        let layout = self.layout;
-        let chosen = ChosenColumns {
-            station: layout.station_column.as_deref(),
-            region: layout.region_column.as_deref(),
-            district: layout.district_column.as_deref(),
-            roll: layout.roll_column.as_deref(),
-            candidates: layout.candidate_columns.first_chunk().map(|[first, last]| (first.as_str(), last.as_str())),
-        };
-        let file = FileReader::open(self.disk, path).map_err(|error| read_error(path, error))?;
-        let inferred = infer_layout(BufReader::new(file), layout.input.sheet.as_deref(), &chosen);
-        let InferredLayout { form, mapping, headings, candidates } =
-            inferred.map_err(|error| invalid_file(path, error))?;
-        let file = path.display();
-        if self.needs_votes && candidates.is_empty() {
+    fn recognise(
+        &self,
+        source: &TableSource<'_>,
+        wanted: WantedVotes<'_>,
+    ) -> Result<(FormFile, ProtocolTable), Failure> {
+        let Self { layout, disk, output, .. } = *self;
+        let mut file = layout.reading.read(source.path, self.saved.clone(), disk)?;
+        file.input.mapping.empty_is_zero |= layout.empty_is_zero;
+        let range = layout.candidate_columns.first_chunk().map(|[first, last]| format!("{first}..{last}"));
+        let named = [
+            (Role::Station, &layout.station_column),
+            (Role::Region, &layout.region_column),
+            (Role::District, &layout.district_column),
+            (Role::Electorate, &layout.roll_column),
+            (Role::Votes, &range),
+        ];
+        file.input
+            .columns
+            .extend(named.into_iter().filter_map(|(role, column)| Some(ColumnChoice::new(role, column.as_ref()?))));
+        if let Some(sheet) = source.sheet {
+            file.input.sheet = Some(sheet.to_owned());
+        } else if self.has_several_tables {
+            file.drop_needless_sheet();
+        }
+        if self.has_several_tables {
+            file.input.drop_absent_choices();
+        }
+        if matches!(wanted, WantedVotes::Like(_)) {
+            file.input.skipped_rows.clear();
+        }
+        let read = file.import(output, |input| AnalysedTable::read(input, wanted));
+        let AnalysedTable { form, table, reading, problems } =
+            read.map_err(|error| invalid_file(source.path, error))?;
+        if self.needs_votes && table.candidates.is_empty() {
             return Err(usage_error!(
                 "cli.no_candidate_columns",
                 "{file}: no column looks like a candidate's votes: choose them with --candidate-columns",
-                file
+                file = source.path.display()
             ));
         }
-        let [station, region, district, roll] = headings.map(|heading| heading.unwrap_or_else(|| "–".to_owned()));
-        self.output.print_notice(&say!(
-            self.output.language(),
-            "Columns of {file}. Station: {station}. Region: {region}. District: {district}. Roll: {roll}. Candidates: \
-             {candidates}.",
-            file,
-            station,
-            region,
-            district,
-            roll,
-            candidates = candidates.join("; "),
-        ));
-        Ok((form, mapping))
+        let language = output.language();
+        let lines = [reading.describe_notices(language), RowProblem::describe_all(&problems, language)].concat();
+        lines.iter().for_each(|line| file.print_notice(line, output));
+        self.readings.borrow_mut().push(reading);
+        file.save(disk, output)?;
+        Ok((form, table))
     }
 
     /// Reads all tables into one dataset. The first table determines the column layout.
@@ -93,10 +128,11 @@ impl<'a> TableReader<'a> {
         &self,
         title: &str,
         lines: TurnoutLines<'_>,
-        (path, add): (&Path, AddTable),
-        others: impl IntoIterator<Item = (&'a Path, AddTable)>,
+        source: &TableSource<'_>,
+        others: impl IntoIterator<Item = TableSource<'a>>,
     ) -> Result<Dataset, Failure> {
-        let (form, mut first) = self.read(path)?;
+        let (form, mut first) =
+            self.read(source, if self.needs_votes { WantedVotes::Any } else { WantedVotes::None })?;
         // Observers rarely type the territories, so tables are matched by the stations' numbers where possible.
         let is_matched_by_number = self.given.is_none() && has_unique_numbers(&first);
         let identify = |table: &mut ProtocolTable| {
@@ -106,12 +142,13 @@ impl<'a> TableReader<'a> {
         };
         identify(&mut first);
         let mut dataset = TableDataset::new(title, &form.form, &first, lines).map_err(library_error)?;
-        add(&mut dataset, &first).map_err(|error| invalid_file(path, error))?;
+        (source.add)(&mut dataset, &first).map_err(|error| invalid_file(source.path, error))?;
+        let candidates = std::mem::take(&mut first.candidates);
         drop(first);
-        for (path, add) in others {
-            let (_, mut table) = self.read(path)?;
+        for source in others {
+            let (_, mut table) = self.read(&source, WantedVotes::Like(&candidates))?;
             identify(&mut table);
-            add(&mut dataset, &table).map_err(|error| invalid_file(path, error))?;
+            (source.add)(&mut dataset, &table).map_err(|error| invalid_file(source.path, error))?;
         }
         Ok(dataset.build())
     }
@@ -125,18 +162,29 @@ fn has_unique_numbers(table: &ProtocolTable) -> bool {
 }
 
 /// Reads the tables given on the command line: official protocols, machine protocols and observers' copies.
-pub(super) fn read_dataset(arguments: &AnalyseTableArgs, disk: &dyn Disk, output: &Output) -> Result<Dataset, Failure> {
-    let roles: [(_, AddTable); 3] = [
-        (arguments.file.as_deref(), TableDataset::add_official),
-        (arguments.machine.as_deref(), TableDataset::add_machine),
-        (arguments.report.copies.as_deref(), TableDataset::add_copies),
+pub(super) fn read_dataset(
+    arguments: &AnalyseTableArgs,
+    disk: &dyn Disk,
+    output: &Output,
+) -> Result<(Dataset, Vec<TableReading>), Failure> {
+    let roles: [(_, _, AddTable); 3] = [
+        (arguments.file.as_deref(), None, TableDataset::add_official),
+        (arguments.machine.as_deref(), arguments.machine_sheet.as_deref(), TableDataset::add_machine),
+        (arguments.report.copies.as_deref(), arguments.copies_sheet.as_deref(), TableDataset::add_copies),
     ];
-    let mut tables = roles.into_iter().filter_map(|(path, add)| Some((path?, add)));
+    let mut tables =
+        roles.into_iter().filter_map(|(path, sheet, add)| Some(TableSource { path: path?, sheet, add })).peekable();
     let first = tables.next().ok_or_else(|| library_error(AnalysisError::NoFigures))?;
-    let file_name = first.0.file_name().unwrap_or_default().to_string_lossy();
+    let file_name = first.path.file_name().unwrap_or_default().to_string_lossy();
     let title = arguments.title.as_deref().unwrap_or(&file_name);
     let lines = TurnoutLines { voters: arguments.voters_line.as_deref(), visitors: arguments.visitors_line.as_deref() };
-    TableReader::new(&arguments.layout, disk, output)?.build(title, lines, first, tables)
+    let reader = TableReader {
+        has_several_tables: tables.peek().is_some(),
+        saved: Some(arguments.report.out.join(MAPPING_FILE)),
+        ..TableReader::new(&arguments.layout, disk, output)?
+    };
+    let dataset = reader.build(title, lines, &first, tables)?;
+    Ok((dataset, reader.readings.into_inner()))
 }
 
 /// Reads the ids of the stations that a table lists.
@@ -147,5 +195,6 @@ pub(super) fn read_station_ids(
     output: &Output,
 ) -> Result<Vec<String>, Failure> {
     let reader = TableReader { needs_votes: false, ..TableReader::new(layout, disk, output)? };
-    Ok(reader.build("", TurnoutLines::default(), (path, TableDataset::add_stations), [])?.station_ids())
+    let source = TableSource { path, sheet: None, add: TableDataset::add_stations };
+    Ok(reader.build("", TurnoutLines::default(), &source, [])?.station_ids())
 }

@@ -1,6 +1,7 @@
 //! Arguments of `tamga enrolment`.
 
-use crate::support::args::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs};
+use crate::support::args::{NodeArgs, PassphraseArgs, SourceArgs};
+use crate::support::table_args::TableArgs;
 use clap::{Args, Subcommand};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -94,9 +95,7 @@ pub(crate) struct EnrolmentImportArgs {
     #[arg(value_name = "TABLE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) input: InputSheetArgs,
-    #[command(flatten)]
-    pub(crate) ignored: IgnoredColumnArgs,
+    pub(crate) reading: TableArgs,
     #[command(flatten)]
     pub(crate) service: AccessFileArgs,
 }

@@ -20,7 +20,7 @@ use tamga_client::author::time_in_words;
 use tamga_client::election::import::OmittedView;
 use tamga_commission::service::{
     ACCESS_BYTES_MAX, EnrolmentError, EnrolmentState, MemberTable, Party, REQUEST_BYTES_MAX, ServiceClient,
-    StationStatus, TABLE_BYTES_MAX, issue_access_file, render_sheets_page,
+    StationStatus, issue_access_file, render_sheets_page,
 };
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
@@ -79,12 +79,12 @@ struct MemberImportOutput<'a> {
 
 fn import_members(arguments: &EnrolmentImportArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let client = arguments.service.open(disk)?;
-    let bytes = read_file(disk, &arguments.table, TABLE_BYTES_MAX as u64)?;
+    let mut file = arguments.reading.read(&arguments.table, None, &**disk)?;
     let current = wait_for(client.appointments())?;
-    let import =
-        MemberTable::import(&bytes, &arguments.input.format(), &arguments.ignored.ignore_column, current.as_ref());
+    let import = file.import(output, |input| MemberTable::import(input, current.as_ref()));
     let import =
         import.map_err(|problems| join_errors(problems.iter().map(|one| invalid_file(&arguments.table, one))))?;
+    file.save(&**disk, output)?;
     wait_for(client.import_members(&import.table))?;
     let stations = import.table.stations();
     let members = import.table.members();

@@ -2,6 +2,7 @@
 
 use super::ledger_args::InboxLedgerCommand;
 use crate::support::args::parse_pair;
+use crate::support::table_args::{ListTablesArgs, TableArgs};
 use clap::{Args, Subcommand, ValueEnum};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -78,9 +79,8 @@ pub(crate) struct InboxCreateArgs {
     /// The protocol's form. By default, the inbox collects the votes, and three lines that every protocol has.
     #[arg(long, value_name = "FILE|CODE", requires = "stations")]
     pub(crate) form: Option<PathBuf>,
-    /// Ignore this unrecognised column of the table. Give its heading or number; may be repeated.
-    #[arg(long, value_name = "COLUMN", requires = "stations")]
-    pub(crate) ignore_column: Vec<String>,
+    #[command(flatten)]
+    pub(crate) tables: ListTablesArgs,
     /// An election's definition, to use in place of the two tables.
     #[arg(long, value_name = "DIR|FILE|CODE", conflicts_with = "stations")]
     pub(crate) election: Option<PathBuf>,
@@ -149,9 +149,8 @@ pub(crate) struct InboxInviteArgs {
     /// A table with the columns Name, Phone, Station and Role. A row without a role is a volunteer.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["role", "name", "phone", "station"])]
     pub(crate) table: Option<PathBuf>,
-    /// Ignore this unrecognised column of the table. Give its heading or number; may be repeated.
-    #[arg(long, value_name = "COLUMN", requires = "table")]
-    pub(crate) ignore_column: Vec<String>,
+    #[command(flatten)]
+    pub(crate) reading: TableArgs,
     /// Make a link for every row of the table, even for people who may have one already.
     #[arg(long, requires = "table")]
     pub(crate) again: bool,

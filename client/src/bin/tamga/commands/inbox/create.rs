@@ -4,11 +4,12 @@ use super::args::InboxCreateArgs;
 use super::ledger::filing_failure;
 use super::{NAME, open_inbox, system_platform};
 use crate::support::definition::{MAIN_FILE, read_plan};
-use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::files::{read_file, read_text};
 use crate::support::import_report::report_import_error;
 use crate::support::labels::abbreviate_list;
 use crate::support::output::Output;
+use crate::support::table_file::TableFile;
 use serde::Serialize;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -18,16 +19,16 @@ use tamga_analysis::{AnalysisError, SAMPLE_BYTES_MAX, Sample};
 use tamga_client::author::time_in_words;
 use tamga_client::document::DOCUMENT_BYTES_MAX;
 use tamga_client::election::import::{
-    ImportTarget, OmittedView, format_skipped_totals, known_constituencies, read_candidates_for, read_stations_for,
+    CONSTITUENCIES_FILE, ImportTarget, known_constituencies, read_candidates_for, read_stations_for,
 };
 use tamga_client::election::{DefinitionFolder, DefinitionSource, ElectionPlan, shipped_election, shipped_form};
-use tamga_client::streams::FileReader;
 use tamga_inbox::ledger::has_founded;
 use tamga_inbox::{ElectionTemplate, Inbox, Invitee, Role};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
-use tamga_tables::read::{Format, Table};
+use tamga_tables::read::vocabulary;
 use tamga_words::{Language, say};
+use tamga_workflows::table;
 
 /// The address of an inbox that is created without one. It is where `tamga inbox start` listens by default.
 const LOCAL_URL: &str = "http://127.0.0.1:8443";
@@ -82,9 +83,12 @@ pub(super) fn create(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<(Inbox, NewInbox), Failure> {
-    let files = match arguments {
-        InboxCreateArgs { election: Some(path), .. } => copy_definition(path, &**disk, output)?,
-        InboxCreateArgs { stations: Some(stations), candidates: Some(candidates), day: Some(day), .. } => {
+    let paths = [arguments.candidates.as_deref(), arguments.stations.as_deref()];
+    let mut tables =
+        arguments.tables.read(paths, arguments.people_from.as_ref().unwrap_or(&arguments.inbox.folder), &**disk)?;
+    let files = match (arguments, &mut tables) {
+        (InboxCreateArgs { election: Some(path), .. }, _) => copy_definition(path, &**disk, output)?,
+        (InboxCreateArgs { day: Some(day), .. }, [Some(candidates), Some(stations)]) => {
             let mut template = import_tables(arguments, stations, candidates, &**disk, output)?;
             if let Some(rule) = &arguments.rule {
                 template.set_counting_rule(rule, &arguments.parameter).map_err(library_error)?;
@@ -108,6 +112,12 @@ pub(super) fn create(
         return Err(library_error(AnalysisError::SampleSize { stations }));
     }
     let inbox = Inbox::create(system_platform(disk), &arguments.inbox.folder, &files, url).map_err(library_error)?;
+    for table in tables.iter_mut().flatten() {
+        // The corrections may have come from an earlier inbox.
+        table.saved = table.saved.as_ref().and_then(|saved| Some(inbox.folder().join(saved.file_name()?)));
+        table.save(&**disk, output)?;
+    }
+    report_ballots(&plan, output);
     let sample = arguments.sample.map(|size| inbox.draw_sample(size)).transpose().map_err(library_error)?;
     given.iter().try_for_each(|sample| inbox.adopt_sample(sample)).map_err(library_error)?;
     let invitations = match &earlier {
@@ -154,11 +164,29 @@ fn adopt_people(inbox: &Inbox, earlier: &Inbox, output: &Output) -> CliResult {
     Ok(())
 }
 
+/// Shows the names on each ballot, and what looks unintended about them.
+fn report_ballots(plan: &ElectionPlan, output: &Output) {
+    let language = output.language();
+    for ballot in plan.definition().constituencies().iter().filter(|_| !output.is_json()) {
+        let names: Vec<&str> =
+            ballot.candidates.iter().map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru)).collect();
+        output.print_notice(&say!(
+            language,
+            "Ballot {number}: {names}",
+            number = ballot.number,
+            names = names.join("; ")
+        ));
+    }
+    for notice in plan.notices().iter().filter(|notice| notice.file == CONSTITUENCIES_FILE) {
+        output.print_notice(&say!(language, "WARNING: {warning}", warning = language.translate_error(&notice.what)));
+    }
+}
+
 /// Reads the two tables, and reports the rows and columns that were left out.
 fn import_tables(
     arguments: &InboxCreateArgs,
-    stations: &Path,
-    candidates: &Path,
+    stations: &mut TableFile,
+    candidates: &mut TableFile,
     disk: &dyn Disk,
     output: &Output,
 ) -> Result<ElectionTemplate, Failure> {
@@ -167,30 +195,46 @@ fn import_tables(
         None => read_text(disk, path, DOCUMENT_BYTES_MAX),
     };
     let mut template = ElectionTemplate::new(arguments.form.as_deref().map(read_form).transpose()?.as_deref());
-    let open = |path: &Path| {
-        let file = FileReader::open(disk, path).map_err(|error| read_error(path, error))?;
-        Table::open(file, &Format::default()).map_err(|error| invalid_file(path, error))
-    };
-    let report_omissions = |path: &Path, omitted: OmittedView, totals: &[u64]| {
-        let text = omitted.text(output.language()) + &format_skipped_totals(totals, output.language());
-        text.lines().for_each(|line| output.print_notice(&format!("{}: {line}", path.display())));
-    };
-    let ignored = &arguments.ignore_column;
-    let target = ImportTarget::from_files(template.files());
-    let read_candidates = |known| {
-        read_candidates_for(open(candidates)?, &known, arguments.seats, ignored, &target)
-            .map_err(|error| report_import_error(NAME, candidates, error, output))
-    };
-    let (mut ballots, omitted) = read_candidates(known_constituencies(template.files()))?;
-    if ballots.constituencies > 1 {
-        // The first constituency must not inherit the title and the single seat of a presidential election.
-        ballots = read_candidates(BTreeMap::new())?.0;
+    let has_sex = candidates.input.open().and_then(|mut table| table.has_column(vocabulary::SEX)).unwrap_or(true);
+    if !has_sex && arguments.rule.as_ref().is_some_and(|rule| rule != "reserved-seats") {
+        template.omit_sex();
     }
-    report_omissions(candidates, omitted.into(), &ballots.totals);
+    let confirmed = &arguments.tables.ignore_column;
+    let report = |table: &TableFile| {
+        table
+            .input
+            .reading()
+            .describe_notices(output.language())
+            .iter()
+            .for_each(|line| table.print_notice(line, output))
+    };
+    let target = ImportTarget::from_files(template.files());
+    let ballots = candidates.import(output, |input| {
+        let read = |known| read_candidates_for(input.open()?, &known, arguments.seats, confirmed, &target);
+        match read(known_constituencies(template.files())) {
+            // The first constituency must not inherit the title and the single seat of a presidential election.
+            Ok((ballots, _)) if ballots.constituencies > 1 => read(BTreeMap::new()),
+            other => other,
+        }
+    });
+    let (ballots, _) = ballots.map_err(|error| report_import_error(NAME, &candidates.path, error, output))?;
+    report(candidates);
     template.set_candidates(ballots.file).map_err(library_error)?;
-    let read = read_stations_for(open(stations)?, ignored, &ImportTarget::from_files(template.files()));
-    let (list, territories, omitted) = read.map_err(|error| report_import_error(NAME, stations, error, output))?;
-    report_omissions(stations, omitted.into(), &list.totals);
+    let target = ImportTarget::from_files(template.files());
+    let read = stations.import(output, |input| read_stations_for(input.open()?, confirmed, &target));
+    let (list, territories, _) = read.map_err(|error| report_import_error(NAME, &stations.path, error, output))?;
+    report(stations);
+    let constituency =
+        stations.input.reading().columns.into_iter().find(|column| column.role == table::Role::Constituency);
+    let is_other = |line: &str| line.strip_prefix("constituency = ").is_some_and(|number| number != "1");
+    if let Some(column) = constituency.filter(|_| ballots.constituencies == 1 && list.file.lines().any(is_other)) {
+        return Err(usage_error!(
+            "cli.stations_in_constituencies",
+            "the stations are in several constituencies, but the candidates are not. For one nationwide ballot, leave \
+             out the column “{heading}” with --ignore-column",
+            heading = column.heading
+        ));
+    }
     template.set_stations(list.file, territories.map(|territories| territories.file)).map_err(library_error)?;
     Ok(template)
 }

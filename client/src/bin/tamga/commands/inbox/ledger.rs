@@ -12,28 +12,26 @@ use crate::support::keys::load_record_key;
 use crate::support::labels::abbreviate_list;
 use crate::support::output::{Output, advance};
 use crate::support::pins::resolve_addresses;
-use crate::support::protocol_tables::report_unusable_table;
 use crate::support::sender::find_nodes;
 use crate::support::source::open_source;
 use serde::Serialize;
 use serde_json::json;
 use std::sync::Arc;
 use tamga_client::author::GenesisDraft;
-use tamga_client::election::import::{ImportError, OfficialTable};
 use tamga_client::source::SourceError;
 use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_inbox::ledger::{
     self, Connection, FilingError, ImportReport, LedgerSession, Notices, ParallelSettings, PartnerRequest,
     UnknownRecord,
 };
-use tamga_ledger::ids::KeyId;
+use tamga_ledger::ids::{Digest, KeyId};
 use tamga_ledger::kinds::Title;
 use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
-use tamga_tables::read::{BOOK_BYTES_MAX, Table};
 use tamga_words::{Language, say};
 use tamga_workflows::prepare::ceremony::{draft_and_sign, is_founded};
+use tamga_workflows::table::{OfficialTable, Role, RowProblem, TableReading};
 
 pub(super) fn run(command: &InboxLedgerCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match command {
@@ -189,24 +187,38 @@ struct ImportOutput {
     unknown_stations: Vec<String>,
     rows_without_votes: usize,
     unused_columns: Vec<String>,
+    digest: Digest,
+    /// The copy of the table in the inbox.
+    kept: String,
+    without_votes: Vec<u32>,
+    unreadable: Vec<RowProblem>,
+    contradictions: Vec<RowProblem>,
+    reading: TableReading,
 }
 
 fn import_official(arguments: &InboxOfficialArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let InboxOfficialArgs { folder, table: path, date, source, input, ignored } = arguments;
+    let InboxOfficialArgs { folder, table: path, date, source, reading, empty_is_zero, no_invalid, partial } =
+        arguments;
     let inbox = open_inbox(folder, disk)?;
-    let bytes = read_file(disk, path, BOOK_BYTES_MAX)?;
+    let mut file = reading.read(path, Some(folder.join("official-columns.toml")), &**disk)?;
+    file.input.mapping.empty_is_zero |= empty_is_zero;
+    file.input.mapping.no_invalid |= no_invalid;
     let mut session = LedgerSession::open_parallel(&inbox).map_err(filing_failure)?;
-    let table = Table::open(&bytes[..], &input.format()).map_err(ImportError::from).and_then(|table| {
-        OfficialTable::read(table, session.state().definition(), inbox.election().form(), &ignored.ignore_column)
-    });
-    let OfficialTable { counts, unknown_stations, rows_without_votes, unused_columns, .. } =
-        table.map_err(|error| report_unusable_table(path, error, output))?;
+    let table =
+        file.import(output, |input| OfficialTable::read(input, session.state().definition(), inbox.election().form()));
+    let table = table.map_err(|error| invalid_file(path, error))?;
+    let unused = table.reading.columns.iter().filter(|column| !column.role.is_figure() && column.role != Role::Station);
+    let unused_columns: Vec<String> = unused.map(|column| column.heading.clone()).collect();
+    let OfficialTable { counts, unknown_stations, .. } = &table;
+    if let Some(first) = table.unreadable.first().filter(|_| counts.is_empty()) {
+        return Err(invalid_file(path, first));
+    }
     if counts.is_empty() && !unknown_stations.is_empty() {
         return Err(usage_error!(
             "cli.no_known_stations",
             "{table}: the only stations with votes are not in this count: {stations}",
             table = path.display(),
-            stations = abbreviate_list(&unknown_stations)
+            stations = abbreviate_list(unknown_stations)
         ));
     }
     if counts.is_empty() {
@@ -217,20 +229,43 @@ fn import_official(arguments: &InboxOfficialArgs, disk: &Arc<dyn Disk>, output: 
             columns = unused_columns.join(", ")
         ));
     }
+    let kept = inbox.keep_official_table(&table, &file.input.bytes).map_err(library_error)?;
+    file.save(&**disk, output)?;
     let as_of_ms = date.on_day_of(SystemClock.now_ms());
     let bar = output.progress("submitting");
-    let report = session.import_official(as_of_ms, source, &counts, &|done, all| advance(&bar, done, all));
+    let report = session.import_official(as_of_ms, source, &table, *partial, &|done, all| advance(&bar, done, all));
     bar.finish_and_clear();
     let report = report.map_err(filing_failure)?;
-    let content = ImportOutput { report, unknown_stations, rows_without_votes, unused_columns };
-    let is_complete = content.report.rejected == 0;
+    let OfficialTable {
+        digest,
+        unknown_stations,
+        rows_without_votes,
+        without_votes,
+        unreadable,
+        contradictions,
+        reading,
+        ..
+    } = table;
+    let content = ImportOutput {
+        report,
+        unknown_stations,
+        rows_without_votes,
+        unused_columns,
+        digest,
+        kept: kept.display().to_string(),
+        without_votes: without_votes.into_iter().collect(),
+        unreadable,
+        contradictions,
+        reading,
+    };
+    let is_complete = content.report.rejected == 0 && content.unreadable.is_empty();
     output.print(NAME, if is_complete { "imported" } else { "faults" }, &content, || content.text(output.language()));
     if is_complete { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }
 
 impl ImportOutput {
     fn text(&self, language: Language) -> String {
-        let ImportReport { recorded, unchanged, differing, held, .. } = &self.report;
+        let ImportReport { recorded, unchanged, differing, vanished, absent, held, .. } = &self.report;
         let mut lines = vec![say!(
             language,
             "Stations imported: {recorded}; already there: {unchanged}; without votes yet: {empty}",
@@ -238,15 +273,29 @@ impl ImportOutput {
             unchanged,
             empty = self.rows_without_votes
         )];
-        let differing: Vec<String> = differing.iter().map(u32::to_string).collect();
+        let [differing, vanished, absent, waiting] = [differing, vanished, absent, &self.without_votes]
+            .map(|stations| stations.iter().map(u32::to_string).collect::<Vec<_>>());
         let lists = [
             (language.say("Stations that differ from a copy or from an earlier version"), &differing),
+            (language.say("Stations whose votes have vanished since an earlier version"), &vanished),
+            (language.say("Stations that had votes, but are not in this table; no change was recorded"), &absent),
+            (language.say("Stations without votes in this table"), &waiting),
             (language.say("Left out, because the count has no such station"), &self.unknown_stations),
             (language.say("Columns that were not read"), &self.unused_columns),
         ];
         let lists = lists.iter().filter(|(_, items)| !items.is_empty());
         lines.extend(lists.map(|(what, items)| format!("{what}: {}", abbreviate_list(items))));
+        lines.extend(self.reading.describe_notices(language));
+        let rows = [
+            (language.say("Imported as published, although the figures contradict each other:"), &self.contradictions),
+            (language.say("Left out, because they cannot be read:"), &self.unreadable),
+        ];
+        for (title, problems) in rows.into_iter().filter(|(_, problems)| !problems.is_empty()) {
+            lines.push(title.to_owned());
+            lines.extend(RowProblem::describe_all(problems, language).iter().map(|line| format!("  {line}")));
+        }
         lines.extend(held.lines(language));
+        lines.push(say!(language, "The table is kept under its SHA-256: {file}", file = self.kept));
         lines.join("\n")
     }
 }

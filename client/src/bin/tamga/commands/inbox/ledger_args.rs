@@ -1,6 +1,7 @@
 //! Arguments of the `tamga inbox` commands that use a ledger.
 
-use crate::support::args::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs};
+use crate::support::args::{NodeArgs, PassphraseArgs, SourceArgs};
+use crate::support::table_args::TableArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_client::author::TypedTime;
@@ -143,7 +144,14 @@ pub(crate) struct InboxOfficialArgs {
     #[arg(long, value_name = "TEXT")]
     pub(crate) source: String,
     #[command(flatten)]
-    pub(crate) input: InputSheetArgs,
-    #[command(flatten)]
-    pub(crate) ignored: IgnoredColumnArgs,
+    pub(crate) reading: TableArgs,
+    /// Read an empty cell as zero, in a row that has other votes.
+    #[arg(long)]
+    pub(crate) empty_is_zero: bool,
+    /// Record no invalid ballots if the table has no column for them.
+    #[arg(long)]
+    pub(crate) no_invalid: bool,
+    /// The table is only a part of the figures, so the stations that it lacks have not lost their votes.
+    #[arg(long)]
+    pub(crate) partial: bool,
 }

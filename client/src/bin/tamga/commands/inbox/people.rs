@@ -3,14 +3,14 @@
 use super::args::{InboxInviteArgs, InboxRole};
 use super::{NAME, open_inbox};
 use crate::support::error::{CliResult, Failure, invalid_file, join_errors, library_error};
-use crate::support::files::{read_file, write_file};
+use crate::support::files::write_file;
 use crate::support::output::Output;
 use serde::Serialize;
 use serde_json::json;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_inbox::{
-    ErasureReport, Inbox, Invitation, Invitee, PEOPLE_TABLE_BYTES_MAX, Role, describe_repeated_rows, erase_contacts,
+    ErasureReport, Inbox, Invitation, Invitee, PEOPLE_COLUMNS_FILE, Role, describe_repeated_rows, erase_contacts,
     read_people_table, render_cards_file, tabulate_links,
 };
 use tamga_platform::disk::Disk;
@@ -93,12 +93,15 @@ fn read_invitees(
             region: arguments.region.clone().unwrap_or_default(),
         }]);
     };
-    let bytes = read_file(disk, path, PEOPLE_TABLE_BYTES_MAX as u64)?;
-    let (rows, omitted) = read_people_table(&bytes, inbox.election(), &arguments.ignore_column)
+    let mut file = arguments.reading.read(path, Some(inbox.folder().join(PEOPLE_COLUMNS_FILE)), &**disk)?;
+    let rows = file
+        .import(output, |input| read_people_table(input, inbox.election()))
         .map_err(|errors| join_errors(errors.iter().take(ERRORS_SHOWN_MAX).map(|error| invalid_file(path, error))))?;
     let count = rows.len();
     let invitees = if arguments.again { rows } else { inbox.select_uninvited(&rows, None).map_err(library_error)? };
-    let text = omitted.text(output.language()) + &describe_repeated_rows(count - invitees.len(), output.language());
+    file.save(&**disk, output)?;
+    file.input.reading().describe_notices(output.language()).iter().for_each(|line| output.print_notice(line));
+    let text = describe_repeated_rows(count - invitees.len(), output.language());
     text.lines().for_each(|line| output.print_notice(line));
     Ok(invitees)
 }

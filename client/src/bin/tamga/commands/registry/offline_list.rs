@@ -16,6 +16,7 @@ use tamga_client::station::{OfflineVoterList, SkippedNames, VoterListError, Vote
 use tamga_client::streams::FileReader;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
+use tamga_tables::read::Format;
 use tamga_words::say;
 use tamga_workflows::registry::tag_key::load_tag_keys;
 
@@ -29,8 +30,8 @@ struct OfflineListOutput<'a> {
     file: &'a Path,
 }
 
-/// Returns the failure for an invalid table of voters' names, for which no option selects a sheet.
-pub(super) fn invalid_names(table: &Path, error: VoterListError) -> Failure {
+/// Returns the failure for an invalid table of voters' names, to which `--sheet` does not apply.
+fn invalid_names(table: &Path, error: VoterListError) -> Failure {
     match error {
         VoterListError::Names(error) => invalid_file(table, error.without_sheet_option()),
         other => invalid_file(table, other),
@@ -64,7 +65,9 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
     let mut names = 0;
     if let Some(table) = &arguments.names {
         let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
-        let (named, skipped) = list.import_names(BufReader::new(file)).map_err(|error| invalid_names(table, error))?;
+        let format = Format { sheet: arguments.names_sheet.clone(), ..Format::default() };
+        let (named, skipped) =
+            list.import_names(BufReader::new(file), &format).map_err(|error| invalid_names(table, error))?;
         report_skipped_names(table, &skipped, output);
         names = named;
     }

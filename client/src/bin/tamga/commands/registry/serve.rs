@@ -1,6 +1,6 @@
 //! `tamga registry serve`: attests voters to the stations' devices (docs/guides/registry.md).
 
-use super::offline_list::{invalid_names, report_skipped_names};
+use super::offline_list::report_skipped_names;
 use super::service_args::RegistryServeArgs;
 use super::{NAME, read_station_card};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error};
@@ -25,6 +25,7 @@ use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::process::stop_requested;
 use tamga_registry::{ClockCheck, RegistryServer, TlsIdentity, VoterDirectory};
+use tamga_tables::read::Format;
 use tamga_words::say;
 use tamga_workflows::registry::roll::read_roll_for_ledger;
 use tamga_workflows::registry::tag_key::{check_fingerprint, load_tag_keys, require_encrypted};
@@ -80,7 +81,7 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
         .with_signatures_required(arguments.require_signatures)
         .with_requests_per_minute(arguments.requests_per_minute);
     if let Some(table) = &arguments.voters {
-        server = server.with_directory(load_directory(table, &registry, &**disk, output)?);
+        server = server.with_directory(load_directory(table, arguments.sheet.clone(), &registry, &**disk, output)?);
     }
     sources.extend(others.iter().cloned());
     let server = server.with_clock_check(watch_clock(&sources));
@@ -191,6 +192,7 @@ fn load_registry(
 /// Reads the table of voters, and warns if the stations' offline voter lists would be incomplete.
 fn load_directory(
     table: &Path,
+    sheet: Option<String>,
     registry: &LedgerRegistry,
     disk: &dyn Disk,
     output: &Output,
@@ -199,9 +201,10 @@ fn load_directory(
     let on_roll = registry.summary().voters;
     let bar = output.progress("reading voters");
     let progress = |done| advance(&bar, done, on_roll);
-    let directory = VoterDirectory::import(BufReader::new(file), registry, registry.tag_keys(), progress);
+    let format = Format { sheet, ..Format::default() };
+    let directory = VoterDirectory::import(BufReader::new(file), &format, registry, registry.tag_keys(), progress);
     bar.finish_and_clear();
-    let (directory, skipped) = directory.map_err(|error| invalid_names(table, error))?;
+    let (directory, skipped) = directory.map_err(|error| invalid_file(table, error))?;
     report_skipped_names(table, &skipped, output);
     let path = table.display();
     let missing = on_roll.saturating_sub(directory.voters());

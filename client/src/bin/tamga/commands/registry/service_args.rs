@@ -33,6 +33,9 @@ pub(crate) struct RegistryPackArgs {
     /// A table with the columns `pin` and `name`, so that the station can print its voter list.
     #[arg(long, value_name = "FILE")]
     pub(crate) names: Option<PathBuf>,
+    /// The sheet that has the names.
+    #[arg(long, value_name = "NAME", requires = "names")]
+    pub(crate) names_sheet: Option<String>,
     /// The registry's record.key, which signs the offline voter list. Omit it for older stations, which need an
     /// unsigned list.
     #[arg(long, value_name = "FILE")]
@@ -69,6 +72,9 @@ pub(crate) struct RegistryServeArgs {
     /// offline voter lists and check the surnames of voters from other stations.
     #[arg(long, value_name = "TABLE")]
     pub(crate) voters: Option<PathBuf>,
+    /// The sheet to read, if several contain data.
+    #[arg(long, value_name = "NAME", requires = "voters")]
+    pub(crate) sheet: Option<String>,
     /// The location of the server's TLS key. Created if missing.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,

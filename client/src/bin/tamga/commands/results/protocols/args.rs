@@ -1,9 +1,8 @@
 //! Arguments of `tamga protocols`.
 
 use super::publish_args::{ProtocolsDefineArgs, ProtocolsPublishArgs, ProtocolsRehearseArgs};
-use crate::support::args::{
-    AuditCacheArgs, IgnoredColumnArgs, InputSheetArgs, PassphraseArgs, SourceArgs, SpreadsheetArgs,
-};
+use crate::support::args::{AuditCacheArgs, InputSheetArgs, PassphraseArgs, SourceArgs, SpreadsheetArgs};
+use crate::support::table_args::TableArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 
@@ -67,9 +66,7 @@ pub(crate) struct ProtocolsCompareArgs {
     #[arg(value_name = "FILE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) input: InputSheetArgs,
-    #[command(flatten)]
-    pub(crate) ignored: IgnoredColumnArgs,
+    pub(crate) reading: TableArgs,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
@@ -88,9 +85,7 @@ pub(crate) struct ProtocolsEnterArgs {
     #[arg(value_name = "FILE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) input: InputSheetArgs,
-    #[command(flatten)]
-    pub(crate) ignored: IgnoredColumnArgs,
+    pub(crate) reading: TableArgs,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,

@@ -126,7 +126,7 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
     let definition = &require_definition(&opened)?;
     let form = select_form(definition, arguments.form.as_deref())?;
-    let input = (&*arguments.table, &arguments.input.format(), &*arguments.ignored.ignore_column);
+    let input = (&*arguments.table, &arguments.reading);
     let (typed, remote, left_out) = read_protocol_table(input, TypedBy::Observers, (definition, form), disk, output)?;
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, output.language(), output)?;
     let mut differing = Vec::new();

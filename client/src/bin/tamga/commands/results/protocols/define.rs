@@ -5,6 +5,7 @@ use super::publish_args::ProtocolsDefineArgs;
 use crate::support::error::{CliResult, Failure, usage_error, write_error};
 use crate::support::files::{read_file, write_file};
 use crate::support::output::Output;
+use crate::support::table_file::answer_question;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,24 +15,27 @@ use tamga_platform::calendar::BishkekTime;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
-use tamga_workflows::define::{
-    CandidatesInput, DefinedElection, ElectionSettings, MAIN_FILE, RealElection, define_election,
-};
-use tamga_workflows::table::{Mapping, TABLE_BYTES_MAX};
+use tamga_workflows::define::{DefinedElection, ElectionSettings, MAIN_FILE, RealElection, define_election};
+use tamga_workflows::table::{Mapping, TABLE_BYTES_MAX, TableInput};
 
 const DAY_MS: u64 = 86_400_000;
 
 pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let out = &arguments.out;
-    let table = read_table(&arguments.table, &arguments.reading, Mapping::default(), disk)?;
+    let mut table = read_table(&arguments.table, &arguments.reading, Mapping::default(), disk)?;
     let candidates = arguments.candidates.as_ref().map(|path| read_file(disk, path, TABLE_BYTES_MAX)).transpose()?;
-    let candidates = candidates.map(|bytes| CandidatesInput {
-        bytes,
+    let mut candidates = candidates.map(|bytes| TableInput {
         sheet: arguments.candidates_sheet.clone(),
         columns: arguments.candidates_column.clone(),
+        ..TableInput::new(bytes)
     });
-    let defined =
-        define_election(&table, candidates.as_ref(), &read_settings(arguments, disk)?).map_err(workflow_error)?;
+    let settings = read_settings(arguments, disk)?;
+    let defined = loop {
+        let defined = define_election(&table, candidates.as_ref(), &settings);
+        if defined.is_ok() || !candidates.iter_mut().chain([&mut table]).any(|input| answer_question(input, output)) {
+            break defined.map_err(workflow_error)?;
+        }
+    };
     if disk.list(out).is_ok_and(|names| names.iter().any(|name| defined.files.0.contains_key(name))) {
         return Err(usage_error!(
             "cli.election_exists",

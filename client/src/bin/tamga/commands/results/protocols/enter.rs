@@ -94,7 +94,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
         ));
     }
     let form = select_form(&definition, arguments.form.as_deref())?;
-    let input = (&*arguments.table, &arguments.input.format(), &*arguments.ignored.ignore_column);
+    let input = (&*arguments.table, &arguments.reading);
     let (typed, hidden, left_out) = read_protocol_table(input, TypedBy::Commission, (&definition, form), disk, output)?;
     // Draft nothing if the table has any error.
     let unusable = |error| report_unusable_table(&arguments.table, error, output);

@@ -9,6 +9,7 @@ use crate::support::nodes::{NodeAddress, connect};
 use crate::support::output::{Output, advance};
 use crate::support::sender::find_nodes;
 use crate::support::source::open_source;
+use crate::support::table_file::answer_question;
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -26,7 +27,7 @@ use tamga_words::{Language, say};
 use tamga_workflows::filing::{DraftChecker, FilingSession, LedgerAccess};
 use tamga_workflows::import::{ImportReport, ImportRequest, plan_import};
 use tamga_workflows::scans::{ScanFolder, ScanReport};
-use tamga_workflows::table::{ColumnChoice, Mapping, Role, TABLE_BYTES_MAX, TableInput, TableReading};
+use tamga_workflows::table::{Mapping, TABLE_BYTES_MAX, TableInput, TableReading};
 use tamga_workflows::{Progress, WorkflowError};
 use tokio::runtime::Runtime;
 
@@ -109,7 +110,7 @@ fn read_request(
             Mapping::from_bytes(&read_file(disk, file, TABLE_BYTES_MAX)?).map_err(|error| invalid_file(file, error))?
         }
         None => Mapping::from_folder(&**disk, &find_session_folder(&arguments.place.pinned.genesis)?)
-            .map_err(workflow_error)?,
+            .map_err(library_error)?,
     };
     Ok(ImportRequest {
         table: read_table(path, &arguments.reading, mapping, disk)?,
@@ -127,20 +128,17 @@ pub(super) fn read_table(
     mut mapping: Mapping,
     disk: &Arc<dyn Disk>,
 ) -> Result<TableInput, Failure> {
-    let ignored = arguments
-        .ignored
-        .ignore_column
-        .iter()
-        .map(|column| ColumnChoice { role: Role::Ignored, column: column.clone() });
     mapping.empty_is_zero |= arguments.empty_is_zero;
     mapping.no_invalid |= arguments.no_invalid;
     Ok(TableInput {
         bytes: read_file(disk, path, TABLE_BYTES_MAX)?,
         sheet: arguments.input.sheet.clone(),
-        columns: arguments.column.iter().cloned().chain(ignored).collect(),
+        columns: arguments.column.clone(),
         skipped_rows: arguments.skip_rows.clone(),
         mapping,
-    })
+        ..TableInput::default()
+    }
+    .ignoring(&arguments.ignored.ignore_column))
 }
 
 /// Returns the folder of this user's imports. It does not depend on the working directory, so that a repeated command
@@ -179,10 +177,14 @@ pub(super) fn import_table(
     signer: &dyn Signer,
     output: &Output,
 ) -> Result<ImportReport, Failure> {
-    show_progress(&output.progress("submitting"), |progress| {
-        let plan = plan_import(request, &session.checker(signer.public_key())?)?;
-        plan.file(session, signer, progress)
-    })
+    let mut request = request.clone();
+    let plan = loop {
+        let plan = session.checker(signer.public_key()).and_then(|checker| plan_import(&request, &checker));
+        if plan.is_ok() || !answer_question(&mut request.table, output) {
+            break plan.map_err(workflow_error)?;
+        }
+    };
+    show_progress(&output.progress("submitting"), |progress| plan.file(session, signer, progress))
 }
 
 pub(super) fn show_progress<T>(
@@ -199,10 +201,7 @@ pub(super) fn workflow_error(error: WorkflowError) -> Failure {
 }
 
 pub(super) fn format_reading(reading: &TableReading, language: Language) -> String {
-    let mut lines = vec![language.say("The columns were read as follows:").to_owned()];
-    lines.extend(
-        reading.describe_columns(language).into_iter().map(|(role, headings)| format!("  {role:<16} {headings}")),
-    );
+    let mut lines = vec![reading.format_columns(language)];
     lines.extend(reading.describe_notices(language));
     lines.join("\n")
 }

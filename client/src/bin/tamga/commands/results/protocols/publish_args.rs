@@ -54,8 +54,8 @@ pub(crate) struct ProtocolsDefineArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) candidates: Option<PathBuf>,
     /// Say what a column of the table of candidates holds, such as name=Party or ignore=Seats. May be repeated.
-    #[arg(long, value_name = "ROLE=COLUMN", value_parser = parse_pair, requires = "candidates")]
-    pub(crate) candidates_column: Vec<(String, String)>,
+    #[arg(long, value_name = "ROLE=COLUMN", requires = "candidates")]
+    pub(crate) candidates_column: Vec<ColumnChoice>,
     /// The sheet that has the candidates.
     #[arg(long, value_name = "NAME", requires = "candidates")]
     pub(crate) candidates_sheet: Option<String>,

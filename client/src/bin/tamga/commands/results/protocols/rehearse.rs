@@ -66,7 +66,7 @@ fn start(
 ) -> Result<RehearsalInfo, Failure> {
     let language = output.language();
     let name = choose_name(arguments, &**disk)?;
-    let mapping = Mapping::from_folder(&**disk, &arguments.definition).map_err(workflow_error)?;
+    let mapping = Mapping::from_folder(&**disk, &arguments.definition).map_err(library_error)?;
     let table =
         arguments.table.as_ref().map(|path| read_table(path, &arguments.reading, mapping.clone(), disk)).transpose()?;
     output.print_early(language.say("Starting three nodes on this machine."));

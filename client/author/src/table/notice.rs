@@ -3,7 +3,10 @@
 use serde::{Serialize, Serializer};
 use tamga_message::Message;
 use tamga_tables::read::{Defect, NotWhole};
-use tamga_words::error_code;
+use tamga_words::{Language, error_code};
+
+/// The most problems that are put into words. JSON has all of them.
+const PROBLEMS_SHOWN_MAX: usize = 50;
 
 /// Something that the user should check, although the step has gone ahead.
 #[derive(Debug, Clone, thiserror::Error, tamga_message::ToMessage)]
@@ -31,9 +34,18 @@ pub enum Notice {
     ElectorateFromDefinition,
     #[error("rows {rows} have only zeros, and count as stations where nobody voted")]
     Zeros { rows: String },
+    #[error("row {row}: the total of “{heading}” is {stated}, but its stations add up to {sum}")]
+    TotalDiffers { row: u64, heading: String, stated: u64, sum: u64 },
+    #[error("no sum in the table confirms which columns hold votes: check that each of them is a candidate")]
+    UncheckedVotes,
+    #[error(
+        "rows that repeat a station's number with other figures, and cannot be used: {count}. If the numbers restart \
+         in each district, name its column with --district-column"
+    )]
+    RepeatedNumbers { count: usize },
 }
 
-/// The reason a row or a scan was not filed.
+/// What is wrong with a row or a scan.
 #[derive(Debug, Clone, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("workflow_problem")]
 #[non_exhaustive]
@@ -70,13 +82,17 @@ pub enum Problem {
     NoProtocol,
     #[error("the file is the same as {other}")]
     CopiedScan { other: String },
+    #[error("station {station} has {ballots} ballots, which contradicts {stated} in the column “{heading}”")]
+    Contradiction { station: u32, ballots: u64, stated: u64, heading: String },
+    #[error("the figures of station {station} break the form's relation {relation}")]
+    BrokenRelation { station: u32, relation: String },
     #[error("the ledger does not accept it: {0}")]
     Rejected(Message),
     #[error("{0}")]
     Other(Message),
 }
 
-/// A row that was not filed.
+/// A row, and what is wrong with it.
 #[derive(Debug, Clone, Serialize, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("workflow_row")]
 #[error("row {row}: {problem}")]
@@ -86,8 +102,20 @@ pub struct RowProblem {
     pub problem: Problem,
 }
 
+impl RowProblem {
+    /// Returns one line for each of the first problems.
+    pub fn describe_all(problems: &[Self], language: Language) -> Vec<String> {
+        let shown = problems.iter().take(PROBLEMS_SHOWN_MAX);
+        let mut lines: Vec<String> = shown.map(|problem| language.translate_error(problem)).collect();
+        if problems.len() > PROBLEMS_SHOWN_MAX {
+            lines.push(format!("{} {}", language.say("and more:"), problems.len() - PROBLEMS_SHOWN_MAX));
+        }
+        lines
+    }
+}
+
 impl Problem {
-    pub(crate) const fn in_row(self, row: u64) -> RowProblem {
+    pub const fn in_row(self, row: u64) -> RowProblem {
         RowProblem { row, problem: self }
     }
 }

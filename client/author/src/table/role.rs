@@ -1,6 +1,6 @@
 //! The columns' roles, and their spelling in options and mappings.
 
-use crate::WorkflowError;
+use super::ReadingError;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -35,10 +35,13 @@ pub enum Role {
     Number(u32),
     /// Votes for the candidate of this name.
     Candidate(String),
+    /// One of the roles that only some importers know.
+    Field(String),
     Ignored,
 }
 
-const NAMES: [(&str, Role); 17] = [
+/// The roles that any table of results may have.
+pub(super) const NAMES: [(&str, Role); 17] = [
     ("station", Role::Station),
     ("station-name", Role::StationName),
     ("district", Role::District),
@@ -59,21 +62,33 @@ const NAMES: [(&str, Role); 17] = [
 ];
 
 impl Role {
-    pub(crate) const fn is_votes(&self) -> bool {
+    pub const fn is_votes(&self) -> bool {
         matches!(self, Self::Votes | Self::Number(_) | Self::Candidate(_))
     }
 
     /// Returns whether the column is one of the piles into which ballots are sorted.
-    pub(crate) const fn is_ballots(&self) -> bool {
+    pub const fn is_ballots(&self) -> bool {
         self.is_votes() || matches!(self, Self::AgainstAll | Self::Invalid)
     }
 
-    pub(crate) const fn is_line(&self) -> bool {
+    pub const fn is_line(&self) -> bool {
         matches!(self, Self::Electorate | Self::TookPart | Self::Valid | Self::OtherLine | Self::Line(_))
     }
 
-    pub(crate) const fn is_figure(&self) -> bool {
+    pub const fn is_figure(&self) -> bool {
         self.is_ballots() || self.is_line()
+    }
+
+    /// Names the role for a list of choices, in which no two roles may look alike.
+    pub fn describe_exactly(&self, language: Language) -> String {
+        match self {
+            Self::StationName | Self::DistrictName | Self::ConstituencyName => {
+                say!(language, "{place}: name", place = self.describe(language))
+            }
+            Self::Number(number) => format!("{}: № {number}", self.describe(language)),
+            Self::Candidate(name) => format!("{}: {name}", self.describe(language)),
+            _ => self.describe(language),
+        }
     }
 
     pub(super) fn describe(&self, language: Language) -> String {
@@ -92,10 +107,42 @@ impl Role {
             Self::OtherLine => language.say_as("column", "other lines"),
             Self::Line(code) => return say!(language, "form line {code}", code),
             Self::Votes | Self::Number(_) | Self::Candidate(_) => language.say_as("column", "votes"),
+            Self::Field(name) => describe_field(name, language).unwrap_or_default(),
             Self::Ignored => language.say_as("column", "not read"),
         };
         name.to_owned()
     }
+}
+
+/// Returns the label of a [`Role::Field`], or `None` if there is no such field.
+fn describe_field(name: &str, language: Language) -> Option<&'static str> {
+    Some(match name {
+        "name" => language.say_as("column", "name"),
+        "name-ky" => language.say_as("column", "name in Kyrgyz"),
+        "surname" => language.say_as("column", "surname"),
+        "given-name" => language.say_as("column", "given name"),
+        "patronymic" => language.say_as("column", "patronymic"),
+        "sex" => language.say_as("column", "sex"),
+        "status" => language.say_as("column", "status"),
+        "number" => language.say_as("column", "ballot number"),
+        "registration" => language.say_as("column", "order of registration"),
+        "reserved" => language.say_as("column", "reserved seats"),
+        "column" => language.say_as("column", "heading of the votes"),
+        "kind" => language.say_as("column", "type of station"),
+        "opens" => language.say_as("column", "opening time"),
+        "closes" => language.say_as("column", "closing time"),
+        "time-zone" => language.say_as("column", "time zone"),
+        "units" => language.say_as("column", "number of units"),
+        "mobile-boxes" => language.say_as("column", "mobile boxes"),
+        "scanner" => language.say_as("column", "scanner"),
+        "role" => language.say_as("column", "role"),
+        "phone" => language.say_as("column", "phone number"),
+        "unit" => language.say_as("column", "unit"),
+        "ballot-constituency" => language.say_as("column", "constituency of the ballots"),
+        "visitors" => language.say_as("column", "voters from other stations"),
+        "issued" => language.say_as("column", "ballots issued"),
+        _ => return None,
+    })
 }
 
 impl fmt::Display for Role {
@@ -104,6 +151,7 @@ impl fmt::Display for Role {
             Self::Line(code) => write!(f, "line:{code}"),
             Self::Number(number) => write!(f, "number:{number}"),
             Self::Candidate(name) => write!(f, "candidate:{name}"),
+            Self::Field(name) => f.write_str(name),
             plain => f.write_str(NAMES.into_iter().find(|(_, role)| role == plain).map_or("", |(name, _)| name)),
         }
     }
@@ -116,16 +164,17 @@ impl From<Role> for String {
 }
 
 impl TryFrom<String> for Role {
-    type Error = WorkflowError;
+    type Error = ReadingError;
 
-    fn try_from(text: String) -> Result<Self, WorkflowError> {
+    fn try_from(text: String) -> Result<Self, ReadingError> {
         let role = match text.split_once(':') {
             Some(("line", code)) => Some(Self::Line(code.to_owned())),
             Some(("number", number)) => number.parse().ok().map(Self::Number),
             Some(("candidate", name)) => Some(Self::Candidate(name.to_owned())),
+            _ if describe_field(&text, Language::En).is_some() => Some(Self::Field(text.clone())),
             _ => NAMES.into_iter().find(|(name, _)| *name == text.replace('_', "-")).map(|(_, role)| role),
         };
-        role.ok_or_else(|| WorkflowError::UnknownRole {
+        role.ok_or_else(|| ReadingError::UnknownRole {
             roles: NAMES.map(|(name, _)| name).join(", ") + ", line:CODE, number:N, candidate:NAME",
         })
     }
@@ -139,10 +188,16 @@ pub struct ColumnChoice {
     pub column: String,
 }
 
-impl FromStr for ColumnChoice {
-    type Err = WorkflowError;
+impl ColumnChoice {
+    pub fn new(role: Role, column: &str) -> Self {
+        Self { role, column: column.to_owned() }
+    }
+}
 
-    fn from_str(text: &str) -> Result<Self, WorkflowError> {
+impl FromStr for ColumnChoice {
+    type Err = ReadingError;
+
+    fn from_str(text: &str) -> Result<Self, ReadingError> {
         let (role, column) = text.split_once('=').unwrap_or_default();
         Ok(Self { role: role.trim().to_owned().try_into()?, column: column.trim().to_owned() })
     }

@@ -43,7 +43,7 @@ const PLACEHOLDERS: &[&str] = &[
 /// Phrases that replace a name.
 const PLACEHOLDER_PHRASES: &[&str] = &["н д", "n a", "то же", "он же", "она же"];
 /// The parts of a name that are written in lower case, such as "son of".
-const PARTICLES: &[&str] = &["уулу", "кызы", "оглы", "оглу", "угли", "кизи", "uulu", "kyzy"];
+pub(crate) const PARTICLES: &[&str] = &["уулу", "кызы", "оглы", "оглу", "угли", "кизи", "uulu", "kyzy"];
 /// The usual number of words in a full name: surname, given name and patronymic.
 const NAME_WORDS_MAX: usize = 3;
 
@@ -64,7 +64,7 @@ pub(super) fn names_several_people(text: &str) -> bool {
 }
 
 /// Returns whether a name is possible, but may well be incomplete, include a remark, or be the names of two people.
-pub(super) fn is_unusual(name: &str) -> bool {
+pub fn is_unusual(name: &str) -> bool {
     let parts = || name.split([' ', '.']).filter(|part| !part.is_empty());
     let is_word = |part: &&str| {
         part.chars().filter(|letter| letter.is_alphabetic()).count() > 1
@@ -85,14 +85,14 @@ fn normalise_words(name: &str) -> Vec<String> {
 }
 
 /// Returns a key that is equal for one name in any spelling and word order. Initials keep their order.
-pub(super) fn name_key(name: &str) -> String {
+pub fn name_key(name: &str) -> String {
     let mut words = normalise_words(name);
     words.sort_by_key(|word| (word.chars().count() > 1).then(|| word.clone()));
     words.join(" ")
 }
 
 /// Returns the surname and the first initial, which a full name shares with its abbreviation.
-pub(super) fn short_name_key(name: &str) -> String {
+pub fn short_name_key(name: &str) -> String {
     let mut words = normalise_words(name).into_iter();
     let mut key = words.next().unwrap_or_default();
     key.extend(words.next().and_then(|word| word.chars().next()));

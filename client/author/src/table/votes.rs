@@ -3,12 +3,15 @@
 //! Real protocols often miss their totals by a ballot or two. A reading therefore has support if a third of the rows
 //! add up exactly, and no reading that differs by one column does better.
 
-use super::{Grid, GridRow, Role};
-use crate::{Notice, WorkflowError};
-use tamga_author::protocols::recognise_heading;
+use super::headings::{is_capitalised, split_number};
+use super::{Grid, GridRow, Notice, Question, ReadingError, Role};
+use tamga_tables::read::vocabulary::recognise_heading;
 
 /// The number of rows on which a reading is tested. They are spread over the whole table.
 const SAMPLE_ROWS: usize = 500;
+
+/// A column whose figures all exceed this holds codes or phone numbers, even if the electorate is unknown.
+const VOTES_MAX: u64 = 10_000_000;
 
 /// Columns that may state the sum of the votes.
 struct StatedSum {
@@ -42,7 +45,12 @@ impl Agreement<'_> {
 
 impl Grid {
     /// Gives a role to the remaining columns of figures. Fails if the table does not show what they hold.
-    pub(crate) fn recognise_votes(&mut self) -> Result<(), WorkflowError> {
+    pub fn recognise_votes(&mut self) -> Result<(), ReadingError> {
+        self.recognise_votes_or(|_, _| false)
+    }
+
+    /// Like [`Self::recognise_votes`], but where no sum confirms the columns, `is_plausible` may accept all of them.
+    pub(super) fn recognise_votes_or(&mut self, is_plausible: fn(&Self, &[usize]) -> bool) -> Result<(), ReadingError> {
         let electorate = self.columns(&Role::Electorate);
         for column in self.unknown_columns() {
             if self.exceeds_electorate(column, &electorate) {
@@ -52,7 +60,14 @@ impl Grid {
         let unknown = self.unknown_columns();
         let sums = self.list_sums(&unknown);
         if !unknown.is_empty() {
-            let confirmed = self.confirm_votes(&unknown, &sums).ok_or_else(|| self.ask_about(&unknown))?;
+            let confirmed = match self.confirm_votes(&unknown, &sums) {
+                Some(confirmed) => confirmed,
+                None if is_plausible(self, &unknown) => {
+                    self.notices.push(Notice::UncheckedVotes);
+                    unknown.clone()
+                }
+                None => return Err(self.ask_about(&unknown)),
+            };
             self.assign(&unknown, &Role::Ignored);
             self.assign(&confirmed, &Role::Votes);
         }
@@ -65,9 +80,53 @@ impl Grid {
         Ok(())
     }
 
+    /// Returns whether columns look like a ballot's candidates, in a table that has no sum to confirm them. Their
+    /// headings must be written alike, and none may be a running number, a constant or a likely total.
+    pub(super) fn look_like_candidates(&self, columns: &[usize]) -> bool {
+        let style = |column: &usize| {
+            let (number, name) = split_number(&self.headings[*column]);
+            (number.is_none(), number.is_some() || name.contains(' '), number.is_some() || is_capitalised(name))
+        };
+        let is_named = |column: &usize| self.headings[*column].contains(char::is_alphabetic);
+        let all = [columns, &self.select(Role::is_ballots)].concat();
+        let is_serial = |column: &usize| {
+            let steps = |step: u64| {
+                self.rows.windows(2).all(|pair| self.sum(&pair[0], &[*column]) + step == self.sum(&pair[1], &[*column]))
+            };
+            self.rows.len() >= 10 && self.sum(&self.rows[0], &[*column]) > 0 && (steps(0) || steps(1))
+        };
+        // Real sums often miss their parts by a few ballots, so they need not have been found as sums.
+        let is_near = |sum: u64, parts: u64| (parts..=parts + parts / 10).contains(&sum);
+        let is_total = |column: &usize| {
+            let rest = |row: &GridRow| self.sum(row, columns) - self.sum(row, &[*column]);
+            columns.len() > 2
+                && self.rows.len() >= 10
+                && self.holds_mostly(&all, |row| is_near(self.sum(row, &[*column]), rest(row)))
+        };
+        let fits_sum = |role: &Role| {
+            let sum = self.columns(role);
+            self.rows.iter().all(|row| self.sum(row, &sum) == 0)
+                || (*role == Role::TookPart
+                    && self.holds_mostly(&sum, |row| is_near(self.sum(row, &sum), self.sum(row, &all))))
+        };
+        columns.len() > 1
+            && self.select(Role::is_votes).is_empty()
+            && columns.iter().all(|column| is_named(column) && style(column) == style(&columns[0]))
+            && !columns.iter().any(|column| is_serial(column) || is_total(column))
+            && [Role::Valid, Role::TookPart].iter().all(fits_sum)
+    }
+
+    /// Returns whether `test` holds in most of the rows that have a figure in `columns`, going by a sample.
+    pub(super) fn holds_mostly(&self, columns: &[usize], test: impl Fn(&GridRow) -> bool) -> bool {
+        let rows: Vec<&GridRow> =
+            self.rows.iter().filter(|row| columns.iter().any(|column| self.sum(row, &[*column]) > 0)).collect();
+        let sample = || rows.iter().step_by(rows.len().div_ceil(SAMPLE_ROWS).max(1));
+        sample().filter(|row| test(row)).count() * 2 > sample().count()
+    }
+
     /// Adds blank and spoiled ballots to the invalid ones if a stated sum includes them. Elsewhere the same headings
     /// mean ballots that never reached the box.
-    pub(crate) fn recognise_blank_ballots(&mut self) {
+    pub fn recognise_blank_ballots(&mut self) {
         let mut blank = self.columns(&Role::Ignored);
         blank.retain(|column| {
             !self.is_stated[*column] && recognise_heading(&self.headings[*column]) == Some("other/blank")
@@ -93,18 +152,20 @@ impl Grid {
             && self.columns(&Role::Invalid).iter().all(|column| sum.included.contains(column))
     }
 
-    fn ask_about(&self, columns: &[usize]) -> WorkflowError {
+    fn ask_about(&self, columns: &[usize]) -> ReadingError {
+        self.ask(Question::Unclear(columns.to_vec()));
         let mut ends: Vec<String> =
             columns.first().into_iter().chain(columns.last()).map(|one| self.label(*one)).collect();
         ends.dedup();
-        WorkflowError::UnconfirmedVotes { headings: self.list_labels(columns), range: ends.join("..") }
+        ReadingError::UnconfirmedVotes { headings: self.list_labels(columns), range: ends.join("..") }
     }
 
     /// Returns whether a column's figures are far too large to be votes, as phone numbers and postcodes are.
     fn exceeds_electorate(&self, column: usize, electorate: &[usize]) -> bool {
         let largest = self.rows.iter().map(|row| self.sum(row, electorate)).max().unwrap_or(0);
         let mut figures = self.rows.iter().filter_map(|row| self.figure(row, column).ok());
-        largest > 0 && figures.all(|figure| figure > 10 * largest)
+        let limit = if largest > 0 { 10 * largest } else { VOTES_MAX };
+        figures.all(|figure| figure > limit)
     }
 
     /// Lists the columns that could be a sum: those headed as one, and the largest of the unknown ones.
@@ -118,7 +179,9 @@ impl Grid {
         let largest =
             unknown.iter().max_by_key(|column| self.rows.iter().map(|row| self.sum(row, &[**column])).sum::<u64>());
         let mut others = self.select(|role| matches!(role, Role::Ignored | Role::OtherLine));
-        others.retain(|column| matches!(recognise_heading(&self.headings[*column]), Some("other" | "other/turnout")));
+        others.retain(|column| {
+            matches!(recognise_heading(&self.headings[*column]), Some("other" | "other/issued" | "other/turnout"))
+        });
         for column in others.iter().chain(largest) {
             sums.extend(
                 [&valid, &all].map(|included| StatedSum { columns: vec![*column], included: included.clone() }),

@@ -1,35 +1,11 @@
-//! Recognises columns by the words of their headings. The words are in `client/data/known-columns.txt`.
+//! Recognises columns by the words of their headings.
 
-use super::{Grid, Role};
-use crate::WorkflowError;
-use tamga_author::protocols::recognise_heading;
+use super::{Grid, Question, ReadingError, Role};
+use tamga_tables::read::vocabulary::{NO, NUMBERED, PLACE_NAME, ROW_NUMBER, VOTES, YES, recognise_heading};
 use tamga_tables::read::{is_one_of, same_heading, words};
 
-/// The words that may surround a ballot number in a heading.
-const NUMBERED: &[&str] = &[
-    "n",
-    "no",
-    "nr",
-    "candidate",
-    "cand",
-    "list",
-    "party",
-    "option",
-    "votes",
-    "кандидат",
-    "список",
-    "партия",
-    "талапкер",
-    "тизме",
-];
-const YES: &[&str] = &["yes", "for", "да", "за", "ооба", "макул"];
-const NO: &[&str] = &["no", "against", "нет", "против", "жок", "каршы"];
-const VOTES: &[&str] = &["vote*", "number", "of", "голос*", "число", "добуш*", "саны"];
-const NAME: &[&str] = &["name", "title", "названи*", "наименовани*", "аталышы", "аты"];
-const ROW_NUMBER: &[&str] = &["n", "no", "nr", "id", "row", "index", "unnamed", "п", "пп", "номер", "катар"];
-
 /// Returns the ballot number in a heading such as `n5`, `List 5`, `№ 5` or `5`.
-pub(crate) fn find_ballot_number(heading: &str) -> Option<u32> {
+pub fn find_ballot_number(heading: &str) -> Option<u32> {
     let is_numbered = !heading.contains('%') && words(heading).iter().all(|word| is_one_of(word, NUMBERED));
     heading.trim_matches(|letter: char| !letter.is_ascii_digit()).parse().ok().filter(|_| is_numbered)
 }
@@ -41,36 +17,62 @@ fn is_answer(heading: &str, answers: &[&str]) -> bool {
 }
 
 /// Returns whether a name is the option "against all", rather than a list such as "Against Corruption".
-pub(crate) fn is_against_all(name: &str) -> bool {
+pub fn is_against_all(name: &str) -> bool {
     let is_all = |word: &String| matches!(word.as_str(), "all" | "всех" | "баарына" | "бардыгына" | "бардык");
     words(name).iter().any(is_all) && recognise_heading(name) == Some("against-all")
 }
 
-pub(crate) fn is_yes(heading: &str) -> bool {
+pub fn is_yes(heading: &str) -> bool {
     is_answer(heading, YES)
 }
 
-/// Returns whether a heading is this name, or if `is_loose`, some of its words, such as the surname.
-pub(crate) fn is_named_by(name: &str, heading: &str, is_loose: bool) -> bool {
+/// Returns whether a heading is this name, or if `is_loose`, a usual variant: the surname, the name with initials
+/// or a patronymic, or any of these after a ballot number.
+pub fn is_named_by(name: &str, heading: &str, is_loose: bool) -> bool {
     if !is_loose {
         return !name.is_empty()
             && name.contains('%') == heading.contains('%')
             && same_heading(name) == same_heading(heading);
     }
-    let parts = words(name);
-    let stated = words(heading);
+    let heading = split_number(heading).1;
+    let spell = |text: &str| {
+        let words = words(text).into_iter().filter(|word| !is_one_of(word, VOTES));
+        words.map(|word| same_heading(&word.replace('ө', "о").replace('ң', "н"))).collect::<Vec<_>>()
+    };
+    let parts = spell(name);
+    let stated = spell(heading);
     let is_initial = |word: &String| word.chars().count() == 1;
-    let is_part = |word: &String| parts.iter().any(|part| part == word || (is_initial(word) && part.starts_with(word)));
+    let fits = |part: &String, word: &String| part == word || (is_initial(word) && part.starts_with(word));
+    let is_shortened = stated.iter().all(|word| parts.iter().any(|part| fits(part, word)));
+    let is_extended = (1..stated.len()).contains(&parts.len())
+        && stated.len() <= 3
+        && parts[0] == stated[0]
+        && parts.iter().zip(&stated).all(|(part, word)| fits(part, word) || fits(word, part))
+        && is_capitalised(heading);
     !stated.iter().all(is_initial)
-        && stated.iter().all(is_part)
+        && (is_shortened || is_extended)
         && !heading.contains(|letter: char| letter.is_ascii_digit())
         && recognise_heading(heading).is_none()
+}
+
+/// Splits a heading such as `2. Бекова` into the ballot number and the rest.
+pub(super) fn split_number(heading: &str) -> (Option<u32>, &str) {
+    let (prefix, rest) = heading.split_at(heading.find(char::is_alphabetic).unwrap_or(0));
+    let number = find_ballot_number(prefix);
+    (number, if number.is_some() { rest } else { heading })
+}
+
+/// Returns whether no word of a heading begins with a small letter, as in a person's name.
+pub(super) fn is_capitalised(heading: &str) -> bool {
+    heading
+        .split_whitespace()
+        .all(|word| !word.starts_with(char::is_lowercase) || super::people::PARTICLES.contains(&word))
 }
 
 impl Grid {
     /// Gives a role to every column that its heading explains. Columns of text are ignored, so only columns of figures
     /// remain unknown.
-    pub(crate) fn recognise_headings(&mut self) -> Result<(), WorkflowError> {
+    pub fn recognise_headings(&mut self) -> Result<(), ReadingError> {
         let is_referendum = self.headings.iter().any(|heading| is_yes(heading));
         for column in self.unknown_columns() {
             self.roles[column] = self.guess_role(column, is_referendum);
@@ -88,6 +90,7 @@ impl Grid {
         for column in self.select(|role| *role == Role::Station || places.contains(role)) {
             self.unify_spellings(column);
         }
+        self.log_outline();
         Ok(())
     }
 
@@ -131,12 +134,17 @@ impl Grid {
             && steps.count() * 2 > self.rows.len()
     }
 
+    /// Returns the columns whose headings have this meaning in the vocabulary, whatever their roles.
+    pub(super) fn find_headed(&self, meaning: &str) -> Vec<usize> {
+        (0..self.headings.len()).filter(|column| recognise_heading(&self.headings[*column]) == Some(meaning)).collect()
+    }
+
     fn list_guessed(&self, role: &Role) -> Vec<usize> {
         self.columns(role).into_iter().filter(|column| !self.is_stated[*column]).collect()
     }
 
     fn holds_names(&self, column: usize) -> bool {
-        words(&self.headings[column]).iter().any(|word| is_one_of(word, NAME))
+        words(&self.headings[column]).iter().any(|word| is_one_of(word, PLACE_NAME))
             || !self.rows.iter().any(|row| row.text(column).contains(|letter: char| letter.is_ascii_digit()))
     }
 
@@ -159,13 +167,14 @@ impl Grid {
 
     /// Drops the guesses for a role that the user has given to another column, and fails if several remain. Only a
     /// supplementary voter list is added to another column unasked.
-    fn require_one_guess(&mut self, role: &Role) -> Result<(), WorkflowError> {
+    fn require_one_guess(&mut self, role: &Role) -> Result<(), ReadingError> {
         let guessed = self.list_guessed(role);
         let is_main = |column: &&usize| recognise_heading(&self.headings[**column]) != Some("roll/extra");
         if guessed.len() < self.columns(role).len() {
             self.assign(&guessed, &Role::Ignored);
         } else if guessed.iter().filter(is_main).count() > 1 {
-            return Err(WorkflowError::SeveralColumns { role: role.to_string(), headings: self.list_labels(&guessed) });
+            self.ask(Question::Rivals(role.to_string(), guessed.clone()));
+            return Err(ReadingError::SeveralColumns { role: role.to_string(), headings: self.list_labels(&guessed) });
         }
         Ok(())
     }

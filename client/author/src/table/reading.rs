@@ -1,45 +1,9 @@
-//! Reads a table of stations or results, and works out what each column holds.
-//!
-//! A column gets its [`Role`] from the first of: the user's choice, a saved [`Mapping`], the election's candidates, and
-//! the words of its heading. Only the table's own sums can make any other column a candidate.
-//!
-//! | module | purpose |
-//! |---|---|
-//! | `role`, `mapping` | the roles, and the file that keeps them for the next import |
-//! | `grid` | the rows in memory |
-//! | `headings` | recognises columns by their headings |
-//! | `votes` | tests columns of votes against the table's sums |
-//! | `totals` | finds rows of totals, and checks them |
+//! The account of a table's columns and skipped rows that commands and pages show.
 
-mod grid;
-mod headings;
-mod mapping;
-mod role;
-mod totals;
-mod votes;
-
-pub(crate) use grid::{Grid, GridRow, PLACE_KEYS, find_column};
-pub(crate) use headings::{find_ballot_number, is_against_all, is_named_by, is_yes};
-pub use mapping::{MAPPING_FILE, Mapping};
-pub use role::{ColumnChoice, Role};
-
-use crate::Notice;
+use super::{Notice, Role};
+use crate::election::import::{OmittedView, format_skipped_totals, list_rows};
 use serde::Serialize;
-use tamga_author::election::import::{OmittedView, format_skipped_totals, list_rows};
 use tamga_words::{Language, say};
-
-/// The largest file that is read as a table.
-pub const TABLE_BYTES_MAX: u64 = 64 << 20;
-
-/// A table, and what the user has said about it.
-#[derive(Debug, Clone, Default)]
-pub struct TableInput {
-    pub bytes: Vec<u8>,
-    pub sheet: Option<String>,
-    pub columns: Vec<ColumnChoice>,
-    pub skipped_rows: Vec<u64>,
-    pub mapping: Mapping,
-}
 
 /// A column, and the role that it was given.
 #[derive(Debug, Serialize)]
@@ -78,6 +42,16 @@ impl TableReading {
             }
         }
         groups
+    }
+
+    /// Returns the columns as lines of plain text.
+    #[must_use]
+    pub fn format_columns(&self, language: Language) -> String {
+        let mut lines = vec![language.say("The columns were read as follows:").to_owned()];
+        lines.extend(
+            self.describe_columns(language).into_iter().map(|(role, headings)| format!("  {role:<16} {headings}")),
+        );
+        lines.join("\n")
     }
 
     /// Returns one line for each kind of skipped row, and for each notice.

@@ -1,23 +1,24 @@
 //! A table's data rows in memory, with the role of each column.
 
-use super::mapping::list_keys;
-use super::{ColumnChoice, ColumnReading, Mapping, Role, TableInput, TableReading};
-use crate::{Notice, Problem, RowProblem, WorkflowError};
+use super::role::NAMES;
+use super::{
+    ColumnReading, Mapping, Notice, Problem, Question, ReadingError, Role, RowProblem, TableInput, TableReading,
+};
+use crate::election::STATIONS_MAX;
+use crate::election::import::OmittedView;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
-use tamga_author::election::STATIONS_MAX;
-use tamga_author::election::import::OmittedView;
-use tamga_author::protocols::recognise_heading;
+use tamga_tables::read::vocabulary::{is_ditto, place_key, recognise_heading};
 use tamga_tables::read::{
-    Defect, Format, Heading, Kind, Marks, NotWhole, Noun, Omissions, Row, Table, TableError, Usage, listed, places_of,
-    plain,
+    Defect, Heading, Kind, Marks, NotWhole, Noun, Omissions, Outline, ReadingLog, Row, Table, TableError, Usage,
+    column_keys, listed, plain, words,
 };
 
 /// The most cells that are kept in memory.
 const CELLS_MAX: usize = 16_000_000;
 
 /// The columns that can tell apart stations with the same code, in order of preference.
-pub(crate) const PLACE_KEYS: [&[Role]; 4] = [
+pub const PLACE_KEYS: [&[Role]; 4] = [
     &[Role::District],
     &[Role::Region, Role::District],
     &[Role::Constituency, Role::District],
@@ -32,8 +33,8 @@ enum GridCell {
     Text(Box<(String, Kind)>),
 }
 
-pub(crate) struct GridRow {
-    pub(crate) line: u64,
+pub struct GridRow {
+    pub line: u64,
     cells: Vec<GridCell>,
 }
 
@@ -51,7 +52,7 @@ impl GridRow {
         is_readable.then(|| Self { line: row.line, cells: (0..width).map(read).collect() })
     }
 
-    pub(crate) fn text(&self, column: usize) -> String {
+    pub fn text(&self, column: usize) -> String {
         match &self.cells[column] {
             GridCell::Blank => String::new(),
             GridCell::Figure(figure) => figure.to_string(),
@@ -60,11 +61,14 @@ impl GridRow {
     }
 
     /// Returns whether a cell is empty, or has a mark for "does not apply".
-    pub(crate) fn is_blank(&self, column: usize) -> bool {
+    pub fn is_blank(&self, column: usize) -> bool {
         match &self.cells[column] {
             GridCell::Blank => true,
             GridCell::Figure(_) => false,
-            GridCell::Text(cell) => matches!(&*cell.0, "-" | "–" | "—" | "x" | "X" | "х" | "Х" | "NA" | "N/A" | "n/a"),
+            GridCell::Text(cell) => {
+                matches!(&*cell.0, "x" | "X" | "х" | "Х" | "NA" | "N/A" | "n/a" | "н/д")
+                    || cell.0.chars().all(|letter| matches!(letter, '-' | '–' | '—' | '−'))
+            }
         }
     }
 
@@ -80,72 +84,48 @@ impl GridRow {
     }
 }
 
-pub(crate) struct Grid {
-    pub(crate) headings: Vec<String>,
+pub struct Grid {
+    pub headings: Vec<String>,
     /// The role of each column, or `None` while it is unknown.
-    pub(crate) roles: Vec<Option<Role>>,
+    pub roles: Vec<Option<Role>>,
     /// Whether the user or a mapping has stated each column's role.
     pub(super) is_stated: Vec<bool>,
-    pub(crate) rows: Vec<GridRow>,
+    pub rows: Vec<GridRow>,
     /// The rows that could not be split into cells.
-    pub(crate) problems: Vec<RowProblem>,
-    pub(crate) notices: Vec<Notice>,
+    pub problems: Vec<RowProblem>,
+    pub notices: Vec<Notice>,
     pub(super) omitted: Omissions,
     /// The column that identifies a row.
     pub(super) key: usize,
     skipped: Vec<u64>,
     marks: Vec<Marks>,
+    /// The roles from which the user can choose.
+    pub(super) offered: Vec<Role>,
+    log: ReadingLog,
 }
 
 pub(super) fn open_table(input: &TableInput) -> Result<(Table<&[u8]>, Heading), TableError> {
-    let mut table = Table::open(&input.bytes[..], &Format { sheet: input.sheet.clone(), ..Format::default() })?;
+    let mut table = input.open()?;
     table.transpose_station_columns()?;
     // Most headings may be ballot numbers, so a row of figures can be the heading too.
     let heading = table.heading_unless(&[], |_| false)?;
     Ok((table, heading))
 }
 
-/// Finds the column that the user has named by its heading or its number.
-pub(crate) fn find_column(headings: &[String], name: &str) -> Result<usize, WorkflowError> {
-    match (&places_of(headings, &[name])[..], name.trim_start_matches('#').parse::<usize>()) {
-        ([column], _) => Ok(*column),
-        (_, Ok(number)) if (1..=headings.len()).contains(&number) => Ok(number - 1),
-        _ => Err(WorkflowError::UnknownColumn { name: name.to_owned(), headings: listed(headings) }),
-    }
-}
-
-/// Returns the roles that the user and the mapping state. Single columns override ranges.
-fn find_stated_roles(input: &TableInput, headings: &[String]) -> Result<Vec<Option<Role>>, WorkflowError> {
-    let mut roles = input.mapping.find_roles(headings);
-    let mut single = Vec::new();
-    for ColumnChoice { role, column } in &input.columns {
-        let Some((first, last)) = column.split_once("..").filter(|_| !headings.contains(column)) else {
-            single.push((find_column(headings, column)?, role));
-            continue;
-        };
-        let first = find_column(headings, first)?;
-        let last = find_column(headings, last)?;
-        let is_share = |index: &usize| recognise_heading(&headings[*index]) == Some("other/share");
-        for index in (first.min(last)..=first.max(last)).filter(|index| !is_share(index)) {
-            roles[index] = Some(role.clone());
-        }
-    }
-    for (index, role) in single {
-        roles[index] = Some(role.clone());
-    }
-    Ok(roles)
-}
-
 impl Grid {
     /// Reads the rows. Only the columns that the user or the mapping names have a role afterwards.
-    pub(crate) fn read(input: &TableInput) -> Result<Self, WorkflowError> {
+    pub fn read(input: &TableInput) -> Result<Self, ReadingError> {
+        Self::read_at_most(input, 2 * STATIONS_MAX)
+    }
+
+    pub(super) fn read_at_most(input: &TableInput, rows_max: usize) -> Result<Self, ReadingError> {
         let (table, heading) = open_table(input)?;
         let headings = heading.names.clone();
-        let roles = find_stated_roles(input, &headings)?;
+        let roles = input.find_stated_roles(&headings)?;
         let stated = roles.iter().position(|role| *role == Some(Role::Station));
         let key = stated.or_else(|| headings.iter().position(|name| recognise_heading(name) == Some("station")));
         let mut grid = Self {
-            is_stated: roles.iter().map(Option::is_some).collect(),
+            is_stated: Vec::new(),
             marks: vec![Marks::default(); headings.len()],
             key: key.unwrap_or(0),
             headings,
@@ -155,8 +135,13 @@ impl Grid {
             notices: Vec::new(),
             omitted: Omissions::default(),
             skipped: Vec::new(),
+            offered: NAMES.map(|(_, role)| role).to_vec(),
+            log: input.log.clone(),
         };
-        grid.read_rows(table, &heading, &input.skipped_rows.iter().copied().collect())?;
+        let sections = grid.read_rows(table, &heading, &input.skipped_rows.iter().copied().collect(), rows_max)?;
+        grid.add_subheading_columns(&sections);
+        grid.roles = input.find_stated_roles(&grid.headings)?;
+        grid.is_stated = grid.roles.iter().map(Option::is_some).collect();
         // A first row of words above rows of figures still belongs to the heading: it gives units, or a translation.
         if matches!(&grid.rows[..], [first, second, ..] if !first.has_digits() && second.text(grid.key).contains(char::is_numeric))
         {
@@ -174,14 +159,36 @@ impl Grid {
         Ok(grid)
     }
 
+    /// Turns subheadings such as "Constituency 2" into a column, unless the table has one for such places.
+    fn add_subheading_columns(&mut self, sections: &[(usize, String)]) {
+        for meaning in ["region", "other/constituency", "district"] {
+            let means = |text: &String| recognise_heading(text) == Some(meaning);
+            let starts: BTreeMap<usize, String> = sections.iter().filter(|(_, text)| means(text)).cloned().collect();
+            let noun = starts.get(&0).and_then(|text| words(text).into_iter().find(means));
+            // Rows under another kind of subheading, such as a city's name, would join the place above them.
+            let is_usable = starts.len() == sections.len() && !self.headings.iter().any(means);
+            let Some(noun) = noun.filter(|_| is_usable) else { continue };
+            let mut cell = GridCell::Blank;
+            for (index, row) in self.rows.iter_mut().enumerate() {
+                cell = starts.get(&index).map_or(cell, |text| GridCell::Text(Box::new((text.clone(), Kind::Text))));
+                row.cells.push(cell.clone());
+            }
+            self.headings.push(format!("({noun})"));
+            self.marks.push(Marks::default());
+        }
+    }
+
+    /// Reads the rows, and returns each subheading with the index of the first row below it.
     fn read_rows(
         &mut self,
         table: Table<&[u8]>,
         heading: &Heading,
         skipped: &BTreeSet<u64>,
-    ) -> Result<(), WorkflowError> {
+        rows_max: usize,
+    ) -> Result<Vec<(usize, String)>, ReadingError> {
+        let mut sections: Vec<(usize, String)> = Vec::new();
         let width = self.headings.len();
-        let max = (2 * STATIONS_MAX).min(CELLS_MAX / width.max(1));
+        let max = rows_max.min(CELLS_MAX / width.max(1));
         let mut usage = Usage::default();
         usage.required.push(self.key);
         usage.optional.extend((0..width).filter(|column| self.has_role(*column, Role::is_figure)));
@@ -193,6 +200,10 @@ impl Grid {
             };
             if self.rows.len() + self.problems.len() + self.skipped.len() == max {
                 return Err(TableError::TooManyRows { max }.into());
+            }
+            if let Some(text) = stream.subheading().filter(|text| sections.last().is_none_or(|(_, last)| last != text))
+            {
+                sections.push((self.rows.len(), text.to_owned()));
             }
             match row {
                 // Totals are checked once the columns are known.
@@ -207,50 +218,74 @@ impl Grid {
             }
         };
         match self.problems.first() {
-            _ if !self.rows.is_empty() => Ok(()),
-            Some(first) => Err(WorkflowError::from_other(first)),
+            _ if !self.rows.is_empty() => Ok(sections),
+            Some(first) => Err(ReadingError::from_other(first)),
             None => Err(TableError::NoRows.into()),
         }
     }
 
-    pub(crate) fn has_role(&self, column: usize, test: impl Fn(&Role) -> bool) -> bool {
+    pub fn has_role(&self, column: usize, test: impl Fn(&Role) -> bool) -> bool {
         self.roles[column].as_ref().is_some_and(test)
     }
 
-    pub(crate) fn select(&self, test: impl Fn(&Role) -> bool) -> Vec<usize> {
+    pub fn select(&self, test: impl Fn(&Role) -> bool) -> Vec<usize> {
         (0..self.roles.len()).filter(|column| self.has_role(*column, &test)).collect()
     }
 
-    pub(crate) fn columns(&self, role: &Role) -> Vec<usize> {
+    pub fn columns(&self, role: &Role) -> Vec<usize> {
         self.select(|other| other == role)
     }
 
-    pub(crate) fn unknown_columns(&self) -> Vec<usize> {
+    pub fn unknown_columns(&self) -> Vec<usize> {
         (0..self.roles.len()).filter(|column| self.roles[*column].is_none()).collect()
     }
 
-    pub(crate) fn assign(&mut self, columns: &[usize], role: &Role) {
+    pub fn assign(&mut self, columns: &[usize], role: &Role) {
         columns.iter().for_each(|column| self.roles[*column] = Some(role.clone()));
     }
 
-    pub(crate) fn require(&self, role: &Role) -> Result<(), WorkflowError> {
+    pub fn require(&self, role: &Role) -> Result<(), ReadingError> {
         if self.columns(role).is_empty() {
-            return Err(WorkflowError::MissingColumn { role: role.to_string(), headings: listed(&self.headings) });
+            self.ask(Question::Missing(role.to_string()));
+            return Err(ReadingError::MissingColumn { role: role.to_string(), headings: listed(&self.headings) });
         }
         Ok(())
     }
 
+    /// Fails if no column holds the invalid ballots, unless the user has said that there are none.
+    pub fn require_invalid(&self, mapping: &Mapping) -> Result<(), ReadingError> {
+        if mapping.no_invalid { Ok(()) } else { self.require(&Role::Invalid).map_err(|_| ReadingError::MissingInvalid) }
+    }
+
+    /// Logs the roles so far, and the question that stops the import.
+    pub fn ask(&self, question: Question) {
+        self.log_outline();
+        self.log.ask(question);
+    }
+
+    pub(super) fn log_outline(&self) {
+        let name = |role: &Option<Role>| role.as_ref().filter(|role| **role != Role::Ignored).map(Role::to_string);
+        *self.log.lock() = Outline {
+            headings: self.headings.clone(),
+            roles: self.roles.iter().map(name).collect(),
+            offered: self.offered.iter().map(Role::to_string).collect(),
+            omitted: self.omitted.clone(),
+            skipped: self.skipped.clone(),
+            question: None,
+        };
+    }
+
     /// Returns a column's heading, or its number if it has none.
-    pub(crate) fn label(&self, column: usize) -> String {
+    pub fn label(&self, column: usize) -> String {
         if self.headings[column].is_empty() { format!("#{}", column + 1) } else { self.headings[column].clone() }
     }
 
-    pub(crate) fn list_labels(&self, columns: &[usize]) -> String {
+    pub fn list_labels(&self, columns: &[usize]) -> String {
         listed(&columns.iter().map(|column| self.label(*column)).collect::<Vec<_>>())
     }
 
     /// Returns, for each row, the joined cells of the columns that have these roles.
-    pub(crate) fn list_texts(&self, roles: &[Role]) -> Vec<String> {
+    pub fn list_texts(&self, roles: &[Role]) -> Vec<String> {
         let columns: Vec<usize> = roles.iter().flat_map(|role| self.columns(role)).collect();
         let join = |row: &GridRow| {
             let texts = columns.iter().map(|column| row.text(*column)).filter(|text| !text.is_empty());
@@ -260,7 +295,7 @@ impl Grid {
     }
 
     /// Reads a cell as a count. Counts fit 32 bits, so their sums cannot overflow.
-    pub(crate) fn figure(&self, row: &GridRow, column: usize) -> Result<u64, NotWhole> {
+    pub fn figure(&self, row: &GridRow, column: usize) -> Result<u64, NotWhole> {
         match &row.cells[column] {
             GridCell::Figure(figure) => Ok(u64::from(*figure)),
             GridCell::Text(cell) if !row.is_blank(column) => {
@@ -272,7 +307,7 @@ impl Grid {
     }
 
     /// Adds up cells, and explains why if one cannot be read.
-    pub(crate) fn read_sum(&self, row: &GridRow, columns: &[usize], empty_is_zero: bool) -> Result<u64, Problem> {
+    pub fn read_sum(&self, row: &GridRow, columns: &[usize], empty_is_zero: bool) -> Result<u64, Problem> {
         let read = |column: &usize| match self.figure(row, *column) {
             Ok(figure) => Ok(figure),
             Err(NotWhole::Empty) if empty_is_zero => Ok(0),
@@ -286,16 +321,16 @@ impl Grid {
     }
 
     /// Adds up the cells that can be read. This is only for testing guesses.
-    pub(crate) fn sum(&self, row: &GridRow, columns: &[usize]) -> u64 {
+    pub fn sum(&self, row: &GridRow, columns: &[usize]) -> u64 {
         columns.iter().map(|column| self.figure(row, *column).unwrap_or(0)).sum()
     }
 
-    pub(crate) fn is_empty(&self, column: usize) -> bool {
+    pub fn is_empty(&self, column: usize) -> bool {
         self.rows.iter().all(|row| row.is_blank(column))
     }
 
     /// Returns whether at least half of a column's filled cells are counts.
-    pub(crate) fn has_figures(&self, column: usize) -> bool {
+    pub fn has_figures(&self, column: usize) -> bool {
         let filled = || self.rows.iter().filter(|row| !row.is_blank(column));
         filled().filter(|row| self.figure(row, column).is_ok()).count() * 2 >= filled().count()
     }
@@ -313,30 +348,30 @@ impl Grid {
         for text in texts.iter().filter(|text| text.contains(char::is_alphabetic) && !text.contains(char::is_numeric)) {
             *counts.entry(text).or_default() += 1;
         }
-        let normalise = |text: &str| text.trim_end_matches('.').to_lowercase();
         let mut ranked: Vec<&String> = counts.keys().copied().collect();
         ranked.sort_by_key(|text| counts[text]);
-        let usual: BTreeMap<String, &String> = ranked.into_iter().map(|text| (normalise(text), text)).collect();
+        let usual: BTreeMap<String, &String> = ranked.into_iter().map(|text| (place_key(text), text)).collect();
+        let spellings: BTreeMap<&String, &String> =
+            counts.keys().map(|text| (*text, usual[&place_key(text)])).collect();
         for row in &mut self.rows {
             if let GridCell::Text(cell) = &mut row.cells[column]
-                && let Some(text) = usual.get(&normalise(&cell.0))
+                && let Some(text) = spellings.get(&cell.0)
             {
                 cell.0.clone_from(text);
             }
         }
     }
 
-    /// Fills the empty cells of a column of places from above, if the column has merged cells.
+    /// Fills the ditto marks in a column of places from above, and its empty cells if it has merged ones.
     pub(super) fn fill_down(&mut self, column: usize) {
         let repeats = |pair: &[GridRow]| !pair[0].is_blank(column) && pair[0].cells[column] == pair[1].cells[column];
-        if self.rows.windows(2).any(repeats) {
-            return;
-        }
+        let is_merged = !self.rows.windows(2).any(repeats);
         let mut above = GridCell::Blank;
         for row in &mut self.rows {
-            if row.cells[column] != GridCell::Blank {
+            let has_ditto = matches!(&row.cells[column], GridCell::Text(cell) if is_ditto(&cell.0));
+            if row.cells[column] != GridCell::Blank && !has_ditto {
                 above = row.cells[column].clone();
-            } else if above != GridCell::Blank {
+            } else if above != GridCell::Blank && (is_merged || has_ditto) {
                 row.cells[column] = above.clone();
                 self.omitted.filled_down.push(row.line);
                 self.omitted.filled_column.clone_from(&self.headings[column]);
@@ -347,16 +382,17 @@ impl Grid {
     }
 
     /// Returns `earlier` with this table's columns added. An empty column says nothing about the next table.
-    pub(crate) fn to_mapping(&self, earlier: &Mapping) -> Mapping {
+    pub fn to_mapping(&self, earlier: &Mapping) -> Mapping {
         let mut mapping = earlier.clone();
-        for (column, key) in list_keys(&self.headings).into_iter().enumerate() {
+        for (column, key) in column_keys(&self.headings).into_iter().enumerate() {
             let is_known = |role: &Role| *role != Role::Ignored || self.is_stated[column] || !self.is_empty(column);
             mapping.columns.extend(self.roles[column].clone().filter(is_known).map(|role| (key, role)));
         }
         mapping
     }
 
-    pub(crate) fn to_reading(&self) -> TableReading {
+    pub fn to_reading(&self) -> TableReading {
+        self.log_outline();
         let role = |column: usize| self.roles.get(column).cloned().flatten().unwrap_or(Role::Ignored);
         let shown =
             (0..self.roles.len()).filter(|column| !self.headings[*column].is_empty() || !self.is_empty(*column));

@@ -1,21 +1,23 @@
 //! Finds rows of totals that no word marks as such, and checks those that one does.
 
 use super::grid::open_table;
-use super::{Grid, GridRow, Role, TableInput};
-use crate::{Notice, WorkflowError};
+use super::{Grid, GridRow, Notice, ReadingError, Role, TableInput};
+use crate::election::import::list_rows;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
-use tamga_author::election::import::list_rows;
 use tamga_tables::read::{Defect, Usage};
+
+/// The most differing figures of totals that are named one by one.
+const DIFFERENCES_MAX: usize = 20;
 
 impl Grid {
     /// Warns about labelled totals that differ from their rows. Then removes each row that `may_be_total` accepts and
     /// that is the sum of the other rows of its district, constituency or region, or of the whole table.
-    pub(crate) fn remove_totals(
+    pub fn remove_totals(
         &mut self,
         input: &TableInput,
         may_be_total: impl Fn(u64) -> bool,
-    ) -> Result<(), WorkflowError> {
+    ) -> Result<(), ReadingError> {
         let figures = self.select(Role::is_figure);
         if !self.omitted.totals.is_empty() && !figures.is_empty() {
             self.check_totals(input, &figures)?;
@@ -48,7 +50,7 @@ impl Grid {
         (is_convincing && stated.iter().all(is_sum)).then_some(largest.line)
     }
 
-    fn check_totals(&mut self, input: &TableInput, figures: &[usize]) -> Result<(), WorkflowError> {
+    fn check_totals(&mut self, input: &TableInput, figures: &[usize]) -> Result<(), ReadingError> {
         let (table, heading) = open_table(input)?;
         let mut usage = Usage::default();
         usage.required.push(self.key);
@@ -61,7 +63,44 @@ impl Grid {
         }
         if !wrong.is_empty() {
             self.notices.push(Notice::WrongTotals { rows: list_rows(&wrong) });
+            wrong.truncate(DIFFERENCES_MAX);
+            let (mut table, _) = open_table(input)?;
+            let mut differences = Vec::new();
+            while let Some(row) = table.next_unchecked_row()? {
+                if wrong.contains(&row.line) {
+                    let stated: Vec<(usize, u64)> =
+                        figures.iter().filter_map(|column| Some((*column, row.figure(*column).ok()?))).collect();
+                    differences.extend(self.compare_total(row.line, &stated));
+                }
+            }
+            self.notices.extend(differences.into_iter().take(DIFFERENCES_MAX));
         }
+        self.log_outline();
         Ok(())
+    }
+
+    /// Names the figures in which a total differs from the rows that it comes closest to: the whole table, or those
+    /// between it and another total or subheading. `stated` has each column's index and figure.
+    fn compare_total(&self, line: u64, stated: &[(usize, u64)]) -> Vec<Notice> {
+        let columns: Vec<usize> = stated.iter().map(|(column, _)| *column).collect();
+        let target = stated.iter().fold(0, |sum, (_, figure)| figure.saturating_add(sum));
+        let mut running = vec![0_u64];
+        self.rows.iter().for_each(|row| running.push(running[running.len() - 1] + self.sum(row, &columns)));
+        let locate = |line: &u64| self.rows.partition_point(|row| row.line < *line);
+        let here = locate(&line);
+        let all = self.rows.len();
+        let leads = self.omitted.totals.first().map(locate) == Some(0);
+        let ends = self.omitted.totals.iter().chain(&self.omitted.subheadings).map(locate).chain([0, all]);
+        let runs = ends.filter(|end| leads || *end < here).map(|end| (end.min(here), end.max(here))).chain([(0, all)]);
+        let closest = runs
+            .filter(|(from, to)| from < to)
+            .min_by_key(|(from, to)| (running[*to] - running[*from]).abs_diff(target));
+        let (from, to) = closest.unwrap_or((0, all));
+        let compare = |&(column, stated): &(usize, u64)| {
+            let sum =
+                self.rows[from..to].iter().map(|row| self.read_sum(row, &[column], true).ok()).sum::<Option<u64>>()?;
+            (sum != stated).then(|| Notice::TotalDiffers { row: line, heading: self.label(column), stated, sum })
+        };
+        stated.iter().filter_map(compare).collect()
     }
 }

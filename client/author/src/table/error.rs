@@ -1,0 +1,52 @@
+//! The reasons why a table's columns cannot be recognised.
+
+use std::path::PathBuf;
+use tamga_message::{Message, ToMessage};
+use tamga_tables::read::TableError;
+use tamga_verify::stored::StoredError;
+
+/// The reason a table was not read. Where the user has to decide something, the message names the option.
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("workflow")]
+#[non_exhaustive]
+pub enum ReadingError {
+    #[error("write ROLE=COLUMN, where the role is one of: {roles}")]
+    UnknownRole { roles: String },
+    #[error("“{name}” is not the heading or number of exactly one column. The headings are {headings}")]
+    UnknownColumn { name: String, headings: String },
+    #[error("a column is missing: name it with --column {role}=COLUMN. The headings are {headings}")]
+    MissingColumn { role: String, headings: String },
+    #[error("the columns {headings} seem to hold the same thing: choose with --column {role}=COLUMN")]
+    SeveralColumns { role: String, headings: String },
+    #[error(
+        "the table's sums do not show whether the columns {headings} hold votes. Name the candidates with --column \
+         \"candidate={range}\", and leave other columns out with --ignore-column"
+    )]
+    UnconfirmedVotes { headings: String, range: String },
+    #[error(
+        "no column holds the invalid ballots: name it with --column invalid=COLUMN, or record none with --no-invalid"
+    )]
+    MissingInvalid,
+    #[error("no column holds the votes for “{name}”: name it with --column \"candidate:{name}=COLUMN\"")]
+    MissingCandidate { name: String },
+    #[error(
+        "in most rows, the votes do not add up to the column “{heading}”. Name the candidates with --column \
+         candidate=FIRST..LAST, or leave that column out with --ignore-column"
+    )]
+    ContradictedVotes { heading: String },
+    #[error("the saved columns in {path} are damaged ({why}): correct the file, or delete it")]
+    DamagedMapping { path: PathBuf, why: String },
+    #[error(transparent)]
+    Table(#[from] TableError),
+    #[error(transparent)]
+    Stored(#[from] StoredError),
+    /// An error of another module, with its own code.
+    #[error("{0}")]
+    Other(Message),
+}
+
+impl ReadingError {
+    pub(super) fn from_other(error: impl ToMessage) -> Self {
+        Self::Other(error.to_message())
+    }
+}

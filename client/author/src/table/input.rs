@@ -1,0 +1,176 @@
+//! A table, with what the user has said about it and the log of how it was read.
+
+use super::{ColumnChoice, ColumnReading, Mapping, Question, ReadingError, Role, TableReading};
+use crate::election::import::OmittedView;
+use tamga_tables::read::vocabulary::{is_share, recognise_heading};
+use tamga_tables::read::{
+    Corrections, Format, Outline, ReadingLog, Table, TableError, column_keys, find_named_columns, find_saved_roles,
+    listed,
+};
+use tamga_words::{Language, say};
+
+/// The largest file that is read as a table.
+pub const TABLE_BYTES_MAX: u64 = 64 << 20;
+
+/// A table, and what the user has said about it. Clones share one log.
+#[derive(Debug, Clone, Default)]
+pub struct TableInput {
+    pub bytes: Vec<u8>,
+    pub sheet: Option<String>,
+    pub columns: Vec<ColumnChoice>,
+    pub skipped_rows: Vec<u64>,
+    pub mapping: Mapping,
+    pub log: ReadingLog,
+}
+
+impl TableInput {
+    pub fn new(bytes: impl Into<Vec<u8>>) -> Self {
+        Self { bytes: bytes.into(), ..Self::default() }
+    }
+
+    /// Leaves out these columns, if the table has them.
+    #[must_use]
+    pub fn ignoring(mut self, columns: &[String]) -> Self {
+        self.columns.extend(columns.iter().map(|column| ColumnChoice::new(Role::Ignored, column)));
+        self
+    }
+
+    /// Drops the choices of columns that this table of results lacks, because they were made for another table.
+    pub fn drop_absent_choices(&mut self) {
+        if self.columns.is_empty() {
+            return;
+        }
+        let Ok(headings) = super::grid::open_table(self).map(|(_, heading)| heading.names) else { return };
+        self.columns
+            .retain(|choice| choice.column.split("..").all(|name| !find_named_columns(&headings, name).is_empty()));
+    }
+
+    /// Opens the table for an importer, and starts a new log.
+    pub fn open(&self) -> Result<Table<&[u8]>, TableError> {
+        *self.log.lock() = Outline::default();
+        let opened = Table::open(&self.bytes[..], &Format { sheet: self.sheet.clone(), ..Format::default() });
+        if let Err(TableError::Sheets { names }) = &opened {
+            self.log.ask(Question::Sheet(names.clone()));
+        }
+        Ok(opened?.with_corrections(Corrections {
+            chosen: self.columns.iter().map(|choice| (choice.role.to_string(), choice.column.clone())).collect(),
+            saved: self.mapping.columns.iter().map(|(key, role)| (key.clone(), role.to_string())).collect(),
+            skipped_rows: self.skipped_rows.iter().copied().collect(),
+            log: self.log.clone(),
+        }))
+    }
+
+    /// Returns how the table was last read, even if its import failed.
+    pub fn reading(&self) -> TableReading {
+        let Outline { headings, roles, omitted, skipped, .. } = self.log.lock().clone();
+        let mut columns = Vec::new();
+        for (index, (heading, role)) in headings.into_iter().zip(roles).enumerate() {
+            if !heading.is_empty() || role.is_some() || omitted.columns.iter().any(|column| column.number == index + 1)
+            {
+                let heading = if heading.is_empty() { format!("#{}", index + 1) } else { heading };
+                let role = role.and_then(|role| Role::try_from(role).ok()).unwrap_or(Role::Ignored);
+                columns.push(ColumnReading { heading, role });
+            }
+        }
+        let totals = omitted.totals.clone();
+        let omitted = OmittedView::from(omitted).with_unused_columns(Vec::new());
+        TableReading { columns, totals, skipped, omitted, notices: Vec::new() }
+    }
+
+    /// Returns what the user must decide, if that is why the last import failed.
+    pub fn question(&self) -> Option<Question> {
+        self.log.lock().question.clone()
+    }
+
+    /// Words the open question, without naming any option or field.
+    pub fn describe_question(&self, language: Language) -> Option<String> {
+        let keys = self.list_keys();
+        let list = |columns: &[usize]| {
+            listed(&columns.iter().filter_map(|index| keys.get(*index).cloned()).collect::<Vec<_>>())
+        };
+        let describe = |role: String| Role::try_from(role).ok().map(|role| role.describe_exactly(language));
+        Some(match self.question()? {
+            Question::Sheet(names) => {
+                say!(language, "The workbook has several sheets ({names}). Enter the name of one below.", names)
+            }
+            Question::Missing(role) => {
+                say!(language, "No column was recognised as “{role}”. Which one is it?", role = describe(role)?)
+            }
+            Question::Unclear(columns) => say!(
+                language,
+                "These columns could change the result: {columns}. What does each of them hold?",
+                columns = list(&columns)
+            ),
+            Question::Rivals(role, columns) => say!(
+                language,
+                "Each of these columns could be “{role}”: {columns}. Which one is it?",
+                role = describe(role)?,
+                columns = list(&columns)
+            ),
+        })
+    }
+
+    /// Returns, for each column of the last reading, the name by which a [`ColumnChoice`] refers to it.
+    pub fn list_keys(&self) -> Vec<String> {
+        column_keys(&self.log.lock().headings)
+    }
+
+    /// Returns the roles that the last importer knows.
+    pub fn list_roles(&self) -> Vec<Role> {
+        let offered = self.log.lock().offered.clone();
+        let known =
+            offered.into_iter().filter_map(|role| Role::try_from(role).ok()).filter(|role| *role != Role::Ignored);
+        std::iter::once(Role::Ignored).chain(known).collect()
+    }
+
+    /// Returns the mapping with the user's choices added, to be saved for the next file.
+    pub fn to_corrected_mapping(&self) -> Mapping {
+        let headings = self.log.lock().headings.clone();
+        let mut mapping = self.mapping.clone();
+        for (key, role) in column_keys(&headings).into_iter().zip(self.find_stated_roles(&headings).unwrap_or_default())
+        {
+            mapping.columns.remove(&key);
+            mapping.columns.extend(role.map(|role| (key, role)));
+        }
+        mapping
+    }
+
+    /// Returns the roles that the user and the mapping state. Single columns override ranges.
+    pub(super) fn find_stated_roles(&self, headings: &[String]) -> Result<Vec<Option<Role>>, ReadingError> {
+        let find = |name: &str| match find_named_columns(headings, name)[..] {
+            [column] => Ok(column),
+            _ => Err(ReadingError::UnknownColumn { name: name.to_owned(), headings: listed(headings) }),
+        };
+        // A role that is given again moves to the new column, or its figures would count twice.
+        let is_kept = |role: &&Role| {
+            matches!(role, Role::Votes | Role::OtherLine | Role::Ignored)
+                || self.columns.iter().all(|one| one.role != **role)
+        };
+        let saved = find_saved_roles(&self.mapping.columns, headings);
+        let mut roles: Vec<Option<Role>> = saved.into_iter().map(|role| role.filter(is_kept).cloned()).collect();
+        let mut single = Vec::new();
+        for ColumnChoice { role, column } in &self.columns {
+            if let Some((first, last)) = column.split_once("..").filter(|_| !headings.contains(column)) {
+                let first = find(first)?;
+                let last = find(last)?;
+                for index in (first.min(last)..=first.max(last)).filter(|index| is_in_range(&headings[*index], role)) {
+                    roles[index] = Some(role.clone());
+                }
+            } else if *role == Role::Ignored {
+                single.extend(find_named_columns(headings, column).into_iter().map(|index| (index, role)));
+            } else {
+                single.push((find(column)?, role));
+            }
+        }
+        for (index, role) in single {
+            roles[index] = Some(role.clone());
+        }
+        Ok(roles)
+    }
+}
+
+/// Returns whether a range gives its role to a column. It skips percentages, and the piles that are not candidates.
+fn is_in_range(heading: &str, role: &Role) -> bool {
+    let is_other_pile = super::is_against_all(heading) || recognise_heading(heading) == Some("invalid");
+    !(is_share(heading) || (role.is_votes() && is_other_pile))
+}

@@ -1,0 +1,46 @@
+//! The import step: reads a table, works out what each column holds, and accounts for it. Not part of the API.
+//!
+//! A column gets its [`Role`] from the first of: the user's choice, a saved [`Mapping`], the election's candidates, and
+//! the vocabulary of headings in `tamga_tables`. Any other column of figures needs support to become a candidate.
+//!
+//! ```text
+//! TableInput ─┬─► open ─► importer of a list ─┬─► result, or error
+//!             └─► Grid ─► importer of results ┴─► reading, question, corrected mapping
+//! ```
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `input`, `reading` | a table with the user's choices, and the account of how it was read |
+//! | `role`, `mapping` | the roles, and the file that keeps them for the next import |
+//! | `grid` | the rows of a table of results in memory |
+//! | `headings`, `ballots` | recognise columns by their headings, and match them with an election's ballots |
+//! | `votes`, `totals` | test the reading against the sums of each row and of each column |
+//! | `analysis`, `official`, `people` | the importers of tables to analyse, of official figures, and of people |
+
+mod analysis;
+mod ballots;
+mod error;
+mod grid;
+mod headings;
+mod input;
+mod mapping;
+mod notice;
+mod official;
+pub mod people;
+mod reading;
+mod role;
+mod totals;
+mod votes;
+
+pub use analysis::{AnalysedTable, WantedVotes};
+pub use ballots::BallotColumns;
+pub use error::ReadingError;
+pub use grid::{Grid, GridRow, PLACE_KEYS};
+pub use headings::{find_ballot_number, is_against_all, is_named_by, is_yes};
+pub use input::{TABLE_BYTES_MAX, TableInput};
+pub use mapping::{MAPPING_FILE, Mapping};
+pub use notice::{Notice, Problem, RowProblem};
+pub use official::OfficialTable;
+pub use reading::{ColumnReading, TableReading};
+pub use role::{ColumnChoice, Role};
+pub use tamga_tables::read::Question;
