@@ -2,12 +2,15 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
+mod corrections;
 mod counts;
 mod damage;
 mod definitions;
+mod layouts;
 mod lists;
 mod members;
 mod protocols;
+mod results;
 mod rolls;
 mod windows;
 
