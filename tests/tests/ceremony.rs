@@ -375,6 +375,10 @@ async fn the_doctor_comes(one: &Organisation, running: &mut [(Child, PathBuf)]) 
     let line = key.lines().nth(2).unwrap();
     one.log().write_all(format!("passphrase {passphrase}\nkey {line}\nthe last line\n").as_bytes()).unwrap();
     let bundle = one.secret("bundle.txt");
+    for (host, is_named) in [("127.0.0.1", true), ("results.example", false)] {
+        let (_, found) = check(&doctor(&["--json", "--public-name", host]).await.json(), "certificate");
+        assert_eq!(found.contains("is not a certificate for"), !is_named, "{found}");
+    }
     doctor(&["--bundle", &bundle]).await.ended_with(0);
     // The manual's commands, in the node's folder.
     let mut reader = Reader::new();

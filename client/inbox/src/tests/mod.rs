@@ -1,6 +1,7 @@
 //! Tests of the inbox on a simulated disk.
 
 mod access;
+mod certificate;
 mod night;
 mod pages;
 mod people;
