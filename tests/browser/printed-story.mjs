@@ -4,7 +4,8 @@
 //
 //   node printed-story.mjs TAMGA TAMGA-NODE CHROMIUM OUT
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { chromium } from "playwright-core";
@@ -17,6 +18,8 @@ import * as day from "./station-day.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 const [tamga = "", tamgaNode = "", executablePath = "", out = ""] = process.argv.slice(2);
+/** The port at which the station expects node 1. Nothing listens there until the end. */
+const nodePort = Number(await reservedPort());
 const HERE = 5001;
 const WORK_OFFLINE = 4;
 const SURNAMES = ["Абдраимов", "Жумабаев", "Кадыров", "Маматов", "Осмонов", "Сатыбалдиев", "Токтогулов", "Усенов", "Шаршеев"];
@@ -49,7 +52,7 @@ async function startStation() {
   await run(tamga, "registry", "pack", ...table, "--card", "device.card", ...tagKeys, "--key", "registry/record.key", "--out", "station.pack");
   await run(tamga, "download", ELECTION, "copy");
   const members = MEMBERS.flatMap((name, index) => ["--member", `${name}=${folders[index]}/record.key`]);
-  const connections = ["--genesis", world.id, "--node", `1=127.0.0.1:${await reservedPort()}`, "--site", world.url];
+  const connections = ["--genesis", world.id, "--node", `1=127.0.0.1:${nodePort}`, "--site", world.url];
   const { said } = await world.serving("--lang", "ru", "station", "run", "copy", ...device, "--pack", "station.pack", ...members, ...connections);
   return /** @type {string} */ (said.address);
 }
@@ -250,6 +253,20 @@ assert.ok(readFileSync(join(world.folder, "report.html"), "utf8").includes(publi
 for (const name of NODES) rmSync(join(world.folder, name, "data", source));
 for (const node of [1, 2, 3]) assert.equal((await fetch(`http://127.0.0.1:${world.ports.get(`800${node}`)}${source}`)).status, 404);
 await waitForBoard(1);
+
+// The station connects at last and replaces the lost file. When that is lost too, a member has it sent again.
+createServer((socket) => {
+  const node = connect(Number(world.ports.get("8001")), "127.0.0.1").on("error", () => socket.destroy());
+  socket.on("error", () => node.destroy()).pipe(node).pipe(socket);
+}).listen(nodePort, "127.0.0.1");
+const copies = NODES.map((name) => join(world.folder, name, "data", source));
+await day.visit(station, "/finish");
+await desk.click("a[href$='/finish/scan']");
+await until("the upload", async () => (await desk.reload(), (await desk.locator("#resend").count()) > 0 && copies.every(existsSync)));
+for (const copy of copies) rmSync(copy);
+for (const node of [1, 2, 3]) assert.equal((await fetch(`http://127.0.0.1:${world.ports.get(`800${node}`)}${source}`)).status, 404);
+await desk.click("#resend");
+await until("the second upload", async () => copies.some(existsSync));
 
 assert.deepEqual(problems, []);
 await browser.close();

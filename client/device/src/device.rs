@@ -202,6 +202,15 @@ impl Device {
         self.spool.lock().unwrap_or_else(PoisonError::into_inner).start_noting_length();
     }
 
+    /// Makes the spool writable again after a failed write, for example once a full disk has free space.
+    ///
+    /// # Errors
+    /// [`DeliveryError::Spool`] if the disk still fails.
+    #[doc(hidden)]
+    pub fn resume_after_failure(&self) -> Result<(), DeliveryError> {
+        Ok(self.spool().resume_after_failure()?)
+    }
+
     /// Returns the underlying client, for inquiries, checkpoints and streams.
     #[must_use]
     pub const fn client(&self) -> &DeviceClient {

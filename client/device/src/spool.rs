@@ -355,6 +355,16 @@ impl Spool {
         Ok(location)
     }
 
+    /// Resumes after a failed write, by copying the synced records into a new file. Does nothing if none has failed.
+    pub(crate) fn resume_after_failure(&mut self) -> Result<(), SpoolError> {
+        if !std::mem::take(&mut self.failed) {
+            return Ok(());
+        }
+        let rewritten = self.compact();
+        self.failed = rewritten.is_err();
+        rewritten
+    }
+
     /// Rewrites the file with only the waiting records and each author's newest record.
     fn compact(&mut self) -> Result<(), SpoolError> {
         if self.failed {

@@ -2,6 +2,7 @@
 //! device. The ledger's real rules judge every record.
 
 mod answers;
+mod bad_night;
 mod confirmation;
 mod desks;
 mod evening;

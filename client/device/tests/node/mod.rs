@@ -341,6 +341,8 @@ fn document(world: &World, address: &str) -> Option<serde_json::Value> {
                     "identified_local": recorded.identified_local,
                     "identified_remote": recorded.identified_remote,
                     "batches_complete": recorded.batches_complete,
+                    "papers": recorded.papers(),
+                    "hand": recorded.protocols[1].as_ref().map(|hand| json!({ "blocked": hand.blocked })),
                 })
             });
             let checkpoint = json!({ "size": world.entries.len(), "sequenced_ms": world.time_ms });

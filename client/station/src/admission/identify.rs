@@ -10,6 +10,7 @@
 //! identification is retried, and an admitted voter is shown as still being due a ballot.
 
 use super::ballots::{AnnouncedBallot, AnswerSubject};
+use super::restored::is_number_taken;
 use super::{Admission, DeskAnswer};
 use crate::context::DeskError;
 use crate::storage::{Visit, VisitState};
@@ -21,6 +22,9 @@ use tamga_ledger::ids::RollLeaf;
 use tamga_ledger::kinds::Attestation;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+
+/// How often one voter is submitted if the ledger already has the number of the identification.
+const NUMBERING_ATTEMPTS_MAX: u32 = 3;
 
 impl Admission {
     pub(crate) async fn identify(&self, number: &PersonalNumber, method: u8) -> DeskAnswer {
@@ -68,7 +72,19 @@ impl Admission {
         if let Some(answer) = self.answer_for_other_desks(number) {
             return Ok(answer);
         }
-        if day.is_offline() { self.answer_offline(number, method) } else { self.answer_online(number, method).await }
+        self.context.device().resume_after_failure()?;
+        if day.is_offline() {
+            return self.answer_offline(number, method);
+        }
+        let mut attempts = 1;
+        loop {
+            match self.answer_online(number, method).await? {
+                (DeskAnswer::Refused(refusal), _) if is_number_taken(refusal) && attempts < NUMBERING_ATTEMPTS_MAX => {
+                    attempts += 1
+                }
+                answer => return Ok(answer),
+            }
+        }
     }
 
     /// Returns the answer for a voter who belongs, or might belong, to another desk in this room.
@@ -99,12 +115,6 @@ impl Admission {
         // Resending the record yields the same verdict. A rejection may be due to its old attestation.
         let answer = self.submit_identification(voter, &submission).await?;
         Ok(Some(answer).filter(|answer| !matches!(answer, DeskAnswer::Refused(_) | DeskAnswer::NotTaken(_))))
-    }
-
-    /// Returns the counter for this device's next identification. The caller must hold `numbering`.
-    pub(super) fn next_device_counter(&self) -> Result<u64, DeskError> {
-        // Take the counter from disk rather than memory, so that a record that could not be stored leaves no gap.
-        Ok(self.context.device().used_numbers(&self.context.device_id())?.identifications + 1)
     }
 
     /// Builds an identification, notes it in the journal and stores it. Without an attestation, it is an offline one.
@@ -173,7 +183,12 @@ impl Admission {
         let flags = match judged.verdict {
             Verdict::Accepted(flags) => flags,
             Verdict::Refused(Refusal::AlreadyAdmitted) => return Ok(DeskAnswer::Elsewhere),
-            Verdict::Refused(refusal) => return Ok(DeskAnswer::Refused(refusal)),
+            Verdict::Refused(refusal) => {
+                if is_number_taken(refusal) {
+                    self.renumber_after(submission)?;
+                }
+                return Ok(DeskAnswer::Refused(refusal));
+            }
         };
         if let Some(collision) = flags.iter().find(|flag| flag.code == FlagCode::OfflineCollision.number()) {
             self.note_if_on_failed_machine(voter, collision.detail).await?;

@@ -13,6 +13,7 @@
 //! | `answer` | [`DeskAnswer`]: what to do with the voter, in three languages |
 //! | `ballots` | tracks who has received a ballot, and who left without one |
 //! | `refile` | reports a voter again whose identification was rejected after they received a ballot |
+//! | `restored` | notices that the folder is an old copy, and renumbers |
 
 mod answer;
 mod ballots;
@@ -24,6 +25,7 @@ mod offline;
 mod online;
 mod reader;
 mod refile;
+mod restored;
 mod room;
 
 pub use answer::DeskAnswer;

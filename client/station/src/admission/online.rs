@@ -196,7 +196,7 @@ impl Admission {
     /// Asks a node whether this voter was admitted on the failed machine that this machine replaced. If they were,
     /// there is no local record of whether they got a ballot. Returns `false` if no node answers.
     async fn was_on_failed_machine(&self, attested: AttestationResponse, method: u8) -> Result<bool, DeskError> {
-        if self.context.day().before.is_none() {
+        if !self.lacks_earlier_visits() {
             return Ok(false);
         }
         let AttestationResponse { voter: RollEntry { tag, home_station }, attestation } = attested;
@@ -212,7 +212,7 @@ impl Admission {
 
     /// Checks whether a voter's earlier admission at `leaf` was made in this unit, and if so notes that in the journal.
     pub(super) async fn note_if_on_failed_machine(&self, voter: &RollLeaf, leaf: u64) -> Result<bool, DeskError> {
-        let Some(leaf) = LeafIndex::new(leaf).ok().filter(|_| self.context.day().before.is_some()) else {
+        let Some(leaf) = LeafIndex::new(leaf).ok().filter(|_| self.lacks_earlier_visits()) else {
             return Ok(false);
         };
         let Ok(receipt) = self.context.device().client().receipt_of_leaf(leaf, PATIENCE.deadline).await else {

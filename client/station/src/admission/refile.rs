@@ -1,12 +1,14 @@
 //! Reports a voter again whose identification the ledger rejected after they had received a ballot.
 //!
-//! That happens in two cases. The identification was in flight when the connection dropped, the voter was given a
+//! That happens in three cases. The identification was in flight when the connection dropped, the voter was given a
 //! ballot offline, and the record then arrived too late. Or a cluster recovery lost the accepted record, and the ledger
-//! rejected it the second time. Without a new record, the voter could vote again unnoticed.
+//! rejected it the second time. Or the folder was restored from a backup (`restored`). Without a new record, the voter
+//! could vote again unnoticed.
 //!
 //! The second record cannot be written earlier: if only the response was lost, the ledger would have two admissions of
 //! one voter by this unit.
 
+use super::restored::is_number_taken;
 use super::{Admission, is_attested, read_secret};
 use crate::context::{DeskError, ReportBody, ReportOutcome};
 use std::sync::PoisonError;
@@ -64,14 +66,25 @@ impl Admission {
 
     fn refile(&self, record: &RecordId, refusal: Refusal, leaf: Option<u64>) -> Result<(), DeskError> {
         let _numbering = self.numbering.lock().unwrap_or_else(PoisonError::into_inner);
-        if !self.context.journal().day().visits_with_ballot().any(|visit| visit.records.last() == Some(record)) {
-            return Ok(());
-        }
+        let visit = self
+            .context
+            .journal()
+            .day()
+            .visits_with_ballot()
+            .find(|visit| visit.records.last() == Some(record))
+            .cloned();
+        let Some(visit) = visit else { return Ok(()) };
         // Desk 1 has the same record now, and two second records would count the voter twice.
         if self.context.room().is_handed_over {
             return Ok(());
         }
         let Some(rejected) = self.context.device().submission(record)? else { return Ok(()) };
+        // A record that a cluster recovery has lost was accepted once, so its number was never at fault.
+        if is_number_taken(refusal) && visit.leaves.is_empty() {
+            self.renumber_after(&rejected)?;
+        }
+        // The builder repeats an offline identification only for this reason.
+        let refusal = if is_number_taken(refusal) { Refusal::SequenceTooOld } else { refusal };
         let Some(second) = self.store_second_record(&rejected, refusal)? else { return Ok(()) };
         Ok(self.store.update(|day| {
             if let Some(visit) = day.visits.values_mut().find(|visit| visit.records.last() == Some(record)) {
@@ -120,6 +133,7 @@ impl Admission {
             // Offline identifications after this report are flagged, so try to send them first. If the nodes do not
             // answer, they are sent after it.
             let _ = self.resend_unanswered().await;
+            self.refile_pending()?;
         }
         self.context.sign(members, ReportBody::Phase(phase)).await
     }

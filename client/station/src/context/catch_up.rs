@@ -52,6 +52,12 @@ struct UnitSummary {
     identified_remote: u32,
     batches_complete: Option<bool>,
     papers: Option<u64>,
+    hand: Option<ProtocolSummary>,
+}
+
+#[derive(Deserialize)]
+struct ProtocolSummary {
+    blocked: bool,
 }
 
 impl UnitContext {
@@ -106,7 +112,10 @@ impl UnitContext {
         let batches = own.as_ref().and_then(|own| {
             Some(RecordedBatches { is_complete: own.batches_complete?, ballots: own.papers.unwrap_or(0) })
         });
-        self.ledger_facts().batches = batches;
+        let mut facts = self.ledger_facts();
+        facts.batches = batches;
+        facts.summary_size = Some(checkpoint.size);
+        facts.is_blocked = own.as_ref().and_then(|own| own.hand.as_ref()).is_some_and(|hand| hand.blocked);
         Ok((checkpoint, own))
     }
 
@@ -117,6 +126,17 @@ impl UnitContext {
         }
         self.fetch_unit().await.ok()?;
         self.last_known_batches()
+    }
+
+    /// Whether a node has said that the unit's protocol is left out of the results.
+    pub(crate) fn is_protocol_blocked(&self) -> bool {
+        self.ledger_facts().is_blocked
+    }
+
+    /// Whether the protocol was recorded after the latest summary, so that it may yet turn out to be blocked.
+    pub(crate) fn is_protocol_unchecked(&self) -> bool {
+        let leaf = self.journal().day().count.as_ref().and_then(|count| count.leaf);
+        leaf.zip(self.ledger_facts().summary_size).is_some_and(|(leaf, size)| leaf >= size)
     }
 
     /// Returns the latest summary of the unit's ballot batches received from a node.

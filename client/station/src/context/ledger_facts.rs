@@ -61,6 +61,10 @@ pub(super) struct LedgerFacts {
     pub(super) batches: Option<RecordedBatches>,
     /// The unit's hand protocols that have been seen in the ledger, wherever they were signed.
     pub(super) hand_protocols: BTreeSet<HandBallots>,
+    /// The size of the ledger that a node's latest summary of the unit covers.
+    pub(super) summary_size: Option<u64>,
+    /// Whether the hand protocol is blocked in that summary.
+    pub(super) is_blocked: bool,
     /// The counts that the unit's scanner has published.
     pub(super) scanner_opening: Option<TotalOpening>,
 }

@@ -27,7 +27,57 @@ pub(crate) enum EveningTask {
     DeliverRecords,
 }
 
+/// Something that has not reached the results, and that waiting will not fix.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Obstacle {
+    ProtocolBlocked,
+    /// The scanner's counts were rejected, or were lost with the computer that signed their batch.
+    ScannerCountsMissing,
+    ScanRejected,
+}
+
+impl Obstacle {
+    /// Returns the task that must not be shown as done.
+    pub(crate) const fn task(self) -> EveningTask {
+        match self {
+            Self::ProtocolBlocked => EveningTask::SendProtocol,
+            Self::ScannerCountsMissing => EveningTask::SendScannerCounts,
+            Self::ScanRejected => EveningTask::SendScan,
+        }
+    }
+}
+
 impl Delivery {
+    pub(crate) fn obstacles(&self) -> Vec<Obstacle> {
+        let found = [
+            self.context.is_protocol_blocked().then_some(Obstacle::ProtocolBlocked),
+            self.lacks_scanner_counts().then_some(Obstacle::ScannerCountsMissing),
+            self.current_scan().and_then(|scan| scan.record.rejection).map(|_| Obstacle::ScanRejected),
+        ];
+        found.into_iter().flatten().collect()
+    }
+
+    fn lacks_scanner_counts(&self) -> bool {
+        let scanner = self.context.scanner_count();
+        if scanner.is_signed() {
+            return scanner.rejection().is_some();
+        }
+        let day = self.context.day();
+        let is_replacement = day.is_new_here() || day.before.is_some() || self.admission.has_forgotten_voters();
+        // Fewer ballots are never published.
+        let ballots_min = u64::from(self.context.election().cell_papers_min);
+        let is_due = self
+            .context
+            .last_known_batches()
+            .is_some_and(|batches| batches.is_complete && batches.ballots >= ballots_min);
+        let home = self.context.definition().shown_constituency(self.context.unit().station);
+        is_replacement
+            && is_due
+            && home > 0
+            && !day.has_scanner_failed(self.context.unit())
+            && self.context.scanned_counts(home).is_none()
+    }
+
     /// Returns the steps that apply to this unit, in order, and whether each is done.
     pub(crate) fn checklist(&self) -> Vec<(EveningTask, bool)> {
         let day = self.context.day();
@@ -47,7 +97,10 @@ impl Delivery {
         tasks.extend(self.hidden_counts_task(&count));
         let scan = self.current_scan().filter(|scan| scan.record.rejection.is_none());
         tasks.extend(scan.map(|scan| (EveningTask::SendScan, scan.is_stored)));
-        tasks.push((EveningTask::DeliverRecords, self.not_sent() == 0 && self.context.waiting().is_empty()));
+        tasks.push((
+            EveningTask::DeliverRecords,
+            self.not_sent() == 0 && self.context.waiting().is_empty() && !self.context.is_protocol_unchecked(),
+        ));
         tasks
     }
 

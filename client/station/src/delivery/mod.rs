@@ -6,7 +6,7 @@ mod checklist;
 mod courier;
 mod scans;
 
-pub(crate) use checklist::EveningTask;
+pub(crate) use checklist::{EveningTask, Obstacle};
 
 use crate::admission::Admission;
 use crate::context::{DeskError, RECEIPT_WITHIN, UnitContext};
@@ -44,6 +44,8 @@ impl Delivery {
     }
 
     pub(crate) async fn deliver(&self) -> Result<(), DeskError> {
+        // If the disk still fails, the records that it already has must be sent all the same.
+        let _ = self.context.device().resume_after_failure();
         self.admission.hand_out_if_idle();
         if self.must_wait_for_first_desk().await? {
             return Ok(());
@@ -61,6 +63,9 @@ impl Delivery {
         };
         self.context.device().deliver(RECEIPT_WITHIN, on_delivered).await?;
         self.deliver_scans().await?;
+        if self.context.is_protocol_unchecked() {
+            self.context.catch_up().await?;
+        }
         failed.map_or(Ok(()), Err)
     }
 

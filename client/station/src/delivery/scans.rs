@@ -39,12 +39,12 @@ impl Delivery {
             && self.current_scan().is_none_or(|scan| scan.record.rejection.is_some())
     }
 
-    /// Stores a scan of the signed protocol `protocol`, with the member's countersignature. Does nothing if this scan
-    /// has been filed already.
+    /// Stores a scan of the signed protocol `protocol`, with the member's countersignature. If this scan has been
+    /// filed already, it is only sent again.
     pub(crate) fn file_scan(&self, member: &dyn Signer, protocol: RecordId, scan: &Document) -> Result<(), DeskError> {
         let current = self.current_scan().filter(|current| current.record.rejection.is_none());
         if current.is_some_and(|current| self.read_scan(&current).is_ok_and(|stored| stored == *scan)) {
-            return Ok(());
+            return self.resend_scan();
         }
         let body = Countersign {
             target: Maybe(Some(protocol)),
@@ -60,6 +60,14 @@ impl Delivery {
         let encrypted = encrypt_to(key.public(), &scan.to_bytes(), name.as_bytes(), self.context.entropy());
         self.store.files().replace(&name, &encrypted.map_err(io::Error::other)?)?;
         Ok(self.store.update_scans(|scans| scans.push(filed))?)
+    }
+
+    /// Has the current scan uploaded again, in case the nodes have lost it. Pages that they still have are skipped.
+    pub(crate) fn resend_scan(&self) -> Result<(), DeskError> {
+        let current = self.current_scan().map(|scan| scan.record.id);
+        Ok(self.store.update_scans(|scans| {
+            scans.iter_mut().filter(|scan| Some(scan.record.id) == current).for_each(|scan| scan.is_stored = false);
+        })?)
     }
 
     pub(crate) fn read_scan(&self, scan: &FiledScan) -> io::Result<Document> {

@@ -6,7 +6,7 @@ use super::paper::{in_paper_languages, render_print_button};
 use super::protocol::{render_extended_embargo, render_letterhead};
 use super::{PageState, scanner};
 use crate::context::format_date_time;
-use crate::delivery::EveningTask;
+use crate::delivery::{EveningTask, Obstacle};
 use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
@@ -28,12 +28,18 @@ async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLa
 }
 
 fn render(site: &PageState, form: &FormData, language: Language) -> Response {
-    let tasks = site.desk().delivery().checklist();
+    let mut tasks = site.desk().delivery().checklist();
     let is_finished = tasks.iter().all(|(_, is_done)| *is_done);
+    let obstacles = site.desk().delivery().obstacles();
+    tasks.retain(|(task, is_done)| !is_done || obstacles.iter().all(|obstacle| obstacle.task() != *task));
     let main = html! {
         (form.render_errors(language))
         div id="checklist" data-live=(url(language, "/finish")) aria-live="polite" {
-            @if is_finished {
+            @if is_finished && !obstacles.is_empty() {
+                section.answer id="call-commission" {
+                    h1 { (language.say("Call the commission before you switch off")) }
+                }
+            } @else if is_finished {
                 section.answer.good id="switch-off" {
                     h1 { (language.say("You may switch off the computer")) }
                     p { (language.say("Seal it with the ballots, and keep it until the results are final.")) }
@@ -47,6 +53,9 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
             (render_extended_embargo(site, language))
             (scanner::render_withholding(site, language))
             ul.checklist {
+                @for obstacle in obstacles {
+                    li.todo { strong { (title(obstacle.task(), language)) } br; (explain(obstacle, language)) }
+                }
                 (super::scan::render_request(site, language))
                 @for (task, is_done) in tasks {
                     li.done[is_done].todo[!is_done] {
@@ -77,6 +86,17 @@ const fn title(task: EveningTask, language: Language) -> &'static str {
         EveningTask::FileRecount => language.say("Recount the ballots, and send the new protocol"),
         EveningTask::SendScan => language.say("Send the scan of the signed protocol"),
         EveningTask::DeliverRecords => language.say("Get a receipt for every record"),
+    }
+}
+
+const fn explain(obstacle: Obstacle, language: Language) -> &'static str {
+    match obstacle {
+        Obstacle::ProtocolBlocked => language
+            .say("The protocol is blocked, so its votes are not in the results. The commission must examine it."),
+        Obstacle::ScannerCountsMissing => {
+            language.say("The ledger lacks the scanner's counts. Keep the scanner's report for the commission.")
+        }
+        Obstacle::ScanRejected => language.say("The scan was not published. Attach it again."),
     }
 }
 

@@ -96,6 +96,13 @@ pub(super) fn render_page(site: &PageState, language: Language, path: &str, main
     let unusable_list = site.unusable_list.get().filter(|_| desk.listed().is_none());
     let main = html! {
         @if let Some(list) = unusable_list { (render_unusable_file(list, language)) }
+        @if desk.admission().has_forgotten_voters() && day.is_open() {
+            p.notice.bad.screen #restored {
+                (language.say("This computer does not know some voters who were admitted here. It may have been \
+                     restored from a backup. Check the paper list for a signature before you give a ballot, and tell \
+                     the commission."))
+            }
+        }
         (recount::render_order(site, language))
         (main)
     };

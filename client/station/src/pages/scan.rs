@@ -68,7 +68,12 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
                     @let reason = language.translate_error(language.localize(reason));
                     (error_notice(&say!(language, "The scan was rejected: {reason}", reason)))
                 },
-                None if scan.is_stored => (notice(language.say("The scan has been published."))),
+                None if scan.is_stored => {
+                    (notice(language.say("The scan has been published.")))
+                    form method="post" action=(url(language, PATH)) {
+                        button.quiet #resend name="resend" value="yes" { (language.say("Send the scan again")) }
+                    }
+                },
                 None => (notice(language.say("The scan is saved. It will be sent automatically after the protocol."))),
             }
         }
@@ -138,6 +143,9 @@ fn read_document(form: &FormData, secrecy: UnitSecrecy, language: Language) -> R
 
 fn file(site: &PageState, form: &mut FormData, language: Language) -> Option<()> {
     let desk = site.desk();
+    if form.has("resend") {
+        return desk.delivery().resend_scan().map_err(|error| form.reject("", language.translate_error(&error))).ok();
+    }
     let signed = desk.counting().signed_count().and_then(|count| count.record());
     let protocol = form.text("protocol").parse::<RecordId>().ok().filter(|shown| signed == Some(*shown));
     let Some((protocol, secrecy)) = protocol.zip(desk.delivery().scan_secrecy(true)) else {

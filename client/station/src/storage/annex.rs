@@ -34,6 +34,9 @@ pub(crate) struct Annex {
     /// The scans of the signed protocols, oldest first.
     #[n(8)]
     pub(crate) scans: Option<Vec<FiledScan>>,
+    /// The number above which identifications continue, since this folder turned out to be an old copy.
+    #[n(9)]
+    pub(crate) renumbered_above: Option<u64>,
 }
 
 impl FileContent for Annex {

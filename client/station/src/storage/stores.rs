@@ -59,6 +59,10 @@ impl AdmissionStore {
         self.0.annex().update(|annex| annex.equipment = Some(equipment))
     }
 
+    pub(crate) fn renumber_above(&self, number: u64) -> io::Result<()> {
+        self.0.annex().update(|annex| annex.renumbered_above = Some(number))
+    }
+
     pub(crate) fn note_unconfirmed(&self, voter: RollLeaf) -> io::Result<()> {
         self.0.annex().update(|annex| annex.unconfirmed.get_or_insert_default().extend([voter]))
     }

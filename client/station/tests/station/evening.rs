@@ -27,7 +27,7 @@ async fn station_with_scanner() -> (Town, Browser, TempDir) {
 }
 
 /// Submits the closing form as it appears on `page`.
-async fn close(browser: &Browser, page: &str) -> String {
+pub(super) async fn close(browser: &Browser, page: &str) -> String {
     let version = field_value(page, "scanner_counts");
     browser.post("/en/day", &format!("{COUNTERS}&scanned=4&scanner_counts={version}&box2=unused{SIGNED}")).await
 }

@@ -85,9 +85,10 @@ async fn counts_that_the_ledger_refuses_as_too_revealing_count_as_withheld() {
     browser.protocol(&FIGURES.replace("f0-4=2", "f0-4=42").replace("f1-2=0", "f1-2=40")).await;
     wait_for(&browser, WITHHELD).await;
     assert!(irregular(&town).contains(&Verdict::Refused(Refusal::SmallCell)), "{:?}", irregular(&town));
-    wait_for(&browser, SWITCH_OFF).await;
+    // Every task is finished, but such a protocol is blocked.
+    wait_for(&browser, "Call the commission before you switch off").await;
     let page = browser.get("/en/finish").await;
-    assert!(!page.contains("counts were rejected"), "{page}");
+    assert!(!page.contains("counts were rejected") && !page.contains("The ledger lacks"), "{page}");
 }
 
 #[tokio::test]

@@ -1,0 +1,113 @@
+//! A restored folder, a full disk, and an evening whose results do not all arrive.
+
+use super::evening::{SWITCH_OFF, TYPED, close, wait_for};
+use super::printed::closed_station;
+use super::town::{OWN, Town, ask, report};
+use super::version_4::{set_time, state, vote, world};
+use super::version_5::seal_voting;
+use super::{Browser, FIGURES, pages};
+use crate::common::pages::serve_shared;
+use crate::common::{EMBARGO_MS, unit};
+use std::sync::Arc;
+use tamga_client::author::{open_phase, phase};
+use tamga_ledger::definition::LegalChoices;
+use tamga_ledger::kinds::Phase;
+use tamga_station::DeskAnswer;
+
+const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003", "10000000000004"];
+
+/// Opens the polls, and returns the town with its station's program stopped.
+async fn open_town() -> Town {
+    let town = Town::from_world(world(5, false, LegalChoices::default(), Vec::new())).await;
+    let desk = town.desk();
+    report(&desk, &open_phase(4)).await;
+    desk.deliver().await.unwrap();
+    town
+}
+
+/// Admits voters, and then restores the station's disk to its state before them.
+async fn admit_and_forget(town: &mut Town, voters: &[&str]) {
+    let backup = town.disk.fork(1);
+    let desk = town.desk();
+    for voter in voters {
+        assert_eq!(ask(&desk, voter).await, OWN);
+    }
+    town.disk = backup;
+}
+
+#[tokio::test]
+async fn station_that_is_restored_twice_warns_and_refuses_no_new_voter() {
+    let mut town = open_town().await;
+    admit_and_forget(&mut town, &VOTERS[..2]).await;
+    admit_and_forget(&mut town, &VOTERS[2..3]).await;
+    let desk = Arc::new(town.desk());
+    desk.catch_up().await.unwrap();
+    let (host, _folder) = serve_shared(Arc::clone(&desk), &["chair"]).await;
+    assert!(Browser::open(&host).await.get("/en").await.contains("restored from a backup"));
+    assert_eq!(ask(&desk, VOTERS[3]).await, OWN);
+    assert!(!ask(&desk, VOTERS[0]).await.is_ballot());
+    assert_eq!((town.admitted(), desk.day().admitted()), (4, [4, 0]));
+}
+
+#[tokio::test]
+async fn offline_admissions_of_a_restored_station_reach_the_ledger() {
+    let mut town = open_town().await;
+    admit_and_forget(&mut town, &VOTERS[..2]).await;
+    let desk = town.desk();
+    report(&desk, &phase(Phase::OfflineStart)).await;
+    for voter in &VOTERS[2..] {
+        assert_eq!(ask(&desk, voter).await, OWN);
+    }
+    for _ in 0..2 {
+        desk.deliver().await.unwrap();
+    }
+    assert_eq!((town.admitted(), desk.waiting().len(), desk.day().conflicts.len()), (4, 0, 0));
+}
+
+#[tokio::test]
+async fn station_continues_without_a_restart_wherever_the_disk_fills_up() {
+    let mut stops = 0;
+    for free_bytes in (0..1_500).step_by(100) {
+        let town = open_town().await;
+        let desk = town.desk();
+        town.disk.set_capacity(Some(town.disk.used_bytes() + free_bytes));
+        stops += u32::from(matches!(ask(&desk, VOTERS[0]).await, DeskAnswer::Disk(_)));
+        town.disk.set_capacity(None);
+        for voter in &VOTERS[..2] {
+            assert!(ask(&desk, voter).await.is_ballot(), "{free_bytes}");
+        }
+        drop(desk);
+        town.disk.power_loss();
+        town.desk().deliver().await.unwrap();
+        let recorded = state(&town).unit(unit(1)).unwrap().clone();
+        assert_eq!((recorded.identified_local, recorded.refused), (2, 0), "{free_bytes}");
+    }
+    assert!(stops > 3, "{stops}");
+}
+
+#[tokio::test]
+async fn station_with_a_blocked_protocol_is_not_told_to_switch_off() {
+    let (town, _desk, browser, _folder) = closed_station(5).await;
+    set_time(&town, EMBARGO_MS + 60_000);
+    // After the seal, the ledger knows that four voters cannot have cast 44 ballots.
+    seal_voting(&mut town.world.lock().unwrap());
+    browser.protocol(&FIGURES.replace("f0-4=2", "f0-4=42").replace("f1-2=0", "f1-2=40")).await;
+    wait_for(&browser, "Call the commission").await;
+    let page = browser.get("/en/finish").await;
+    assert!(page.contains("The protocol is blocked") && !page.contains(SWITCH_OFF), "{page}");
+}
+
+#[tokio::test]
+async fn replacement_computer_reports_that_the_scanners_counts_are_lost() {
+    let town = Town::from_world(world(5, true, LegalChoices::default(), Vec::new())).await;
+    let desk = town.desk();
+    vote(&town, &desk).await;
+    let (host, _folder) = pages(desk).await;
+    let first = Browser::open(&host).await;
+    first.post("/en/scanner", &format!("{TYPED}&total=4")).await;
+    close(&first, &first.get("/en/day").await).await;
+    assert!(!first.get("/en/finish").await.contains("The ledger lacks"));
+
+    let (host, _folder) = pages(town.another_desk()).await;
+    wait_for(&Browser::open(&host).await, "The ledger lacks the scanner's counts").await;
+}
