@@ -7,6 +7,7 @@ use crate::InboxError;
 use tamga_author::election::ElectionPlan;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Constituency, Form, LineValue, Title};
+use tamga_station::form::{FieldNames, ProtocolForm};
 use tamga_station::{Figures, Remark, Sheet};
 use tamga_tables::read::same_heading;
 use tamga_words::Language;
@@ -53,12 +54,16 @@ impl Election {
         Some(Sheet { form: self.form(), own: self.ballot(station), others: Vec::new() })
     }
 
+    /// Returns the form in which a station's protocol is typed, or `None` if there is no such station.
+    pub(crate) fn protocol_form(&self, station: u32, language: Language) -> Option<ProtocolForm<'_>> {
+        Some(ProtocolForm::new(self.definition(), self.sheet(station)?, FieldNames::Inbox, language))
+    }
+
     /// Returns the label of each figure on a station's protocol.
     #[must_use]
     pub fn labels(&self, station: u32, language: Language) -> Vec<String> {
-        let lines = self.form().lines.iter();
-        let lines = lines.map(|line| format!("{}. {}", line.code, select_title(&line.title, language)));
-        lines.chain(self.ballot(station).into_iter().flat_map(|ballot| position_labels(ballot, language))).collect()
+        let groups = self.protocol_form(station, language).map(|form| form.groups()).unwrap_or_default();
+        groups.into_iter().flat_map(|group| group.fields).map(|(_, label)| label).collect()
     }
 
     /// Splits a protocol's figures into the form's lines and the vote counts.
@@ -151,12 +156,4 @@ impl Election {
 
 pub(crate) fn select_title(title: &Title, language: Language) -> &str {
     language.select(&title.ky, &title.ru, &title.en)
-}
-
-/// Returns the labels of a ballot's positions: the candidates, "against all" and invalid ballots.
-pub(crate) fn position_labels(ballot: &Constituency, language: Language) -> Vec<String> {
-    let candidates = ballot.candidates.iter();
-    let names = candidates
-        .map(|one| format!("{}. {}", one.position, language.select(&one.name_ky, &one.name_ru, &one.name_ky)));
-    names.chain([language.say("Against all").to_owned(), language.say("Invalid ballots").to_owned()]).collect()
 }

@@ -8,6 +8,7 @@ use crate::review::needs_entry;
 use crate::{CopyStatus, InboxError, ProtocolCopy, SetAsideReason};
 use axum::response::Response;
 use maud::{Markup, html};
+use tamga_station::form::Prefill;
 use tamga_web::{FormData, FormField, error_notice, redirect, url};
 use tamga_words::say;
 
@@ -88,13 +89,19 @@ pub(super) fn save(visit: &Visit, id: u32, form: &FormData) -> Page {
             form.reject("private", language.say("Mask the photographs first, or confirm that there is no need to."));
         }
     }
-    let count = inbox.election().count_figures(copy.station);
-    let read = |index| copy.agreed_figure(index).or_else(|| form.number(&format!("f{index}"), *language));
-    let figures: Vec<u32> = (0..count).filter_map(read).collect();
-    if figures.len() == count {
-        let remarks = inbox.election().remarks(copy.station, &figures);
-        doubts.remarks = remarks.iter().map(|remark| remark.text(*language)).collect();
+    let protocol = inbox.election().protocol_form(copy.station, *language);
+    let protocol = protocol.ok_or(InboxError::UnknownStation { station: copy.station })?;
+    let fields = protocol.sheet().fields();
+    for (index, field) in fields.iter().enumerate() {
+        if let Some(agreed) = copy.agreed_figure(index) {
+            form.set(&protocol.field_name(*field), agreed.to_string());
+        }
     }
+    let typed = protocol.parse(&protocol.groups(), &mut form);
+    if typed.len() == fields.len() {
+        doubts.remarks = protocol.check(&typed).into_iter().map(|finding| finding.text).collect();
+    }
+    let figures: Vec<u32> = typed.into_values().collect();
     if !doubts.remarks.is_empty() && !form.has("as-written") {
         form.reject("as-written", language.say("Compare the figures with the photograph again."));
     }
@@ -184,16 +191,18 @@ fn render_unit_fields(visit: &Visit, form: &FormData, doubts: &Doubts) -> Markup
 
 fn render_figure_fields(visit: &Visit, copy: &ProtocolCopy, form: &FormData) -> Markup {
     let language = visit.language;
-    let labels = visit.inbox.election().labels(copy.station, language);
-    let open = labels.iter().enumerate().filter(|(index, _)| copy.agreed_figure(*index).is_none());
-    let fields = open.enumerate().map(|(place, (index, label))| {
-        let field = FormField::number(&format!("f{index}"), label).state(form);
-        if copy.entries.len() < 2 {
-            return field;
-        }
+    let Some(protocol) = visit.inbox.election().protocol_form(copy.station, language) else { return html! {} };
+    let fields = protocol.groups().into_iter().flat_map(|group| group.fields).enumerate();
+    let open: Vec<_> = fields.filter(|(index, _)| copy.agreed_figure(*index).is_none()).collect();
+    let is_dispute = copy.entries.len() >= 2;
+    let prefill = Prefill::with_focus(open.first().filter(|_| is_dispute).map(|(_, (field, _))| *field));
+    let render_label = |index: usize, label: &str| {
         let readings = copy.readings(index).iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
-        let field = field.hint(&say!(language, "Read so far: {readings}", readings));
-        if place == 0 { field.autofocus() } else { field }
-    });
-    html! { @for field in fields { (field) } }
+        html! { (label) @if is_dispute { span.typed { (say!(language, "Read so far: {readings}", readings)) } } }
+    };
+    html! {
+        @for (index, (field, label)) in &open {
+            (protocol.render_row(*field, &render_label(*index, label), &prefill, form))
+        }
+    }
 }

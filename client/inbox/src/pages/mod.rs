@@ -167,6 +167,7 @@ pub(crate) fn routes(inbox: &Inbox, filing: Option<Arc<dyn FilingPanel>>) -> Rou
         .route_layer(from_fn_with_state(inbox.clone(), account::require_staff));
     Router::new()
         .route("/s", post(account::sign_in).get(account::show_sign_in))
+        .route("/form.css", get(|| async { stylesheet(tamga_station::form::STYLESHEET) }))
         .route("/inbox.css", get(|| async { stylesheet(include_str!("inbox.css")) }))
         .route("/inbox.js", get(|| async { script(include_str!("inbox.js")) }))
         .merge(staff)
@@ -177,7 +178,7 @@ pub(crate) fn layout(inbox: &Inbox, person: &Person, language: Language, path: &
     let place = html! {
         strong { (inbox.election().title(language)) } " · " (language.say("Observers' unofficial count"))
     };
-    let layout = Layout::new(language, path, title).stylesheet("/inbox.css").place(place);
+    let layout = Layout::new(language, path, title).stylesheet("/form.css").stylesheet("/inbox.css").place(place);
     let layout = layout.rehearsal(inbox.election().plan().file().rehearsal);
     let layout = layout.footer(html! { script src="/inbox.js" defer {} });
     let layout = match person.role {

@@ -1,11 +1,12 @@
 //! The coordinator's overview.
 
 use super::{Page, Visit};
-use crate::election::{position_labels, select_title};
+use crate::election::select_title;
 use crate::ledger::LedgerView;
 use crate::{Coverage, Election, Estimate, FilingPanel, Progress, RunningTotal};
 use maud::{Markup, html};
 use tamga_ledger::parallel::RELIABLE_STATIONS_MIN;
+use tamga_station::form::position_labels;
 use tamga_web::{FormData, error_notice, url};
 use tamga_words::{Language, say};
 

@@ -22,7 +22,7 @@ use crate::{CopyStatus, Inbox, InboxError, ProtocolCopy};
 use std::collections::BTreeMap;
 use tamga_author::author::time_in_words;
 use tamga_device::DeviceError;
-use tamga_device::documents::UploadError;
+use tamga_device::documents::{DocumentQueue, QueueLayout, UploadError};
 use tamga_keys::Key;
 use tamga_ledger::codec;
 use tamga_ledger::documents::{Document, MediaType, NewPage, Page, digest_file};
@@ -402,8 +402,11 @@ impl FilingPass {
             Ok(None) => return Ok(false),
             Err(error) => return hold("unreadable-image", &|language| language.translate_error(&error)),
         };
-        match runtime.block_on(client.upload_document(named.record, &document, state.document_secrecy(named))) {
-            Ok(outcome) => Ok(outcome.withheld.is_empty()),
+        // The queue gets no copy, which erasure would miss. The journal notes the upload beside its record.
+        let disk = self.session.inbox.platform().disk.clone();
+        let queue = DocumentQueue::with_layout(disk, self.session.folder(), QueueLayout::Plain);
+        match runtime.block_on(queue.send(client, named.record, &document, state.document_secrecy(named))) {
+            Ok(withheld) => Ok(withheld.is_none()),
             Err(UploadError::Nodes(error)) => Err(error),
             Err(error) => hold("image-refused", &|language| language.translate_error(&error)),
         }
