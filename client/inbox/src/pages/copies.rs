@@ -105,7 +105,7 @@ fn tabulate(visit: &Visit, copies: &mut [(ProtocolCopy, CopyStatus)]) -> Table {
     // Different ballots cannot share columns, so each of their figures gets a row.
     let labels = match copies.first().filter(|_| has_one_ballot) {
         Some((copy, _)) => election.labels(copy.station, language),
-        None => vec![language.say("Line or candidate").to_owned(), language.say_as("inbox", "Figure").to_owned()],
+        None => vec![language.say("Line or candidate").to_owned(), language.say("Number on the protocol").to_owned()],
     };
     columns.extend(labels.into_iter().map(|label| Column::new("figure", label)));
     let mut table = Table::new(language.say("All copies"), language, columns);

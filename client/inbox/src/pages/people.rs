@@ -71,7 +71,7 @@ type Row = (Person, &'static str);
 const fn list_statuses(language: Language) -> [(&'static str, &'static str); 4] {
     [
         ("unopened", language.say("Not opened yet")),
-        ("opened", language.say_as("inbox", "Opened")),
+        ("opened", language.say("Link opened")),
         ("ended", language.say("Needs a new link")),
         ("revoked", language.say_as("inbox", "Revoked")),
     ]
