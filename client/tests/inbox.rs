@@ -78,6 +78,21 @@ fn parliamentary_inbox_needs_its_seats_and_its_definition_makes_another_inbox() 
 }
 
 #[test]
+fn second_round_keeps_the_people_and_the_address_and_can_have_its_own_rule() {
+    let folder = write_tables("ФИО;Пол\nАсанов;м\nБекова;ж\n", "УИК\n1001\n1002\n");
+    let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
+    run(&folder, &format!("{CREATE} --url https://inbox.example"), 0);
+    assert!(read("inbox/election/election.toml").contains("counts_wait_for = \"own-station\""));
+    run(&folder, "inbox invite inbox --station 1001", 0);
+    let next = CREATE.replace("create inbox", "create next --people-from inbox").replace("01-24", "02-14");
+    run(&folder, &format!("{next} --rule closed-lists"), 2);
+    assert!(run(&folder, &format!("{next} --rule plurality"), 0)["coordinator_link"].is_null());
+    assert_eq!(read("next/people.json"), read("inbox/people.json"));
+    run(&folder, "inbox invite next --phone 0555123456 --out links.csv", 0);
+    assert!(["0555123456", "https://inbox.example/v/#"].iter().all(|text| read("links.csv").contains(text)));
+}
+
+#[test]
 fn inbox_is_not_served_beyond_this_machine_without_a_matching_certificate_and_key() {
     let folder = TempDir::new().unwrap();
     let [first, second] = [(); 2].map(|()| rcgen::generate_simple_self_signed(["inbox.example".to_owned()]).unwrap());

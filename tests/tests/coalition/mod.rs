@@ -288,7 +288,19 @@ async fn play_night(size: usize) {
     night.run("tamga bundle URL --constituency 1 --out all.tamga").await;
     night.run("tamga --lang en verify all.tamga --ledger URL --html court.html").await;
     fs::copy(night.path("court.html"), night.gallery.join("court.html")).unwrap();
-    night.save_page("site.html", found(night.site, "/en/").await.text());
+    // The moved votes must come before the first sheet's outcome, and before the site's table of results.
+    let shows_moved = |page: &str, end: &str| {
+        let top: String =
+            page.split_once(end).unwrap().0.chars().filter(|one| !one.is_whitespace() && *one != ',').collect();
+        top.contains(&format!("Zourabichvili+{moved};")) && top.contains(&format!("Vashadze−{moved}"))
+    };
+    assert!(shows_moved(&fs::read_to_string(night.path("court.html")).unwrap(), "class=\"outcome\""));
+    until("the site to lead with the moved votes", async || {
+        let page = found(night.site, "/en/").await.text().to_owned();
+        night.save_page("site.html", &page);
+        if shows_moved(&page, "class=\"ranking") { Ok(()) } else { Err(page) }
+    })
+    .await;
     night.reader.stop_nodes().await;
 }
 

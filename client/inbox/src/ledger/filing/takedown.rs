@@ -7,7 +7,7 @@ use crate::ledger::view::read_decisions;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Takedown;
-use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::record::{RecordKind, Scope, UnitId};
 use tamga_words::say;
 
 /// The public reason. A more precise one would tell those who saved the photograph what to look for.
@@ -27,18 +27,24 @@ impl FilingPass {
         })?;
         let mut retired = BTreeMap::new();
         let mut in_use = BTreeSet::new();
-        for named in state.documents().iter().filter(|named| state.document_takedown(named).is_none()) {
+        // Retiring a record also retires the organisation's unknown ones before it, which may show the same paper.
+        let mut retired_units = BTreeSet::new();
+        for named in state.documents().iter().rev().filter(|named| named.kind == RecordKind::Countersign) {
             let Scope::Unit(unit) = named.scope else { continue };
+            if state.organisation_of(&named.author) != Some(self.organisation.as_str()) {
+                continue;
+            }
             // Its replacement may turn out to have the same photograph, so a withdrawn record waits for that.
             let is_withdrawn = decisions.get(&named.leaf) == Some(&true)
                 && self.find_latest(unit).is_some_and(|(leaf, _)| leaf != named.leaf);
-            match own.get(&named.record) {
-                Some(false) => _ = in_use.insert(named.digest),
-                None if !is_withdrawn => {}
-                _ => _ = retired.insert(named.digest, unit),
+            if own.get(&named.record).copied().unwrap_or(is_withdrawn || retired_units.contains(&unit)) {
+                retired_units.insert(unit);
+                retired.insert(named.digest, unit);
+            } else if own.contains_key(&named.record) {
+                in_use.insert(named.digest);
             }
         }
-        retired.retain(|digest, _| !in_use.contains(digest));
+        retired.retain(|digest, _| !in_use.contains(digest) && !self.is_taken_down(*digest));
         Ok(retired)
     }
 
