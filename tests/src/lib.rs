@@ -68,6 +68,7 @@ pub mod day;
 pub mod desk;
 pub mod drill;
 pub mod faults;
+mod holders;
 pub mod http;
 pub mod load;
 pub mod page;

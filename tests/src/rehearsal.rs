@@ -168,6 +168,9 @@ impl Rehearsal {
         for record in &before {
             rehearsal.accepted(record).await;
         }
+        if world.plan.rules >= 4 {
+            crate::holders::appoint_holders(&rehearsal).await;
+        }
         let sealed = rehearsal.published(1, rehearsal.applied(1).await).await;
         rehearsal.submit_and_publish(&world.roll_seal(&sealed.checkpoint().head())).await;
         rehearsal

@@ -11,12 +11,12 @@ use ed25519_dalek::SigningKey;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{
-    DefinitionPlan, GenesisDraft, GenesisPlan, IdentificationFacts, Mode, NEW_ELECTIONS_RULES, RecordBuilder,
-    open_phase, roll_seal,
+    DefinitionPlan, GenesisDraft, GenesisPlan, IdentificationFacts, Mode, RecordBuilder, open_phase, roll_seal,
 };
 use tamga_client::registry::{PersonalNumber, Registry, TagKeys};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, RollLeaf, Tag};
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{
     AttestedVoter, Candidate, Constituency, Decree, DefinitionPart, KeyGrant, OfficialHour, SeatRule, Station, Title,
 };
@@ -59,10 +59,17 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Returns the default plan for `nodes` nodes.
+    /// Returns the default plan for `nodes` nodes, under the newest rules.
+    /// Their embargo lasts while the polls are open.
     #[must_use]
     pub const fn with_nodes(nodes: u32) -> Self {
-        Self { nodes, voters: 50, checkpoint_interval_ms: 250, embargoed: false, rules: NEW_ELECTIONS_RULES }
+        Self { nodes, voters: 50, checkpoint_interval_ms: 250, embargoed: false, rules: RULES_VERSION }
+    }
+
+    /// Returns a plan under rules version 3, which needs no holders and no second organisation.
+    #[must_use]
+    pub const fn version_3(nodes: u32) -> Self {
+        Self { rules: 3, ..Self::with_nodes(nodes) }
     }
 
     /// Returns a plan in which the units close and the Voting seal is recorded hours before the official closing time.
@@ -103,6 +110,8 @@ pub struct World {
     pub registry: Registry,
     /// The stations in order, starting with station 1.
     pub desks: Vec<Desk>,
+    /// The second record key that a registration needs since rules version 4.
+    second_signer: Option<SigningKey>,
     parts: Vec<DefinitionPart>,
     tags: TagKeys,
 }
@@ -140,6 +149,7 @@ impl World {
     fn new(plan: Plan, founded: &FoundedElection, entropy: &Arc<dyn Entropy>) -> Self {
         let election = *founded.trust.election_id();
         let keys = AuthorKeys::new(&**entropy);
+        let second = founded.organisations.get(1).filter(|_| plan.rules >= 4);
         let (registry_half, commission_half) = keys.tags();
         Self {
             plan,
@@ -150,6 +160,7 @@ impl World {
             record_builder: RecordBuilder::new(election, Arc::clone(entropy)),
             registry: Registry::new(election, keys.registry(), Arc::clone(entropy)),
             desks: STATIONS.map(|(station, home)| Desk::new(&keys, station, home, &founded.definition)).into(),
+            second_signer: second.map(|organisation| organisation.record.clone()),
             parts: founded.parts.clone(),
             tags: TagKeys::new(election, registry_half, commission_half),
             keys,
@@ -174,7 +185,10 @@ impl World {
         let election = *self.trust.election_id();
         let mut grants: Vec<KeyGrant> = vec![self.keys.registry_grant(&election)];
         STATIONS.iter().for_each(|(station, _)| grants.extend(self.keys.station_grants(&election, *station)));
-        self.record_builder.register_keys(&self.commission, &grants).unwrap()
+        match &self.second_signer {
+            Some(second) => self.record_builder.register_keys_jointly(&[&self.commission, second], &grants).unwrap(),
+            None => self.record_builder.register_keys(&self.commission, &grants).unwrap(),
+        }
     }
 
     /// Returns the roll records of all ordinary stations.

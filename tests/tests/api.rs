@@ -226,7 +226,7 @@ async fn what_is_new_is_told(address: SocketAddr, mut early: Stream) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rate_limited_client_is_told_when_to_retry() {
-    let mut rehearsal = Rehearsal::start(Plan::with_nodes(1)).await;
+    let mut rehearsal = Rehearsal::start(Plan::version_3(1)).await;
     rehearsal.published(1, 1).await;
     rehearsal.node(1).configure(|config| (config.limits.cost_per_second, config.limits.cost_burst) = (1, 25)).unwrap();
     rehearsal.node_mut(1).kill().await;

@@ -156,7 +156,7 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
     assert_eq!(fingerprints.len(), 5);
     // The commission has the definition and the plan, assembles, and hands everything out.
     let commission = &all[0];
-    let parts = World::found(Plan::with_nodes(1), &root.path().join("elsewhere")).1.parts;
+    let parts = World::found(Plan::version_3(1), &root.path().join("elsewhere")).1.parts;
     for (number, part) in parts.iter().enumerate() {
         std::fs::write(commission.desk(&format!("part-{number}.cbor")), part.to_bytes()).unwrap();
         hand_out(commission, &all, &format!("part-{number}.cbor"));
@@ -311,7 +311,7 @@ async fn the_cluster_starts(all: &[Organisation], id: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs promtool"]
 async fn promtool_accepts_the_metrics_and_the_alert_rules() {
-    let rehearsal = tamga_tests::Rehearsal::open(Plan::with_nodes(3)).await;
+    let rehearsal = tamga_tests::Rehearsal::open(Plan::version_3(3)).await;
     let answer = http::get(rehearsal.node(1).admin_address(), "/metrics").await.unwrap();
     let metrics = answer.text();
     assert!(metrics.contains("tamga_published_size"), "{metrics}");

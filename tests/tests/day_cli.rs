@@ -529,7 +529,7 @@ async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
 /// another order. Sequence numbers that a stranger reserves and never uses block nobody.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_drafts_for_one_author_at_different_nodes_get_distinct_numbers() {
-    let rehearsal = Rehearsal::ready(Plan::with_nodes(3)).await;
+    let rehearsal = Rehearsal::ready(Plan::version_3(3)).await;
     let desk = Desk::new(&rehearsal);
     let commission = desk.path("organisations/org-1/record.key");
     let mut requests = Vec::new();
@@ -583,7 +583,7 @@ async fn concurrent_drafts_for_one_author_at_different_nodes_get_distinct_number
 /// the commission signs.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bad_key_is_reported_before_anybody_signs() {
-    let rehearsal = Rehearsal::ready(Plan::with_nodes(3)).await;
+    let rehearsal = Rehearsal::ready(Plan::version_3(3)).await;
     let desk = Desk::new(&rehearsal);
     let good = desk.person("good").await;
     let known = desk.person("known").await;

@@ -60,7 +60,7 @@ async fn until_served(rehearsal: &Rehearsal, node: u32, file: &[u8]) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn filed_documents_survive_faults_reach_copies_and_can_be_taken_down() {
-    let mut rehearsal = Rehearsal::open(Plan::with_nodes(4)).await;
+    let mut rehearsal = Rehearsal::open(Plan::version_3(4)).await;
     let scan = photograph(b"", 1);
     let name = format!("documents/{}", digest_of(&scan));
     rehearsal.node_mut(4).kill().await;
@@ -212,7 +212,7 @@ async fn publish_act(rehearsal: &Rehearsal, document: &Document) -> RecordId {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn queued_pages_stay_on_the_device_until_a_majority_has_them() {
-    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::version_3(3)).await;
     let pages = [1, 2, 3].map(|shade| photograph(b"", shade));
     let document = Document::from_pages(&pages.each_ref().map(|page| NewPage::main(page))).unwrap();
     let record = publish_act(&rehearsal, &document).await;
@@ -245,7 +245,7 @@ async fn queued_pages_stay_on_the_device_until_a_majority_has_them() {
 async fn upload_waits_for_an_upgraded_majority_and_the_last_node_fetches_the_file() {
     let before = PathBuf::from(std::env::var_os("TAMGA_NODE_BEFORE").expect("TAMGA_NODE_BEFORE names the older node"));
     let after = tamga_node();
-    let mut rehearsal = Rehearsal::open_with(Plan::with_nodes(3), &before).await;
+    let mut rehearsal = Rehearsal::open_with(Plan::version_3(3), &before).await;
     rehearsal.keep_addresses();
     let switch = async |rehearsal: &mut Rehearsal, node, program: &PathBuf| {
         rehearsal.node_mut(node).upgrade(program);

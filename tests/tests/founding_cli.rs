@@ -12,7 +12,7 @@ use tamga_tests::{Plan, Rehearsal};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn definition_and_roll_reach_the_ledger_by_command() {
-    let rehearsal = Rehearsal::start(Plan::with_nodes(3)).await;
+    let rehearsal = Rehearsal::start(Plan::version_3(3)).await;
     // Programs read a published state, and the first one takes a moment.
     rehearsal.agreed(rehearsal.ids()).await;
     let desk = Desk::new(&rehearsal);

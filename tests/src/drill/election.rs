@@ -3,6 +3,7 @@
 
 use super::schedule::{LATE_VOTERS, ORDINARY_VOTERS, REMOVED_VOTERS, STATIONS};
 use crate::Rehearsal;
+use crate::holders::appoint_holders;
 use crate::world::Voter;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
@@ -10,19 +11,13 @@ use std::io::Write as _;
 use std::ops::Range;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
-use std::sync::Arc;
 use tamga_client::author::{Grant, RollChange};
-use tamga_client::holder::{Holder, HolderKeys};
 use tamga_client::registry::{CommissionKey, PersonalNumber, RegistryKey, TagKeys};
-use tamga_client::source::HttpSource;
-use tamga_client::verify::{VerifiedSource, audit};
 use tamga_ledger::ids::{RollLeaf, Tag};
-use tamga_ledger::kinds::{AmendmentBasis, HolderClass, Holders, RotationReason};
+use tamga_ledger::kinds::{AmendmentBasis, HolderClass, RotationReason};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_ledger::submission::Submission;
-use tamga_platform::disk::OsDisk;
-use tamga_platform::entropy::OsEntropy;
 
 /// The options that name the files with the two halves of the tag key.
 pub(super) const TAG_KEY_OPTIONS: &str = "--registry-key registry.tag --commission-key commission.tag";
@@ -30,7 +25,6 @@ const REGISTRY_HALF: [u8; 32] = [0x11; 32];
 const COMMISSION_HALF: [u8; 32] = [0x22; 32];
 /// The number of keys for the registry's instances, including spares to replace revoked ones.
 const INSTANCE_KEYS: u8 = 8;
-const HOLDERS: usize = 3;
 
 /// The keys and rolls of the drill's election.
 #[derive(Debug)]
@@ -130,29 +124,6 @@ impl Election {
         let builder = &rehearsal.world.record_builder;
         let draft = builder.revoke_keys(&[public_key(commission)], &keys, RotationReason::Compromised).unwrap();
         rehearsal.accepted(&draft.sign(&[commission]).unwrap()).await;
-    }
-}
-
-/// Names the holders and submits their key tests, which the Roll seal requires.
-async fn appoint_holders(rehearsal: &Rehearsal) {
-    let builder = &rehearsal.world.record_builder;
-    let id = *rehearsal.world.trust.election_id();
-    let organisations = &rehearsal.founded.organisations;
-    let keys: [HolderKeys; HOLDERS] = std::array::from_fn(|_| HolderKeys::generate(&OsEntropy));
-    let holders = keys.iter().zip(organisations).map(|(keys, owner)| keys.card(&id, &owner.name).unwrap()).collect();
-    let signers: Vec<&SigningKey> = organisations.iter().map(|one| &one.record).collect();
-    let record = builder.write(Scope::Election, &signers, &Holders { threshold: 2, holders }).unwrap();
-    rehearsal.published(1, rehearsal.accepted(&record).await.leaf.get() + 1).await;
-    let url = format!("http://{}", rehearsal.public(1));
-    let state = tokio::task::spawn_blocking(move || {
-        let source = HttpSource::new(&url).unwrap();
-        audit(&VerifiedSource::open(&source, &id).unwrap(), |_, _| ()).unwrap().state
-    });
-    let state = state.await.unwrap();
-    for keys in keys {
-        let folder = tempfile::tempdir().unwrap();
-        let holder = Holder::open(keys, &state, Arc::new(OsDisk), folder.path()).unwrap();
-        rehearsal.accepted(&holder.key_test(builder, &state).unwrap()).await;
     }
 }
 

@@ -1,0 +1,37 @@
+//! Appoints a rehearsal's holders.
+
+use crate::Rehearsal;
+use ed25519_dalek::SigningKey;
+use std::sync::Arc;
+use tamga_client::holder::{Holder, HolderKeys};
+use tamga_client::source::HttpSource;
+use tamga_client::verify::{VerifiedSource, audit};
+use tamga_ledger::kinds::Holders;
+use tamga_ledger::record::Scope;
+use tamga_platform::disk::OsDisk;
+use tamga_platform::entropy::OsEntropy;
+
+const HOLDERS: usize = 3;
+
+/// Names the holders and submits their key tests, which the Roll seal requires.
+pub(crate) async fn appoint_holders(rehearsal: &Rehearsal) {
+    let builder = &rehearsal.world.record_builder;
+    let id = *rehearsal.world.trust.election_id();
+    let organisations = &rehearsal.founded.organisations;
+    let keys: [HolderKeys; HOLDERS] = std::array::from_fn(|_| HolderKeys::generate(&OsEntropy));
+    let holders = keys.iter().zip(organisations).map(|(keys, owner)| keys.card(&id, &owner.name).unwrap()).collect();
+    let signers: Vec<&SigningKey> = organisations.iter().map(|one| &one.record).collect();
+    let record = builder.write(Scope::Election, &signers, &Holders { threshold: 2, holders }).unwrap();
+    rehearsal.published(1, rehearsal.accepted(&record).await.leaf.get() + 1).await;
+    let url = format!("http://{}", rehearsal.public(1));
+    let state = tokio::task::spawn_blocking(move || {
+        let source = HttpSource::new(&url).unwrap();
+        audit(&VerifiedSource::open(&source, &id).unwrap(), |_, _| ()).unwrap().state
+    });
+    let state = state.await.unwrap();
+    for keys in keys {
+        let folder = tempfile::tempdir().unwrap();
+        let holder = Holder::open(keys, &state, Arc::new(OsDisk), folder.path()).unwrap();
+        rehearsal.accepted(&holder.key_test(builder, &state).unwrap()).await;
+    }
+}
