@@ -104,6 +104,20 @@ fn rows_that_are_not_candidates_are_named_and_a_repeated_name_is_reported() {
 }
 
 #[test]
+fn ignoring_the_status_of_stations_keeps_that_of_candidates() {
+    let folder = Folder::new("УИК;Статус\n1;новый\n");
+    folder.write("candidates", "ФИО;Пол;Статус\nАсанов;м;\nБекова;ж;выбыла\nИсаков;м;\n");
+    folder.run(&format!("{CREATE} --ignore-column Статус"), 0, &["Ballot 1: Асанов; Исаков\n"]);
+}
+
+#[test]
+fn new_range_of_candidates_replaces_the_saved_one() {
+    let folder = Folder::new("Station;Floor;A;B\n1;2;300;200\n");
+    assert_eq!(folder.analyse("stations --candidate-columns 2 4")["stations"][0]["counts"], json!([2, 300, 200, 0, 0]));
+    assert_eq!(folder.analyse("stations --candidate-columns 3 4")["stations"][0]["counts"], json!([300, 200, 0, 0]));
+}
+
+#[test]
 fn ballot_of_lists_needs_no_sex() {
     let folder = Folder::new("УИК\n1\n");
     folder.write("candidates", "Name\nRed\nGreen\n").run(CREATE, 2, &["Пол"]);
@@ -126,7 +140,7 @@ fn stations_get_their_territories_and_need_a_time_zone_abroad() {
 
 #[test]
 fn both_lists_can_be_sheets_of_one_workbook() {
-    let [first, second] = ["УИК\n1\n2", CANDIDATES].map(super::workbook);
+    let [first, second] = ["УИК;Адрес\n1;Школа\n2;Клуб", CANDIDATES].map(super::workbook);
     let sheet = second[second.find("<Worksheet").unwrap()..].replace("ss:Name=\"A\"", "ss:Name=\"B\"");
     let folder = Folder::new(&first.replace("</Workbook>", &sheet));
     let create = CREATE.replace("--candidates candidates", "--candidates stations");

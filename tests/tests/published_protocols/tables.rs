@@ -72,7 +72,8 @@ fn rows_of_totals_are_not_stations() {
     let subtotal = SAMPLE.replace("Lakeside,1,", &format!("North,0,{}\nLakeside,1,", add(4)));
     assert_eq!(list_names(&subtotal, &[]).unwrap(), NAMES);
     let wrong = define(&format!("{SAMPLE}Total,,{}\n", add(11)), "majority", &[]).unwrap();
-    assert_eq!(wrong.reading.notices.iter().map(error_code).collect::<Vec<_>>(), ["workflow_notice.wrong_totals"]);
+    let expected = [&["workflow_notice.wrong_totals"][..], &["workflow_notice.total_differs"; 6]].concat();
+    assert_eq!(wrong.reading.notices.iter().map(error_code).collect::<Vec<_>>(), expected);
 }
 
 #[test]

@@ -141,10 +141,11 @@ impl TableInput {
             [column] => Ok(column),
             _ => Err(ReadingError::UnknownColumn { name: name.to_owned(), headings: listed(headings) }),
         };
-        // A role that is given again moves to the new column, or its figures would count twice.
+        // A role that is given again moves to the new column or range, or its figures would count twice.
         let is_kept = |role: &&Role| {
-            matches!(role, Role::Votes | Role::OtherLine | Role::Ignored)
-                || self.columns.iter().all(|one| one.role != **role)
+            let is_repeatable = matches!(role, Role::Votes | Role::OtherLine);
+            let replaces = |one: &ColumnChoice| one.role == **role && (!is_repeatable || one.column.contains(".."));
+            **role == Role::Ignored || !self.columns.iter().any(replaces)
         };
         let saved = find_saved_roles(&self.mapping.columns, headings);
         let mut roles: Vec<Option<Role>> = saved.into_iter().map(|role| role.filter(is_kept).cloned()).collect();

@@ -45,7 +45,7 @@ pub enum Notice {
     RepeatedNumbers { count: usize },
 }
 
-/// What is wrong with a row or a scan.
+/// An error in a row or a scan.
 #[derive(Debug, Clone, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("workflow_problem")]
 #[non_exhaustive]

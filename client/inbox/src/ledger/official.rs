@@ -16,7 +16,7 @@ use tamga_ledger::verdict::Verdict;
 use tamga_verify::stored::{StoredError, StoredFile};
 use tamga_words::say;
 
-/// What separates the source of a version from the digest of its table.
+/// The text that separates the source of a version from the digest of its table.
 const DIGEST_LABEL: &str = " sha256:";
 
 /// The outcome of an import.

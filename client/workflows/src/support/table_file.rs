@@ -6,7 +6,7 @@ use super::table_args::{ListTablesArgs, TableArgs};
 use std::path::{Path, PathBuf};
 use tamga_author::table::{ColumnChoice, Mapping, Question, Role, TABLE_BYTES_MAX, TableInput};
 use tamga_platform::disk::Disk;
-use tamga_tables::read::{TableError, find_named_columns};
+use tamga_tables::read::{Column, TableError, find_named_columns};
 use tamga_words::say;
 
 /// A table that a command was given.
@@ -46,10 +46,14 @@ impl ListTablesArgs {
         let is_alone = paths.contains(&None);
         let mut ignored = self.ignore_column.clone();
         ignored.retain(|column| is_alone || column.parse::<usize>().is_err());
-        let read = |path: &Path, prefix: &'static str, sheet: &Option<String>, columns: &[ColumnChoice]| {
+        let read = |path: &Path,
+                    prefix: &'static str,
+                    sheet: &Option<String>,
+                    columns: &[ColumnChoice],
+                    ignored: &[String]| {
             let mut file = TableFile::read(path, Some(folder.join(format!("{prefix}columns.toml"))), disk)?;
             file.option_prefix = Some(prefix);
-            file.input = file.input.ignoring(&ignored);
+            file.input = file.input.ignoring(ignored);
             file.input.columns.extend_from_slice(columns);
             file.input.sheet = sheet.clone().or_else(|| self.sheet.clone());
             if !is_alone && sheet.is_none() {
@@ -57,12 +61,19 @@ impl ListTablesArgs {
             }
             Ok::<_, Failure>(file)
         };
-        Ok([
-            paths[0]
-                .map(|path| read(path, "candidates-", &self.candidates_sheet, &self.candidates_column))
-                .transpose()?,
-            paths[1].map(|path| read(path, "stations-", &self.stations_sheet, &self.stations_column)).transpose()?,
-        ])
+        let stations = paths[1]
+            .map(|path| read(path, "stations-", &self.stations_sheet, &self.stations_column, &ignored))
+            .transpose()?;
+        if !is_alone && let Some(stations) = &stations {
+            // A status that is ignored among the stations must not put a withdrawn candidate on the ballot.
+            let plain =
+                TableInput { sheet: stations.input.sheet.clone(), ..TableInput::new(&stations.input.bytes[..]) };
+            let has_column = |name: &str| plain.open()?.has_column(Column::optional("", &[name]));
+            ignored.retain(|name| !has_column(name).unwrap_or(false));
+        }
+        let candidates =
+            paths[0].map(|path| read(path, "candidates-", &self.candidates_sheet, &self.candidates_column, &ignored));
+        Ok([candidates.transpose()?, stations])
     }
 }
 

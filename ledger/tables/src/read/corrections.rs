@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// The role of a column that is not read.
 const IGNORE: &str = "ignore";
 
-/// What the user has to decide before a table can be read.
+/// A decision that the user must make before a table can be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[doc(hidden)]
 pub enum Question {
@@ -59,7 +59,7 @@ impl ReadingLog {
     }
 }
 
-/// What the user has said about a table.
+/// The user's choices for one table.
 #[derive(Debug, Clone, Default)]
 #[doc(hidden)]
 pub struct Corrections {

@@ -301,11 +301,16 @@ fn continues(names: &[String], row: &RowText) -> bool {
     fills && row.words() == row.filled()
 }
 
-/// Returns whether `row` adds nothing to the headings above it but units, such as "votes" and "%".
+/// Returns whether `row` continues the heading with units, such as "votes" and "%". Its other cells may repeat the
+/// headings above them, or divide merged ones.
 fn gives_units(names: &[String], row: &RowText) -> bool {
-    let is_new = |(place, cell): &(usize, &String)| !cell.is_empty() && names.get(*place) != Some(*cell);
-    let mut added = row.cells.iter().enumerate().filter(is_new).peekable();
-    added.peek().is_some() && added.all(|(_, cell)| is_unit(cell))
+    let is_new = |place: usize, cell: &String| names.get(place) != Some(cell);
+    let keep = |(place, cell): (usize, &String)| {
+        if is_new(place, cell) && !is_unit(cell) { cell.clone() } else { String::new() }
+    };
+    let others = RowText { line: row.line, cells: row.cells.iter().enumerate().map(keep).collect() };
+    row.cells.iter().enumerate().any(|(place, cell)| is_new(place, cell) && is_unit(cell))
+        && (others.filled() == 0 || continues(names, &others))
 }
 
 /// Replaces each name that is only a unit with the name above it, which a merged cell may have further left.
