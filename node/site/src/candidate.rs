@@ -77,7 +77,10 @@ pub(super) fn page(scene: Scene) -> Response {
             format!("{}: {votes}.", constituency::count_caption(&scene, race.by_hand))
         }
     };
-    PageContent::new(&query.current_path(), &title, main).about(scene.warn(about, race.standing)).json("/api/v1/results").answer(&scene)
+    PageContent::new(&query.current_path(), &title, main)
+        .about(scene.warn(about, race.standing))
+        .json("/api/v1/results")
+        .answer(&scene)
 }
 
 /// Returns the CSS class and the label for a candidate's status, or `None` if the status is not known yet.
@@ -86,6 +89,11 @@ fn status(scene: &Scene, race: &Race<'_>, position: u32) -> Option<(&'static str
         return Some(("flag", constituency::struck_out(scene).to_owned()));
     }
     let language = scene.lang.language();
+    if let Some(allocation) = race.certain.filter(|_| race.by_hand).and_then(|result| result.allocation()) {
+        let seats = allocation.lists.iter().find(|list| list.position == position)?.seats;
+        let label = if allocation.is_final { scene.say("Seats") } else { scene.say("Provisional seats") };
+        return Some(("", format!("{label}: {seats} / {}", allocation.seats)));
+    }
     match (race.outlook, race.is_elected(position)) {
         (Outlook::ByRule, _) => race::rule_headline(scene, race).map(|outcome| ("", outcome)),
         (Outlook::Annulled, _) => Some(("flag", race::heading(scene, race).to_owned())),

@@ -10,8 +10,8 @@ use super::frame::{PageContent, not_found};
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::{
-    Response, Scene, by_station, candidate, certain, decisions, evidence, find, is_single_office, overview, ranking, results,
-    tables, turnout, words,
+    Response, Scene, by_station, candidate, certain, decisions, evidence, find, is_single_office, overview, ranking,
+    results, tables, turnout, words,
 };
 
 /// The maximum number of candidates listed in the note about an annulment. It also limits the note's list of annulled
@@ -92,7 +92,8 @@ pub(super) fn page(scene: Scene) -> Response {
     let about = race.as_ref().map(|race| race::summary_line(&scene, race)).unwrap_or_default();
     let main = html! {
         @if race.as_ref().is_none_or(|race| race.kind.has_seats()) {
-            p.crumbs { (scene.lang.title(&constituency.title)) " · " (scene.say("Seats")) ": " (constituency.seats) }
+            @let full = scene.lang.title(&constituency.title);
+            p.crumbs { @if full != title { (full) " · " } (scene.say("Seats")) ": " (constituency.seats) }
         }
         div.columns {
             div { @if let Some(race) = &race { (votes(&scene, race)) } }

@@ -9,7 +9,7 @@ use tamga_words::say;
 
 use super::Scene;
 use super::elected::draw_seats;
-use super::rounds::COLOURS;
+use super::rounds::{COLOURS, usual_colour};
 
 /// The number of rows that a step's table shows before the reader asks for the rest.
 const OPEN_ROWS: usize = 20;
@@ -64,7 +64,7 @@ pub(super) fn national<'a>(scene: &Scene, results: impl IntoIterator<Item = &'a 
 
 fn chart(scene: &Scene, chamber: &Chamber<'_>) -> Markup {
     let seated: Vec<_> = chamber.seated().collect();
-    let colours = choose_colours(scene, seated.iter().map(|one| one.list));
+    let colours = choose_colours(scene, seated.iter().map(|one| find_first_position(scene, one.list)));
     let classes: Vec<_> = colours.iter().map(|colour| format!("list k{colour}")).collect();
     let names: Vec<_> = seated.iter().map(|one| scene.lang.candidate(one.list)).collect();
     let groups = classes.iter().zip(&names).zip(&seated);
@@ -78,18 +78,30 @@ fn chart(scene: &Scene, chamber: &Chamber<'_>) -> Markup {
     draw_seats(scene, &groups, chamber.seats - unfilled, chamber.seats)
 }
 
-/// Gives each list the colour of its position on the first ballot, so that it is the same on every page. A list whose
-/// colour a larger one has taken gets the next free colour.
-fn choose_colours<'a>(scene: &Scene, lists: impl Iterator<Item = &'a Candidate>) -> Vec<u32> {
-    let first_ballot = scene.definition.constituency(1).map_or(&[][..], |first| &first.candidates);
+/// Returns a list's position on the first ballot, which gives it the same colour in every constituency.
+fn find_first_position(scene: &Scene, list: &Candidate) -> u32 {
+    let [first, _, ..] = scene.definition.constituencies() else { return list.position };
+    let key = list_key(list);
+    first.candidates.iter().find(|one| list_key(one) == key).unwrap_or(list).position
+}
+
+/// Colours the lists at these positions, largest first. A list whose colour is taken gets the next free one.
+fn choose_colours(scene: &Scene, positions: impl Iterator<Item = u32>) -> Vec<u32> {
     let mut colours = Vec::new();
-    for list in lists {
-        let key = list_key(list);
-        let own = first_ballot.iter().find(|one| list_key(one) == key).unwrap_or(list).position.saturating_sub(1);
+    for own in positions.map(|position| usual_colour(scene, position)) {
         let free = (own..own + COLOURS).map(|colour| colour % COLOURS).find(|colour| !colours.contains(colour));
-        colours.push(free.unwrap_or(own % COLOURS));
+        colours.push(free.unwrap_or(own));
     }
     colours
+}
+
+/// Returns a list's colour in the chart of seats, if it has a seat in the only constituency.
+pub(super) fn seated_colour(scene: &Scene, position: u32) -> Option<u32> {
+    let [only] = &scene.supplement.certain[..] else { return None };
+    let mut seated: Vec<_> = only.allocation()?.lists.iter().filter(|list| list.seats > 0).collect();
+    seated.sort_by_key(|list| std::cmp::Reverse((list.seats, list.votes)));
+    let rank = seated.iter().position(|list| list.position == position)?;
+    choose_colours(scene, seated.iter().take(rank + 1).map(|list| list.position)).pop()
 }
 
 fn render_step(scene: &Scene, step: &Step) -> Markup {

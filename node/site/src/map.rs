@@ -125,6 +125,9 @@ pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'st
     match race.outlook {
         _ if race.is_disputed() => ("part", terms::standing(race.standing, scene.lang.language())),
         Outlook::ByRule if race.kind == BallotKind::Other => ("open", scene.say("totals only")),
+        Outlook::ByRule if race.kind == BallotKind::Lists && race.decided() == 0 && race.by_hand => {
+            ("open", scene.say("Provisional seats"))
+        }
         Outlook::ByRule if race.certain.is_some_and(CertainResult::is_decided) => ("done", scene.say("decided")),
         Outlook::Elected if race.has_all_winners() => ("done", scene.say("decided")),
         Outlook::Elected | Outlook::SecondRound => ("part", scene.say("partly decided")),

@@ -89,9 +89,14 @@ fn origin(scene: &Scene) -> &str {
 /// Returns the CSS class that gives a candidate their colour. It follows the ballot position in the first round, so it
 /// stays the same throughout the count and in a second round.
 pub(super) fn colour_class(scene: &Scene, position: u32) -> String {
+    format!("k{}", super::counting::seated_colour(scene, position).unwrap_or_else(|| usual_colour(scene, position)))
+}
+
+/// Returns the colour of a ballot position, which another position of a long ballot may share.
+pub(super) fn usual_colour(scene: &Scene, position: u32) -> u32 {
     let position =
         printed_number(scene, position).or_else(|| first_round_position(origin(scene), position)).unwrap_or(position);
-    format!("k{}", position.saturating_sub(1) % COLOURS)
+    position.saturating_sub(1) % COLOURS
 }
 
 /// Returns a candidate's ballot number, which stays the same in a second round. Returns `None` if the ballot has no

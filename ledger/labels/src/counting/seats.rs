@@ -118,7 +118,10 @@ impl<'a> Chamber<'a> {
     #[must_use]
     pub fn describe_state(&self, language: Language) -> String {
         if !self.is_final {
-            return say!(language, "These seats are provisional until every ballot is counted and any tie is decided.");
+            return say!(
+                language,
+                "These seats are provisional until every ballot is counted, and every discrepancy and tie is resolved."
+            );
         }
         say!(language, "Seats allocated: {seats} of {all}.", seats = self.seats - self.unfilled(), all = self.seats)
     }
