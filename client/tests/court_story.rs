@@ -205,7 +205,12 @@ fn corrections_and_recounts_are_listed_and_later_ones_are_marked() {
 
     case.refile(ProtocolBasis::Recount, [25, 3, 2, 0, 0]);
     case.save_ledger("copy");
-    let recount = ["К 26 → 25, К 1 → 2. †", "<td>30</td><td>25</td>", "differently: 5. †", "newer than this file"];
+    let recount = [
+        "К 26 → 25, К 1 → 2. †",
+        "<td>30</td><td>27</td><td>26</td><td>25</td>",
+        "differently: 5. †",
+        "newer than this file",
+    ];
     assert_says(&case.first_sheet("--ledger copy"), &[&correction[..], &recount].concat(), &["Its protocol:"]);
     assert_eq!(case.findings()["later_entries"], json!([case.world.state.size().get() - 1]));
 

@@ -103,6 +103,15 @@ fn every_output_warns_when_a_mistyped_line_elects_the_wrong_candidate() {
     }
     assert_eq!(ledger.anomalies("line-implausible"), json!([[2, 3]]));
 
+    // A station's own correction changes the result, but does not answer its earlier protocol.
+    count(&mut world, 30);
+    assert_says(
+        &SavedLedger::new(&plan.election(), &world).output("results copy"),
+        &["Second round", WARNING],
+        &[LINE],
+    );
+
+    let mut world = evening(&plan, [30, 30]);
     count(&mut world, 30);
     let ledger = SavedLedger::new(&plan.election(), &world);
     assert_says(&ledger.output("audit copy"), &["Second round"], &[WARNING, "Worth checking"]);

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
 use tamga_ledger::definition::Territory;
-use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, Basis};
+use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, Basis, Protocol};
 use tamga_ledger::record::Scope;
 use tamga_ledger::trust::Trust;
 use tamga_platform::entropy::{SeededEntropy, random_bytes};
@@ -19,7 +19,7 @@ use tamga_site::view::Views;
 use tamga_test_election::counted::opening;
 use tamga_test_election::doubts::{confirm, file_copy};
 use tamga_test_election::version_4::{Plan4, protocol_4};
-use tamga_test_election::{EMBARGO_MS, World, sign_genesis, title, unit};
+use tamga_test_election::{EMBARGO_MS, World, sign_genesis, title, unit, voter};
 
 /// Words that no output may contain on an honest day.
 const ALARMS: [&str; 7] =
@@ -99,7 +99,9 @@ fn plan() -> Plan4 {
 }
 
 fn file(world: &mut World, station: u32, counts: [u64; 5]) {
-    assert!(world.file_protocol(station, &protocol_4(station, &counts, &[])).is_accepted());
+    let is_correction = world.state.unit(unit(station)).unwrap().protocol(Basis::Hand).is_some();
+    let protocol = Protocol { explanation: is_correction.into(), ..protocol_4(station, &counts, &[]) };
+    assert!(world.file_protocol(station, &protocol).is_accepted());
 }
 
 fn audit(world: &mut World, paper: impl Fn(u32) -> [u64; 5]) {
@@ -290,7 +292,7 @@ fn admissions_that_arrive_after_the_protocol_resolve_its_flag() {
     world.time_ms = EMBARGO_MS;
     file(&mut world, 1, [20, 0, 0, 0, 0]);
     let resolved = format!("resolved by entries {}–", world.state.size());
-    world.admit(1, 1, 12..20);
+    (12..20).for_each(|number| assert!(world.identify(1, 1, voter(1, number)).is_accepted()));
     world.close_4(1, [20, 0]);
     let ledger = SavedLedger::new(&plan().election(), &world);
     ledger.output("mirror copy mirror");

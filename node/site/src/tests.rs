@@ -317,7 +317,7 @@ fn an_older_ledger_keeps_its_result_and_gets_a_marked_advisory_one() {
     let page = read(&site, Arc::clone(&latest), "constituencies/1");
     let (own, advisory) = page.split_once("<section class=\"advisory\"").unwrap();
     // The ledger has no voters, so the advisory winners are doubtful.
-    let (leaders, warning) = own.split_once("<div class=\"band\">").unwrap();
+    let (leaders, warning) = own.split_once("<div class=\"evidence band\">").unwrap();
     assert!(leaders.contains("Leading in the") && !own.contains('✓') && !leaders.contains("No hand protocol"), "{own}");
     assert!(warning.contains("this outcome is doubtful"), "{warning}");
     assert!(advisory.contains("No hand protocol") && !advisory.contains("UNPROVEN"), "{advisory}");

@@ -275,8 +275,12 @@ fn build_column(wording: Wording<'_>, account: &Account) -> FigureColumn {
     let date = account.as_of_ms.map(|ms| crate::parallel::words::date(Zone::new(definition), ms, language));
     let is_marked = is_answered || (account.status == AccountStatus::InForce && !definition.is_parallel());
     let status = is_marked.then(|| terms::account_status(account.status, language).to_owned());
+    // Earlier protocols and copies have the same title, so their entries tell them apart.
+    let is_version =
+        account.status != AccountStatus::InForce && !matches!(account.source, Source::Scanner | Source::Audit);
+    let entry = account.leaf.filter(|_| is_version).map(|leaf| format!("{} {leaf}", language.say("entry")));
     FigureColumn {
-        details: [author, date, status].into_iter().flatten().collect(),
+        details: [author.or(date).or(entry), status].into_iter().flatten().collect(),
         leaf: account.leaf,
         is_answered,
         ..FigureColumn::new(terms::source(account.source, language), &account.counts)

@@ -24,7 +24,7 @@ fn evening(plan: Plan4, voters: [u32; 2], scanned: [u64; 2]) -> Election {
 }
 
 #[test]
-fn a_mistyped_line_puts_a_warning_beside_the_winner_until_it_is_corrected() {
+fn a_mistyped_line_puts_a_warning_beside_the_winner() {
     let mut election = evening(presidential_plan(4), [30, 30], [30, 30]);
     count(&mut election.world, 3);
     for address in ["", "results", "candidates/1/1"] {
@@ -41,6 +41,13 @@ fn a_mistyped_line_puts_a_warning_beside_the_winner_until_it_is_corrected() {
     election.update_mirror();
     assert!(election.mirrored["en/candidates/1/1/index.html"].contains(WARNING));
 
+    // A station's own correction changes the result, but does not answer its earlier protocol.
+    count(&mut election.world, 30);
+    election.assert_page("", &["Advance to the second round", WARNING], &[LINE]);
+    election.update_mirror();
+    assert!(!election.mirrored["en/candidates/1/1/index.html"].contains(LINE));
+
+    let mut election = evening(presidential_plan(4), [30, 30], [30, 30]);
     count(&mut election.world, 30);
     election.assert_page("", &["Advance to the second round"], &[WARNING]);
     election.assert_page("tables/candidates.csv", &[], &["Doubtful outcome"]);

@@ -29,7 +29,10 @@ fn the_headline_follows_the_count_and_names_a_winner_only_when_certain() {
     }
     (1..=3).for_each(|station| count(&mut election, station, [9, 8, 2, 0, 1]));
     count(&mut election, 4, [5, 4, 1, 0, 0]);
-    assert!(heading(&election, "").ends_with(" go to a second round"));
+    assert!(
+        heading(&election, "").ends_with(" go to a second round (disputed result)"),
+        "the corrections are unconfirmed"
+    );
 }
 
 #[test]

@@ -10,6 +10,7 @@ use tamga_ledger::definition::Territory;
 use tamga_ledger::documents::Document;
 use tamga_ledger::kinds::Election;
 use tamga_ledger::parallel::reveal_sample;
+use tamga_ledger::parallel::{SampleStatus, sample_status};
 use tamga_ledger::record::Scope;
 use tamga_test_election::parallel::{SEED, plan, plan_with_sample};
 use tamga_test_election::version_4::Plan4;
@@ -164,16 +165,24 @@ fn region_adds_up_the_counted_copies_of_its_districts() {
 }
 
 #[test]
-fn margin_of_error_appears_once_the_sample_is_revealed() {
-    let plan = plan_with_sample(3);
-    let mut world = count(&plan, 2, &TRUE_COUNTS);
-    for station in [3, 4] {
+fn margin_of_error_appears_once_the_sample_supports_it_and_until_the_count_overtakes_it() {
+    let mut plan = plan_with_sample(3);
+    plan.founding.stations = (1..=12).map(|number| (number, 0, 1)).collect();
+    let mut world = count(&plan, 0, &TRUE_COUNTS);
+    let home = |world: &World| TestSite::new(&plan.election(), world).read("");
+    assert_says(&home(&world), &["has not been revealed yet"], &["±"]);
+    assert!(world.by_organisations(&[1], Scope::Election, &reveal_sample(SEED)).is_accepted());
+    assert_says(&home(&world), &["Too few stations of the random sample"], &["±"]);
+    let SampleStatus::Revealed(sample) = sample_status(&world.state) else { panic!("the sample is not revealed") };
+    for (station, moved) in sample.drawn.iter().zip(0..) {
+        assert!(world.file_copy(1, *station, &[25 - moved, 3 + moved, 2, 0, 0], None).is_accepted());
+    }
+    let shown = ["±", "Drawn stations counted: 3 of 3.", "the true margin is wider"];
+    assert_says(&home(&world), &shown, &["no margin of error"]);
+    for station in (1..=12).filter(|station| !sample.drawn.contains(station)) {
         assert!(world.file_copy(1, station, &MOVED_COUNTS, None).is_accepted());
     }
-    assert_says(&TestSite::new(&plan.election(), &world).read(""), &["has not been revealed yet"], &["±"]);
-    assert!(world.by_organisations(&[1], Scope::Election, &reveal_sample(SEED)).is_accepted());
-    let page = TestSite::new(&plan.election(), &world).read("");
-    assert_says(&page, &["±", "Drawn stations counted: 3 of 3.", "the true margin is wider"], &["no margin of error"]);
+    assert_says(&home(&world), &["has overtaken it"], &["±"]);
 }
 
 #[test]
@@ -255,5 +264,5 @@ fn official_ledger_shows_an_organisations_latest_differing_copy_beside_its_photo
     assert_eq!(TestSite::new(&election(), &world).status("differences"), StatusCode::NOT_FOUND);
 
     file(&mut world, 12);
-    assert_says(&page(&world), &[], &["class=\"beside\""]);
+    assert_says(&page(&world), &["superseded"], &["Ballots counted differently"]);
 }

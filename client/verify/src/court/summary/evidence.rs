@@ -34,7 +34,9 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
         Some(contest) if !contest.differences.is_empty() => wording.describe_sums(contest),
         _ => Vec::new(),
     };
-    with_lines(lines.iter().map(|line| from_ledger(line)).collect(), language)
+    // A station's sheet has little room, and is mainly about that station.
+    let per_line = if matches!(facts.subject, Subject::Station(_)) { usize::MAX } else { 1 };
+    with_lines(lines.chunks(per_line).map(|sentences| from_ledger(&sentences.join(" "))).collect(), language)
 }
 
 /// Returns the section with these lines, or omits it if there are none.
@@ -42,7 +44,7 @@ pub(super) fn with_lines(lines: Vec<String>, language: Language) -> Section {
     if lines.is_empty() {
         return Section::OMITTED;
     }
-    Section { title: language.say("All differences added up"), lines, first_sheet_max: 5 }
+    Section { title: language.say("All differences added up"), lines, first_sheet_max: 8 }
 }
 
 /// Lays out the accounts of a station's most doubtful unit, or the largest sum of a constituency's differences.
