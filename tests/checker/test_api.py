@@ -223,6 +223,7 @@ class Audits(unittest.TestCase):
             self.assertEqual(summary["excess"], expected["bound"]["excess"])
         # The vectors predate doubts. In constituency 2, unrecorded voters could close the second winner's lead of 6.
         self.assertEqual([row["has_doubts"] for row in ledger.constituencies()], [False, True])
+        self.assertEqual([row["standing"] for row in ledger.constituencies()], ["settled", "disputed"])
 
     def test_territories_turnout_and_lines_add_up(self) -> None:
         ledger = self.audit_vectors(load_vectors("version4.json"))

@@ -4,6 +4,7 @@ The file has one JSON object on each line, with `seed`, `rules`, `election`, the
 `bodies` in hexadecimal, and `snapshots`. A snapshot has the `results` and the `paper_audit` at the ledger's `size`.
 In a parallel count it also has `parallel`: each station's `copies`, the official `differences` and the `sample`.
 It may have the outcome `digest`, which also covers the seats of lists and the option that a referendum adopts.
+It may have the `assessment`, of which the statuses, standings and disputed units are compared.
 A ledger may have `outcome_findings`: the number and the entry of each finding about a stated outcome.
 """
 
@@ -11,10 +12,10 @@ import json
 from pathlib import Path
 from typing import Any
 
+from .assessment import Assessment
 from .audit import Report, one_leaf
-from .counting import Results
 from .paper_audit import compute_status
-from .rules4 import Judge4, doubts, parallel
+from .rules4 import Judge4, parallel
 from .statements import Auditor
 
 # The names of the bases in JSON, by their numbers in definition part 6.
@@ -73,15 +74,19 @@ def check_ledger(ledger: dict[str, Any]) -> None:
 
 
 def check_snapshot(state: Judge4, snapshot: dict[str, Any]) -> None:
-    results = Results(state, state.time)
+    assessment = Assessment(state)
     computed: dict[str, Any] = {
-        "results": [describe_result(results, number) for number, *_ in state.constituencies],
+        "results": [describe_result(assessment, number) for number, *_ in state.constituencies],
         "paper_audit": compute_status(state),
     }
     stated = {"results": list(map(simplify_result, snapshot["results"])), "paper_audit": snapshot["paper_audit"]}
     if "digest" in snapshot:
         stated["digest"] = snapshot["digest"]
-        computed["digest"] = results.compute_digest().hex()
+        computed["digest"] = assessment.results.compute_digest().hex()
+    if "assessment" in snapshot:
+        contests = list(map(simplify_contest, snapshot["assessment"]["contests"]))
+        stated["assessment"] = {**snapshot["assessment"], "contests": contests}
+        computed["assessment"] = describe_assessment(assessment)
     if state.is_unofficial:
         stated["parallel"] = snapshot["parallel"]
         computed["parallel"] = {
@@ -93,8 +98,8 @@ def check_snapshot(state: Judge4, snapshot: dict[str, Any]) -> None:
         compare(f"size {state.size}: {key}", value, stated[key])
 
 
-def describe_result(results: Results, number: int) -> dict[str, Any]:
-    contest, outcome = results.find(number)
+def describe_result(assessment: Assessment, number: int) -> dict[str, Any]:
+    contest, outcome = assessment.results.find(number)
     count = contest.count
     return {
         "constituency": number,
@@ -104,8 +109,21 @@ def describe_result(results: Results, number: int) -> dict[str, Any]:
         "elected": outcome.elected,
         "advancing": outcome.advancing,
         "base": {"kind": BASES[contest.base_kind], "value": contest.find_displayed_base()},
-        "doubts": doubts.has_doubts(results.state, number, outcome, results.time),
+        "doubts": assessment.find_own(number).has_doubts,
     }
+
+
+def describe_assessment(assessment: Assessment) -> dict[str, Any]:
+    contests = (assessment.find_displayed(number) for number, *_ in assessment.state.constituencies)
+    return {
+        "units": [{"status": unit.status, "difference": unit.difference} for unit in assessment.units.values()],
+        "contests": [(one.outcome.name, one.standing, one.disputed_units) for one in contests],
+    }
+
+
+def simplify_contest(contest: dict[str, Any]) -> tuple[str, str, list[tuple[int, int]]]:
+    units = [one["unit"] for one in contest["dispute"]["units"] if one["unit"]] if contest["dispute"] else []
+    return contest["result"]["outcome"], contest["standing"], sorted((unit["station"], unit["unit"]) for unit in units)
 
 
 def simplify_result(result: dict[str, Any]) -> dict[str, Any]:

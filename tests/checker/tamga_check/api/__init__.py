@@ -10,7 +10,7 @@ This is the stable interface. The other modules of `tamga_check` are internal.
 from .election import AuditedLedger, Election, Receipt
 from .errors import AuditError, Finding, ReceiptError, VerificationError, WrongElectionError
 from .places import LineRow, StationRow, TerritoryResultRow, TerritoryRow, TurnoutRow
-from .rows import ConstituencyRow, ResultRow, UnitRow
+from .rows import ConstituencyRow, ResultRow, UnitRow, UnitStatusRow
 
 __all__ = [
     "AuditError",
@@ -27,6 +27,7 @@ __all__ = [
     "TerritoryRow",
     "TurnoutRow",
     "UnitRow",
+    "UnitStatusRow",
     "VerificationError",
     "WrongElectionError",
 ]

@@ -92,6 +92,10 @@ class AuditedLedger:
         """Returns the published hand counts that are part of the results, by unit and ballot position."""
         return rows.list_unit_results(self._state)
 
+    def unit_statuses(self) -> list[rows.UnitStatusRow] | None:
+        """Returns whether each unit's accounts agree with its protocol, or None before rules version 4."""
+        return rows.list_unit_statuses(self._state) if isinstance(self._state, State) else None
+
     def turnout(self) -> list[places.TurnoutRow]:
         """Returns the voters admitted up to each official hour that has passed, and a row `final` with all so far."""
         return places.list_turnout(self._state)

@@ -3,14 +3,14 @@
 from dataclasses import dataclass, field
 from typing import Literal, TypedDict
 
-from ..counting import Results
+from ..assessment import Assessment
 from ..hidden.context import UnitId
 from ..rules import Judge, legal
 from ..rules.coverage import HAND, MACHINE
 from ..rules.tally import counts_of
-from ..rules4 import Judge4, doubts, results
+from ..rules4 import Judge4, results
 from ..rules4.bounds import new_tally
-from ..rules4.state import Protocol, StationLabel
+from ..rules4.state import Protocol, State, StationLabel
 
 Choice = Literal["candidate", "against-all", "invalid"]
 
@@ -33,7 +33,7 @@ class ResultRow(TypedDict):
 
 
 class ConstituencyRow(TypedDict):
-    """A constituency's outcome. `missing`, `excess` and `has_doubts` are `None` before rules version 4."""
+    """A constituency's outcome. `missing`, `excess`, `has_doubts` and `standing` are `None` before rules version 4."""
 
     constituency: int
     title_ky: str
@@ -46,6 +46,18 @@ class ConstituencyRow(TypedDict):
     excess: int | None
     has_doubts: bool | None
     counting_rule: str | None
+    standing: str | None
+
+
+class UnitStatusRow(TypedDict):
+    """How a unit's accounts compare. `sources` names the unanswered ones that differ, separated by spaces."""
+
+    station: int
+    unit: int
+    status: str
+    difference: int
+    sources: str
+    could_change_result: bool
 
 
 class UnitRow(TypedDict):
@@ -76,6 +88,7 @@ class _Result:
     seats: list[int] = field(default_factory=list)
     adopted: list[int] = field(default_factory=list)
     counting_rule: str | None = None
+    standing: str | None = None
 
 
 def list_results(state: Judge) -> list[ResultRow]:
@@ -119,6 +132,7 @@ def list_constituencies(state: Judge) -> list[ConstituencyRow]:
             excess=result.excess,
             has_doubts=result.has_doubts,
             counting_rule=result.counting_rule,
+            standing=result.standing,
         )
         rows.append(row)
     return rows
@@ -141,6 +155,23 @@ def list_unit_results(state: Judge) -> list[UnitRow]:
         for (station, unit), protocol in find_counted_protocols(state).items()
         for position, votes in enumerate(protocol["counts"], 1)
         if votes or is_on_ballot(state, state.home(station), position)
+    ]
+
+
+def list_unit_statuses(state: State) -> list[UnitStatusRow]:
+    assessment = Assessment(state)
+    contests = (assessment.find_displayed(number) for number, *_ in state.constituencies)
+    disputed = {unit for contest in contests for unit in contest.disputed_units}
+    return [
+        UnitStatusRow(
+            station=station,
+            unit=unit,
+            status=assessed.status,
+            difference=assessed.difference,
+            sources=" ".join(sorted({account.source for account in assessed.differing if assessed.is_comparable})),
+            could_change_result=(station, unit) in disputed,
+        )
+        for (station, unit), assessed in assessment.units.items()
     ]
 
 
@@ -182,14 +213,15 @@ def find_counted_protocols(state: Judge) -> dict[UnitId, Protocol]:
 def _compute_results(state: Judge) -> list[_Result]:
     if not isinstance(state, Judge4):
         return [_compute_result_before_version_4(state, number) for number, *_ in state.constituencies]
-    computed = Results(state, state.time)
+    computed = Assessment(state)
     return [_compute_result(computed, number) for number, *_ in state.constituencies]
 
 
-def _compute_result(computed: Results, number: int) -> _Result:
+def _compute_result(computed: Assessment, number: int) -> _Result:
     state = computed.state
-    contest, outcome = computed.find(number)
-    count = contest.count
+    assessed = computed.find_displayed(number)
+    outcome = assessed.outcome
+    count = assessed.contest.count
     rule = state.get_counting_rule(number)
     return _Result(
         votes=count.votes,
@@ -199,7 +231,8 @@ def _compute_result(computed: Results, number: int) -> _Result:
         advancing=outcome.advancing,
         missing=count.missing,
         excess=count.excess,
-        has_doubts=doubts.has_doubts(state, number, outcome, state.time),
+        has_doubts=assessed.has_doubts,
+        standing=assessed.standing,
         seats=outcome.seats,
         adopted=outcome.adopted,
         counting_rule=rule.name if rule else None,

@@ -35,12 +35,16 @@ class Results:
     def find(self, number: int) -> tuple[Contest, Outcome]:
         """Returns a constituency's counts and outcome."""
         contest = self._count(number)
-        stated = self.state.get_counting_rule(number)
+        return contest, self.decide(contest)
+
+    def decide(self, contest: Contest) -> Outcome:
+        """Applies a constituency's rule to a contest, whose counts need not be the ledger's."""
+        stated = self.state.get_counting_rule(contest.number)
         try:
             rule = self._read_rule(stated, contest) if stated else contest.apply_seat_rule
         except UnknownRuleError:
-            return contest, contest.find_status() or Outcome("unknown-rule")
-        return contest, contest.find_status() or (contest.decide(rule) if rule else Outcome("totals-only"))
+            return contest.find_status() or Outcome("unknown-rule")
+        return contest.find_status() or (contest.decide(rule) if rule else Outcome("totals-only"))
 
     def encode(self) -> bytes:
         """Returns the bytes behind the outcome digest."""

@@ -12,11 +12,15 @@ from .state import Protocol, State
 ORDINARY = 0
 
 
-class RevisedTally(Tally):
-    """Keeps shown counts in the totals, and lets an outstanding unit hold at least what it states."""
+class WiderTally(Tally):
+    """Lets an outstanding unit hold at least what it states. This is all that changes for a version 5 ledger."""
 
     def find_maximum(self, unit: UnitId) -> int:
         return find_revised_maximum(self, unit)
+
+
+class RevisedTally(WiderTally):
+    """Also keeps shown counts in the totals."""
 
     def is_uncorroborated(self, unit: UnitId) -> bool:
         confirmed = is_confirmed(self.state, unit, self.protocols[unit], self.time)

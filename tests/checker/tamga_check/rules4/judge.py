@@ -6,6 +6,7 @@ from ..record import Entry, Record
 from ..rules import stating
 from ..rules.base import need
 from . import (
+    account_log,
     acts,
     boxes,
     capacity,
@@ -95,6 +96,7 @@ class Judge4(State):
         previous_time = self.time
         entry: bytes = super().take(time, record, stated)
         self._track_step_back(previous_time)
+        account_log.log_entry(self, record, Entry(entry))
         if record.kind == 20:
             delegation.revoke_orphaned_keys(self)
         return entry

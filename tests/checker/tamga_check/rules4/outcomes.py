@@ -1,7 +1,7 @@
 """Names the winners whom the uncounted ballots cannot affect."""
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ..rules import legal
 from . import choices
@@ -28,6 +28,8 @@ class Outcome:
     # The option that a referendum adopts, and each list's seats once they are allocated.
     adopted: list[int] = field(default_factory=list)
     seats: list[int] = field(default_factory=list)
+    # Those who may still take an open seat or a place in the second round.
+    contenders: list[int] = field(default_factory=list, compare=False)
 
     @property
     def winners(self) -> list[int]:
@@ -93,16 +95,16 @@ class Contest:
             (denominator - numerator) * most - numerator * max(kept - count.excess, 0),
         )
 
-    def test_majority(self) -> Extremes:
+    def test_majority(self, votes: int) -> Extremes:
         count = self.count
         base = self.base_kind
         if base in (choices.VALID_BALLOTS, choices.ALL_BALLOTS):
             ballots = sum(count.votes) if base == choices.ALL_BALLOTS else sum(count.votes[:-1]) - self.struck_votes
-            lead = 2 * self.most_votes - ballots
+            lead = 2 * votes - ballots
             return lead - count.uncertain, lead + count.uncertain
         smallest = count.line_min if base == choices.LINE else self.roll
         largest = count.line_max if base == choices.LINE else self.roll + count.roll_growth
-        return 2 * (self.most_votes - count.excess) - largest, 2 * (self.most_votes + count.missing) - smallest
+        return 2 * (votes - count.excess) - largest, 2 * (votes + count.missing) - smallest
 
     def always_outranks(self, first: int, second: int) -> bool:
         margin = self.runners[first] - self.runners[second] - self.count.uncertain
@@ -117,7 +119,7 @@ class Contest:
 
     def allocate(self, seats: int, limits: SexLimits = NO_LIMITS) -> Outcome:
         named = []
-        has_contender = False
+        contenders = []
         for runner, votes in self.runners.items():
             others = [other for other in self.runners if other != runner]
             possibly_ahead = [other for other in others if not self.always_outranks(runner, other)]
@@ -125,27 +127,28 @@ class Contest:
             if votes > self.count.excess and self.leaves_seat(possibly_ahead, runner, seats, limits):
                 named.append(runner)
             elif votes + self.count.missing > 0 and self.leaves_seat(always_ahead, runner, seats, limits):
-                has_contender = True
-        if len(named) == seats or not has_contender:
+                contenders.append(runner)
+        if len(named) == seats or not contenders:
             return Outcome("elected", named)
         if self.count.uncertain > 0:
-            return Outcome("undecided", named)
+            return Outcome("undecided", named, contenders=contenders)
         ranked = [self.runners.get(position, 0) for position in self.sex]
         elected, tied = legal.elect_within(ranked, self.candidates, seats, limits, self.lots)
-        return Outcome("tied", named, tied=tied) if elected is None else Outcome("elected", elected)
+        return Outcome("tied", named, tied=tied, contenders=tied) if elected is None else Outcome("elected", elected)
 
     def apply_majority(self, advancing: int) -> Outcome:
         """Without a majority, this many candidates advance. If that is 0, the election fails."""
-        least, greatest = self.test_majority()
+        least, greatest = self.test_majority(self.most_votes)
         if least > 0:
             return self.allocate(1)
+        places = self.allocate(advancing)
         if greatest > 0:
-            return Outcome("undecided")
+            may_win = [runner for runner, votes in self.runners.items() if self.test_majority(votes)[1] > 0]
+            return Outcome("undecided", contenders=may_win + places.elected + places.contenders)
         if not advancing:
             return Outcome("failed-no-majority")
-        places = self.allocate(advancing)
         name = "second-round" if places.name == "elected" else places.name
-        return Outcome(name, advancing=places.elected, tied=places.tied, second_round_is_certain=True)
+        return replace(places, name=name, elected=[], advancing=places.elected, second_round_is_certain=True)
 
     def apply_seat_rule(self) -> Outcome:
         if not self.state.majority:
@@ -172,7 +175,8 @@ class Contest:
         nothing_certain = outcome.name == "undecided" and not outcome.elected and not outcome.second_round_is_certain
         if outcome.name in ("failed-no-majority", "rejected") or nothing_certain:
             return outcome
-        return Outcome("may-fail") if any(greatest > 0 for _, greatest in failures.values()) else outcome
+        may_fail = Outcome("may-fail", contenders=outcome.elected + outcome.advancing + outcome.contenders)
+        return may_fail if any(greatest > 0 for _, greatest in failures.values()) else outcome
 
 
 def find_outcome(state: State, number: int, count: Count, time: int) -> Outcome:

@@ -95,6 +95,11 @@ def weigh_copies(state: State, station: int) -> tuple[str, Copy | None]:
         return "missing", None
     majority = [copy for copy in held if 2 * sum(other.counts == copy.counts for other in held) > len(held)]
     if not majority:
+        common = list(map(min, zip(*(copy.counts for copy in held), strict=False)))
+        most = max(sum(copy.counts) for copy in held)
+        is_slight = common and most - sum(common) <= min(max(most // 50, 1), 10)
+        if state.rules >= 6 and is_slight and not any(is_broken(state, copy) for copy in held):
+            return "counted", held[0]._replace(counts=common)
         return "disputed", max(copy for copy in held if copy.counts)
     if not majority[0].counts:
         return "without-counts", None
@@ -103,6 +108,15 @@ def weigh_copies(state: State, station: int) -> tuple[str, Copy | None]:
         return "breaks-relation", majority[0]
     is_plausible = len(majority) > 1 or sum(sound.counts) <= state.get_ceiling(station)
     return "counted" if is_plausible else "above-ceiling", sound
+
+
+def count_contested(state: State, station: int) -> int:
+    """The ballots that are left out of a counted station, because its copies disagree about them."""
+    status, shown = weigh_copies(state, station)
+    held = [copy.counts for copy in list_copies(state, station)]
+    if shown is None or status != "counted" or 2 * held.count(shown.counts) > len(held):
+        return 0
+    return max(map(sum, held)) - sum(shown.counts)
 
 
 def list_counted_copies(state: State, units: list[UnitId]) -> dict[UnitId, Protocol]:
@@ -187,7 +201,7 @@ def describe_sample(state: State) -> dict[str, Any]:
     drawn = sorted(by_ticket[: settings.sample_size])
     units = [(station, state.stations[station][6][0]) for station in drawn]
     counted = {station: copy["counts"] for (station, _), copy in list_counted_copies(state, units).items()}
-    estimates = (estimate(state, number, counted) for number, *_ in state.constituencies)
+    estimates = (estimate(state, number, drawn, counted) for number, *_ in state.constituencies)
     return {
         "status": "revealed",
         "drawn": drawn,
@@ -196,21 +210,40 @@ def describe_sample(state: State) -> dict[str, Any]:
     }
 
 
-def estimate(state: State, constituency: int, counted: dict[int, list[int]]) -> dict[str, Any] | None:
+def estimate(state: State, constituency: int, drawn: list[int], counted: dict[int, list[int]]) -> dict[str, Any] | None:
     sampled = [counts for station, counts in counted.items() if state.home(station) == constituency]
     base = (state.choices.majority_base if state.majority else state.choices.share_base)[0]
     sizes = [sum(counts if base == choices.ALL_BALLOTS else counts[:-1]) for counts in sampled]
     total, stations = sum(sizes), len(sampled)
-    if total == 0:
+    if total == 0 or 5 * stations < 4 * sum(state.home(station) == constituency for station in drawn):
         return None
     fraction = stations / sum(state.home(station) == constituency for station in state.stations)
-    shares = []
+    shares: list[dict[str, Any]] = []
     for votes in list(zip(*sampled, strict=True))[:-1]:
         squares = sum((a - sum(votes) / total * m) ** 2 for a, m in zip(votes, sizes, strict=True))
         margin = None
         if stations > 1:
             variance = (1 - fraction) * squares / (stations * (stations - 1) * (total / stations) ** 2)
             margin = math.ceil(1.96 * math.sqrt(variance) * 10_000)
-        hundredths = (20_000 * sum(votes) + total) // (2 * total)
-        shares.append({"hundredths": min(hundredths, 10_000 - (sum(votes) < total)), "margin_hundredths": margin})
+        shares.append({"hundredths": to_hundredths(sum(votes), total), "margin_hundredths": margin})
+    if is_overtaken(state, constituency, shares, base == choices.ALL_BALLOTS):
+        return None
     return {"constituency": constituency, "stations": stations, "shares": shares}
+
+
+def to_hundredths(votes: int, total: int) -> int:
+    return min((20_000 * votes + total) // (2 * total), 10_000 - (votes < total))
+
+
+def is_overtaken(state: State, constituency: int, shares: list[dict[str, Any]], with_invalid: bool) -> bool:
+    """Whether the count leaves less open than the widest margin of error, or rules an interval out."""
+    units = state.list_units_for(constituency)
+    counted = list_counted_copies(state, units)
+    uncounted = sum(state.get_ceiling(unit[0]) for unit in units if unit not in counted)
+    counts = [sum(votes) for votes in zip(*(copy["counts"] for copy in counted.values()), strict=True)]
+    total = uncounted + sum(counts if with_invalid else counts[:-1])
+    for share, votes in zip(shares, counts, strict=False):
+        nearest = min(max(share["hundredths"], to_hundredths(votes, total)), to_hundredths(votes + uncounted, total))
+        if share["margin_hundredths"] is not None and abs(nearest - share["hundredths"]) > share["margin_hundredths"]:
+            return True
+    return any(to_hundredths(uncounted, total) <= (share["margin_hundredths"] or 0) for share in shares)

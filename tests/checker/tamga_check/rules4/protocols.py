@@ -39,6 +39,7 @@ def judge_protocol(state: State, record: Record, time: int) -> Decision:
     broken = broken_relations(form, lines, counts)
     protocol = {
         "id": record.id,
+        "basis": basis,
         "rank": rank,
         "form": (form[0], form[1]),
         "lines": lines,

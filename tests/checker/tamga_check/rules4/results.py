@@ -161,6 +161,7 @@ class Tally:
             count.missing += uncounted
             count.excess += released.ballots if released else 0
         count.excess += self.find_surplus(unit, counted)
+        count.missing += parallel.count_contested(self.state, unit[0])
 
     def add_line(self, count: Count, unit: UnitId) -> None:
         """Adds a counted unit's range for the base, if the base is a protocol line."""

@@ -63,7 +63,7 @@ class ParallelCount(NamedTuple):
 
 
 class Copy(NamedTuple):
-    """An organisation's latest copy of a station in a parallel count. Copies sort by their entry numbers."""
+    """A copy of a station's protocol. Copies sort by their entry numbers."""
 
     leaf: int
     id: bytes
@@ -177,6 +177,14 @@ class UnitFacts:
     seen_visitors: Counter[int] = field(default_factory=Counter)
     admission_row: list[int] = field(default_factory=list)
     proofs: list[AcceptedProof] = field(default_factory=list)
+    # Only the assessment reads the rest (see `account_log`).
+    hand_protocols: list[Protocol] = field(default_factory=list)
+    copies: list[Copy] = field(default_factory=list)
+    opening_leaf: int = 0
+    # The signers of the report that opened a box which had been declared unused.
+    reopened_by: list[bytes] = field(default_factory=list)
+    has_order_flag: bool = False
+    has_late_entries: bool = False
 
 
 class SetCell(NamedTuple):
