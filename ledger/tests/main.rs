@@ -2,6 +2,7 @@
 //!
 //! To run one topic, use `cargo test --workspace --test ledger tally`.
 
+mod assessment;
 mod audit;
 mod batch_verify;
 mod commitment;

@@ -62,7 +62,11 @@ impl Direction {
             let gain: i128 = shift.votes.iter().zip(&self.0).map(|(votes, weight)| i128::from(*votes) * weight).sum();
             added * i128::from(shift.missing) + removed * i128::from(shift.excess) - gain
         };
-        let (variant, loss) = stake.variants.iter().map(|one| (one, loss(&one.shift))).max_by_key(|&(one, loss)| (loss, &one.shift.votes, one.shift.missing, one.shift.excess))?;
+        let (variant, loss) = stake
+            .variants
+            .iter()
+            .map(|one| (one, loss(&one.shift)))
+            .max_by_key(|&(one, loss)| (loss, &one.shift.votes, one.shift.missing, one.shift.excess))?;
         let votes = || loss.unsigned_abs().div_ceil(added.max(removed).unsigned_abs());
         (loss > 0).then(|| (variant, u64::try_from(votes()).unwrap_or(u64::MAX)))
     }

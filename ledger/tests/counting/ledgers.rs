@@ -2,7 +2,7 @@
 
 use super::*;
 use tamga_labels::counting::{explain, export_cells, headline, national_headline};
-use tamga_ledger::definition::{CountingRule, Territory};
+use tamga_ledger::definition::Territory;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
@@ -30,9 +30,7 @@ fn publish(rule: &str, stations: u32) -> World {
     plan.extra.presentation = None;
     plan.extra.territories =
         vec![Territory::new(1, 0, title("North"), vec![1, 3]), Territory::new(2, 0, title("South"), vec![2, 4])];
-    let (name, parameters) = split_rule(rule);
-    let parameters = parameters.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-    plan.extra.counting_rules = vec![CountingRule::new(0, name.to_owned(), parameters)];
+    plan.extra.counting_rules = vec![define_rule(rule)];
     let mut world = plan.found();
     for (station, counts) in (1..=stations).zip(COUNTS) {
         assert!(world.publish(station, &counts).is_accepted());
@@ -172,5 +170,14 @@ fn steps_give_every_figure_needed_to_repeat_the_calculation() {
         (&referendum, "Needed: 1,001 of 2,000. Counted: 600 (−401). This condition is not met."),
     ] {
         assert!(text.contains(part), "{part}\nis not in\n{text}");
+    }
+}
+
+#[test]
+fn difference_in_another_constituency_makes_seats_provisional_only_under_a_national_threshold() {
+    for (threshold, is_final) in [("threshold", true), ("national-threshold", false)] {
+        let mut world = publish(&format!("{HARE} {threshold}=5%"), 4);
+        tamga_test_election::doubts::file_copy(&mut world, 4, &[0, 250, 250, 0, 0]);
+        assert_eq!(first_result(&world).allocation().map(|seats| seats.is_final), Some(is_final));
     }
 }

@@ -8,6 +8,7 @@ mod real;
 
 use rand_chacha::ChaCha20Rng;
 use rand_core::{Rng as _, SeedableRng as _};
+use tamga_ledger::definition::CountingRule;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::record::Title;
 use tamga_ledger::tally::counting::{Allocation, Rule, RuleCalculation, RuleError, RuleOutcome, Totals};
@@ -16,6 +17,12 @@ use tamga_ledger::tally::counting::{Allocation, Rule, RuleCalculation, RuleError
 fn split_rule(text: &str) -> (&str, impl Iterator<Item = (&str, &str)>) {
     let mut words = text.split_whitespace();
     (words.next().expect("a name"), words.map(|word| word.split_once('=').expect("a parameter")))
+}
+
+/// Returns the rule for all constituencies of a definition.
+pub(crate) fn define_rule(text: &str) -> CountingRule {
+    let (name, parameters) = split_rule(text);
+    CountingRule::new(0, name.to_owned(), parameters.map(|(name, value)| (name.to_owned(), value.to_owned())).collect())
 }
 
 fn parse(text: &str) -> Result<Rule, RuleError> {
@@ -58,7 +65,7 @@ fn elected(counted: &RuleOutcome) -> std::collections::BTreeSet<u32> {
 }
 
 /// Returns a seeded source of numbers below its argument.
-fn dice(seed: u64) -> impl FnMut(u64) -> u64 {
+pub(crate) fn dice(seed: u64) -> impl FnMut(u64) -> u64 {
     let mut random = ChaCha20Rng::seed_from_u64(seed);
     move |end| random.next_u64() % end
 }

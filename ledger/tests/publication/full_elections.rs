@@ -99,3 +99,13 @@ fn loser_whom_version_5_names_gets_a_doubt_and_version_6_names_nobody() {
     let current = count(6);
     assert_eq!((current.outcome, current.counts[2]), (Outcome::Undecided, 600));
 }
+
+#[test]
+fn loser_whom_version_5_names_is_not_displayed_as_elected() {
+    let display = |world: &World| tamga_ledger::assessment::displayed_results(&world.state, &world.state.legal());
+    let mut world = confirm_first_of_two(5, 100);
+    assert_eq!(display(&world), [result(&world, 1)]);
+    transcribe(&mut world, 2, [0, 0, 500, 0, 0]);
+    let shown = display(&world).remove(0);
+    assert_eq!((shown.outcome, shown.bound.missing, shown.revision.number()), (Outcome::Undecided, 500, 2));
+}

@@ -11,7 +11,7 @@ mod keys;
 mod lists;
 mod paper_audit;
 mod parallel;
-mod pile_counts;
+pub(crate) mod pile_counts;
 mod recovery;
 mod seals;
 mod secrecy;

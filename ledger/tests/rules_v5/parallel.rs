@@ -8,8 +8,8 @@ use tamga_ledger::documents::{MediaType, Page, Withheld};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{ActEffect, Body as _, Countersign, Election, Kind, Stage};
 use tamga_ledger::parallel::{
-    CopyStatus, ParallelCount, SampleStatus, VERSIONS_MAX, compare_station, draw_stations, official_differences,
-    reveal_sample, sample_status, withdrawn_copy,
+    CopyStatus, NoEstimate, ParallelCount, SampleStatus, VERSIONS_MAX, compare_station, draw_stations,
+    official_differences, reveal_sample, sample_status, withdrawn_copy,
 };
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
@@ -227,15 +227,21 @@ fn estimate_uses_only_a_revealed_sample_that_was_fixed_before_the_polls_closed()
     let drawn = draw_stations(world.state.definition(), &SEED, 3);
     world.file_copy(1, drawn[0], &[15, 5, 0, 0, 0], None);
     world.file_copy(1, drawn[1], &[5, 15, 0, 0, 0], None);
-    world.file_copy(1, (1..=4).find(|station| !drawn.contains(station)).unwrap(), &TRUE, None);
+    let undrawn = (1..=4).find(|station| !drawn.contains(station)).unwrap();
+    world.file_copy(1, undrawn, &TRUE, None);
     world.by_organisations(&[2], Scope::Election, &reveal_sample(PHOTO));
     assert_eq!(sample_status(&world.state), SampleStatus::Sealed { size: 3 });
     world.by_organisations(&[2], Scope::Election, &reveal_sample(SEED));
     let SampleStatus::Revealed(estimate) = sample_status(&world.state) else { panic!("the seed is public") };
-    assert_eq!(estimate.missing, [drawn[2]]);
-    // The variance is (1 − 2/4) · (25 + 25) / (2 · 1 · 400), and 1.96 times its root is 0.34648.
+    assert_eq!((estimate.missing, estimate.withheld), (vec![drawn[2]], vec![(1, NoEstimate::TooFewCopies)]));
+    world.file_copy(1, drawn[2], &[10, 10, 0, 0, 0], None);
+    let SampleStatus::Revealed(estimate) = sample_status(&world.state) else { panic!("the seed is public") };
+    assert_eq!((estimate.constituencies, estimate.withheld), (vec![], vec![(1, NoEstimate::Overtaken)]));
+    world.by_organisations(&[1], Scope::Unit(unit(undrawn)), &withdrawn_copy());
+    let SampleStatus::Revealed(estimate) = sample_status(&world.state) else { panic!("the seed is public") };
+    // The variance is (1 − 3/4) · (25 + 25) / (3 · 2 · 400), and 1.96 times its root is 0.14145.
     let share = estimate.constituencies[0].shares[0];
-    assert_eq!((share.hundredths, share.margin_hundredths), (5_000, Some(3_465)));
+    assert_eq!((share.hundredths, share.margin_hundredths), (5_000, Some(1_415)));
     check_story(&world);
 
     let (mut late, _) = define(&plan_with_sample(3), "rehearsal.unofficial.example/test", EMBARGO_MS);

@@ -10,10 +10,10 @@ use tamga_ledger::kinds::{ActEffect, AuditCount, AuditMethod, AuditPlan, AuditSe
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{Refusal, Verdict};
 
-const METHOD: AuditMethod = AuditMethod::new(900_000, 0, 1_000_000);
+pub(crate) const METHOD: AuditMethod = AuditMethod::new(900_000, 0, 1_000_000);
 const STATION_1: [u64; 5] = [14, 6, 4, 0, 0];
-const FIRST_BOARD: [u32; 2] = [901, 902];
-const SECOND_BOARD: [u32; 2] = [903, 904];
+pub(crate) const FIRST_BOARD: [u32; 2] = [901, 902];
+pub(crate) const SECOND_BOARD: [u32; 2] = [903, 904];
 
 /// Returns a counted election with two boards. Station 2 has a roll, but reports no voters.
 fn election() -> World {
@@ -25,7 +25,7 @@ fn election() -> World {
 }
 
 /// Plans an audit of both constituencies, or only of the first, and rolls its dice. Returns the plan's id.
-fn start(world: &mut World, constituencies: &[u32], method: Option<AuditMethod>) -> RecordId {
+pub(crate) fn start(world: &mut World, constituencies: &[u32], method: Option<AuditMethod>) -> RecordId {
     let roll_ms = world.time_ms + 60_000;
     let plan = AuditPlan { constituencies: constituencies.to_vec(), risk_limit_ppm: 50_000, roll_ms };
     let verdict = match method {
@@ -40,7 +40,7 @@ fn start(world: &mut World, constituencies: &[u32], method: Option<AuditMethod>)
     plan
 }
 
-fn figures(plan: RecordId, counts: &[u64]) -> AuditCount {
+pub(crate) fn figures(plan: RecordId, counts: &[u64]) -> AuditCount {
     AuditCount { plan, condition: 1, counts: counts.to_vec(), mismatches: Vec::new(), line: 0 }
 }
 

@@ -173,6 +173,7 @@ fn play(seed: u64) -> Value {
         }
         snapshots.push(json!({
             "size": world.leaves.len(), "results": certain_results(&world.state), "paper_audit": null,
+            "assessment": tamga_ledger::assessment::assess(&world.state),
             "digest": results_digest(&world.state, world.time_ms).to_string(),
         }));
     }

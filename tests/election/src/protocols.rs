@@ -96,7 +96,11 @@ impl ProtocolsPlan {
 
     pub fn election(&self) -> Election {
         let parts = self.parts().iter().map(|part| part_digest(&part.to_bytes())).collect();
-        Election { title: title("protocols"), parts, ..self.founding.election() }
+        let mut election = Election { title: title("protocols"), parts, ..self.founding.election() };
+        if self.extra.parallel.is_some() && self.extra.protocols_only.is_none() {
+            election.origin_prefix = "rehearsal.unofficial.example/test".to_owned();
+        }
+        election
     }
 
     /// Records the genesis record and the definition, and moves the clock to the end of the embargo.

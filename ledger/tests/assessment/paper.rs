@@ -1,0 +1,96 @@
+//! When the audit boards' counts dispute or refute a result, and what answers them.
+
+use super::*;
+use crate::rules_v5::pile_counts::{FIRST_BOARD, METHOD, SECOND_BOARD, figures, start};
+use AccountStatus::{Agrees, Answered, Differs};
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{AuditCount, PileCount, Protocol, ProtocolBasis};
+
+/// Starts the audit of an election that candidate 1 has won by 36 to 24, according to the protocols.
+fn audit(rules: u32) -> (World, RecordId) {
+    let mut world = election(rules, SWAPPED);
+    for (organisation, seed) in [3, 4, 3, 4].into_iter().zip([FIRST_BOARD, SECOND_BOARD].concat()) {
+        accepted(world.delegate(organisation, &kit::key(seed), &[1, 2].map(unit)));
+    }
+    let plan = start(&mut world, &[1], Some(METHOD));
+    (world, plan)
+}
+
+fn report(world: &mut World, board: [u32; 2], station: u32, count: AuditCount) {
+    let keys = board.map(kit::key);
+    accepted(world.record(Scope::Unit(unit(station)), &keys.each_ref(), &PileCount::new(count, vec![1])));
+}
+
+fn recount(world: &mut World, counts: [u64; 5]) {
+    accepted(enact(world, &[1], Scope::Station(1), ActEffect::Recount));
+    accepted(world.file_protocol(1, &Protocol { basis: ProtocolBasis::Recount as u8, ..protocol_4(1, &counts, &[]) }));
+}
+
+#[test]
+fn one_contrary_count_disputes_and_the_full_count_refutes_until_a_recount_is_confirmed() {
+    for rules in [5, 6] {
+        let (mut world, plan) = audit(rules);
+        report(&mut world, FIRST_BOARD, 1, figures(plan, &TRUE));
+        assert_eq!(standing(&world), Standing::Disputed);
+        assert_eq!(disputed(&world), [(1, 20, Reason::PaperDiffers, Step::Recount)]);
+        report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));
+        accepted(confirm(&mut world, &[1, 2], unit(1)));
+        let refuted = contest(&world);
+        assert_eq!((refuted.standing, refuted.result.winners()), (Standing::Refuted, Some(vec![1])));
+        let paper = refuted.dispute.unwrap().paper.unwrap();
+        assert_eq!((paper.counts, paper.outcome, paper.named), (vec![26, 0, 34, 0, 0], Outcome::Elected, vec![3]));
+
+        recount(&mut world, TRUE);
+        accepted(confirm(&mut world, &[1, 2], unit(1)));
+        assert_eq!((standing(&world), statuses(&world, Source::Audit)), (Standing::Settled, vec![Agrees]));
+    }
+}
+
+#[test]
+fn partial_count_refutes_once_the_other_ballots_cannot_give_the_winner_a_majority() {
+    for (votes, expected) in [(1, Standing::Disputed), (0, Standing::Refuted)] {
+        let (mut world, plan) = audit(5);
+        report(&mut world, FIRST_BOARD, 1, figures(plan, &[votes, 0, 0, 30 - votes, 0]));
+        assert_eq!(standing(&world), expected);
+    }
+}
+
+#[test]
+fn contrary_count_needs_an_ordered_recount_with_a_second_board_or_a_confirmation() {
+    let (mut world, plan) = audit(5);
+    report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));
+    report(&mut world, FIRST_BOARD, 1, figures(plan, &TRUE));
+    report(&mut world, SECOND_BOARD, 1, figures(plan, &SWAPPED));
+    assert_eq!((standing(&world), statuses(&world, Source::Audit)), (Standing::Disputed, vec![Differs, Agrees]));
+    recount(&mut world, SWAPPED);
+    assert_eq!((standing(&world), statuses(&world, Source::Audit)), (Standing::Settled, vec![Answered, Agrees]));
+
+    let (mut world, plan) = audit(5);
+    report(&mut world, FIRST_BOARD, 1, figures(plan, &TRUE));
+    recount(&mut world, SWAPPED);
+    assert_eq!(standing(&world), Standing::Disputed);
+    accepted(confirm(&mut world, &[1, 2], unit(1)));
+    assert_eq!(standing(&world), Standing::Settled);
+    report(&mut world, SECOND_BOARD, 1, figures(plan, &TRUE));
+    assert_eq!((standing(&world), statuses(&world, Source::Audit)), (Standing::Disputed, vec![Answered, Differs]));
+}
+
+#[test]
+fn impossible_count_refutes_nothing_unless_a_second_board_repeats_it() {
+    let slip = [20, 0, 100, 0, 0];
+    for (second, expected) in [(SWAPPED, Standing::Settled), (slip, Standing::Refuted)] {
+        let (mut world, plan) = audit(5);
+        report(&mut world, FIRST_BOARD, 1, figures(plan, &slip));
+        assert_eq!(standing(&world), Standing::Disputed);
+        report(&mut world, SECOND_BOARD, 1, figures(plan, &second));
+        assert_eq!(standing(&world), expected);
+    }
+}
+
+#[test]
+fn ballots_under_broken_seals_may_be_marked_in_any_way() {
+    let (mut world, plan) = audit(5);
+    report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));
+    report(&mut world, FIRST_BOARD, 1, AuditCount { condition: 3, ..figures(plan, &[]) });
+    assert_eq!((standing(&world), disputed(&world)[0].1), (Standing::Disputed, 40));
+}
