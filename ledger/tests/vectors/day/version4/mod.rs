@@ -48,7 +48,7 @@ impl Day {
         day
     }
 
-    /// Runs routine steps of the test world, and adds their leaves. They must share one batch time and not be stubs.
+    /// Runs routine steps of the test world, and adds their leaves. They must not set the time back or be stubs.
     pub(super) fn routine(&mut self, what: &str, steps: impl FnOnce(&mut World)) {
         steps(&mut self.world);
         let mut frontier = TwinFrontier::new();
@@ -57,7 +57,7 @@ impl Day {
             if index >= self.what.len() {
                 self.what.push(what.to_owned());
                 self.submissions.push(Submission { signed: signed(leaf), confidential: leaf.confidential.clone() });
-                self.times.push(self.world.time_ms);
+                self.times.push(tamga_ledger::entry::Entry::from_bytes(&leaf.entry).unwrap().time_ms);
                 self.heads.push(frontier.head());
             }
         }
