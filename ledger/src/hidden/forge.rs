@@ -25,6 +25,20 @@ pub fn prove_with_bad_share(
     Prover::new(holders, unit, &fit_one_record(cells)?, seed, Some(victim)).finish()
 }
 
+/// Builds an honest cell proof record, without the prover's check of its own work, which takes as long as the proof.
+///
+/// # Errors
+/// [`HiddenError::Malformed`] unless the cells fill exactly one record.
+#[doc(hidden)]
+pub fn prove_unchecked(
+    holders: &HolderSet,
+    unit: UnitId,
+    cells: &[CellOpening],
+    seed: &[u8; 32],
+) -> Result<ProvenRecord, HiddenError> {
+    Prover::new(holders, unit, &fit_one_record(cells)?, seed, None).finish()
+}
+
 /// Forges a cell proof record by copying the ephemeral public key from another record. The forger does not know the
 /// matching secret key, so the proof of knowledge fails. The rest of the record is valid.
 ///
