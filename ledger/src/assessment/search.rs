@@ -42,7 +42,6 @@ fn find_unseated(other: &CertainResult, result: &CertainResult) -> Vec<u32> {
 }
 
 /// The weight of each ballot position in a sum that an outcome needs to be large.
-#[derive(Clone)]
 struct Direction(Vec<i128>);
 
 impl Direction {
@@ -55,6 +54,13 @@ impl Direction {
         (-self.0.iter().copied().fold(0, i128::min), self.0.iter().copied().fold(0, i128::max))
     }
 
+    /// Returns the least value of the sum within a result's bound.
+    fn least(&self, result: &CertainResult) -> i128 {
+        let (added, removed) = self.costs();
+        let sum: i128 = result.counts.iter().zip(&self.0).map(|(votes, weight)| i128::from(*votes) * weight).sum();
+        sum - added * i128::from(result.bound.missing) - removed * i128::from(result.bound.excess)
+    }
+
     /// Returns the variant that lowers the sum most, and by how many votes.
     fn find_worst<'s>(&self, stake: &'s Stake) -> Option<(&'s Variant, u64)> {
         let (added, removed) = self.costs();
@@ -65,6 +71,7 @@ impl Direction {
         let (variant, loss) = stake
             .variants
             .iter()
+            .rev()
             .map(|one| (one, loss(&one.shift)))
             .max_by_key(|&(one, loss)| (loss, &one.shift.votes, one.shift.missing, one.shift.excess))?;
         let votes = || loss.unsigned_abs().div_ceil(added.max(removed).unsigned_abs());
@@ -101,12 +108,15 @@ impl<'s> Search<'s, '_> {
             let challenged = find_unseated(&widest, self.result).into_iter().collect();
             return Some(Failure { challenged, harm: self.stakes.iter().map(find_largest).collect() });
         };
+        let tried = directions.iter().map(|one| (one, self.scenarios.result_after(&self.build_worst_case(one))));
+        let failing = tried.filter(|(_, other)| !supports(other, self.result));
+        // One inequality's worst case can break another by accident. Blaming its units would raise needless alarms.
+        let (exhausted, others): (Vec<_>, Vec<_>) = failing.partition(|(direction, other)| {
+            self.result.outcome != Outcome::Allocated && direction.least(self.result) > 0 && direction.least(other) <= 0
+        });
         let mut failure = None;
-        for direction in &directions {
-            let other = self.scenarios.result_after(&self.build_worst_case(direction));
-            if !supports(&other, self.result) {
-                self.note_failure(&mut failure, direction, find_unseated(&other, self.result));
-            }
+        for (direction, other) in if exhausted.is_empty() { others } else { exhausted } {
+            self.note_failure(&mut failure, direction, find_unseated(&other, self.result));
         }
         if failure.is_none() && !self.result.is_decided() {
             named_positions(self.result).into_iter().for_each(|named| self.try_all_rivals(named, &mut failure));
@@ -180,7 +190,8 @@ impl<'s> Search<'s, '_> {
             shares.push(self.share(&[referendum.option], share.numerator, share.denominator, base));
             shares.extend([BaseKind::ValidBallots, BaseKind::AllBallots].map(|base| self.share(&[], 1, 1, base)));
         } else if needs_majority(self.state, result) {
-            shares.extend(runners.iter().map(|runner| self.share(&[*runner], 1, 2, result.base.kind)));
+            let tested = if result.outcome == Outcome::Elected { &named } else { &runners };
+            shares.extend(tested.iter().map(|runner| self.share(&[*runner], 1, 2, result.base.kind)));
         }
         if let Some(limit) = choices.cancelled_limit() {
             for cancelled in [self.scenarios.struck_positions(), &[]] {

@@ -5,7 +5,7 @@ use AccountStatus::{Agrees, Answered, Differs, InForce, NotCompared};
 use kit::doubts::file_copy;
 use kit::mobile_box::{self, BOX, box_members, opening_report};
 use kit::version_4::{members, transcribed};
-use tamga_ledger::kinds::{IdentificationVoid, Protocol, ProtocolBasis, Setup, UnitSetup};
+use tamga_ledger::kinds::{IdentificationVoid, Phase, Protocol, ProtocolBasis, Setup, UnitSetup};
 use tamga_ledger::tally::{Effect, Remedy, certain_results};
 use tamga_ledger::verdict::FlagCode;
 
@@ -132,7 +132,9 @@ fn blank_pile_of_visitors_disputes_a_lead_that_it_could_close() {
         if void {
             accepted(world.by_members(4, &IdentificationVoid { target: last_id(&world), ballot: 1 }));
         }
-        (1..).zip([30, 0, 0, 0]).for_each(|(station, ballots)| world.close_4(station, [ballots, 0]));
+        (1..).zip([30, 0, 0]).for_each(|(station, ballots)| world.close_4(station, [ballots, 0]));
+        accepted(world.batch(4, 1, [EMPTY; 2], true));
+        accepted(world.report(unit(4), Phase::Close, world.true_counters(4)));
         accepted(world.seal_voting_4());
         (1..).zip([[10, 15, 5, 0, 0], EMPTY, EMPTY, EMPTY]).for_each(|(at, counts)| file(&mut world, at, counts));
         let expected = expected.map(|votes| (4, votes, Reason::BallotsMissing, Step::Confirm));

@@ -77,9 +77,10 @@ fn contrary_count_needs_an_ordered_recount_with_a_second_board_or_a_confirmation
 
 #[test]
 fn impossible_count_refutes_nothing_unless_a_second_board_repeats_it() {
-    let slip = [20, 0, 100, 0, 0];
+    let slip = [10, 0, 21, 0, 0];
     for (second, expected) in [(SWAPPED, Standing::Settled), (slip, Standing::Refuted)] {
         let (mut world, plan) = audit(5);
+        report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));
         report(&mut world, FIRST_BOARD, 1, figures(plan, &slip));
         assert_eq!(standing(&world), Standing::Disputed);
         report(&mut world, SECOND_BOARD, 1, figures(plan, &second));
@@ -92,5 +93,5 @@ fn ballots_under_broken_seals_may_be_marked_in_any_way() {
     let (mut world, plan) = audit(5);
     report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));
     report(&mut world, FIRST_BOARD, 1, AuditCount { condition: 3, ..figures(plan, &[]) });
-    assert_eq!((standing(&world), disputed(&world)[0].1), (Standing::Disputed, 40));
+    assert_eq!((standing(&world), disputed(&world)[0].1), (Standing::Disputed, 50));
 }

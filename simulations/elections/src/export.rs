@@ -42,5 +42,10 @@ pub(crate) fn describe_ledger(seed: u64, ledger: &kit::World, snapshots: &[Value
 }
 
 pub(crate) fn snapshot(state: &State) -> Value {
-    json!({ "size": state.size().get(), "results": certain_results(state), "paper_audit": tamga_paper_audit::status(state) })
+    json!({
+        "size": state.size().get(),
+        "results": certain_results(state),
+        "assessment": tamga_ledger::assessment::assess(state),
+        "paper_audit": tamga_paper_audit::status(state),
+    })
 }

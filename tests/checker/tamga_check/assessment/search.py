@@ -81,6 +81,8 @@ class Search:
         if outcome.name in ("rejected", "failed-cancelled", "failed-against-all"):
             return self.stakes
         failing = [one for one in self._list_directions() if not supports(self._try(one), outcome)]
+        if outcome.name != "allocated":
+            failing = list(filter(self._is_exhausted, failing)) or failing
         if not failing and not is_decided(outcome):
             failing = [one for named in outcome.elected + outcome.advancing for one in self._try_all_rivals(named)]
         return [
@@ -88,6 +90,15 @@ class Search:
             for stake in self.stakes
             if any(stake.bases != Shift() or find_worst(direction, stake) != Shift() for direction in failing)
         ]
+
+    def _is_exhausted(self, direction: Direction) -> bool:
+        """Whether the sum is positive by the protocols, and is not in its worst case."""
+        count = self.contest.count
+        least = -find_loss(direction, Shift(count.votes, (count.missing, count.excess)))
+        return 0 < least <= self._sum_losses(direction)
+
+    def _sum_losses(self, direction: Direction) -> int:
+        return sum(find_loss(direction, find_worst(direction, stake)) for stake in self.stakes)
 
     def _try(self, direction: Direction) -> Outcome:
         shift = add_shifts(one for stake in self.stakes for one in (stake.bases, find_worst(direction, stake)))
@@ -100,7 +111,7 @@ class Search:
 
     def _try_all_rivals(self, named: int) -> list[Direction]:
         directions = [self._lead(named, rival) for rival in self.positions[:-2]]
-        gains = [sum(find_loss(one, find_worst(one, stake)) for stake in self.stakes) for one in directions]
+        gains = [self._sum_losses(one) for one in directions]
         other = self.find_outcome_after(Shift(gains))
         return [] if named in other.elected + other.advancing else directions
 
@@ -116,7 +127,8 @@ class Search:
             shares.append(self._share(named, majority.share, majority.base))
             shares += [self._share([], Fraction(1), base) for base in (choices.VALID_BALLOTS, choices.ALL_BALLOTS)]
         elif rule.name == "majority" if rule else contest.state.majority:
-            shares += [self._share([runner], Fraction(1, 2), contest.base_kind) for runner in contest.runners]
+            tested = outcome.elected or list(contest.runners)
+            shares += [self._share([runner], Fraction(1, 2), contest.base_kind) for runner in tested]
         numerator, denominator, _ = contest.choices.cancelled
         if denominator:
             limit = Fraction(numerator, denominator)
