@@ -29,13 +29,13 @@ impl State {
     #[must_use]
     pub fn reveals_small_box(&self, unit: UnitId, ballots: u64) -> bool {
         let units = self.units_of(Scope::Station(unit.station));
-        let mut boxes = units.iter().copied().filter(|id| id.is_mobile() && self.may_hide_ballots(*id)).peekable();
+        let hiding: Vec<UnitId> = units.iter().copied().filter(|id| self.may_hide_ballots(*id)).collect();
         let counted = self.usable_ballots(unit);
-        if boxes.peek().is_none() || counted == Some(ballots) {
+        if units.len() < 2 || hiding.is_empty() || counted == Some(ballots) {
             return false;
         }
         let must_wait = self.has_rules_6() && !unit.is_mobile() && counted.is_none();
-        if must_wait && boxes.any(|id| self.box_had_voters(id)) {
+        if must_wait && hiding.iter().any(|id| id.is_mobile() && self.had_voters(*id)) {
             return true;
         }
         // The counts may cover the room, the room and one large box, or everything.
@@ -43,27 +43,29 @@ impl State {
         let large: Vec<u64> = units.iter().filter(|id| id.is_mobile()).map(|id| self.shown_ballots(*id)).collect();
         [0, count_ballots(&large)].into_iter().chain(large).any(|added| {
             let gap = ballots.saturating_sub(room.saturating_add(added));
-            gap > 0 && !self.may_show(gap)
+            // Even a large sum of this station's hidden cells could be subtracted from a released total.
+            gap > 0 && !self.may_show(gap.div_ceil(hiding.len() as u64))
         })
     }
 
     /// Returns whether the station has a mobile box that was used, and whose counts are not shown.
     pub(crate) fn has_hidden_box(&self, station: u32) -> bool {
-        let is_hidden = |id: UnitId| id.is_mobile() && self.box_had_voters(id) && self.may_hide_ballots(id);
+        let is_hidden = |id: UnitId| id.is_mobile() && self.had_voters(id) && self.may_hide_ballots(id);
         self.units_of(Scope::Station(station)).into_iter().any(is_hidden)
     }
 
-    /// Returns whether a box's protocol hides ballots of its own constituency, or may do so once it arrives.
+    /// Returns whether a unit's protocol hides ballots of its own constituency, or may do so once it arrives.
     fn may_hide_ballots(&self, id: UnitId) -> bool {
         let home = self.definition.shown_constituency(id.station);
         let stayed_empty = |unit: &UnitState| unit.closing.is_some() && unit.served() == 0;
         match self.hand_protocol(id) {
             Some(protocol) => protocol.cells.get(&home).is_some_and(|(ballots, _)| *ballots > 0),
+            None if !id.is_mobile() => self.had_voters(id) && self.shown_ballots(id) == 0,
             None => !self.is_unused(id) && !self.units.get(&id).is_some_and(stayed_empty),
         }
     }
 
-    fn box_had_voters(&self, id: UnitId) -> bool {
+    fn had_voters(&self, id: UnitId) -> bool {
         self.hand_protocol(id).is_some() || self.units.get(&id).is_some_and(|unit| unit.served() > 0)
     }
 

@@ -63,6 +63,19 @@ fn photograph_without_its_counts_is_withheld_beside_a_small_box() {
 }
 
 #[test]
+fn copy_reveals_neither_a_small_room_nor_its_sum_with_a_small_box() {
+    let small = protocol_4(1, &[], &[(1, [9, 0, 0, 0, 0])]);
+    for (of_box, largest) in [(small.clone(), 18), (protocol_4(1, &ROOM, &[]), 29)] {
+        let mut world = one_voter_at_home(6);
+        assert!(world.file_protocol(1, &small).is_accepted() && world.by_members_of(BOX, &of_box).is_accepted());
+        assert_eq!(
+            [largest, largest + 1].map(|ballots| world.state.reveals_small_box(unit(1), ballots)),
+            [true, false]
+        );
+    }
+}
+
+#[test]
 fn unused_box_withholds_no_counts() {
     let mut world = World::open_4(&plan(6), &[1]);
     world.admit(1, 1, 0..20);

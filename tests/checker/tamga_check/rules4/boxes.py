@@ -1,5 +1,7 @@
 """The final checks of version 6 that protect small and unused mobile boxes (RULES.md §20)."""
 
+from math import ceil
+
 from ..hidden.context import UnitId
 from ..record import Record
 from ..rules.base import need
@@ -24,11 +26,13 @@ def count_own_ballots(state: State, unit: UnitId) -> int:
     return max(0, state.count_served(unit) - visitors)
 
 
-def may_hide_ballots(state: State, box: UnitId) -> bool:
-    protocol = state.get_hand_protocol(box)
+def may_hide_ballots(state: State, unit: UnitId) -> bool:
+    protocol = state.get_hand_protocol(unit)
     if protocol is not None:
-        return not protocol["counts"] and count_own_ballots(state, box) > 0
-    return not state.is_unused(box) and (state.count_served(box) > 0 or not state.facts[box].has_final_report)
+        return not protocol["counts"] and count_own_ballots(state, unit) > 0
+    if unit[1] == 1:
+        return state.count_served(unit) > 0 and not state.may_show(count_own_ballots(state, unit))
+    return not state.is_unused(unit) and (state.count_served(unit) > 0 or not state.facts[unit].has_final_report)
 
 
 def check_box_gap(state: State, record: Record, time: int) -> None:
@@ -37,17 +41,17 @@ def check_box_gap(state: State, record: Record, time: int) -> None:
         return
     station, number = unit = unit_of(record.scope)
     boxes = [(station, one) for one in state.stations[station][6] if one > 1]
-    hiding = [box for box in boxes if may_hide_ballots(state, box)]
+    hiding = [one for one in [(station, 1), *boxes] if may_hide_ballots(state, one)]
     is_counted = get_unblocked_protocol(state, unit, time) is not None
-    if not hiding or (is_counted and count_own_ballots(state, unit) == sum(counts)):
+    if not boxes or not hiding or (is_counted and count_own_ballots(state, unit) == sum(counts)):
         return
-    had_voters = any(state.get_hand_protocol(box) or state.count_served(box) for box in hiding)
+    had_voters = any(state.get_hand_protocol(box) or state.count_served(box) for box in hiding if box in boxes)
     need(is_counted or number > 1 or not had_voters, 171)
     sizes = [count_own_ballots(state, one) for one in [(station, 1), *boxes]]
     room, *shown = [size if state.may_show(size) else 0 for size in sizes]
     for added in [0, sum(shown), *shown]:
         gap = sum(counts) - room - added
-        need(gap <= 0 or state.may_show(gap), 171)
+        need(gap <= 0 or state.may_show(ceil(gap / len(hiding))), 171)
 
 
 def check_unused_box(state: State, record: Record) -> None:
