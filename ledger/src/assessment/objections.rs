@@ -101,9 +101,13 @@ fn has_usual_signers(subject: Subject<'_>, protocol: &ProtocolInForce) -> bool {
         }
     }
     // Revoking members after a first round leaves their seats to whoever is registered first in the second.
-    let carried = state.definition().carried_keys().filter(|carried| !carried.revoked.is_empty() && !unit.is_mobile());
+    let carried = state.definition().carried_keys().filter(|carried| !carried.revoked.is_empty());
     carried.is_none_or(|carried| {
-        let [(mut members, seats), _] = find_seats(state, unit);
+        let [(mut members, seats), of_box] = find_seats(state, unit);
+        // A box may enrol members of its own in any round.
+        if is_majority(state, &of_box, &protocol.signers) {
+            return true;
+        }
         members.retain(|(_, entry)| carried.keys.binary_search_by_key(&entry.key, |one| one.key).is_ok());
         if state.has_rules_5() { is_majority(state, &(members, seats), &protocol.signers) } else { !members.is_empty() }
     })

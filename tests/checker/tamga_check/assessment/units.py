@@ -98,7 +98,7 @@ class AssessedUnit(Subject):
         groups = list_seats(state, self.unit)
         if state.rules < 5 and not any(set(members) >= set(signers) for members, _ in groups):
             return True
-        if not state.definition.revoked_keys or self.unit[1] > 1:
+        if not state.definition.revoked_keys or is_majority(state, *groups[1], signers):
             return False
         members, seats = groups[0]
         carried_keys = {key for key, *_ in state.definition.carried_keys}
