@@ -78,10 +78,16 @@ pub fn assess_unit(state: &State, legal: &Legal, unit: UnitId) -> UnitAssessment
 /// Returns each constituency's [result to show](ContestAssessment::result).
 #[must_use]
 pub fn displayed_results(state: &State, legal: &Legal) -> Vec<CertainResult> {
-    assess_contests(state, legal).into_iter().map(|contest| contest.result).collect()
+    let mut evidence = None;
+    map_displayed(state, legal, |scenarios, result| add_doubts(state, legal, (scenarios, result), &mut evidence))
 }
 
 fn weigh_contests(state: &State, legal: &Legal, evidence: &Evidence<'_>) -> Vec<ContestAssessment> {
+    map_displayed(state, legal, |scenarios, result| Contest { state, evidence, scenarios, result }.assess())
+}
+
+/// Passes each constituency's result to show, with its calculation, to `finish`.
+fn map_displayed<T>(state: &State, legal: &Legal, mut finish: impl FnMut(Scenarios<'_>, CertainResult) -> T) -> Vec<T> {
     let units = TallyUnits::new(state, legal);
     let corrected = units.is_corrected_later().then(|| TallyUnits::with_revision(state, legal, Revision::CURRENT));
     let weigh = |constituency| {
@@ -89,7 +95,7 @@ fn weigh_contests(state: &State, legal: &Legal, evidence: &Evidence<'_>) -> Vec<
         let later = corrected.as_ref().filter(|_| search::names_anything(&own.1));
         let later = later.map(|units| Scenarios::new(units, constituency));
         let (scenarios, result) = later.filter(|(_, later)| !search::supports(later, &own.1)).unwrap_or(own);
-        Contest { state, evidence, scenarios, result }.assess()
+        finish(scenarios, result)
     };
     state.definition().constituencies().iter().map(weigh).collect()
 }
