@@ -125,8 +125,11 @@ impl State {
         });
     }
 
-    /// Returns whether this state was saved by a release without the log, and has forgotten an account.
-    pub(crate) fn lacks_account_log(&self) -> bool {
+    /// Returns whether this state was saved by a release without the log, and has forgotten an account. Its verdicts
+    /// are still right, but the ledger must be replayed before it is assessed.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn lacks_account_log(&self) -> bool {
         let accepted =
             |kind| self.counts.by_kind.get(&kind).map_or(0, |[clean, flagged, _]| clean.saturating_add(*flagged));
         let in_force = || self.units.values().flat_map(|unit| unit.protocols.iter().flatten()).count() as u64;

@@ -120,9 +120,6 @@ fn read(payload: &[u8], election: &ElectionId) -> Result<(Stamp, State), SavedEr
     if raw.state.lacks_document_register() {
         return Err(SavedError::Head("from a version that did not keep the documents that records name"));
     }
-    if raw.state.lacks_account_log() {
-        return Err(SavedError::Head("from a version that did not keep replaced protocols and copies"));
-    }
     if raw.state.has_checks_by_other_revision() {
         return Err(SavedError::Head("from a version that computed outcomes by another revision of the method"));
     }
