@@ -1,11 +1,13 @@
 //! Recognises the types of file that nodes keep, and removes the data that could identify a photographer.
 //!
 //! Images are not decoded. Only their containers are parsed, and every part that is not needed for display is dropped.
-//! Cleaning a clean file changes nothing, which is how a node checks an upload. PDF files are not parsed here:
-//! `tamga-pictures` opens and cleans every file before its digest is signed.
+//! Cleaning a clean file changes nothing, which is how a node checks an upload.
+
+mod frozen_pdf;
 
 use super::access::{self, EncryptedFile};
 use super::{DocumentError, FILE_BYTES_MAX, check_size, pages};
+use frozen_pdf::clean_pdf;
 use std::io::BufRead as _;
 use std::ops::Range;
 
@@ -103,7 +105,7 @@ fn is_plain_text(bytes: &[u8]) -> bool {
     first.is_some_and(|first| first != '<') && !text.chars().any(|c| c.is_control() && !c.is_ascii_whitespace())
 }
 
-/// Checks a file's type and size, and removes an image's location and camera data. A photograph keeps its rotation.
+/// Checks a file's type and size, and returns it without location and camera data. A photograph keeps its rotation.
 ///
 /// # Errors
 /// Fails if nodes do not keep files of this type or size, or if the file is damaged.
@@ -111,7 +113,7 @@ pub fn remove_metadata(bytes: &[u8]) -> Result<Vec<u8>, DocumentError> {
     let clean = match MediaType::detect(bytes).ok_or(DocumentError::Type)? {
         MediaType::Jpeg => clean_jpeg(bytes)?,
         MediaType::Png => clean_png(bytes)?,
-        MediaType::Pdf => check_size(bytes.len(), FILE_BYTES_MAX).map(|()| bytes.to_vec())?,
+        MediaType::Pdf => check_size(bytes.len(), FILE_BYTES_MAX).map(|()| clean_pdf(bytes))?,
         MediaType::Text => check_size(bytes.len(), TEXT_BYTES_MAX).map(|()| bytes.to_vec())?,
         MediaType::PageList => pages::read_list(bytes).map(|_| bytes.to_vec())?,
         MediaType::Encrypted => EncryptedFile::parse(bytes).map(|_| bytes.to_vec())?,
@@ -165,9 +167,9 @@ impl Segment<'_> {
     }
 }
 
-/// Visits the segments of a JPEG image. Returns `None` if the image has no proper end.
-fn walk_jpeg<'a>(bytes: &'a [u8], mut visit: impl FnMut(Segment<'a>)) -> Option<()> {
-    let mut at = 2;
+/// Visits the segments of the JPEG image that starts at `start`. Returns `None` if the image has no proper end.
+fn walk_jpeg<'a>(bytes: &'a [u8], start: usize, mut visit: impl FnMut(Segment<'a>)) -> Option<()> {
+    let mut at = start + 2;
     loop {
         let marker = match read_array(bytes, at)? {
             [0xff, 0xff] => {
@@ -207,7 +209,7 @@ fn clean_jpeg(bytes: &[u8]) -> Result<Vec<u8>, DocumentError> {
     clean.extend_from_slice(&JPEG_MAGIC[..2]);
     let mut pixels = 0;
     let mut has_scan = false;
-    let walked = walk_jpeg(bytes, |segment| {
+    let walked = walk_jpeg(bytes, 0, |segment| {
         pixels = pixels.max(segment.pixels().unwrap_or(0));
         has_scan |= segment.marker == START_OF_SCAN;
         if segment.is_needed() {

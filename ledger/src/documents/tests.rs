@@ -32,7 +32,12 @@ fn chunk(name: &[u8; 4], data: &[u8]) -> Vec<u8> {
 }
 
 fn pdf() -> Vec<u8> {
-    b"%PDF-1.7\nthe decision\n%%EOF".to_vec()
+    let packet = b"<x:xmpmeta><exif:GPSLatitude>42.87N</exif:GPSLatitude></x:xmpmeta>";
+    [&b"%PDF-1.7\nstream\r\n"[..], &jpeg(&exif(), b"pixels"), b"\nendstream\n", packet, b"\n%%EOF"].concat()
+}
+
+fn contains(file: &[u8], text: &str) -> bool {
+    file.windows(text.len()).any(|window| window == text.as_bytes())
 }
 
 #[test]
@@ -49,9 +54,14 @@ fn photograph_loses_its_place_camera_and_trailer_but_keeps_its_rotation() {
 }
 
 #[test]
-fn png_file_loses_its_location_data() {
+fn png_and_pdf_files_lose_their_location_data() {
     let noted = png(16, &[chunk(b"eXIf", b"42.87N"), chunk(b"tEXt", b"Author\0Aibek")].concat());
     assert_eq!(remove_metadata(&noted).unwrap(), png(16, b""));
+    let clean = remove_metadata(&pdf()).unwrap();
+    assert_eq!(clean.len(), pdf().len(), "offsets in a PDF file must not move");
+    assert!(!contains(&clean, "42.87N") && !contains(&clean, "Pix") && contains(&clean, "pixels"));
+    let signed = b"%PDF-1.7\n<x:xmpmeta><dc:title>Decision</dc:title></x:xmpmeta>\n%%EOF";
+    assert_eq!(check_clean(signed), Ok(()));
 }
 
 #[test]
