@@ -322,7 +322,7 @@ fn check_ledger_layers(tree: &SourceTree) -> Vec<String> {
     /// The fields in which the state keeps computed outcomes.
     const OUTCOME_FIELDS: [&str; 2] = ["frozen", "checked_statements"];
     let is_forbidden = |from: &str, to: &str| {
-        matches!((from, to), ("rules", "tally") | ("rules" | "tally", "irregularities" | "audit"))
+        matches!((from, to), ("rules", "tally") | ("rules" | "tally", "assessment" | "irregularities" | "audit"))
     };
     let mut found = forbidden_imports(&tree.imports(), is_forbidden);
     for (module, receiver, member) in &tree.members {
@@ -336,13 +336,15 @@ fn check_ledger_layers(tree: &SourceTree) -> Vec<String> {
     }
     found.extend(forbidden_calls(tree, is_forbidden));
     found.retain(|line| !line.starts_with("rules::frozen_tally "));
+    // The released functions that add doubts to a result keep their paths through a re-export.
+    found.retain(|line| line != "tally -> assessment");
     found
 }
 
 #[test]
 fn only_the_frozen_verdicts_read_the_tally() {
     let tree = SourceTree::read("ledger/src");
-    assert_has_modules(&tree, &["rules", "tally", "irregularities", "audit"]);
+    assert_has_modules(&tree, &["rules", "tally", "assessment", "irregularities", "audit"]);
     let forbidden = check_ledger_layers(&tree);
     assert!(forbidden.is_empty(), "each layer must know nothing about those after it: {forbidden:#?}");
 }
