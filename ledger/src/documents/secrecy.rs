@@ -53,7 +53,7 @@ pub enum Withheld {
     #[error("a protocol must be a JPEG or PNG image or a PDF file")]
     WrongType,
     /// The organisations took the file down.
-    #[error("a quorum of the organisations has taken this file down")]
+    #[error("this file has been taken down")]
     TakenDown,
 }
 
