@@ -47,7 +47,7 @@ pub enum UnitNote {
         /// The number of voters who took part, according to the protocol.
         voters: u64,
     },
-    /// The counts on a copy differ from a hand protocol that was filed after it (since rules version 5).
+    /// The counts on a copy differ from a hand protocol that came into force after it (since rules version 5).
     EarlierCopyDiffers {
         /// The leaf index of the copy.
         leaf: u64,
@@ -87,9 +87,13 @@ pub fn notes_of(state: &State, id: UnitId) -> Vec<UnitNote> {
     notes.extend(
         balances.above_ceiling.iter().map(|one| UnitNote::AboveCeiling { voters: one.ballots, ceiling: one.voters }),
     );
-    // A copy that came after the protocol was compared with it, and has a flag of its own.
+    // A copy that came after the protocol was compared with it, and has a flag of its own. Since version 6, an act can
+    // restore a protocol that was not in force then.
+    let met_another =
+        |leaf: u64| unit.countersigned.iter().any(|copy| copy.leaf == leaf && copy.protocol != Some(protocol.leaf));
+    let is_unflagged = |leaf: u64| leaf < protocol.leaf || (state.has_rules_6() && met_another(leaf));
     let copies = state.details(id).into_iter().flat_map(|details| details.copies.iter().flatten());
-    let differing = copies.filter(|(leaf, counts)| *leaf < protocol.leaf && *counts != digest_counts(&protocol.counts));
+    let differing = copies.filter(|(leaf, counts)| is_unflagged(*leaf) && *counts != digest_counts(&protocol.counts));
     notes.extend(differing.map(|(leaf, _)| UnitNote::EarlierCopyDiffers { leaf: *leaf }));
     notes
 }
