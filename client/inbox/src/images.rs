@@ -96,7 +96,7 @@ impl Inbox {
         self.folder().join(IMAGES_FOLDER).join(digest.to_string())
     }
 
-    /// Writes a photograph anew, because its file's time is that of its upload.
+    /// Writes a photograph again, because its file's time is that of its upload.
     pub(crate) fn rewrite_image(&self, digest: &Digest) -> Result<(), InboxError> {
         let file = StoredFile::new(self.disk(), self.image_path(digest));
         Ok(file.read()?.map_or(Ok(()), |bytes| file.write(&bytes))?)

@@ -140,7 +140,12 @@ pub(super) fn check_lists(session: &LedgerSession) -> Result<Notices, FilingErro
     }
     if session.has_other_sample()? {
         notices.add(None, "other-sample", |language| {
-            language.say("This inbox lacks the count's sample, so it shows no estimate. Create it with the founder's --sample-file.").to_owned()
+            language
+                .say(
+                    "This inbox lacks the count's sample, so it shows no estimate. Create it with the \
+                     founder's --sample-file.",
+                )
+                .to_owned()
         });
     }
     Ok(notices)

@@ -115,7 +115,9 @@ fn render_row(visit: &Visit, query: &ListQuery<'_>, call: &Call, note: &str, con
             }
             td.waits[call.reason == CallReason::Refused] { (reason) }
             td {
-                @for person in call.people.iter().take(PEOPLE_SHOWN_MAX) { div { (describe_person(*person, contacts)) } }
+                @for person in call.people.iter().take(PEOPLE_SHOWN_MAX) {
+                    div { (describe_person(*person, contacts)) }
+                }
                 @if call.people.len() > PEOPLE_SHOWN_MAX { "…" }
                 @if call.people.is_empty() { span.waits { (language.say("No volunteer")) } }
             }

@@ -18,7 +18,9 @@ pub(super) fn render_tick(copy: &ProtocolCopy, form: &FormData, language: Langua
     html! {
         input #seen type="hidden" name="seen" value=(form.text("seen")) data-images=(join_digests(copy));
         (FormField::checkbox("private", label).state(form))
-        p #unseen.error role="alert" hidden { (language.say("You had not seen this part. Look at it, and tick again.")) }
+        p #unseen.error role="alert" hidden {
+            (language.say("You had not seen this part. Look at it, and tick again."))
+        }
     }
 }
 

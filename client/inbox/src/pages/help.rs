@@ -28,7 +28,9 @@ pub(super) fn render_alerts(visit: &Visit) -> Result<Markup, InboxError> {
         div #alerts.screen aria-live="assertive" data-refresh=(url(language, "/alerts")) {
             @if count > 0 {
                 section.notice.bad {
-                    a.waits href=(url(language, "/help")) { (say!(language, "Volunteers who need help: {count}", count)) }
+                    a.waits href=(url(language, "/help")) {
+                        (say!(language, "Volunteers who need help: {count}", count))
+                    }
                     (render_requests(visit, &open)?)
                 }
             }
@@ -54,8 +56,12 @@ fn render_requests(visit: &Visit, requests: &[Signal]) -> Result<Markup, InboxEr
                 input type="hidden" name="person" value=(person);
                 input type="hidden" name="id" value=(id);
                 @match status {
-                    SignalStatus::Delivered => { button name="step" value="seen" { (language.say("I have seen this")) } }
-                    SignalStatus::Seen => { button.quiet name="step" value="close" { (language.say("Mark as resolved")) } }
+                    SignalStatus::Delivered => {
+                        button name="step" value="seen" { (language.say("I have seen this")) }
+                    }
+                    SignalStatus::Seen => {
+                        button.quiet name="step" value="close" { (language.say("Mark as resolved")) }
+                    }
                     SignalStatus::Closed => { "✓" }
                 }
             }

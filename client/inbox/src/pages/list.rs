@@ -132,5 +132,5 @@ pub(super) fn download(name: &str, media_type: &str, bytes: Vec<u8>) -> Response
 }
 
 fn simplify(text: &str) -> String {
-    same_heading(text).chars().filter(|letter| letter.is_alphanumeric()).collect()
+    same_heading(&text.replace(|letter: char| !letter.is_alphanumeric(), ""))
 }

@@ -62,7 +62,8 @@ pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
 fn render_button(name: &str, leaf: u64, title: &str, language: Language) -> Markup {
     let question = language.say("This also takes its photographs down for good. Continue?");
     html! {
-        form.row method="post" action=(url(language, "/records")) data-confirm=[(name == "withdraw").then_some(question)] {
+        form.row method="post" action=(url(language, "/records"))
+            data-confirm=[(name == "withdraw").then_some(question)] {
             button.quiet name=(name) value=(leaf) { (title) }
         }
     }

@@ -10,8 +10,8 @@ mod store;
 
 use crate::{CopyStatus, ElectionTemplate, Inbox, Invitation, Invitee, Platform, Role, Submission};
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use tamga_author::election::import::{
     DefinitionFiles, ImportTarget, known_constituencies, read_candidates_for, read_stations_for,
 };
@@ -84,7 +84,8 @@ fn photograph(mark: u32) -> Vec<u8> {
 
 /// Builds a JPEG file with a metadata segment, and with extra bytes at the end of its pixel data.
 pub(crate) fn build_jpeg(metadata: &[u8], pixels: &[u8]) -> Vec<u8> {
-    let image = tamga_pictures::prepare_image(&tamga_pictures::samples::jpeg("")).unwrap();
+    static IMAGE: OnceLock<Vec<u8>> = OnceLock::new();
+    let image = IMAGE.get_or_init(|| tamga_pictures::prepare_image(&tamga_pictures::samples::jpeg("")).unwrap());
     [&image[..2], metadata, &image[2..image.len() - 2], pixels, b"\xff\xd9"].concat()
 }
 

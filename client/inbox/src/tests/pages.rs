@@ -71,7 +71,8 @@ async fn each_role_opens_only_its_own_pages_and_a_revoked_link_opens_none() {
     let sign_in = |person| format!("token=%23{}", test.token(person));
     assert_eq!(test.post(VOLUNTEER, "/s", &sign_in(TYPISTS[0])).await, "/en");
     assert!(test.post(VOLUNTEER, "/s", &sign_in(TYPISTS[2])).await.contains("not valid"));
-    let large = test.request(TYPISTS[0], "/en/type/1", Some(&"f".repeat(100_000)), URL).await;
+    assert_eq!(test.request(TYPISTS[0], "/en/type/1", None, URL).await.status, StatusCode::FORBIDDEN, "a used link");
+    let large = test.request(TYPISTS[1], "/en/type/1", Some(&"f".repeat(100_000)), URL).await;
     assert_eq!(large.status, StatusCode::PAYLOAD_TOO_LARGE);
 }
 
