@@ -129,7 +129,11 @@ impl Night {
         let expected = add_up(protocols.iter().filter(|one| one.is_public()));
         until(&format!("the totals {expected:?}"), async || {
             let results = found(self.site, "/api/v1/results").await.json();
-            if results["certain"][0]["counts"] == json!(expected) { Ok(()) } else { Err(results.to_string()) }
+            if results["parallel"]["contests"][0]["counts"] == json!(expected) {
+                Ok(())
+            } else {
+                Err(results.to_string())
+            }
         })
         .await;
     }
