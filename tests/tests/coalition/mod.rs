@@ -240,8 +240,12 @@ impl Night {
             self.inbox("official founder official.csv --date '2018-10-29 09:00' --source commission").await;
         let mut differing: Vec<u32> = serde_json::from_value(report["differing"].take()).unwrap();
         differing.sort_unstable();
+        let moved = MOVED * falsified.len() as u64;
+        // The partner's copy of the second station has one more invalid ballot.
+        falsified.push(all[1].station);
+        falsified.sort_unstable();
         assert_eq!(differing, falsified);
-        MOVED * falsified.len() as u64
+        moved
     }
 }
 
@@ -294,8 +298,10 @@ async fn play_night(size: usize) {
     fs::copy(night.path("court.html"), night.gallery.join("court.html")).unwrap();
     // The moved votes must come before the first sheet's outcome, and before the site's table of results.
     let shows_moved = |page: &str, end: &str| {
-        let top: String =
-            page.split_once(end).unwrap().0.chars().filter(|one| !one.is_whitespace() && *one != ',').collect();
+        let top: String = page[page.find("<body").unwrap()..page.find(end).unwrap()]
+            .chars()
+            .filter(|one| !one.is_whitespace() && *one != ',')
+            .collect();
         top.contains(&format!("Zourabichvili+{moved};")) && top.contains(&format!("Vashadze−{moved}"))
     };
     assert!(shows_moved(&fs::read_to_string(night.path("court.html")).unwrap(), "class=\"outcome\""));
