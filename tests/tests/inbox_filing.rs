@@ -271,7 +271,7 @@ async fn check_official_versions(rehearsal: &mut Rehearsal) {
     assert_eq!([&report["recorded"], &report["unused_columns"]], [&json!(1), &json!(["Район", "Всего голосов"])]);
     assert_eq!([&report["vanished"], &report["absent"]], [&json!([]), &json!([1002])], "a part accuses nobody");
     let kept = rehearsal.reader.desk().join("inbox/official").join(report["digest"].as_str().unwrap());
-    assert!(std::fs::read_to_string(kept).unwrap().contains("Сокулук"));
+    assert!(fs::read_to_string(kept).unwrap().contains("Сокулук"));
     let heading = "УИК;Бекова;Асанов;Исаков;Против всех;Недействительные";
     rehearsal.write("official.csv", format!("{heading}\n5002;90;80;70;0;0\n"));
     assert_eq!(rehearsal.tamga(&format!("{} --partial", import("22:40"))).await["absent"], json!([]));

@@ -37,10 +37,6 @@ impl Protocol {
         &self.figures[3..]
     }
 
-    fn is_public(&self) -> bool {
-        !(1..10).contains(&self.counts().iter().sum::<u64>())
-    }
-
     /// Returns a consistent protocol with 100 extra votes for the first candidate.
     fn inflate(&self) -> Self {
         let mut wrong = self.clone();
@@ -124,9 +120,9 @@ impl Night {
         created
     }
 
-    /// Waits until the site's votes are the sum of these protocols, except those that are too small to show.
+    /// Waits until the site's votes are the sum of these protocols.
     async fn await_totals(&self, protocols: &[Protocol]) {
-        let expected = add_up(protocols.iter().filter(|one| one.is_public()));
+        let expected = add_up(protocols.iter());
         until(&format!("the totals {expected:?}"), async || {
             let results = found(self.site, "/api/v1/results").await.json();
             if results["parallel"]["contests"][0]["counts"] == json!(expected) {
