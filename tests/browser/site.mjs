@@ -41,7 +41,7 @@ const PAGES = [
   ["parliament", "candidates/1/3", ".sums tfoot"],
   ["parliament", "totals", "#holders"],
   ["runoff", "", ".rounds [aria-current]"],
-  ["runoff", "stations/1", "details[open] .differs"],
+  ["runoff", "stations/1", ".accounts .differs"],
   ["runoff", "irregularities", "#differences"],
   ["president", "verify", "#code"],
 ].filter(([mirror, path]) => new RegExp(filter).test(`${mirror}/${path}`));

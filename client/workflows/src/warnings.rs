@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::{Draft, Lack, lacking, time_in_words};
 use tamga_author::drafting::describe_prerequisite;
-use tamga_labels::assessment::{EvidenceSummary, SIGNER_UNITS_MAX, Wording};
+use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, SIGNER_UNITS_MAX};
 use tamga_ledger::assessment::assess_under;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::irregularities::has_changed_since_results_seal;
@@ -28,7 +28,7 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
         warnings.push(say!(language, "The paper audit has not confirmed the outcome: {status}", status));
     }
     let evidence = EvidenceSummary::new(&assess_under(state, &state.legal_at(now_ms)));
-    warnings.extend(Wording::new(state.definition(), language).describe_all(&evidence, SIGNER_UNITS_MAX));
+    warnings.extend(EvidenceFormatter::new(state.definition(), language).describe_all(&evidence, SIGNER_UNITS_MAX));
     let units = tally_at(state, now_ms).awaiting_recount;
     if !units.is_empty() && !lacking(stage, state, now_ms).iter().any(|lack| matches!(lack, Lack::Recounts { .. })) {
         warnings.push(describe_prerequisite(&Lack::Recounts { units }, language));

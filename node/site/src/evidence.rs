@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use tamga_labels::assessment::table::AccountTable;
-use tamga_labels::assessment::{ContestEvidence, Wording, concerns, terms};
+use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter, concerns, terms};
 use tamga_labels::causes;
 use tamga_labels::parallel::words::caution;
 use tamga_ledger::assessment::{Agreement, Dispute, Source, Standing, UnitAssessment};
@@ -24,8 +24,8 @@ const UNITS_MAX: usize = 30;
 const CONTESTS_MAX: usize = 3;
 
 impl Scene {
-    pub(super) fn wording(&self) -> Wording<'_> {
-        Wording { definition: &self.definition, language: self.lang.language(), write_name }
+    pub(super) fn wording(&self) -> EvidenceFormatter<'_> {
+        EvidenceFormatter { definition: &self.definition, language: self.lang.language(), write_name }
     }
 
     /// Adds a disputed or refuted standing to a title.

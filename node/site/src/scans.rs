@@ -41,8 +41,9 @@ pub(super) fn render_unit(scene: &Scene, unit: UnitId) -> Markup {
     html! {
         @if let Some(protocol) = protocols().next().filter(|_| current.is_empty()) {
             p.aside {
-                @if protocol.counts.is_empty() { (scene.say("A scan would reveal secret counts, so none is published.")) }
-                @else { (scene.say("No scan of this protocol has been filed.")) }
+                @if protocol.counts.is_empty() {
+                    (scene.say("A scan would reveal secret counts, so none is published."))
+                } @else { (scene.say("No scan of this protocol has been filed.")) }
             }
         }
         @for scan in &current {

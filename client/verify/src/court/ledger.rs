@@ -42,7 +42,7 @@ pub struct LedgerFindings {
     /// The result of the constituency that the court bundle concerns. `None` if the bundle is about a station without a
     /// constituency.
     pub(super) result: Option<CertainResult>,
-    /// What the evidence says about that result.
+    /// The assessment of that result.
     pub(super) assessment: Option<ContestEvidence>,
     /// The assessments of the subject's units, in ascending order.
     pub(super) units: Vec<UnitAssessment>,

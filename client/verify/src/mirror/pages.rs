@@ -11,7 +11,7 @@ use crate::report::audit::STYLE;
 use crate::report::{WORKBOOK_FILE, describe_outcome, majority_in_words};
 use crate::verify::{CertainView, ResultsView};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use tamga_labels::assessment::Wording;
+use tamga_labels::assessment::EvidenceFormatter;
 use tamga_labels::zone::Zone;
 use tamga_labels::{ballot, places, publication};
 use tamga_ledger::definition::Definition;
@@ -206,7 +206,7 @@ impl PlainPage<'_> {
             let lines = describe_outcome(self.definition, known, result, evidence, self.language);
             return lines.iter().map(|line| line.trim_matches([' ', '-', '.', ':'])).collect::<Vec<_>>().join(". ");
         }
-        let wording = Wording::new(self.definition, self.language);
+        let wording = EvidenceFormatter::new(self.definition, self.language);
         let doubts = evidence.map(|contest| wording.describe_contest(contest)).unwrap_or_default();
         let seats = self.tallied_seats(known, row);
         if doubts.is_empty() { seats } else { format!("{seats}. {}", doubts.join(" ")) }

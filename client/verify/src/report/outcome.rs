@@ -2,7 +2,7 @@
 
 use crate::evidence::Language;
 use crate::verify::CertainView;
-use tamga_labels::assessment::{ContestEvidence, Wording, terms};
+use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter, terms};
 use tamga_labels::parallel::words as parallel;
 use tamga_labels::{ballot, causes, counting, places, publication};
 use tamga_ledger::assessment::Standing;
@@ -42,7 +42,7 @@ pub fn describe_outcome(
         *first = terms::mark(first, contest.standing, language);
     }
     lines.extend(match evidence {
-        Some(contest) => Wording::new(definition, language).describe_contest(contest),
+        Some(contest) => EvidenceFormatter::new(definition, language).describe_contest(contest),
         None => describe_doubts(definition, result, language),
     });
     if result.remote_unproven && !result.advisory {
@@ -95,7 +95,7 @@ pub fn summary_lines(certain: &CertainView, definition: &Definition, language: L
     if let Some(report) = &certain.parallel {
         let contests =
             report.overview.contests.iter().map(|contest| parallel::summarise(contest, definition, language));
-        let evidence = Wording::new(definition, language).describe_all(&certain.assessment, UNITS_NAMED_MAX);
+        let evidence = EvidenceFormatter::new(definition, language).describe_all(&certain.assessment, UNITS_NAMED_MAX);
         return [parallel::notice(language).to_owned()].into_iter().chain(contests).chain(evidence).collect();
     }
     let results = &certain.constituencies;
@@ -126,7 +126,7 @@ pub fn summary_lines(certain: &CertainView, definition: &Definition, language: L
         lines.extend(own.next().map(|first| format!("{label}. {first}")));
         lines.extend(own.map(|line| format!("  {line}")));
     }
-    lines.extend(Wording::new(definition, language).describe_attention(&certain.assessment, UNITS_NAMED_MAX));
+    lines.extend(EvidenceFormatter::new(definition, language).describe_attention(&certain.assessment, UNITS_NAMED_MAX));
     lines.extend(counting::national_headline(definition, results, language).filter(|_| results.len() > 1));
     lines.extend(results.first().and_then(|result| ballot::describe_revision(result, language)));
     lines

@@ -17,7 +17,7 @@ pub struct CertainView {
     pub constituencies: Vec<CertainResult>,
     /// The result of each territory, sorted by territory number. Empty if the definition has no territories.
     pub territories: Vec<TerritoryResult>,
-    /// What the other evidence says about those results.
+    /// The assessment of those results.
     #[doc(hidden)]
     #[serde(skip)]
     pub assessment: EvidenceSummary,

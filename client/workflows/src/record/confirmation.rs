@@ -12,7 +12,7 @@ use crate::support::output::Output;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::Draft;
-use tamga_labels::assessment::Wording;
+use tamga_labels::assessment::EvidenceFormatter;
 use tamga_ledger::assessment::assess_unit;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{ActEffect, Basis, Body as _, Kind, LegalAct};
@@ -48,7 +48,7 @@ pub(super) fn prepare_confirmation(
         None => {
             let (_, state) = require_audit("act", opened, output.language(), output)?;
             let assessed = assess_unit(&state, &state.legal(), unit);
-            for problem in Wording::new(state.definition(), output.language()).describe_problems(&assessed) {
+            for problem in EvidenceFormatter::new(state.definition(), output.language()).describe_problems(&assessed) {
                 super::warning::print_warning(&problem, output);
             }
             let in_force = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand));

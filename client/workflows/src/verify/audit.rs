@@ -50,7 +50,7 @@ struct AuditOutput {
     /// The certain result of each constituency. Empty unless the audit passed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     certain: Vec<CertainResult>,
-    /// What the evidence says about those results. Empty unless the audit passed.
+    /// The assessment of those results. Empty unless the audit passed.
     assessment: EvidenceSummary,
     /// The paper audit's sample, discrepancies and risk, if one was planned and the ledger passed its audit.
     #[serde(skip_serializing_if = "Option::is_none")]

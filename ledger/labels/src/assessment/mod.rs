@@ -13,7 +13,7 @@ mod signing;
 pub mod table;
 pub mod terms;
 
-pub use sentences::Wording;
+pub use sentences::EvidenceFormatter;
 pub use signing::{SIGNER_UNITS_MAX, relies_on_counts, signer_warnings};
 
 use serde::{Deserialize, Serialize};
@@ -21,7 +21,7 @@ use tamga_ledger::assessment::{
     Assessment, ContestAssessment, Dispute, Lead, Standing, SummedDifference, UnitAssessment,
 };
 
-/// What the evidence says about one contest. It omits the result, which outputs carry in their released fields.
+/// The assessment of one contest. It omits the result, which outputs carry in their released fields.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ContestEvidence {
     /// The constituency's number.

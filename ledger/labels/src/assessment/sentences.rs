@@ -21,7 +21,7 @@ const UNITS_MAX: usize = 10;
 
 /// Words an election's assessment in one language.
 #[derive(Debug, Clone, Copy)]
-pub struct Wording<'a> {
+pub struct EvidenceFormatter<'a> {
     /// The names of the candidates and places.
     pub definition: &'a Definition,
     /// The reader's language.
@@ -30,8 +30,8 @@ pub struct Wording<'a> {
     pub write_name: fn(&Candidate, Language) -> String,
 }
 
-impl<'a> Wording<'a> {
-    /// Creates a wording that writes names as the definition has them.
+impl<'a> EvidenceFormatter<'a> {
+    /// Creates a formatter that writes names as the definition has them.
     #[must_use]
     pub fn new(definition: &'a Definition, language: Language) -> Self {
         Self { definition, language, write_name: plain_name }

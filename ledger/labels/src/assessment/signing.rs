@@ -7,7 +7,7 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::State;
 use tamga_words::Language;
 
-use super::{EvidenceSummary, Wording};
+use super::{EvidenceFormatter, EvidenceSummary};
 
 /// The most units that a signer's warnings describe.
 pub const SIGNER_UNITS_MAX: usize = 10;
@@ -63,6 +63,6 @@ pub fn signer_warnings(state: &State, record: &Record, now_ms: u64, language: La
         return Vec::new();
     }
     let summary = EvidenceSummary::new(&assess_under(state, &state.legal_at(now_ms)));
-    Wording::new(state.definition(), language)
+    EvidenceFormatter::new(state.definition(), language)
         .describe_all(&summary.for_record(state.definition(), record), SIGNER_UNITS_MAX)
 }

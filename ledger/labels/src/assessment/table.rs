@@ -7,7 +7,7 @@ use tamga_ledger::assessment::{Account, AccountStatus, Source, SummedDifference,
 use tamga_ledger::kinds::{FormLine, LineValue};
 use tamga_words::say;
 
-use super::{Wording, terms};
+use super::{EvidenceFormatter, terms};
 use crate::zone::Zone;
 use crate::{ballot, number};
 
@@ -31,7 +31,9 @@ macro_rules! accounts_css {
 .accounts small { display: block; font-size: 0.9em; font-weight: 400; }
 .accounts .differs { background: var(--warn-paper, #fff3e4); }
 .accounts tr.differs > * { font-weight: 700; }
-@media print, (min-width: 48rem) { .beside:has([open] img, a > img) { grid-template-columns: minmax(0, 3fr) minmax(0, 2fr); } }
+@media print, (min-width: 48rem) {
+  .beside:has([open] img, a > img) { grid-template-columns: minmax(0, 3fr) minmax(0, 2fr); }
+}
 @media screen and (max-width: 40rem) {
   .accounts tr { display: flex; flex-wrap: wrap; align-items: end; font-size: 0.875rem; }
   .accounts thead td { display: none; }
@@ -98,7 +100,7 @@ impl FigureRow {
 /// Accounts of one constituency's ballots. The difference is that of the last column from the first.
 #[derive(Debug)]
 pub struct AccountTable<'a> {
-    wording: Wording<'a>,
+    wording: EvidenceFormatter<'a>,
     constituency: u32,
     /// The accounts that show votes.
     pub columns: Vec<FigureColumn>,
@@ -113,13 +115,13 @@ pub struct AccountTable<'a> {
 impl<'a> AccountTable<'a> {
     /// Creates a table of these columns.
     #[must_use]
-    pub const fn new(wording: Wording<'a>, constituency: u32, columns: Vec<FigureColumn>) -> Self {
+    pub const fn new(wording: EvidenceFormatter<'a>, constituency: u32, columns: Vec<FigureColumn>) -> Self {
         Self { wording, constituency, columns, totals: Vec::new(), caption: None, positions_max: usize::MAX }
     }
 
     /// Lays out a unit's accounts. The commission's figures come last, and the account that differs most comes first.
     #[must_use]
-    pub fn from_unit(wording: Wording<'a>, unit: &'a UnitAssessment) -> Self {
+    pub fn from_unit(wording: EvidenceFormatter<'a>, unit: &'a UnitAssessment) -> Self {
         let has_figures = |one: &&Account| {
             !one.counts.is_empty() || !one.differing_lines.is_empty() || one.status == AccountStatus::InForce
         };
@@ -142,7 +144,7 @@ impl<'a> AccountTable<'a> {
 
     /// Lays out the sums over the units at which one source differs.
     #[must_use]
-    pub fn from_sum(wording: Wording<'a>, constituency: u32, sum: &SummedDifference) -> Self {
+    pub fn from_sum(wording: EvidenceFormatter<'a>, constituency: u32, sum: &SummedDifference) -> Self {
         let language = wording.language;
         let own = if wording.definition.is_parallel() { Source::Copy } else { Source::Protocol };
         let mut in_force = FigureColumn::new(terms::source(own, language), &sum.in_force);
@@ -160,7 +162,7 @@ impl<'a> AccountTable<'a> {
     }
 
     fn build_vote_rows(&self) -> Vec<FigureRow> {
-        let Wording { definition, language, .. } = self.wording;
+        let EvidenceFormatter { definition, language, .. } = self.wording;
         let Some(known) = definition.constituency(self.constituency) else { return Vec::new() };
         let row = |label: String, places: &[usize]| self.build_row(label, |column| column.sum(places));
         let all: Vec<usize> = (0..known.positions()).filter(|at| ballot::is_listed(definition, known, *at)).collect();
@@ -183,7 +185,7 @@ impl<'a> AccountTable<'a> {
     }
 
     fn build_rows(&self) -> Vec<FigureRow> {
-        let Wording { definition, language, .. } = self.wording;
+        let EvidenceFormatter { definition, language, .. } = self.wording;
         let mut rows = self.build_vote_rows();
         let is_stated = |line: &&FormLine| self.columns.iter().any(|column| column.value(line).is_some());
         let form = definition.forms().values().max_by_key(|form| form.lines.iter().filter(is_stated).count());
@@ -249,7 +251,7 @@ impl<'a> AccountTable<'a> {
         }
     }
 
-    /// Renders an account without votes. Its number stands below the last column's total.
+    /// Renders an account without votes. Its number appears below the last column's total.
     fn render_total(&self, account: &Account, has_gain: bool) -> Markup {
         let language = self.wording.language;
         html! {
@@ -268,8 +270,8 @@ impl<'a> AccountTable<'a> {
     }
 }
 
-fn build_column(wording: Wording<'_>, account: &Account) -> FigureColumn {
-    let Wording { definition, language, .. } = wording;
+fn build_column(wording: EvidenceFormatter<'_>, account: &Account) -> FigureColumn {
+    let EvidenceFormatter { definition, language, .. } = wording;
     let is_answered = account.status == AccountStatus::Answered;
     let author = account.organisations.first().filter(|_| account.source == Source::Copy).cloned();
     let date = account.as_of_ms.map(|ms| crate::parallel::words::date(Zone::new(definition), ms, language));

@@ -5,18 +5,16 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use tamga_labels::assessment::ContestEvidence;
-use tamga_ledger::assessment::UnitAssessment;
 use tamga_labels::parallel::ParallelReport;
 use tamga_labels::zone::Zone;
+use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
 use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::TotalRelease;
 use tamga_ledger::state::{Legal, State};
 use tamga_ledger::summary::TableChecker;
-use tamga_ledger::tally::{
-    Cause, CertainResult, Effect, Outcome, Reason, Tally, TerritoryResult, territory_results,
-};
+use tamga_ledger::tally::{Cause, CertainResult, Effect, Outcome, Reason, Tally, TerritoryResult, territory_results};
 use tamga_paper_audit::AuditStatus;
 
 use super::assessed::AssessedResults;
@@ -57,7 +55,7 @@ pub struct Supplement {
     /// The leaves of the acts that were in force when `paper_audit` was computed. An act can change the audit without
     /// changing any result, for example by reinstating a candidate who lost.
     audit_acts: Vec<u64>,
-    /// What the evidence says about each constituency. Empty until counting begins.
+    /// The assessment of each constituency. Empty until counting begins.
     pub(crate) contests: Vec<ContestEvidence>,
     /// The assessments of the units that have anything to compare, in ascending order.
     #[doc(hidden)]
@@ -159,11 +157,13 @@ impl Supplement {
     /// Computes the supplement for `state`. `tally` and `results` must have been computed from `state`. The details of
     /// unchanged units are shared with `previous`.
     pub(super) fn compute(state: &State, tally: &Tally, results: AssessedResults, previous: &Self) -> Self {
-let AssessedResults { certain, contests, units: assessed } = results;
+        let AssessedResults { certain, contests, units: assessed } = results;
         let legal = &state.legal();
         if let Some(report) = ParallelReport::new(state, &certain) {
             return Self {
-                contests, assessed, parallel: Some(Arc::new(report)),
+                contests,
+                assessed,
+                parallel: Some(Arc::new(report)),
                 zone: Zone::new(state.definition()),
                 last_embargo_ms: Some(state.embargo_end_ms(Scope::Election, state.time_ms())),
                 units: describe_units(state, legal, previous),
@@ -190,7 +190,9 @@ let AssessedResults { certain, contests, units: assessed } = results;
             tamga_paper_audit::status(state).map(Arc::new)
         };
         Self {
-certain, contests, assessed,
+            certain,
+            contests,
+            assessed,
             paper_audit,
             audit_entries,
             audit_acts,
@@ -257,7 +259,6 @@ certain, contests, assessed,
         view.is_counted() && self.certain.iter().all(|result| result.advisory || !is_inexact(result))
     }
 }
-
 
 fn compute_home_turnout(state: &State, previous: &Supplement) -> Vec<HomeTurnout> {
     if state.seal(Stage::Voting).is_none() || !state.definition().has_roll() {

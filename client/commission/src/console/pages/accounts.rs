@@ -7,7 +7,7 @@ use super::page::Page;
 use maud::{Markup, html};
 use tamga_author::author::Draft;
 use tamga_labels::assessment::table::AccountTable;
-use tamga_labels::assessment::{ContestEvidence, EvidenceSummary, Wording, relies_on_counts};
+use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter, EvidenceSummary, relies_on_counts};
 use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::documents::{DocumentFilter, NamedDocument};
 use tamga_ledger::ids::Digest;
@@ -21,7 +21,7 @@ const SCANS_MAX: usize = 2;
 
 /// Renders what the evidence says about a contest, or nothing if its result needs no remark.
 pub(super) fn render_contest(page: &Page, contest: &ContestEvidence) -> Markup {
-    let lines = Wording::new(page.definition(), page.language).describe_contest(contest);
+    let lines = EvidenceFormatter::new(page.definition(), page.language).describe_contest(contest);
     html! {
         @if let Some((heading, rest)) = lines.split_first() {
             div.notice.bad.doubt { strong { (heading) } ul { @for line in rest { li { (line) } } } }
@@ -31,7 +31,7 @@ pub(super) fn render_contest(page: &Page, contest: &ContestEvidence) -> Markup {
 
 /// Renders how a unit's accounts compare, and the accounts beside its scans.
 pub(super) fn render_unit(page: &Page, unit: &UnitAssessment) -> Markup {
-    let wording = Wording::new(page.definition(), page.language);
+    let wording = EvidenceFormatter::new(page.definition(), page.language);
     let scans = html! { @for digest in list_scans(page, unit.unit) { (documents::render_link(page, &digest)) } };
     html! {
         @if let Some(heading) = wording.unit_heading(unit) {

@@ -474,7 +474,9 @@ fn render_progress(page: &Page, item: &QueueItem, prediction: Option<Result<Vec<
     let render_flags = |heading: &str, flags: &[Flag]| {
         html! {
             @if !flags.is_empty() {
-                div.notice.bad.flags { (heading) ul { @for flag in flags { li { (tamga_labels::flag(*flag, language)) } } } }
+                div.notice.bad.flags {
+                    (heading) ul { @for flag in flags { li { (tamga_labels::flag(*flag, language)) } } }
+                }
             }
         }
     };

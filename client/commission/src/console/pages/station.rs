@@ -202,7 +202,9 @@ fn render_flags(page: &Page, unit: UnitId, flags: &[Flag]) -> Markup {
                     @let resolution = explained.iter().find(|one| one.code == flag.code);
                     li.waits[resolution.is_none()] {
                         (tamga_labels::flag(*flag, page.language))
-                        @if let Some(one) = resolution { " " strong { "(" (terms::resolution(one, page.language)) ")" } }
+                        @if let Some(one) = resolution {
+                            " " strong { "(" (terms::resolution(one, page.language)) ")" }
+                        }
                     }
                 }
             }

@@ -5,14 +5,14 @@ use super::{Section, from_ledger};
 use crate::court::facts::Facts;
 use crate::evidence::Language;
 use tamga_labels::assessment::table::AccountTable;
-use tamga_labels::assessment::{Wording, terms};
+use tamga_labels::assessment::{EvidenceFormatter, terms};
 use tamga_labels::places::unit_title;
 use tamga_ledger::court::Subject;
 
 /// Returns the sentences that must be read before anything else, if the evidence is against the figures.
 pub(super) fn alarm(facts: &Facts<'_>, language: Language) -> Option<String> {
     let ledger = facts.ledger?;
-    let wording = Wording::new(facts.definition, language);
+    let wording = EvidenceFormatter::new(facts.definition, language);
     let contest = ledger.assessment.as_ref();
     let sentences: Vec<String> = match facts.subject {
         Subject::Station(_) => {
@@ -27,7 +27,7 @@ pub(super) fn alarm(facts: &Facts<'_>, language: Language) -> Option<String> {
 
 /// Adds up the differences in the subject's constituency, and sets them against the margin.
 pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
-    let wording = Wording::new(facts.definition, language);
+    let wording = EvidenceFormatter::new(facts.definition, language);
     let lines: Vec<String> = match facts.ledger.and_then(|ledger| ledger.assessment.as_ref()) {
         // The alarm takes the place of the first line.
         Some(contest) if contest.is_notable() => wording.describe_contest(contest).into_iter().skip(1).collect(),
@@ -50,7 +50,7 @@ pub(super) fn with_lines(lines: Vec<String>, language: Language) -> Section {
 /// Lays out the accounts of a station's most doubtful unit, or the largest sum of a constituency's differences.
 pub(super) fn table<'a>(facts: &Facts<'a>, language: Language) -> Option<AccountTable<'a>> {
     let ledger = facts.ledger?;
-    let wording = Wording::new(facts.definition, language);
+    let wording = EvidenceFormatter::new(facts.definition, language);
     let mut table = if let Subject::Station(_) = facts.subject {
         let unit = ledger.most_doubtful_unit()?;
         let mut table = AccountTable::from_unit(wording, unit);

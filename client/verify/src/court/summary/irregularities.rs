@@ -8,7 +8,7 @@ use crate::evidence::Language;
 use crate::words::case_category_word;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_labels::assessment::{Wording, terms};
+use tamga_labels::assessment::{EvidenceFormatter, terms};
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{Flag, FlagKind};
 use tamga_words::say;
@@ -59,7 +59,7 @@ fn describe_units(facts: &Facts<'_>, language: Language) -> Vec<String> {
     let all = facts.ledger.into_iter().flat_map(|ledger| &ledger.units);
     let mut units: Vec<_> = all.filter(|unit| unit.needs_attention).collect();
     units.sort_by_key(|unit| Reverse(unit.difference));
-    let wording = Wording::new(facts.definition, language);
+    let wording = EvidenceFormatter::new(facts.definition, language);
     units.into_iter().map(|unit| from_ledger(&wording.summarise_unit(unit))).collect()
 }
 

@@ -7,7 +7,7 @@ use crate::court::describe::Signers;
 use crate::court::facts::Facts;
 use crate::evidence::Language;
 use std::collections::BTreeMap;
-use tamga_labels::assessment::Wording;
+use tamga_labels::assessment::EvidenceFormatter;
 use tamga_labels::parallel::{Baseline, CopyFigures, Difference, OfficialReport, words};
 use tamga_ledger::assessment::Source;
 use tamga_ledger::court::VerifiedCourt;
@@ -48,7 +48,7 @@ impl GainsInFile {
 
     fn describe(&self, facts: &Facts<'_>, language: Language) -> Option<String> {
         let constituency = facts.constituency().filter(|_| self.stations > 0)?.number;
-        let wording = Wording::new(facts.definition, language);
+        let wording = EvidenceFormatter::new(facts.definition, language);
         Some(wording.describe_gains(constituency, Source::Official, &self.gains, self.stations))
     }
 }

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use tamga_words::say;
 
 impl Summary {
-    /// Renders the first page of the court summary, excluding its heading. `scan` stands beside the table.
+    /// Renders the first page of the court summary, excluding its heading. `scan` appears beside the table.
     pub(in crate::court) fn first_sheet(&self, scan: &Markup, language: Language) -> Markup {
         html! {
             p.status.annulled[self.headline.is_annulment || self.alarm.is_some()] {

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use tamga_client::report::audit::paper_audit_details;
 use tamga_client::report::{Stamp, all_result_tables};
 use tamga_client::verify::{CertainView, FailureKind, results};
-use tamga_labels::assessment::Wording;
+use tamga_labels::assessment::EvidenceFormatter;
 use tamga_ledger::state::State;
 use tamga_paper_audit::{AuditStatus, Decision, PendingCount, Recount, pending_counts, recounts_called_for, words};
 use tamga_platform::disk::Disk;
@@ -52,7 +52,9 @@ pub(super) fn print_status(arguments: &StatusArgs, disk: &Arc<dyn Disk>, output:
             let mut lines = paper_audit_details(status, state.definition(), language);
             lines.extend(describe_next_steps(&content, language));
             let disputed = certain.assessment.contests.iter().filter(|contest| contest.dispute.is_some());
-            lines.extend(disputed.flat_map(|one| Wording::new(state.definition(), language).describe_contest(one)));
+            lines.extend(
+                disputed.flat_map(|one| EvidenceFormatter::new(state.definition(), language).describe_contest(one)),
+            );
             lines.push(content.checkpoint.describe(language));
             lines.join("\n  ")
         });

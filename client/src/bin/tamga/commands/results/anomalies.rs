@@ -15,7 +15,7 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::report::{Anomalies, AnomalyFinding, AnomalyKind, anomalies};
 use tamga_client::verify::VerifiedSource;
-use tamga_labels::assessment::{EvidenceSummary, Wording, terms};
+use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::zone::Zone;
 use tamga_labels::{places, publication};
 use tamga_ledger::assessment::assess;
@@ -137,7 +137,7 @@ fn format_anomalies(content: &AnomaliesOutput, definition: &Definition, listed: 
     let first = terms::qualify(headline(true, language), content.assessment.standing(), language);
     let mut text = format!("{first}\n  {}\n\n", checkpoint.describe(language));
     text.extend(publication::notice(definition, language).map(|notice| format!("{notice}\n\n")));
-    for line in Wording::new(definition, language).describe_all(&content.assessment, listed) {
+    for line in EvidenceFormatter::new(definition, language).describe_all(&content.assessment, listed) {
         let _ = writeln!(text, "{line}");
     }
     for line in balances.iter().flat_map(|all| publication::balance_lines(definition, all, listed, language)) {

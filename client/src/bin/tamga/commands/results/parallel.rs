@@ -6,7 +6,7 @@ use crate::support::error::{CliResult, unknown_constituency};
 use crate::support::output::{Output, headline};
 use serde::Serialize;
 use std::fmt::Write as _;
-use tamga_labels::assessment::{EvidenceSummary, Wording, terms};
+use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::ballot;
 use tamga_labels::parallel::{Contest, Overview, ParallelReport, StationReport, Totals, words};
 use tamga_labels::zone::Zone;
@@ -86,7 +86,8 @@ pub(super) fn print_results(
                 text += &format_totals(&contest.totals, Some(contest), &summary, definition, language);
                 let _ = writeln!(text, "  {}", words::estimate(contest, overview.sample, language));
                 let evidence = assessment.contest(contest.totals.constituency).into_iter();
-                for line in evidence.flat_map(|one| Wording::new(definition, language).describe_contest(one)) {
+                for line in evidence.flat_map(|one| EvidenceFormatter::new(definition, language).describe_contest(one))
+                {
                     let _ = writeln!(text, "  {line}");
                 }
             }

@@ -18,7 +18,7 @@ use tamga_client::report::{
     ProtocolFigure, UnitReport, Version, correction_reason_word, is_single_office, unit_report,
 };
 use tamga_client::verify::VerifiedSource;
-use tamga_labels::assessment::Wording;
+use tamga_labels::assessment::EvidenceFormatter;
 use tamga_ledger::assessment::{UnitAssessment, assess};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::irregularities::{UnitNote, notes_of};
@@ -91,7 +91,7 @@ fn format_flags(flags: &[u16], language: Language) -> String {
 }
 
 fn format_assessment(unit: &UnitAssessment, definition: &Definition, language: Language) -> String {
-    let wording = Wording::new(definition, language);
+    let wording = EvidenceFormatter::new(definition, language);
     let heading = wording.unit_heading(unit).map(str::to_owned);
     let lines = heading.into_iter().chain(wording.describe_unit(unit)).chain(wording.describe_omissions(unit));
     lines.map(|line| format!("  {line}\n")).collect()

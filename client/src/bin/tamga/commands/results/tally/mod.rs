@@ -24,7 +24,7 @@ use tamga_client::report::{
     issuer_word, step_lines, surviving_copies,
 };
 use tamga_client::verify::{CertainView, ResultsView, VerifiedSource, cited_checkpoint, results};
-use tamga_labels::assessment::{EvidenceSummary, Wording, terms};
+use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::places::{unit_code, unit_codes};
 use tamga_labels::{ballot, counting, publication};
 use tamga_ledger::definition::{Definition, StationLabel};
@@ -44,7 +44,7 @@ struct ResultsOutput {
     /// The part of the result that uncounted ballots cannot change. It is official from rules version 4, and only
     /// advisory under earlier versions.
     certain: CertainView,
-    /// What the other evidence says about the results.
+    /// The assessment of the results.
     assessment: EvidenceSummary,
     /// The vote shares that decide each seat. Empty unless the election requires a majority.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -271,7 +271,8 @@ fn format_results(
         text += &format_territory_overview(&certain.territories, 0, definition, language);
     }
     if !content.assessment.attention.is_empty() {
-        let lines = Wording::new(definition, language).describe_attention(&content.assessment, arguments.differences);
+        let lines =
+            EvidenceFormatter::new(definition, language).describe_attention(&content.assessment, arguments.differences);
         let _ = writeln!(text, "{}\n  {}\n", language.say("Need attention"), lines.join("\n  "));
     }
     if definition.has_roll() || tally.machine_protocols.n > 0 {

@@ -10,7 +10,7 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use tamga_client::report::{describe_act_subject, effect_word, issuer_word};
 use tamga_client::verify::{ActView, CertainView, VerifiedSource, audit_keeping, results};
-use tamga_labels::assessment::Wording;
+use tamga_labels::assessment::EvidenceFormatter;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
@@ -99,7 +99,7 @@ pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &VerifiedSource
     };
     let language = output.language();
     output.print_verified("results-since", &changes, || {
-        let lines = Wording::new(definition, language).describe_all(&evidence, arguments.differences);
+        let lines = EvidenceFormatter::new(definition, language).describe_all(&evidence, arguments.differences);
         format!("{}\n{}", format_changes(&changes, definition, language), lines.join("\n"))
     });
     Ok(())
