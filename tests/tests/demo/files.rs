@@ -140,12 +140,13 @@ pub(super) async fn check_unit_and_court_report(demo: &Demo, unit: &str, expecte
     let report = std::fs::read_to_string(report).unwrap();
     assert!(!report.contains("Hand protocol: none"), "an unused mobile box owes no protocol");
     if let [ballots] = expected.get(Kind::Difference, unit) {
-        assert!(report.contains(&format!("Ballots counted differently: {ballots}. Entries:")), "an irregularity");
+        assert!(report.contains(&format!("). Ballots counted differently: {ballots}.")), "the counts differ");
     }
-    let rows = read_page(&report, &["Hand"]);
+    let rows = read_page(&report, &["Protocol"]);
     let (total, rows) = rows.split_last().unwrap();
-    assert_eq!(total.has("Machine"), !machine.is_empty(), "{total:?}");
-    for (heading, counts) in [("Hand", hand), ("Machine", machine)].into_iter().filter(|(_, counts)| !counts.is_empty())
+    assert_eq!(total.has("Scanner"), !machine.is_empty(), "{total:?}");
+    for (heading, counts) in
+        [("Protocol", hand), ("Scanner", machine)].into_iter().filter(|(_, counts)| !counts.is_empty())
     {
         assert_eq!(total.figure(heading), Some(counts.iter().sum()));
         assert_eq!(rows.iter().map(|row| row.figure(heading)).sum::<Option<u64>>(), total.figure(heading));
