@@ -178,7 +178,7 @@ pub(super) fn render_status(scene: &Scene, unit: &UnitAssessment) -> Markup {
     let wording = scene.wording();
     html! {
         @if let Some(heading) = wording.unit_heading(unit) {
-            div.evidence.note.preliminary[unit.needs_attention] {
+            div.evidence.note.preliminary[unit.needs_attention] id=(format!("evidence-{}", unit.unit.unit)) {
                 p { strong { (heading) } }
                 @for line in wording.describe_unit(unit) { p { (line) } }
             }

@@ -362,7 +362,8 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
             }
             @if scene.has_roll() { (unit_notes::setup(scene, unit.unit)) }
             (early_note(scene, unit))
-            (evidence::render_accounts(scene, unit.unit))
+            // With an id, a live update changes this part without disturbing the folded sections below it.
+            div id=(format!("accounts-{}", unit.unit.unit)) { (evidence::render_accounts(scene, unit.unit)) }
             (station_accounts::discrepancies(scene, unit))
             (countersignatures(scene, unit))
             @if is_counted { (station_accounts::folded_protocols(scene, station, unit)) }
