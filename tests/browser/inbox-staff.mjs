@@ -14,7 +14,7 @@ import { drawProtocol, sendCopy, tickPhotographs } from "./inbox-phone.mjs";
 
 const [tamga, executablePath, cwd, pictures] = process.argv.slice(2);
 const axe = readFileSync(new URL("node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
-const PEOPLE = "Name;Phone;Station;Role\nAigul;+996 555 123456;1001,1002;\nNurlan;;;typist\nBermet;;;typist\n";
+const PEOPLE = "Name;Phone;Assigned stations;Role\nAigul;+996 555 123456;1001,1002;\nNurlan;;;typist\nBermet;;;typist\n";
 const FIGURES = [900, 501, 500, 300, 190, 10, 1];
 
 const line = "--json inbox start inbox --stations stations.csv --candidates candidates.csv --day 2025-01-26 --sample 2";
@@ -66,6 +66,12 @@ async function typeEntry(page, numbers) {
 const coordinator = await open(coordinatorLink, "#coverage");
 await coordinator.click("text=People and links");
 await coordinator.setInputFiles("#table", { name: "people.csv", mimeType: "text/csv", buffer: Buffer.from(PEOPLE) });
+await coordinator.click("#invite-table");
+// An unknown heading is corrected without choosing the file again.
+await check(coordinator, "#table-error:has-text('Assigned stations')", "columns");
+await coordinator.selectOption("#table-column-3", { label: "station" });
+await coordinator.click("#check-table");
+await coordinator.waitForSelector("#table-column-3:has-text('station (as it is)')");
 await coordinator.click("#invite-table");
 await check(coordinator, ".card", "cards");
 const links = await coordinator.locator(".card a.link").allTextContents();

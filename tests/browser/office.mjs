@@ -105,14 +105,16 @@ const commission = named(offices, "cec");
 await byName(ORGANISATIONS, (name) => take(named(offices, name), "keys", { ky: name, ru: name, en: name, ...repeated(named(offices, name)) }));
 await inspect(commission, "", "define");
 const [, rules = ""] = await commission.until("", /name="rules"[^>]*>([^<]*)/);
-await take(commission, "define", {
+const definition = {
   ...pastHours(), ky: "Президентти шайлоо", ru: "Выборы Президента", en: "Election of the President", origin: "president.example.org", seats: 3,
   rules: rules.replaceAll("&quot;", '"').replace("checkpoint_interval_ms = 1000", `checkpoint_interval_ms = ${INSTALLED ? 1000 : 200}`),
-  candidates: file("ФИО;Пол;Очередность регистрации", "Асанов Азамат;м;2", "Бекова Айгуль;ж;3", "Исаков Данияр;м;1"),
+  candidates: file("ФИО;Пол;Очередность регистрации;Примечание", "Асанов Азамат;м;2;врач", "Бекова Айгуль;ж;3;", "Исаков Данияр;м;1;"),
   stations: file("УИК;Адрес;Область;ТИК;АСУ;Вид;Часовой пояс", "1001;Бишкек, школа № 5;Город Бишкек;Ленинская;нет;;", "1002;Бишкек, лицей № 9;Город Бишкек;Ленинская;нет;;",
     "5001;Сары-Таш, школа;Ошская область;Алайская;нет;;", "5002;Гульча, школа;Ошская область;Алайская;нет;;",
     "9001;Дакка, посольство;;;нет;за рубежом;+06:00"),
-});
+};
+reads(await attempt(commission, "define", definition), "What does each of them hold?");
+reads(await take(commission, "define", { ...definition, "candidates-column": "ignore=Примечание" }), "columns that were not read: Примечание");
 const territories = await Promise.all(["Ленинская", "Алайская"].map(async (title) => (await host.until("", new RegExp(`value="(district-\\d+)">[^<]*${title}`)))[1] ?? ""));
 const districts = await Promise.all(territories.map(admit));
 const registry = await admit("registry");
@@ -210,7 +212,8 @@ async function vote({ central, university, lenin, alay, holders }) {
       const before = await allowance();
       let response = { ballot: false, answer: "" };
       for (let tries = 0; tries < 10 && !response.ballot; tries += 1) response = JSON.parse(await device("identify", request));
-      expect(response.ballot && (mayBeOffline || (before > 0 && await allowance() === before)), `station ${number}: ${JSON.stringify(response)}`);
+      expect(response.ballot, `station ${number}: ${response.answer}`);
+      if (!mayBeOffline && !(before > 0 && await allowance() === before)) faults.push(`voter ${admitted + 1} was admitted offline (allowance: ${before})`);
       await device("ballot", { handed_out: true });
       await central.until("/overview", new RegExp(`\\b${admitted += 1} of 60`));
     };
