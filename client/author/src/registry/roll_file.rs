@@ -95,9 +95,6 @@ pub struct RollRead {
     pub sums: Vec<u64>,
 }
 
-/// Headings of a column that says whether each voter is to be added or removed.
-const ACTIONS: &[&str] = &["действие", "операция", "изменение", "аракет", "өзгөртүү", "action", "operation", "change"];
-
 /// The maximum number of line numbers recorded for skipped totals rows.
 const SUMS_LISTED_MAX: usize = 100;
 
@@ -233,7 +230,7 @@ impl<R: Read> RollFile<R> {
         let mut usage = Usage::default();
         usage.required = self.places.to_vec();
         let rows = match table.stream(&heading, usage) {
-            Ok(rows) => rows.confirming(ACTIONS, std::mem::take(&mut self.ignored)),
+            Ok(rows) => rows.confirming(vocabulary::ACTION_WORDS, std::mem::take(&mut self.ignored)),
             Err(error) => return table_error(error),
         };
         // With two columns nothing can shift unnoticed, and `parse` names the cause more exactly.

@@ -2,15 +2,11 @@
 
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency};
-use tamga_tables::read::vocabulary::{NUMBERED, SCANNER_POSITION, recognise_heading};
+use tamga_tables::read::vocabulary::{ALL_COUNTS, NUMBERED, SCANNER_POSITION, recognise_heading};
 use tamga_tables::read::{Row, is_one_of, plain, same_heading, words};
 
 /// The number of columns that precede the counts. They hold the batch number and the constituency.
 pub(super) const KEY_COLUMNS: usize = 2;
-
-/// Words used in generic headings such as "votes". A generic heading spans all count columns and does not name a ballot
-/// position.
-const ALL_COUNTS: &[&str] = &["голос*", "добуш*", "votes", "counts", "by", "ballot", "position"];
 
 /// The reason why a row's counts cannot be matched to the ballot positions of a constituency.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]

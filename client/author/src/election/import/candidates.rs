@@ -46,24 +46,6 @@ const COLUMNS: [Column<'static>; 12] = [
     vocabulary::REGISTRATION,
 ];
 
-/// Words that mark a column as important. If an unrecognised column has one in its heading, ignoring the column could
-/// change a ballot's names, order or number of seats.
-const SIGNIFICANT: &[&str] = &[
-    "бюллетен*",
-    "жереб*",
-    "жребий",
-    "чүчүкулак*",
-    "порядок",
-    "порядковый",
-    "мандат*",
-    "отказ*",
-    "отмен*",
-    "ballot",
-    "lot",
-    "order",
-    "seat*",
-    "registered",
-];
 /// The maximum number of rows in a table of candidates. It is twice the maximum number of candidates in an election, to
 /// leave room for candidates who have withdrawn.
 const ROWS_MAX: usize = 2 * CONSTITUENCIES_MAX * CANDIDATES_MAX;
@@ -158,7 +140,7 @@ pub fn read_candidates_for(
         columns[SEX] = Column::optional(vocabulary::SEX.title, &[]);
     }
     let columns = if target.has_rules_4 { &columns[..] } else { &columns[..REGISTRATION] };
-    let is_important = |column: &UnreadColumn| column.looks_important(SIGNIFICANT);
+    let is_important = |column: &UnreadColumn| column.looks_important(vocabulary::BALLOT_WORDS);
     let needs_constituency = |_: &Record| !is_single;
     let plan = ImportPlan::new(columns, ROWS_MAX)
         .confirming(&is_important, ignored)

@@ -35,10 +35,6 @@ const HEAD_ROWS: usize = 50;
 /// election.
 const ROWS_MAX: usize = 4 * crate::election::lists::STATIONS_MAX;
 
-/// Headings of notes, besides those that stop every import.
-const NOTE_HEADINGS: &[&str] =
-    &["заметк*", "замечан*", "пометк*", "отметк*", "коммент*", "верси*", "comment*", "version"];
-
 /// The kind of table, which decides how many rows a unit may have.
 #[derive(Clone, Copy)]
 struct Layout {
@@ -131,7 +127,7 @@ pub fn read_confirmed_protocols(
 }
 
 fn may_hold_notes(column: &UnreadColumn) -> bool {
-    column.is_sparse || column.says_no || column.looks_important(NOTE_HEADINGS)
+    column.is_sparse || column.says_no || column.looks_important(vocabulary::NOTE_WORDS)
 }
 
 fn import_protocols(

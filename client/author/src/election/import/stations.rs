@@ -46,45 +46,6 @@ const COLUMNS: [Column<'static>; 12] = [
     vocabulary::SCANNER,
 ];
 
-/// Words that mark a column as important. If an unrecognised column's heading contains one of these words, ignoring the
-/// column could give a station the wrong constituency, kind, hours or units.
-const SIGNIFICANT: &[&str] = &[
-    "округ*",
-    "вид",
-    "тип",
-    "түр*",
-    "врем*",
-    "час*",
-    "откры*",
-    "закры*",
-    "начал*",
-    "оконч*",
-    "пояс",
-    "убак*",
-    "саат*",
-    "ачыл*",
-    "жабыл*",
-    "ящик*",
-    "урн*",
-    "перенос*",
-    "көчмө",
-    "помещений",
-    "бирдик*",
-    "constituency",
-    "kind",
-    "type",
-    "time",
-    "hour*",
-    "open*",
-    "clos*",
-    "zone",
-    "utc",
-    "gmt",
-    "mobile",
-    "box*",
-    "unit*",
-];
-
 /// The ways to write "abroad".
 const ABROAD: &[&str] =
     &["за рубеж*", "за границ*", "зарубеж*", "загран*", "за пределами", "чет өлк*", "чет эл*", "abroad"];
@@ -154,7 +115,7 @@ pub fn read_stations_for(
     }
     let implied = target.implies_constituency(&mut table)?.then_some(1);
     let columns = if target.has_rules_4 { &COLUMNS[..] } else { &COLUMNS[..REGION] };
-    let is_important = |column: &UnreadColumn| column.looks_important(SIGNIFICANT);
+    let is_important = |column: &UnreadColumn| column.looks_important(vocabulary::STATION_WORDS);
     // Only ordinary stations have a constituency.
     let needs_constituency = |row: &Record| implied.is_none() && kind_of(row) == Some("ordinary");
     let is_at_home = |row: &Record| kind_of(row) != Some("abroad");

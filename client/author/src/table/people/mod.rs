@@ -44,16 +44,6 @@ pub const REGION: usize = 8;
 /// The columns that make up a name, in the order in which they are joined.
 const NAME_PARTS: [usize; 4] = [4, NAME, 6, 7];
 
-/// Words in the heading of an unread column that may hold a volunteer's stations or role.
-const DUTY_WORDS: &[&str] = &["уик*", "шук*", "участ*", "station*", "precinct*", "роль", "role*"];
-/// Words in the heading of an unread column that may hold part of a name, or the role.
-const NAME_WORDS: &[&str] =
-    &["фио", "фамили*", "имя", "отчеств*", "инициал*", "аты", "surname", "initials", "роль", "role"];
-/// Words in the heading of an unread column that may say that someone has left, or has no vote.
-const SERVICE_WORDS: &[&str] =
-    &["освобожд*", "полномочи*", "состав", "голос*", "добуш*", "замен*", "коммент*", "comment*", "vote", "voting"];
-const POSITION_WORDS: &[&str] = &["должност*", "кызмат", "кызматы", "position"];
-
 /// The words of a status that says that the person is a member now.
 const SERVING: &[&str] = &[
     "действующ*",
@@ -139,13 +129,13 @@ impl PeopleList {
     /// Returns whether an unread column could change who serves, where, or in which role.
     fn is_important(&self, column: &UnreadColumn, has_role: bool) -> bool {
         if !self.are_appointed {
-            return column.looks_important(DUTY_WORDS);
+            return column.looks_important(vocabulary::DUTY_WORDS);
         }
         column.is_sparse
             || column.says_no
-            || column.looks_important(NAME_WORDS)
-            || column.looks_important(SERVICE_WORDS)
-            || (!has_role && column.looks_important(POSITION_WORDS))
+            || column.looks_important(vocabulary::NAME_WORDS)
+            || column.looks_important(vocabulary::SERVICE_WORDS)
+            || (!has_role && column.looks_important(vocabulary::POSITION_WORDS))
     }
 
     fn require_names(&self, input: &TableInput, contents: &TableContents) -> Result<(), TableError> {

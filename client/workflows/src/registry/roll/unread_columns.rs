@@ -10,12 +10,10 @@ use crate::support::files::{companion_path, read_text};
 use std::io::ErrorKind;
 use std::path::Path;
 use tamga_platform::disk::Disk;
-use tamga_tables::read::{Omissions, UnreadColumn, listed, places_of};
+use tamga_tables::read::{Omissions, UnreadColumn, listed, places_of, vocabulary};
 
 const EXTENSION: &str = "unread";
 const FILE_BYTES_MAX: u64 = 4 << 20;
-/// Words in the heading of a column that may hold the decision on a voter, or the station to which they move.
-const CHANGE_WORDS: &[&str] = &["решени*", "чечим*", "decision", "уик", "шук", "участ*", "station"];
 
 fn read_unread_columns(roll: &Path, disk: &dyn Disk) -> Result<Vec<String>, Failure> {
     let path = companion_path(roll, EXTENSION);
@@ -31,7 +29,7 @@ pub(super) fn collect_unread_columns(
 ) -> Result<Vec<String>, Failure> {
     let earlier = arguments.earlier.as_ref().map(|roll| read_unread_columns(roll, disk)).transpose()?;
     let mut labels = earlier.unwrap_or_default();
-    let may_list_changes = |one: &&UnreadColumn| one.has_few_values || one.looks_important(CHANGE_WORDS);
+    let may_list_changes = |one: &&UnreadColumn| one.has_few_values || one.looks_important(vocabulary::CHANGE_WORDS);
     let open =
         omitted.columns.iter().filter(may_list_changes).filter(|one| !one.is_among(&arguments.input.ignore_column));
     labels.extend(open.map(|column| column.label()));

@@ -4,8 +4,10 @@
 //! columns are found by the words in `words.txt`, and then tested against its sums.
 
 mod columns;
+mod unread;
 
 pub use columns::*;
+pub use unread::*;
 
 use super::labels::{is_one_of, words};
 use super::names::same_heading;
@@ -32,6 +34,9 @@ pub const NUMBERED: &[&str] = &[
 ];
 /// The further words with which scanners label a ballot position.
 pub const SCANNER_POSITION: &[&str] = &["c", "p", "т", "позиция", "pos", "position", "count"];
+/// Words used in generic headings such as "votes". A generic heading spans all count columns and does not name a ballot
+/// position.
+pub const ALL_COUNTS: &[&str] = &["голос*", "добуш*", "votes", "counts", "by", "ballot", "position"];
 pub const YES: &[&str] = &["yes", "for", "да", "за", "ооба", "макул"];
 pub const NO: &[&str] = &["no", "against", "нет", "против", "жок", "каршы"];
 /// Words that say that a column counts votes, but not whose.
