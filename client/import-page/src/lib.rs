@@ -49,7 +49,11 @@ impl TableField {
     }
 
     fn name_part(&self, part: &str) -> String {
-        [self.name, part].join("-")
+        match (self.name, part) {
+            // Scripts already post these two to the console.
+            ("table", "sheet" | "ignored") => part.to_owned(),
+            _ => [self.name, part].join("-"),
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<(String, TableInput)>> {

@@ -124,8 +124,8 @@ async fn the_console_selects_a_sheet_confirms_a_column_and_lists_errors_and_warn
     let table = format!("<html>{}{}</html>", sheet("вакансия", "водитель"), sheet("Мисалова А", "Член"));
     for (sheet, ignored, expected) in [
         ("", "", &["Enter the name of one below"][..]),
-        ("1", "", &["could change who is a member", "“вакансия” is not just", "“водитель” is not a role"]),
-        ("2", "Примечание", &["The table is imported", "not read: Примечание", "station 1 cannot enrol"]),
+        ("1", "", &["could change the result: &quot;Примечание", "“вакансия” is not just", "“водитель” is not a role"]),
+        ("2", "Примечание", &["The table is imported", "not read</th><td>Примечание", "station 1 cannot enrol"]),
     ] {
         let part =
             |name: &str, text: &str| format!("--b\r\nContent-Disposition: form-data; name={name}\r\n\r\n{text}\r\n");
