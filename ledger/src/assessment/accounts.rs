@@ -32,10 +32,25 @@ pub(super) fn collect<'a>(subject: Subject<'a>, legal: &Legal) -> Vec<Claim<'a>>
     }
     claims.extend(read_batches(subject, recorded));
     claims.extend(read_scanner(subject, recorded));
-    for copy in history.into_iter().flat_map(|history| &history.copies) {
+    claims.extend(read_copies(subject));
+    claims
+}
+
+/// Returns the copies on an official ledger. Authors correct their typing by filing again, so a copy replaces the
+/// same author's earlier ones, unless it lacks their counts.
+fn read_copies(subject: Subject<'_>) -> Vec<Claim<'_>> {
+    let copies = subject.state.unit_history(subject.unit).map_or(&[][..], |history| &history.copies);
+    let mut claims: Vec<Claim<'_>> = Vec::new();
+    for copy in copies {
         let mut claim = Claim::new(subject, Source::Copy, Some(copy.leaf), &copy.signers);
         claim.compare_counts(&copy.counts);
         claim.compare_lines(&copy.lines);
+        for Claim { account: earlier, .. } in &mut claims {
+            let is_colleague = earlier.organisations.iter().any(|name| claim.account.organisations.contains(name));
+            if (is_colleague || earlier.signers == copy.signers) && earlier.counts.len() <= copy.counts.len() {
+                earlier.answered_by = Some(copy.leaf);
+            }
+        }
         claims.push(claim);
     }
     claims

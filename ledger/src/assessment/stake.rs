@@ -107,7 +107,7 @@ impl Stake {
         (!stake.causes.is_empty()).then_some(stake)
     }
 
-    /// Compares a stated remote total with its ceiling, and any remote total with the scanners' total of the same cells.
+    /// Compares a stated remote total with its ceiling, and any remote total with that of the scanners.
     pub(super) fn for_remote_total(state: &State, constituency: u32, counts: &[u64]) -> Option<Self> {
         if counts.is_empty() {
             return None;

@@ -78,12 +78,24 @@ fn confirmation_answers_earlier_claims_and_their_repetition_but_no_new_figures()
         (standing(&world), statuses(&world, Source::Copy)),
         (Standing::Disputed, vec![Answered, Answered, Differs])
     );
+    file_copy(&mut world, 1, &TRUE);
+    assert_eq!(station(&world, 1).differing().count(), 0);
     accepted(enact(&mut world, &[1], Scope::Election, ActEffect::Cancel { act }));
-    assert_eq!(station(&world, 1).differing().count(), 3);
+    assert_eq!(station(&world, 1).differing().count(), 1);
     accepted(enact(&mut world, &[1], Scope::Station(1), ActEffect::Annul));
     assert_eq!((standing(&world), station(&world, 1).status), (Standing::Settled, Agreement::Explained));
     assert_eq!(contest(&world).differences, []);
     check_story(&world);
+}
+
+#[test]
+fn only_its_own_author_can_correct_a_copy() {
+    let mut world = election(6, TRUE);
+    file_copy(&mut world, 1, &SWAPPED);
+    accepted(world.file_copy(3, 1, &TRUE, None));
+    assert_eq!((standing(&world), statuses(&world, Source::Copy)), (Standing::Disputed, vec![Differs, Agrees]));
+    file_copy(&mut world, 1, &TRUE);
+    assert_eq!((standing(&world), station(&world, 1).status), (Standing::Settled, Agreement::Explained));
 }
 
 #[test]

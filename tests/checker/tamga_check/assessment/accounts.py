@@ -159,7 +159,10 @@ def list_accounts(subject: Subject) -> Iterator[Account]:
     if machine := recorded.protocols.get(MACHINE):
         yield subject.compare("scanner", machine["leaf"], machine["counts"], [])
     for copy in facts.copies:
-        yield subject.compare("copy", copy.leaf, copy.counts, copy.lines)
+        account = subject.compare("copy", copy.leaf, copy.counts, copy.lines)
+        later = (one for one in facts.copies if one.leaf > copy.leaf and len(one.counts) >= len(copy.counts))
+        account.is_answered = any(state.is_same_author(one.author, copy.author) for one in later)
+        yield account
 
 
 def list_accounts_of_voters(subject: Subject) -> Iterator[Account]:
