@@ -11,7 +11,7 @@ use crate::state::{ProtocolInForce, State};
 use crate::tally::{ballots_counted_differently, majority_line};
 use itertools::Itertools as _;
 
-/// What may be true of a pile instead of its protocol.
+/// A figure that may be true of a pile instead of its protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Figure<'a> {
     /// The pile has these counts.

@@ -14,7 +14,7 @@ use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// What the units' accounts say about one constituency, in ascending order of unit.
+/// The units' unanswered figures for one constituency, in ascending order of unit.
 #[derive(Default)]
 struct ContestEvidence<'a> {
     questions: Vec<Question<'a>>,
@@ -22,7 +22,7 @@ struct ContestEvidence<'a> {
     units_differing: u32,
 }
 
-/// What the units' accounts say about each constituency.
+/// The units' unanswered figures for each constituency.
 pub(super) struct Evidence<'a>(BTreeMap<u32, ContestEvidence<'a>>);
 
 impl<'a> Evidence<'a> {

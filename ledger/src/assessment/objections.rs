@@ -1,4 +1,4 @@
-//! What is wrong with a protocol in force by itself: its arithmetic, its size, or who signed it with which keys.
+//! Finds faults in a protocol in force by itself: its arithmetic, its size, or who signed it with which keys.
 
 use super::accounts::has_admissions;
 use super::claim::{Figure, Subject};
@@ -13,7 +13,7 @@ use crate::tally::{Reason, majority_line};
 #[derive(Default)]
 pub(super) struct Objections {
     pub(super) reasons: Vec<Reason>,
-    /// What may be true instead of the protocol, each with its constituency and reason.
+    /// The figures that may be true instead of the protocol, each with its constituency and reason.
     pub(super) figures: Vec<(u32, Figure<'static>, Reason)>,
 }
 

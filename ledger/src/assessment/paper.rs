@@ -4,7 +4,7 @@
 
 use super::boards::BoardCount;
 use super::search::{named_positions, supports};
-use super::stake::Reading;
+use super::stake::PileContents;
 use super::{PaperResult, change, total};
 use crate::rules::parallel::find_common_counts;
 use crate::tally::{CertainResult, ElectedCandidate, IntervalShift, Scenarios, Shift};
@@ -26,13 +26,14 @@ pub(super) fn refute(
         let readings: Option<Vec<&[u64]>> = own.iter().map(|one| one.counts).collect();
         let lines = own.iter().map(|one| one.line).minmax().into_option();
         let Some((readings, (least, greatest))) = readings.zip(lines) else {
-            unread.add(&Reading { counts: Some(&[]), unread: part.counted + part.uncounted }.to_shift(&part, None));
+            unread
+                .add(&PileContents { counts: Some(&[]), unread: part.counted + part.uncounted }.to_shift(&part, None));
             continue;
         };
         let common = find_common_counts(readings.iter().copied());
         let most = readings.iter().map(|counts| total(counts)).max().unwrap_or(0);
         if !common.is_empty() {
-            by_boards.add(&Reading { counts: Some(&common), unread: most - total(&common) }.to_shift(&part, None));
+            by_boards.add(&PileContents { counts: Some(&common), unread: most - total(&common) }.to_shift(&part, None));
         }
         let line = IntervalShift { min: change(part.line.min, least), max: change(part.line.max, greatest) };
         by_boards.add(&Shift { line, ..Shift::default() });

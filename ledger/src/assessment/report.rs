@@ -1,4 +1,4 @@
-//! What an assessment says about units and contests. Lists of counts are by ballot position: the candidates, "against
+//! The assessments of units and contests. Lists of counts are by ballot position: the candidates, "against
 //! all", and the invalid ballots.
 
 use crate::ids::KeyId;
@@ -100,7 +100,7 @@ pub struct UnitAssessment {
     pub difference: u64,
     /// The accounts. The one in force comes first, and the others follow by source, oldest first.
     pub accounts: Vec<Account>,
-    /// What is wrong with the protocol in force itself, such as its arithmetic, its size or its signers.
+    /// The faults of the protocol in force itself, such as its arithmetic, its size or its signers.
     pub objections: Vec<Reason>,
     /// The comparisons that this kind of ledger allows, but that could not be made here.
     pub not_compared: Vec<Omission>,
@@ -250,7 +250,7 @@ named! {
 }
 
 named! {
-    /// What ends a difference or a dispute.
+    /// The step that ends a difference or a dispute.
     Step {
         /// The unit files a usable protocol, or the recount that was ordered.
         FileProtocol = "file-protocol",
@@ -345,7 +345,7 @@ pub struct Dispute {
     pub gains: Vec<i64>,
     /// The step for the largest unit, or a recount if the result is refuted.
     pub step: Step,
-    /// What the paper ballots say. Present exactly if the result is refuted.
+    /// The result by the paper ballots. Present exactly if the result is refuted.
     pub paper: Option<PaperResult>,
 }
 

@@ -38,15 +38,15 @@ pub(super) struct Stake {
 
 /// A pile's ballots according to one account.
 #[derive(Clone, Copy)]
-pub(super) struct Reading<'a> {
+pub(super) struct PileContents<'a> {
     /// The counts that replace the protocol's, or `None` to keep those.
     pub(super) counts: Option<&'a [u64]>,
     /// The further ballots, which may be marked in any way.
     pub(super) unread: u64,
 }
 
-impl Reading<'_> {
-    /// Returns the change if this reading is true, and the pile should have `size` ballots.
+impl PileContents<'_> {
+    /// Returns the change if these contents are true, and the pile should have `size` ballots.
     pub(super) fn to_shift(self, part: &Contribution<'_>, size: Option<u64>) -> Shift {
         let read = self.counts.map_or(part.counted, total);
         let size = size.unwrap_or(read);
@@ -93,7 +93,7 @@ impl Stake {
                 None => stake.widen(cancelled, Effect::Cancelled, sizes()),
             };
         } else if let Some(reason) = unusable {
-            if stake.add_variant(Reading { counts: Some(&[]), unread: most }.to_shift(part, None), reason, None) {
+            if stake.add_variant(PileContents { counts: Some(&[]), unread: most }.to_shift(part, None), reason, None) {
                 stake.add_cause(reason, Effect::Missing, most);
                 stake.add_cause(reason, Effect::Excess, part.counted - total(part.shown));
                 if majority_line(state.definition()).is_some() {
@@ -140,7 +140,11 @@ impl Stake {
         let sizes: Vec<(u64, Reason)> = sizes.sorted_by_key(|(size, _)| Reverse(*size)).collect();
         let mut accounted = part.counted.min(part.corroborated);
         for &(size, reason) in &sizes {
-            self.add_variant(Reading { counts: None, unread: part.uncounted }.to_shift(part, Some(size)), reason, None);
+            self.add_variant(
+                PileContents { counts: None, unread: part.uncounted }.to_shift(part, Some(size)),
+                reason,
+                None,
+            );
             self.add_cause(reason, Effect::Missing, size.saturating_sub(stated));
             if size < accounted {
                 *self.causes.entry((reason, Effect::Excess)).or_default() += accounted - size;
@@ -159,7 +163,7 @@ impl Stake {
             let known = sizes.iter().map(|(size, _)| *size).chain(question.is_size_attested.then_some(stated));
             let (least, greatest) = known.minmax().into_option().unwrap_or((ballots, ballots));
             for size in [least, greatest].into_iter().dedup() {
-                let shift = Reading { counts: Some(counts), unread }.to_shift(part, Some(size));
+                let shift = PileContents { counts: Some(counts), unread }.to_shift(part, Some(size));
                 if self.add_variant(shift, question.reason, is_compared.then_some(question.source)) {
                     let effect = if ballots > stated { Effect::Missing } else { Effect::Excess };
                     self.add_cause(question.reason, effect, moved);

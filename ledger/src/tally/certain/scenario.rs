@@ -56,7 +56,7 @@ impl Shift {
     }
 }
 
-/// What one unit adds to one constituency's counts and bound.
+/// One unit's part of one constituency's counts and bound.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Contribution<'a> {
     /// Why the unit still owes a protocol, if it does. The bound then covers all of its ballots.
