@@ -86,3 +86,26 @@ impl Frontend for Collector {
         Ok(Zeroizing::default())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::support::confirm::confirm;
+
+    #[test]
+    fn a_workflow_keeps_its_notices_and_stops_until_this_very_effect_is_confirmed() {
+        for (confirmed, is_asked) in [(None, true), (Some("1 roll is empty"), true), (Some("2 rolls are empty"), false)]
+        {
+            let outcome = Outcome::collect(Language::En, confirmed, |output| {
+                output.print_notice("tamga: a warning");
+                confirm(false, "2 rolls are empty", output)
+            });
+            assert_eq!(outcome.notices, ["a warning"]);
+            assert_eq!(outcome.result.is_err(), is_asked);
+            assert_eq!(
+                outcome.question,
+                is_asked.then(|| Question::Confirm { effect: "2 rolls are empty".to_owned() })
+            );
+        }
+    }
+}

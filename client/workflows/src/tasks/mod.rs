@@ -45,7 +45,7 @@ const WHOLE_ELECTION: ScopeArgs = ScopeArgs { constituency: None, station: None,
 const SOURCE_NODES: NodeArgs = NodeArgs { nodes: Vec::new() };
 const FINDINGS_LISTED: usize = 20;
 
-/// What a page's workflows have in common: the election, the user's passphrase, and where they report.
+/// The context of a page's workflows: the election, the user's passphrase, and where they report.
 pub struct Tasks<'a> {
     /// The ledger's address or pinned name, and the election's id. `None` before the founding.
     ledger: Option<(String, ElectionId)>,

@@ -33,7 +33,7 @@ pub(super) struct Round<'a> {
     pub(super) remarks: Arc<Mutex<Remarks>>,
 }
 
-/// What a step's workflows have said to the user, besides their results.
+/// The notices and the question from a step's workflows.
 #[derive(Default)]
 pub(super) struct Remarks {
     pub(super) notices: Vec<String>,
