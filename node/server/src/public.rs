@@ -34,7 +34,7 @@ pub struct Caller(pub IpAddr);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Secure(pub bool);
 
-/// The certificate that the client presented. It is stored in each request's extensions if the server demands one.
+/// The certificate that the client presented, if the server asked for one. Every request has it as an extension.
 #[derive(Debug, Clone)]
 #[doc(hidden)]
 pub struct ClientCertificate(pub Option<CertificateDer<'static>>);
@@ -123,9 +123,7 @@ impl PublicListener {
             request.extensions_mut().insert(caller);
             request.extensions_mut().insert(secure);
             request.extensions_mut().insert(refusal_mark.clone());
-            if certificate.is_some() {
-                request.extensions_mut().insert(ClientCertificate(certificate.clone()));
-            }
+            request.extensions_mut().insert(ClientCertificate(certificate.clone()));
             if let Some(meter) = &meter {
                 request.extensions_mut().insert(meter.clone());
             }
