@@ -39,7 +39,7 @@ pub(crate) enum SampleCommand {
         #[arg(value_name = "FILE")]
         file: PathBuf,
         #[command(flatten)]
-        layout: TableLayoutArgs,
+        layout: Box<TableLayoutArgs>,
         #[command(flatten)]
         draw: DrawArgs,
     },
@@ -79,7 +79,7 @@ pub(crate) struct AnalyseTableArgs {
     #[arg(value_name = "FILE", required_unless_present = "copies")]
     pub(crate) file: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) layout: TableLayoutArgs,
+    pub(crate) layout: Box<TableLayoutArgs>,
     #[command(flatten)]
     pub(crate) report: AnalysisReportArgs,
     /// The machine protocols, in a table with the same columns.

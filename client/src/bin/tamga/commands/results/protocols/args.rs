@@ -19,9 +19,9 @@ pub(crate) enum ProtocolsCommand {
     Check(ProtocolsCheckArgs),
     /// Compare an observer's own copies of protocols, typed into a table, with the ledger. The largest differences come
     /// first. Exit codes: 0 no differences, 1 differences found, 2 could not compare.
-    Compare(ProtocolsCompareArgs),
+    Compare(Box<ProtocolsCompareArgs>),
     /// Write a draft for each paper protocol that the commission has typed into a table.
-    Enter(ProtocolsEnterArgs),
+    Enter(Box<ProtocolsEnterArgs>),
     /// Write an empty table with the headings that `enter` and `compare` read.
     Template(ProtocolsTemplateArgs),
     /// Before signing drafts of protocols, list the scan that each one records. Exit codes: 0 all found, 1 not all, 2
