@@ -239,7 +239,7 @@ await inspect(office, "beside-figures");
 // If the site is blocked, a mirror on disk reads the same code.
 await run(tamga, "mirror", world.url, "mirror", "--genesis", world.id);
 await phone.goto(pathToFileURL(join(world.folder, "mirror/en/paper/index.html")).href);
-await phone.fill("#printed-text", link);
+await phone.fill("#printed-text", `See ${link}. Thanks`);
 await phone.click("#printed-paste button");
 await phone.waitForSelector("#printed-status[data-state=inForce]");
 assert.ok(readFileSync(join(world.folder, `mirror/en/stations/${HERE}/index.html`), "utf8").includes('src="../../../documents/'));

@@ -11,7 +11,7 @@
    *   form: string, lines: [string, number][], counts: number[], dissenting: string[], signers: string[], bytes: Uint8Array,
    *   record: Uint8Array, signatures: Uint8Array[]}} Protocol
    */
-  const CODE = /TAMGA2:(\d{1,10}):([0-9A-Z]{5}-[0-9A-Z]{5}):(\d{1,2}):(\d{1,2}):(\d{1,4000})$/;
+  const CODE = /TAMGA2:(\d{1,10}):([0-9A-Z]{5}-[0-9A-Z]{5}):(\d{1,2}):(\d{1,2}):(\d{1,4000})/;
   const PROTOCOL_KIND = 12;
   const UNIT_SCOPE = 3;
   /** The bases of protocols that members sign after a count by hand. */
