@@ -5,8 +5,11 @@ use AccountStatus::{Agrees, Answered, Differs, InForce, NotCompared};
 use kit::doubts::file_copy;
 use kit::mobile_box::{self, BOX, box_members, opening_report};
 use kit::version_4::{members, transcribed};
+use tamga_ledger::audit::Auditor;
 use tamga_ledger::kinds::{IdentificationVoid, Phase, Protocol, ProtocolBasis, Setup, UnitSetup};
+use tamga_ledger::state::State;
 use tamga_ledger::tally::{Effect, Remedy, certain_results};
+use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::FlagCode;
 
 #[test]
@@ -230,4 +233,29 @@ fn scanners_remote_total_can_dispute_the_stated_one() {
 fn version_3_is_assessed_too() {
     let world = kit::doubts::version_3_without_voters();
     assert_eq!(disputed(&world), [1, 2].map(|station| (station, 30, Reason::SurplusBallots, Step::Court)));
+}
+
+/// Returns the state as an earlier release saved it, with only the 39 fields before the log of accounts.
+fn without_account_log(state: &State) -> State {
+    let mut bytes = minicbor::to_vec(state).unwrap();
+    assert_eq!(bytes[0], 0x98, "an array whose length is in the next byte");
+    bytes[1] = bytes[1].min(39);
+    minicbor::decode(&bytes).unwrap()
+}
+
+#[test]
+fn older_saved_state_needs_a_replay_only_if_it_forgot_an_account_and_public_entries_restore_it() {
+    let changes: [fn(&mut World); 2] = [|world| file(world, 1, SWAPPED), |world| file_copy(world, 1, &SWAPPED)];
+    for change in changes {
+        let mut world = election(5, TRUE);
+        assert!(!without_account_log(&world.state).lacks_account_log());
+        change(&mut world);
+        assert!(without_account_log(&world.state).lacks_account_log() && !world.state.lacks_account_log());
+
+        let entries = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect_vec();
+        let mut auditor = Auditor::new(Trust::from_entry(&entries[0], &world.state.election_id()).unwrap());
+        auditor.add(&entries, &[]);
+        let replayed = assess(&auditor.finish().1);
+        assert_eq!((replayed.standing(), replayed), (Standing::Disputed, assess(&world.state)));
+    }
 }

@@ -69,6 +69,27 @@ async fn a_node_starts_and_replays_its_ledger_after_the_shares_are_erased() {
     alone.core.shutdown().await;
 }
 
+/// An upgrade can discard the saved state long after the election.
+#[tokio::test(start_paused = true)]
+async fn a_node_rebuilds_its_saved_state_after_the_voters_tags_are_erased() {
+    let (alone, setup) = start_lone_sealed(Stage::Archive).await;
+    let size = alone.core.store().size().get();
+    let leaf = alone.core.lookup(&id_of(&EVENING.identification)).unwrap();
+    alone.core.shutdown().await;
+    drop(alone);
+    let disk = &setup.seams.disk;
+    assert!(erase(Arc::clone(disk), &setup.folder).unwrap() > 0);
+    disk.remove(&setup.folder.join("state/head")).unwrap();
+    // The second start uses the state that the first one rebuilt.
+    for is_rebuilt in [true, false] {
+        let alone = setup.start().await.unwrap();
+        assert_eq!(alone.core.status().replayed_entries >= size, is_rebuilt);
+        assert_eq!(alone.core.lookup(&id_of(&EVENING.identification)), Some(leaf));
+        assert!(matches!(alone.core.store().confidential(leaf).unwrap(), Confidential::Erased { .. }));
+        alone.core.shutdown().await;
+    }
+}
+
 /// Replaces all bodies of a part with empty ones.
 fn withhold_bodies(part: EntriesPart) -> EntriesPart {
     let count = tamga_ledger::tree::decode_bundle(&part.entries).unwrap().len();
