@@ -221,9 +221,12 @@ class Audits(unittest.TestCase):
             self.assertEqual(summary["outcome"], expected["outcome"])
             self.assertEqual(summary["missing"], expected["bound"]["missing"])
             self.assertEqual(summary["excess"], expected["bound"]["excess"])
-        # The vectors predate doubts. In constituency 2, unrecorded voters could close the second winner's lead of 6.
-        self.assertEqual([row["has_doubts"] for row in ledger.constituencies()], [False, True])
-        self.assertEqual([row["standing"] for row in ledger.constituencies()], ["settled", "disputed"])
+        # The vectors predate doubts. In both constituencies, audit boards and replaced piles could close a lead.
+        self.assertEqual([row["has_doubts"] for row in ledger.constituencies()], [True, True])
+        self.assertEqual([row["standing"] for row in ledger.constituencies()], ["disputed", "disputed"])
+        units = {(row["station"], row["unit"]): row for row in ledger.unit_statuses() or []}
+        found = [(units[unit]["status"], units[unit]["sources"]) for unit in [(1, 2), (2, 1), (5, 1)]]
+        self.assertEqual(found, [("agrees", ""), ("differs", "audit"), ("differs", "protocol")])
 
     def test_territories_turnout_and_lines_add_up(self) -> None:
         ledger = self.audit_vectors(load_vectors("version4.json"))
