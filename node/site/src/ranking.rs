@@ -151,7 +151,10 @@ impl RankingTable<'_> {
             @if let Some(race) = self.race {
                 @if race.is_first(position) {
                     @match race.outlook {
-                        Outlook::Elected => { " " small.sure { "✓ " (race::elected_label_for(scene, race, position)) } },
+                        Outlook::Elected => {
+                            @let label = race::elected_label_for(scene, race, position);
+                            " " small.sure { "✓ " (scene.mark(label, race.standing)) }
+                        },
                         Outlook::SecondRound => { " " small.sure { (scene.say("advances to the second round")) } },
                         _ => {},
                     }

@@ -28,7 +28,8 @@ fn a_mistyped_line_puts_a_warning_beside_the_winner() {
     let mut election = evening(presidential_plan(4), [30, 30], [30, 30]);
     count(&mut election.world, 3);
     for address in ["", "results", "candidates/1/1"] {
-        election.assert_page(address, &["✓ elected", WARNING, LINE, "href=\"/en/stations/2\">№ 2</a>"], &[]);
+        election.assert_page(address, &["✓ elected (disputed result)"], &[]);
+        election.assert_page(address, &[WARNING, LINE, "href=\"/en/stations/2\">№ 2</a>"], &[]);
     }
     election.assert_page("chart/1.svg", &[WARNING], &[]);
     election.assert_page("tables/candidates.csv", &["Doubtful outcome"], &[]);
