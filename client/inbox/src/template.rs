@@ -88,7 +88,7 @@ impl ElectionTemplate {
             &mut main,
         )?;
         if let Some(counting) = self.counting.take() {
-            set_title(&mut main, |language| language.say("Observers' unofficial count"));
+            set_title(&mut main, |language| language.say("Election"));
             apply_counting_rule(counting, &mut main);
         } else if seats != [1] {
             set_title(&mut main, |language| language.say("Election of deputies"));

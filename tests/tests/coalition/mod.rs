@@ -267,7 +267,7 @@ async fn play_night(size: usize) {
         founder.call(one.station, "signals", signal.to_string().as_bytes()).await;
     }
     night.save_page("ru-links.html", &founder.links_page);
-    night.save_pages(&founder, &["kit.css", "inbox.css", "ru/calls", "ru/help", "ru/account"]).await;
+    night.save_pages(&founder, &["kit.css", "form.css", "inbox.css", "ru/calls", "ru/help", "ru/account"]).await;
 
     partner.kill().await;
     night.publish_and_recall(&founder, &own[0].inflate()).await;
