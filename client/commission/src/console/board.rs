@@ -251,7 +251,9 @@ impl Survey<'_> {
         }
         let unit = self.assessment.and_then(|assessment| assessment.unit(id));
         if let Some(unit) = unit.filter(|unit| unit.needs_attention) {
-            let is_audit = unit.step == Some(Step::Recount) && unit.differing().any(|one| one.source == Source::Audit);
+            // Before version 5 of the rules, the assessment names a court in place of a recount.
+            let is_audit = matches!(unit.step, Some(Step::Recount | Step::Court))
+                && unit.differing().any(|one| one.source == Source::Audit);
             return Some(if is_audit { StationProblem::AuditDiffers } else { StationProblem::FiguresDiffer });
         }
         let is_open = |flag: FlagKind| {
