@@ -90,9 +90,7 @@ pub(crate) fn from_sources(root: &Path) -> io::Result<Vec<SourceText>> {
         if FORMATTED_MESSAGES.contains(&name.as_str()) {
             extractor.find_formatted_messages(&tokens);
         }
-        if name.starts_with("client/src/bin/") && name.ends_with("args.rs")
-            || name == "node/src/bin/tamga-node/arguments.rs"
-        {
+        if name.starts_with("client/") && name.ends_with("args.rs") || name == "node/src/bin/tamga-node/arguments.rs" {
             extractor.find_help(&tokens);
         }
     }
@@ -250,6 +248,7 @@ fn skip_attributes(mut tokens: &[Token]) -> &[Token] {
 /// Returns whether clap shows the item's doc comment: that of a field, a variant or the program itself.
 fn is_shown_in_help(item: &[Token]) -> bool {
     match item {
+        [Word(public), Word(_), Mark(':'), ..] if public == "pub" => true,
         [Word(public), Mark('('), ..] if public == "pub" => is_shown_in_help(&item[end_of_group(item, '(', ')')..]),
         [Word(_), Mark(':'), ..] => true,
         [Word(keyword), Word(name), ..] if keyword == "struct" => name == "Arguments",
