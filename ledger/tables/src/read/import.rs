@@ -10,7 +10,7 @@ use super::heading::Column;
 use super::records::{Cell, ErrorValues, Record, TableContents};
 use super::screen::{Omissions, UnreadColumn};
 use super::table::Table;
-use super::vocabulary::is_ditto;
+use super::vocabulary::{is_ditto, place_key};
 use std::collections::BTreeSet;
 use std::io::Read;
 
@@ -206,9 +206,12 @@ fn fill_down(contents: &mut TableContents, column: usize, needs_value: RowFilter
     filled
 }
 
-/// Returns whether a column may have merged cells. It has none if two consecutive rows spell out the same value.
+/// Returns whether a column may have merged cells. It has none if two consecutive rows name the same place.
 fn may_be_merged(rows: &[Record], column: usize) -> bool {
-    let repeats = |pair: &[Record]| !pair[0].text(column).is_empty() && pair[0].text(column) == pair[1].text(column);
+    let repeats = |pair: &[Record]| {
+        pair.iter().all(|row| !row.text(column).is_empty())
+            && place_key(pair[0].text(column)) == place_key(pair[1].text(column))
+    };
     !rows.windows(2).any(repeats)
 }
 
