@@ -49,7 +49,7 @@ async fn vote(cluster: &Cluster, voters: std::ops::Range<u32>) {
     for voter in voters {
         for station in 1..=STATIONS {
             let record = cluster.election.identification(station, station, voter, now_ms());
-            let judged = cluster.submit(leader, record).await.judged.expect("a verdict");
+            let judged = cluster.submit_within(leader, record, Some(WAIT)).await.judged.expect("a verdict");
             assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
             last = last.max(judged.leaf);
         }
