@@ -28,11 +28,11 @@ const SUMMARY_STYLE: &str = concat!(
 figure{margin:1rem 0;break-inside:avoid}figure img{max-width:100%;max-height:24cm;border:1px solid #999}\
 #documents li{overflow-wrap:anywhere}\
 .sources{font-size:.9em}.sources ul{list-style:none;padding:0}\
-@media print,(min-width:44rem){.columns{display:grid;grid-template-columns:1fr 1fr;gap:0 1.5em}}\
-@media print{.summary{font-size:8.5pt;line-height:1.2;border:0;padding:0}.summary h1{font-size:14pt;margin:0}\
-.summary h2{font-size:10pt;margin:.7em 0 .2em}.summary .election{font-size:10pt}\
+@media print,(min-width:44rem){.columns{display:grid;grid-template-columns:4fr 3fr;gap:0 1.5em}}\
+@media print{.summary{font-size:8.5pt;line-height:1.15;border:0;padding:0}.summary h1{font-size:14pt;margin:0}\
+.summary h2{font-size:10pt;margin:.5em 0 .2em}.summary .election{font-size:10pt}\
 .summary p,.summary ul,.summary li{margin:.2em 0}.summary .trial{padding:.1em .5em}\
-.counts{font-size:.95em}.onward{display:none}}"
+.counts{font-size:.95em}.onward{display:none}}@page{margin:12mm 16mm}"
 );
 
 /// Renders a verified court bundle as one HTML page in three languages, without scripts, images or external resources.
