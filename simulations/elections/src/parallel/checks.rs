@@ -80,8 +80,14 @@ impl Count<'_> {
         let latest = own().next_back()?;
         let is_different = |copy: &&HeldCopy| copy.figures.counts != latest.counts;
         // Withheld figures can only be compared with those that were public before them.
-        let is_comparable =
-            |copy: &HeldCopy| latest.is_shown || (copy.leaf < latest.leaf && size(&copy.figures.counts) >= CELL_MIN);
+        let is_comparable = |copy: &HeldCopy| {
+            if size(&copy.figures.counts) >= CELL_MIN {
+                latest.is_shown || copy.leaf < latest.leaf
+            } else {
+                // A copy without counts may have no ballots either.
+                latest.is_shown && size(&latest.counts) > 0
+            }
+        };
         if reported.matches_copy && copies().any(|copy| is_different(&copy)) {
             return Some((Symptom::FalseMatch, format!("station {station}'s official figures are said to match")));
         }
@@ -105,7 +111,10 @@ impl Count<'_> {
 
     /// Checks the counts of a record that the ledger has just accepted.
     pub(super) fn check_shown(&mut self, station: u32, counts: &[u64]) {
-        if !counts.is_empty() && (counts.iter().sum::<u64>() < CELL_MIN || self.ledger.time_ms < kit::EMBARGO_MS) {
+        // Zeros reveal no ballot.
+        if !counts.is_empty()
+            && ((1..CELL_MIN).contains(&counts.iter().sum::<u64>()) || self.ledger.time_ms < kit::EMBARGO_MS)
+        {
             self.violate(
                 Symptom::FewBallotsExposed,
                 format!("station {station} shows {counts:?}, too few or too soon"),
@@ -114,7 +123,11 @@ impl Count<'_> {
     }
 
     /// Checks that new official figures, minus true figures that are already public, do not isolate a few ballots.
+    /// Version 6 does not promise this, because the commission has published those figures anyway.
     pub(super) fn check_subtraction(&mut self, station: u32, new: &ImportedFigures) {
+        if self.ledger.state.election().is_some_and(|election| election.rules_version >= 6) {
+            return;
+        }
         let truth = self.setting.true_figures(station).counts;
         let copies = self.copies[&station].values().map(|copy| copy.figures.counts);
         let rows = || self.imported[&station].iter().filter(|one| one.is_shown);
