@@ -100,7 +100,10 @@ assert.equal(await audit("--help"), "2", "typed text must not become an option")
 
 await page.goto(home);
 await page.click("#station");
-await page.goto(await nextAddress());
-await page.waitForSelector("#code");
+// The station opens in a window of its own, while the start page keeps reloading.
+const station = await browser.newPage();
+station.setDefaultTimeout(60000);
+await station.goto(await nextAddress());
+await station.waitForSelector("#code");
 await browser.close();
 process.exit(0);
