@@ -144,7 +144,6 @@ await open({}, async (page) => {
   const answer = await (await page.request.get(`${plan.nodes[0]}/api/v1/stations/1`)).json();
   expect(Number(shown) === answer.checkpoint.size, `the page holds at ${shown}, the API at ${answer.checkpoint.size}`);
   const hand = answer.units[0].hand.counts.map(String);
-  await page.click("#protocols-1");
   const rows = await page.locator("[aria-labelledby=protocols-1] table").first().locator("tbody tr").allInnerTexts();
   // Votes stand below their heading, before the lines of the form.
   const votes = rows.slice(1, 1 + hand.length).map((row) => row.split("\t")[2]);
@@ -514,7 +513,6 @@ await open({ locale: "ky", viewport: PHONE }, async (page) => {
   await page.evaluate(() => { window.untouched = true; });
   expect((await page.innerText("#news")) === "", "nothing is new yet");
   // A reader who has tapped a table, marked a text and scrolled is not disturbed, and is not left behind either.
-  await page.click("#protocols-1");
   await page.locator(".wide").first().focus();
   await page.evaluate(() => {
     getSelection().selectAllChildren(document.querySelector("h1"));
