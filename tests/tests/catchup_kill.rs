@@ -14,8 +14,9 @@ use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal};
 
 const VICTIM: u32 = 4;
-/// The number of entries that the node lacks, which is three parts of at most 2,048.
-const LACKING: usize = 4_400;
+/// The number of entries that the node lacks, which is more than three parts of 2,048. A whole part must remain after
+/// the second, or the node may finish before the test can kill it.
+const LACKING: usize = 6_400;
 /// The number of concurrent loads. Each has five stations.
 const LOADS: usize = 4;
 /// The minimum number of kills during catch-up: before the first part, after the first, and after the second.
@@ -44,7 +45,7 @@ fn entry_bytes(data: &Path) -> u64 {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: slow"]
 async fn node_killed_repeatedly_during_catch_up_converges_with_the_others() {
-    let mut rehearsal = Rehearsal::open_on(Plan::version_3(4), Arc::new(PurgesEarly)).await;
+    let mut rehearsal = Rehearsal::open_on(Plan::with_nodes(4), Arc::new(PurgesEarly)).await;
     rehearsal.agreed(rehearsal.ids()).await;
     rehearsal.node_mut(VICTIM).kill().await;
     let had = entry_bytes(&rehearsal.data(VICTIM));
