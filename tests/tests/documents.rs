@@ -241,6 +241,25 @@ async fn queued_pages_stay_on_the_device_until_a_majority_has_them() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn uploads_and_downloads_wait_for_the_rate_limit_of_the_only_reachable_node() {
+    let mut rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let scan = photograph(b"", 1);
+    let document = Document::from_file(&scan).unwrap();
+    let record = publish_act(&rehearsal, &document).await;
+    // An upload needs two confirmations, and the budget holds only one.
+    rehearsal.node(1).configure(|config| (config.limits.cost_per_second, config.limits.cost_burst) = (25, 50)).unwrap();
+    rehearsal.node_mut(1).kill().await;
+    rehearsal.restart(1).await;
+    rehearsal.agreed(rehearsal.ids()).await;
+
+    let client = rehearsal.client_alone(1);
+    assert_eq!(client.upload_document(record, &document, Secrecy::Public).await.unwrap().stored, 1);
+    for _ in 0..10 {
+        assert!(client.fetch_file(document.digest(), None).await.unwrap() == scan);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/upgrade: needs the node of an earlier commit"]
 async fn upload_waits_for_an_upgraded_majority_and_the_last_node_fetches_the_file() {
     let before = PathBuf::from(std::env::var_os("TAMGA_NODE_BEFORE").expect("TAMGA_NODE_BEFORE names the older node"));

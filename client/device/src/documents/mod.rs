@@ -8,18 +8,18 @@ mod queue;
 pub use queue::{DocumentQueue, QueueLayout, QueueStage};
 
 use super::channel::NodeChannel;
-use super::client::{ClientState, DeviceClient, deadline_error, reply_within, status_text};
+use super::client::{ClientState, DeviceClient, deadline_error, status_text};
 use super::error::DeviceError;
 use super::failover::NO_ANSWER;
 use crate::answer::sanitise_text;
 use crate::proto::{ConfirmFilesReply, ConfirmFilesRequest, DownloadFileRequest, FilesAcknowledgement, UploadFilePart};
 use bytes::Bytes;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tamga_ledger::documents::{AccessToken, Document, FILE_BYTES_MAX, Secrecy, Withheld, digest_file, stored_message};
 use tamga_ledger::ids::{Digest, RecordId, Signature};
 use tamga_ledger::sign::{self, Domain};
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tonic::{Code, Response, Status};
 
 const PART_BYTES: usize = 16 * 1024;
@@ -27,6 +27,9 @@ const PART_BYTES: usize = 16 * 1024;
 const ANSWER_WAIT: Duration = Duration::from_secs(40);
 /// The slowest connection on which an upload is given time to finish.
 const UPLOAD_BYTES_PER_SECOND_MIN: u64 = 4 * 1024;
+/// How long a request may wait for a node's rate limits, the slowest of which is reset every minute.
+const RATE_LIMIT_WAIT: Duration = Duration::from_secs(70);
+const RATE_LIMIT_PAUSE: Duration = Duration::from_secs(1);
 
 type Client = crate::proto::documents_client::DocumentsClient<tonic::transport::Channel>;
 
@@ -60,7 +63,7 @@ impl DeviceClient {
     /// pages never leave this machine. Call this after `record` has been accepted; repeating it is cheap and safe.
     ///
     /// # Errors
-    /// Returns an [`UploadError`] after each node has been tried once.
+    /// Returns an [`UploadError`] after each node has been tried, and any rate limit has had time to pass.
     #[doc(hidden)]
     pub async fn upload_document(
         &self,
@@ -96,14 +99,19 @@ impl DeviceClient {
 
 impl ClientState {
     /// Tries the nodes one after another. Asking several at once would multiply the traffic on a slow connection.
+    /// A node that reports a rate limit is waited for only after the others, so that it cannot hold an upload up.
     async fn upload_files(&self, record: RecordId, files: &[(Digest, &[u8])]) -> Result<(), UploadError> {
         let began = Instant::now();
         let mut failures = BTreeMap::new();
         let mut refusals = Vec::new();
         let first = self.first_reader();
-        for turn in 0..self.nodes.len() {
+        let mut turns: VecDeque<_> = (0..self.nodes.len()).map(|turn| (turn, Duration::ZERO)).collect();
+        while let Some((turn, wait)) = turns.pop_front() {
             let node = &self.nodes[(first + turn) % self.nodes.len()];
-            let Err(status) = self.upload_to(node, record, files).await else { return Ok(()) };
+            let Err(status) = self.upload_to(node, record, files, wait).await else { return Ok(()) };
+            if status.code() == Code::ResourceExhausted && wait.is_zero() {
+                turns.push_back((turn, RATE_LIMIT_WAIT));
+            }
             if matches!(status.code(), Code::InvalidArgument | Code::PermissionDenied) {
                 refusals.push(sanitise_text(status.message()));
             }
@@ -117,17 +125,23 @@ impl ClientState {
         })
     }
 
-    async fn upload_to(&self, node: &NodeChannel, record: RecordId, files: &[(Digest, &[u8])]) -> Result<(), Status> {
+    async fn upload_to(
+        &self,
+        node: &NodeChannel,
+        record: RecordId,
+        files: &[(Digest, &[u8])],
+        wait: Duration,
+    ) -> Result<(), Status> {
         let digests: Vec<Digest> = files.iter().map(|(digest, _)| *digest).collect();
-        let mut client = node.documents.connect();
-        let mut reply = confirm(&mut client, record, &digests).await?;
+        let client = node.documents.connect();
+        let mut reply = retry_while_limited(wait, || confirm(client.clone(), record, &digests)).await?;
         if !reply.missing.is_empty() {
             for (digest, file) in files {
                 if reply.missing.iter().any(|missing| missing[..] == digest.0) {
-                    upload(&mut client, record, *digest, file).await?;
+                    retry_while_limited(wait, || upload(client.clone(), record, *digest, file)).await?;
                 }
             }
-            reply = confirm(&mut client, record, &digests).await?;
+            reply = retry_while_limited(wait, || confirm(client.clone(), record, &digests)).await?;
         }
         let is_stored = || self.is_by_majority(&reply.acknowledgements, &digests);
         if is_stored() || (self.update_trust(node).await && is_stored()) {
@@ -158,12 +172,27 @@ async fn within<T>(limit: Duration, call: impl Future<Output = Result<Response<T
     Ok(timeout(limit, call).await.map_err(|_| Status::deadline_exceeded(NO_ANSWER))??.into_inner())
 }
 
-async fn confirm(client: &mut Client, record: RecordId, files: &[Digest]) -> Result<ConfirmFilesReply, Status> {
+/// Repeats a request for up to `wait`, while the node refuses it because of a rate limit.
+async fn retry_while_limited<T, F: Future<Output = Result<T, Status>>>(
+    wait: Duration,
+    mut request: impl FnMut() -> F,
+) -> Result<T, Status> {
+    let began = Instant::now();
+    loop {
+        match request().await {
+            Err(status) if status.code() == Code::ResourceExhausted && began.elapsed() < wait => {}
+            outcome => return outcome,
+        }
+        sleep(RATE_LIMIT_PAUSE).await;
+    }
+}
+
+async fn confirm(mut client: Client, record: RecordId, files: &[Digest]) -> Result<ConfirmFilesReply, Status> {
     let request = ConfirmFilesRequest { record: to_bytes(&record), files: files.iter().map(to_bytes).collect() };
     within(ANSWER_WAIT, client.confirm(request)).await
 }
 
-async fn upload(client: &mut Client, record: RecordId, digest: Digest, file: &[u8]) -> Result<(), Status> {
+async fn upload(mut client: Client, record: RecordId, digest: Digest, file: &[u8]) -> Result<(), Status> {
     let mut parts: Vec<UploadFilePart> =
         file.chunks(PART_BYTES).map(|data| UploadFilePart { data: to_bytes(&data), ..Default::default() }).collect();
     if let Some(first) = parts.first_mut() {
@@ -176,8 +205,9 @@ async fn upload(client: &mut Client, record: RecordId, digest: Digest, file: &[u
 }
 
 async fn download(node: &NodeChannel, request: DownloadFileRequest, digest: Digest) -> Result<Vec<u8>, String> {
-    let mut client = node.documents.connect();
-    let mut parts = reply_within(ANSWER_WAIT, client.download(request)).await?;
+    let client = node.documents.connect();
+    let start = || async { within(ANSWER_WAIT, client.clone().download(request.clone())).await };
+    let mut parts = retry_while_limited(ANSWER_WAIT, start).await.map_err(|status| status_text(&status))?;
     let mut file = Vec::new();
     while file.len() <= FILE_BYTES_MAX {
         let part = timeout(ANSWER_WAIT, parts.message()).await.map_err(|_| NO_ANSWER.to_owned())?;
