@@ -30,7 +30,7 @@ pub fn keep_filing(inbox: &Inbox) -> Arc<dyn FilingPanel> {
             if let Ok(connection) = Connection::read(&own)
                 && let Some(records_min) = schedule.poll(own.platform().clock.now_ms(), connection.batch_seconds)
             {
-                match file_batch(&own, records_min) {
+                match file_batch(&own, records_min, &|_, _| ()) {
                     Ok(report) => schedule.finish(report.waiting),
                     // If the disk fails, the failure cannot be recorded either.
                     Err(error) => drop(record_failure(&own, &error)),

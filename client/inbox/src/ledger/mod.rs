@@ -43,7 +43,7 @@ mod view;
 pub(crate) use background::has_filing_failed;
 pub use background::keep_filing;
 pub use connect::connect;
-pub use filing::{compare_with_ledger, file_confirmed};
+pub use filing::{compare_with_ledger, file_confirmed, file_with_progress};
 pub use founding::{ParallelSettings, has_founded, parallel_files, remember_definition};
 pub use official::ImportReport;
 pub use partners::{PartnerRequest, admit, join};

@@ -38,25 +38,38 @@ use tamga_words::{Language, say};
 /// # Errors
 /// Fails if the inbox is not connected or the ledger cannot be reached. Nothing is lost, so call it again later.
 pub fn file_confirmed(inbox: &Inbox) -> Result<FilingReport, FilingError> {
-    file_batch(inbox, 1)
+    file_with_progress(inbox, &|_, _| ())
+}
+
+/// Like [`file_confirmed`], and reports how many of the records, and then of the photographs, have been sent.
+///
+/// # Errors
+/// Fails like [`file_confirmed`].
+#[doc(hidden)]
+pub fn file_with_progress(inbox: &Inbox, progress: &dyn Fn(u64, u64)) -> Result<FilingReport, FilingError> {
+    file_batch(inbox, 1, progress)
 }
 
 /// Like [`file_confirmed`], but signs no new records unless at least `records_min` are due.
-pub(super) fn file_batch(inbox: &Inbox, records_min: usize) -> Result<FilingReport, FilingError> {
+pub(super) fn file_batch(
+    inbox: &Inbox,
+    records_min: usize,
+    progress: &dyn Fn(u64, u64),
+) -> Result<FilingReport, FilingError> {
     let mut pass = FilingPass::open(inbox)?;
     let mut plan = pass.plan()?;
-    pass.send(&mut plan)?;
+    pass.send(&mut plan, progress)?;
     if plan.due.len() >= records_min {
         let due = plan.due.iter().filter_map(|unit| plan.wanted.get(unit)?.copy.as_ref());
         inbox.freeze(&due.map(|copy| copy.id).collect::<Vec<_>>())?;
         // A typist may have changed a copy just before it was frozen.
         plan = pass.plan()?;
         pass.sign_due(&plan)?;
-        pass.send(&mut plan)?;
+        pass.send(&mut plan, progress)?;
     }
     pass.take_down_retired(&mut plan)?;
     pass.save_view(&plan)?;
-    let (mut report, upload_failure) = pass.complete(plan)?;
+    let (mut report, upload_failure) = pass.complete(plan, progress)?;
     pass.reveal_sample(&mut report.held)?;
     ledger_file(inbox, REPORT_FILE).write_json(&report)?;
     upload_failure.map_or(Ok(report), |error| Err(error.into()))
@@ -300,13 +313,13 @@ impl FilingPass {
     }
 
     /// Submits the signed records that the ledger lacks, in the order of the stations.
-    fn send(&mut self, plan: &mut FilingPlan) -> Result<(), FilingError> {
+    fn send(&mut self, plan: &mut FilingPlan, progress: &dyn Fn(u64, u64)) -> Result<(), FilingError> {
         let unpublished = plan.wanted.iter().filter_map(|(unit, wanted)| match self.progress(*unit, wanted) {
             Progress::Unpublished(entry) => Some((*unit, entry.record.0.clone())),
             _ => None,
         });
         let (units, records): (Vec<_>, Vec<_>) = unpublished.unzip();
-        let rejections = self.session.publish(&records)?;
+        let rejections = self.session.publish_with_progress(&records, progress)?;
         for (unit, rejection) in units.into_iter().zip(rejections) {
             // After a recovery, the nodes may have lost the photograph together with the record.
             self.journal.set_photo_stored(unit, false);
@@ -319,7 +332,11 @@ impl FilingPass {
 
     /// Uploads the photographs of the published records, and tells the inbox which copies are filed. If the nodes
     /// cannot store a photograph now, the remaining ones wait, and that error is returned beside the report.
-    fn complete(&mut self, plan: FilingPlan) -> Result<(FilingReport, Option<DeviceError>), FilingError> {
+    fn complete(
+        &mut self,
+        plan: FilingPlan,
+        progress: &dyn Fn(u64, u64),
+    ) -> Result<(FilingReport, Option<DeviceError>), FilingError> {
         let mut upload_failure = None;
         let mut report = FilingReport { held: plan.held, ..FilingReport::default() };
         let ledger = self.session.connection.election.to_string();
@@ -343,6 +360,7 @@ impl FilingPass {
                 newly_filed.push((copy.id, record));
             }
             if !entry.is_photo_stored && upload_failure.is_none() {
+                progress(report.filed as u64, plan.wanted.len() as u64);
                 match self.upload_photo(*unit, wanted, entry, &mut report.held) {
                     Ok(is_stored) => newly_stored.extend(is_stored.then_some(*unit)),
                     Err(error) => upload_failure = Some(error),

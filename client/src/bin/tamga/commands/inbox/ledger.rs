@@ -41,7 +41,11 @@ pub(super) fn run(command: &InboxLedgerCommand, disk: &Arc<dyn Disk>, output: &O
         InboxLedgerCommand::Admit(arguments) => admit(arguments, disk, output),
         InboxLedgerCommand::Records(arguments) => decide_records(arguments, disk, output),
         InboxLedgerCommand::File { folder } => {
-            let report = ledger::file_confirmed(&open_inbox(folder, disk)?).map_err(filing_failure)?;
+            let inbox = open_inbox(folder, disk)?;
+            let bar = output.progress("submitting");
+            let report = ledger::file_with_progress(&inbox, &|done, all| advance(&bar, done, all));
+            bar.finish_and_clear();
+            let report = report.map_err(filing_failure)?;
             output.print(NAME, "filed", &report, || report.text(output.language()));
             Ok(())
         }
