@@ -26,7 +26,7 @@ use tamga_test_election::founding::{ElectionSettings, Role, cosigner_name, sign_
 pub use tamga_test_election::founding::organisation_name;
 
 pub use self::alone::{Alone, AloneSetup, alone_deps, alone_tuning, other_cosigners};
-pub use self::paperwork::{Filing, read_file, store_file, upload_document};
+pub use self::paperwork::{RecordWithDocument, read_file, store_file, upload_document};
 use crate::core::{Core, NodeSecrets};
 
 #[doc(hidden)]

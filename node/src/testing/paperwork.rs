@@ -22,7 +22,7 @@ use crate::documents::Origin;
 /// A signed record, with the document that it names.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
-pub struct Filing {
+pub struct RecordWithDocument {
     /// The record, and its shares if it is a cell proof.
     pub submission: Submission,
     /// The document to upload once the record is accepted.
@@ -62,7 +62,7 @@ impl TestElection {
     /// # Panics
     /// Panics before rules version 4, or with fewer than three organisations.
     #[must_use]
-    pub fn paperwork(&self, rounds: u32) -> Vec<Filing> {
+    pub fn paperwork(&self, rounds: u32) -> Vec<RecordWithDocument> {
         let (world, _) = self.holders();
         let members = [member_key(1, 1), member_key(1, 2)];
         let place = Scope::Unit(unit(1));
@@ -92,7 +92,7 @@ impl TestElection {
             proof.confidential = proven.ciphertexts;
 
             let records = [(delegation, None), (act, Some(document)), (protocol, None), (proof, None)];
-            filings.extend(records.map(|(submission, document)| Filing { submission, document }));
+            filings.extend(records.map(|(submission, document)| RecordWithDocument { submission, document }));
         }
         filings
     }

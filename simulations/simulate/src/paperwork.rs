@@ -5,7 +5,7 @@
 use std::path::Path;
 
 use tamga_ledger::store::Confidential;
-use tamga_node::testing::{Filing, TestElection};
+use tamga_node::testing::{RecordWithDocument, TestElection};
 use tamga_platform::disk::Disk as _;
 
 use crate::cluster::Ask;
@@ -20,7 +20,7 @@ const RETRY_MS: u64 = 700;
 /// The clerk's records, and how many of them have been acknowledged with their documents.
 #[derive(Debug)]
 pub(crate) struct Paperwork {
-    filings: Vec<Filing>,
+    filings: Vec<RecordWithDocument>,
     filed: usize,
     next_try_ms: u64,
     rng: SplitMix,
@@ -77,14 +77,16 @@ impl World<'_> {
         let node = &self.nodes[&id];
         let paths = node.disk().files_below(Path::new("/data/documents"));
         let files: Vec<Vec<u8>> = paths.iter().filter_map(|path| node.disk().read(path, 1 << 20).ok()).collect();
-        self.paperwork.filings[..self.paperwork.filed].iter().all(|Filing { submission, document, .. }| {
-            let place = node.core().zip(self.model.judgement(&submission.signed.id()));
-            let has_shares = match place.and_then(|(core, judged)| core.store().confidential(judged.leaf).ok()) {
-                Some(Confidential::Kept { body, .. }) => body == submission.confidential,
-                _ => submission.confidential.is_empty(),
-            };
-            let mut due = document.iter().flat_map(|document| document.files());
-            has_shares && due.all(|(_, file)| files.iter().any(|stored| stored == file))
-        })
+        self.paperwork.filings[..self.paperwork.filed].iter().all(
+            |RecordWithDocument { submission, document, .. }| {
+                let place = node.core().zip(self.model.judgement(&submission.signed.id()));
+                let has_shares = match place.and_then(|(core, judged)| core.store().confidential(judged.leaf).ok()) {
+                    Some(Confidential::Kept { body, .. }) => body == submission.confidential,
+                    _ => submission.confidential.is_empty(),
+                };
+                let mut due = document.iter().flat_map(|document| document.files());
+                has_shares && due.all(|(_, file)| files.iter().any(|stored| stored == file))
+            },
+        )
     }
 }
