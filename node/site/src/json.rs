@@ -140,9 +140,15 @@ pub fn machine_counts(view: &View, supplement: &Supplement, station: u32) -> Val
 /// Returns the field `differences` of `/api/v1/irregularities`: the units whose machine and hand counts differ.
 #[doc(hidden)]
 #[must_use]
-pub fn differences(view: &View, supplement: &Supplement) -> Value {
-    let item = |(unit, ballots)| json!({ "unit": unit, "ballots_counted_differently": ballots });
-    supplement.count_differences(view).into_iter().map(item).collect()
+pub fn differences(supplement: &Supplement) -> Value {
+    let items = supplement.machine_differences().into_iter().map(|one| {
+        let mut item = json!({ "unit": one.unit, "ballots_counted_differently": one.ballots });
+        if let Some(leaf) = one.answered_by {
+            item["answered_by"] = leaf.into();
+        }
+        item
+    });
+    items.collect()
 }
 
 /// Returns the response of `/api/v1/territories`: all territories, or only territory `within` and its districts.

@@ -91,7 +91,7 @@ pub(super) fn irregularities(scene: Scene) -> Response {
 
 /// Renders the units whose machine and hand counts differ, largest difference first.
 fn differences(scene: &Scene) -> Markup {
-    let rows = scene.supplement.count_differences(scene.view());
+    let rows = scene.supplement.machine_differences();
     html! {
         @if !rows.is_empty() {
             table #differences {
@@ -103,15 +103,17 @@ fn differences(scene: &Scene) -> Markup {
                     }
                 }
                 tbody {
-                    @for (unit, votes) in rows.iter().take(DIFFERENCES_MAX) {
+                    @for row in rows.iter().take(DIFFERENCES_MAX) {
+                        @let unit = row.unit;
                         tr {
                             th scope="row" {
                                 a href=(scene.link(&format!("stations/{}", unit.station))) {
                                     (find::station(scene, unit.station))
                                 }
                                 @if unit.is_mobile() { ", " (scene.lang.unit(unit.unit)) }
+                                @if let Some(how) = row.describe_resolution(scene.lang.language()) { " (" (how) ")" }
                             }
-                            td.n { (scene.lang.number(*votes)) }
+                            td.n { (scene.lang.number(row.ballots)) }
                         }
                     }
                 }

@@ -276,7 +276,7 @@ pub(super) async fn irregularities(State(site): SiteState, uri: Uri, headers: He
     let published = site.latest_published()?;
     let (mut answer, covered) = build_list(&site, &published, range, Lists::irregular);
     answer["attention"] = tamga_site::json::attention(&site.pages.supplement(&published));
-    answer["differences"] = tamga_site::json::differences(&published.view, &site.pages.supplement(&published));
+    answer["differences"] = tamga_site::json::differences(&site.pages.supplement(&published));
     if let Some(balances) = tamga_site::json::balances(&site.pages.supplement(&published)) {
         answer["balances"] = balances;
     }

@@ -226,7 +226,7 @@ pub fn anomalies<E: AsRef<[u8]>>(
     let mut groups: BTreeMap<AnomalyKind, AnomalyGroup> = BTreeMap::new();
     let mut previous_ms: u64 = 0;
     let assessment = assess_under(state, &legal);
-    let mut finder = UnflaggedFinder::new(state);
+    let mut finder = UnflaggedFinder::new(state, &assessment);
     for (leaf, bytes) in entries {
         let Ok(entry) = Entry::from_bytes(bytes.as_ref()) else { continue };
         let back_ms = std::mem::replace(&mut previous_ms, entry.time_ms).saturating_sub(entry.time_ms);
@@ -234,13 +234,15 @@ pub fn anomalies<E: AsRef<[u8]>>(
         let record = record_of(&entry);
         let own_scope = record.as_ref().map(|record| record.scope);
         let found = entry_anomalies((state, &legal), &entry, record.as_ref()).into_iter().chain(step_back);
-        let found = found.map(|(anomaly, code, detail)| (anomaly, code, detail, own_scope));
+        let found = found.map(|(anomaly, code, detail)| (anomaly, code, detail, own_scope, None));
         let unflagged = record.as_ref().map(|record| finder.check(leaf, &entry, record)).unwrap_or_default();
-        let unflagged = unflagged.into_iter().map(|one| (one.anomaly, one.code, one.detail, Some(one.scope)));
-        for (anomaly, code, detail, scope) in found.chain(unflagged) {
+        let unflagged =
+            unflagged.into_iter().map(|one| (one.anomaly, one.code, one.detail, Some(one.scope), one.answered_by));
+        for (anomaly, code, detail, scope, answered_by) in found.chain(unflagged) {
             let collisions = explaining_leaves(state, scope, code);
-            let (anomaly, explained_by) = match find_resolution(&assessment, scope, code) {
-                Some(flag) if collisions.is_empty() => (AnomalyKind::Resolved, vec![flag.first_leaf, flag.last_leaf]),
+            let resolution = find_resolution(&assessment, scope, code).map(|flag| [flag.first_leaf, flag.last_leaf]);
+            let (anomaly, explained_by) = match answered_by.map(|leaf| [leaf; 2]).or(resolution) {
+                Some(leaves) if collisions.is_empty() => (AnomalyKind::Resolved, leaves.to_vec()),
                 _ => (anomaly, collisions),
             };
             let group =

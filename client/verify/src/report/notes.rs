@@ -5,12 +5,13 @@
 use super::corrections::{OtherSigners, find_other_signers};
 use crate::verify::VerifiedSource;
 use serde::Serialize;
+use tamga_labels::assessment::open_notes;
 use tamga_labels::causes::reason;
 use tamga_labels::{places, publication};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::irregularities::{
     BallotBalances, KeyIrregularity, KeyNote, UnitNote, ballot_balances, has_changed_since_results_seal, key_notes,
-    notes_of, unit_notes,
+    notes_of,
 };
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
@@ -53,9 +54,10 @@ impl LedgerNotes {
     /// Collects the notes. `state` must come from a successful audit of `ledger`, whose hand protocols are read again.
     #[must_use]
     pub fn new(state: &State, ledger: &VerifiedSource<'_>) -> Self {
+        let list_notes = |unit| open_notes(state, unit).into_iter().map(move |note| NotedUnit { unit, note });
         Self {
             changed_since_results_seal: has_changed_since_results_seal(state),
-            units: unit_notes(state).into_iter().map(|(unit, note)| NotedUnit { unit, note }).collect(),
+            units: state.units().keys().copied().flat_map(list_notes).collect(),
             keys: key_notes(state),
             stated_outcomes: state.stated_outcomes(),
             corrections: find_other_signers(state, ledger),

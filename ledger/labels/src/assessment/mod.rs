@@ -4,22 +4,28 @@
 //! |---|---|
 //! | `terms` | the names of standings, sources and steps |
 //! | `sentences` | what the evidence says about a contest or a unit |
+//! | `lists` | the machine differences, and the notes that are still open |
 //! | `signing` | the part of the evidence that a record's signers must read |
 //! | `table` | a station's accounts side by side |
 
+mod lists;
 mod sentences;
 mod signing;
 #[cfg(feature = "html")]
 pub mod table;
 pub mod terms;
 
+pub use lists::{MachineDifference, open_notes};
 pub use sentences::EvidenceFormatter;
 pub use signing::{SIGNER_UNITS_MAX, relies_on_counts, signer_warnings};
+
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tamga_ledger::assessment::{
     Assessment, ContestAssessment, Dispute, Lead, Standing, SummedDifference, UnitAssessment,
 };
+use tamga_ledger::record::UnitId;
 
 /// The assessment of one contest. It omits the result, which outputs carry in their released fields.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,6 +63,9 @@ pub struct EvidenceSummary {
     pub contests: Vec<ContestEvidence>,
     /// The units that need a second look, largest difference first.
     pub attention: Vec<UnitAssessment>,
+    /// Every difference between a scanner and a hand count, even a slight or answered one.
+    #[serde(skip)]
+    pub machine_differences: BTreeMap<UnitId, MachineDifference>,
 }
 
 impl EvidenceSummary {
@@ -77,7 +86,9 @@ impl EvidenceSummary {
                 dispute: contest.dispute.clone(),
             }
         };
-        Self { contests: assessment.contests.iter().map(summarise).collect(), attention }
+        let differences = assessment.units.iter().filter_map(MachineDifference::from_unit);
+        let machine_differences = differences.map(|one| (one.unit, one)).collect();
+        Self { contests: assessment.contests.iter().map(summarise).collect(), attention, machine_differences }
     }
 
     /// Looks up a constituency.

@@ -125,3 +125,14 @@ fn scanner_counts_that_lack_a_ballot_are_described_as_waiting_and_then_as_withhe
     election.assert_page("stations/2", &["are withheld to keep a few ballots secret"], &["waiting for the hand"]);
     election.assert_page("stations/1", &[], &["are withheld", "waiting for the hand"]);
 }
+
+#[test]
+fn a_confirmation_ends_the_note_about_an_earlier_copy() {
+    let note = "A copy differs from a protocol that was filed later";
+    let mut election = evening(presidential_plan(6), [30, 30], [30, 30]);
+    file_copy(&mut election.world, 1, &[10, 14, 6, 0, 0]);
+    count(&mut election.world, 30);
+    election.assert_page("irregularities", &[note], &[]);
+    confirm(&mut election.world, 1);
+    election.assert_page("irregularities", &[], &[note]);
+}

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use tamga_labels::assessment::{ContestEvidence, EvidenceSummary};
+use tamga_labels::assessment::{ContestEvidence, EvidenceSummary, MachineDifference};
 use tamga_ledger::assessment::{Standing, UnitAssessment, assess_under, displayed_results};
 use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::record::UnitId;
@@ -89,6 +89,11 @@ impl Supplement {
     #[must_use]
     pub fn assessed_unit(&self, unit: UnitId) -> Option<&Arc<UnitAssessment>> {
         self.assessed.get(self.assessed.binary_search_by_key(&unit, |one| one.unit).ok()?)
+    }
+
+    /// Returns the differences between scanners and hand counts, largest first.
+    pub(crate) fn machine_differences(&self) -> Vec<MachineDifference> {
+        MachineDifference::list(self.assessed.iter().map(|unit| &**unit))
     }
 
     /// Returns the units that need a second look, largest difference first.

@@ -1,6 +1,5 @@
 //! The scanners' published counts, whichever record carried them, and their differences from the hand counts.
 
-use std::cmp::Reverse;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -9,7 +8,7 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::ballots_counted_differently;
 
-use super::{Supplement, UnitView, View};
+use super::{Supplement, UnitView};
 
 /// The counts that units have revealed by opening their scanner's commitments.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,13 +49,5 @@ impl Supplement {
         let machine = self.machine_counts(unit)?;
         let hand = unit.hand.as_ref().filter(|hand| hand.counts.len() == machine.len())?;
         Some(ballots_counted_differently(machine, &hand.counts))
-    }
-
-    /// Returns the units whose two counts differ, each with the number of ballots concerned, largest first.
-    pub(crate) fn count_differences(&self, view: &View) -> Vec<(UnitId, u64)> {
-        let compared = view.units.iter().filter_map(|unit| Some((unit.unit, self.ballots_counted_differently(unit)?)));
-        let mut rows: Vec<_> = compared.filter(|(_, ballots)| *ballots > 0).collect();
-        rows.sort_by_key(|(_, ballots)| Reverse(*ballots));
-        rows
     }
 }

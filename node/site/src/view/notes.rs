@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use tamga_ledger::irregularities::{KeyIrregularity, UnitNote, key_notes, notes_of};
+use tamga_labels::assessment::open_notes;
+use tamga_ledger::irregularities::{KeyIrregularity, UnitNote, key_notes};
 use tamga_ledger::kinds::{Basis, Kind};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
@@ -98,7 +99,7 @@ impl Notes {
 }
 
 fn describe_unit(state: &State, unit: UnitId) -> impl Iterator<Item = StationNote> {
-    let notes = notes_of(state, unit).into_iter().map(|note| match note {
+    let notes = open_notes(state, unit).into_iter().map(|note| match note {
         UnitNote::CountsHidden { ballots } => Note::CountsHidden { ballots },
         UnitNote::LineImplausible { line, voters, ballots } => Note::LineImplausible { line, voters, ballots },
         UnitNote::AboveCeiling { voters, ceiling } => Note::AboveCeiling { voters, ceiling },

@@ -7,7 +7,7 @@ use crate::report::sheet::local_time;
 use crate::report::{FigureChange, ProtocolFigure, changes, correction_reason_word};
 use std::cmp::Reverse;
 use tamga_labels::assessment::table::{AccountTable, FigureColumn};
-use tamga_labels::assessment::{EvidenceFormatter, terms};
+use tamga_labels::assessment::{EvidenceFormatter, MachineDifference, terms};
 use tamga_labels::places::{unit_code, unit_title};
 use tamga_labels::publication;
 use tamga_labels::zone::Zone;
@@ -79,6 +79,10 @@ pub(super) fn comparison(facts: &Facts<'_>, language: Language) -> Section {
             continue;
         }
         let (weight, mut text) = compare(facts, counts, language);
+        let difference = facts.ledger.and_then(|ledger| MachineDifference::from_unit(ledger.unit(unit)?));
+        if let Some(leaf) = difference.and_then(|difference| difference.answered_by) {
+            text += &from_ledger(&format!(" ({})", terms::cite_resolution(leaf, leaf, language)));
+        }
         if !facts.definition.has_roll() && counts.hand.is_some_and(|hand| hand.counts().is_empty()) {
             text += &format!(" {}", publication::explain_withheld(language));
         }

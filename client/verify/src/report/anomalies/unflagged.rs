@@ -2,14 +2,15 @@
 
 use super::AnomalyKind;
 use crate::report::corrections::{are_disjoint, signing_members};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use tamga_labels::assessment::MachineDifference;
+use tamga_ledger::assessment::{Assessment, Source, UnitAssessment};
 use tamga_ledger::entry::Entry;
-use tamga_ledger::ids::{KeyId, RecordId};
+use tamga_ledger::ids::KeyId;
 use tamga_ledger::irregularities::{KeyIrregularity, UnitNote, key_notes, unit_notes};
-use tamga_ledger::kinds::{Basis, Body as _, Countersign, CountersignFinding, Kind, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Basis, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::State;
-use tamga_ledger::tally::differences;
 use tamga_ledger::verdict::{FlagCode, Verdict};
 
 /// An irregularity that no verdict flags. A record about the whole election can register a station's keys, so `scope`
@@ -20,6 +21,8 @@ pub(super) struct UnflaggedAnomaly {
     pub(super) code: &'static str,
     pub(super) detail: u64,
     pub(super) scope: Scope,
+    /// The entry that has answered it, according to the assessment.
+    pub(super) answered_by: Option<u64>,
 }
 
 /// Finds the irregularities that no verdict flags. It must see the entries in ledger order.
@@ -31,12 +34,11 @@ pub(super) struct UnflaggedFinder<'a> {
     ceilings: BTreeMap<UnitId, (u64, u64)>,
     /// The members who signed each unit's latest hand protocol.
     signers: BTreeMap<UnitId, Option<Vec<KeyId>>>,
-    machine_protocols: BTreeSet<RecordId>,
 }
 
 impl<'a> UnflaggedFinder<'a> {
     /// Creates a finder. `state` is the state after the last entry.
-    pub(super) fn new(state: &'a State) -> Self {
+    pub(super) fn new(state: &'a State, assessment: &Assessment) -> Self {
         let mut known: BTreeMap<u64, Vec<UnflaggedAnomaly>> = BTreeMap::new();
         let mut ceilings = BTreeMap::new();
         for (unit, note) in unit_notes(state) {
@@ -47,26 +49,21 @@ impl<'a> UnflaggedFinder<'a> {
                     ceilings.insert(unit, (ceiling, voters));
                     continue;
                 }
-                // The copies are compared from their entries, which works under every rules version.
+                // The assessment compares the copies, under every rules version.
                 UnitNote::EarlierCopyDiffers { .. } => continue,
                 // The verdict flags these.
                 UnitNote::SurplusBallots { .. } => continue,
             };
             if let Some(protocol) = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand)) {
-                let found = UnflaggedAnomaly { anomaly, code, detail, scope: Scope::Unit(unit) };
+                let found = UnflaggedAnomaly { anomaly, code, detail, scope: Scope::Unit(unit), answered_by: None };
                 known.entry(protocol.leaf).or_default().push(found);
             }
         }
-        for difference in differences(state).0 {
-            let Some(protocol) = state.unit(difference.unit).and_then(|unit| unit.protocol(Basis::Hand)) else {
-                continue;
-            };
-            known.entry(protocol.leaf).or_default().push(UnflaggedAnomaly {
-                anomaly: AnomalyKind::CountsDiffer,
-                code: "machine-differs",
-                detail: difference.ballots(),
-                scope: Scope::Unit(difference.unit),
-            });
+        // In a parallel count, a later copy is a correction or is flagged itself.
+        for unit in assessment.units.iter().filter(|_| !state.definition().is_parallel()) {
+            for (leaf, found) in list_differing_accounts(unit) {
+                known.entry(leaf).or_default().push(found);
+            }
         }
         for note in key_notes(state) {
             let (anomaly, code) = match note.irregularity {
@@ -78,10 +75,10 @@ impl<'a> UnflaggedFinder<'a> {
             let of_entry = known.entry(note.leaf).or_default();
             match of_entry.last_mut().filter(|last| last.scope == scope && last.code == code) {
                 Some(last) => last.detail += 1,
-                None => of_entry.push(UnflaggedAnomaly { anomaly, code, detail: 1, scope }),
+                None => of_entry.push(UnflaggedAnomaly { anomaly, code, detail: 1, scope, answered_by: None }),
             }
         }
-        Self { state, known, ceilings, signers: BTreeMap::new(), machine_protocols: BTreeSet::new() }
+        Self { state, known, ceilings, signers: BTreeMap::new() }
     }
 
     /// Returns the irregularities of the next entry, whose record is `record`.
@@ -94,12 +91,8 @@ impl<'a> UnflaggedFinder<'a> {
                 self.count_voter(unit).map(|voters| (AnomalyKind::AboveCeiling, "above-ceiling", voters))
             }
             Some(Kind::Protocol) => {
-                self.has_other_signers(unit, entry, record).then_some((AnomalyKind::OtherSigners, "other-signers", 0))
+                self.has_other_signers(unit, record).then_some((AnomalyKind::OtherSigners, "other-signers", 0))
             }
-            // In a parallel count, a later copy is a correction or is flagged itself.
-            Some(Kind::Countersign) if !self.state.definition().is_parallel() => self
-                .find_contradicted_protocol(leaf, unit, record)
-                .map(|protocol| (AnomalyKind::EarlierCopyDiffers, "earlier-copy-differs", protocol)),
             _ => None,
         };
         found.extend(one.map(|(anomaly, code, detail)| UnflaggedAnomaly {
@@ -107,6 +100,7 @@ impl<'a> UnflaggedFinder<'a> {
             code,
             detail,
             scope: record.scope,
+            answered_by: None,
         }));
         found
     }
@@ -122,9 +116,8 @@ impl<'a> UnflaggedFinder<'a> {
     }
 
     /// Remembers a protocol, and returns whether it has no signer in common with the hand protocol that it replaces.
-    fn has_other_signers(&mut self, unit: UnitId, entry: &Entry, record: &Record) -> bool {
+    fn has_other_signers(&mut self, unit: UnitId, record: &Record) -> bool {
         if Protocol::from_record(record).is_ok_and(|body| body.basis == ProtocolBasis::Machine as u8) {
-            self.machine_protocols.insert(entry.record_id());
             return false;
         }
         let members = signing_members(record);
@@ -132,22 +125,19 @@ impl<'a> UnflaggedFinder<'a> {
         self.state.definition().has_roll()
             && earlier.zip(members).is_some_and(|(earlier, later)| are_disjoint(&earlier, &later))
     }
+}
 
-    /// Returns the leaf of the hand protocol in force, if it was filed after this copy and has other counts.
-    fn find_contradicted_protocol(&self, leaf: u64, unit: UnitId, record: &Record) -> Option<u64> {
-        let protocol = self.state.unit(unit)?.protocol(Basis::Hand).filter(|protocol| protocol.leaf > leaf)?;
-        let copy = Countersign::from_bytes(&record.body).ok()?;
-        let is_of_machine = copy.target.0.is_some_and(|target| self.machine_protocols.contains(&target));
-        if copy.finding != CountersignFinding::Copy as u8 || copy.counts.is_empty() || is_of_machine {
-            return None;
-        }
-        let differs = if protocol.counts.is_empty() {
-            // Of hidden counts, only the sum can be compared.
-            let home = self.state.definition().shown_constituency(unit.station);
-            self.state.hand_ballots(unit, home) != Some(copy.counts.iter().copied().fold(0, u64::saturating_add))
-        } else {
-            copy.counts != protocol.counts
-        };
-        differs.then_some(protocol.leaf)
-    }
+/// Lists the scanner and the earlier copies whose counts differ from a unit's protocol, each with the leaf to cite.
+fn list_differing_accounts(unit: &UnitAssessment) -> Vec<(u64, UnflaggedAnomaly)> {
+    let Some(protocol) = unit.in_force().and_then(|account| account.leaf) else { return Vec::new() };
+    let scope = Scope::Unit(unit.unit);
+    let describe = |anomaly, code, detail, answered_by| UnflaggedAnomaly { anomaly, code, detail, scope, answered_by };
+    let machine = MachineDifference::from_unit(unit)
+        .map(|one| (protocol, describe(AnomalyKind::CountsDiffer, "machine-differs", one.ballots, one.answered_by)));
+    let copies = unit.accounts.iter().filter(|one| one.source == Source::Copy && one.difference > 0);
+    let copies = copies.filter_map(|copy| {
+        let leaf = copy.leaf.filter(|leaf| *leaf < protocol)?;
+        Some((leaf, describe(AnomalyKind::EarlierCopyDiffers, "earlier-copy-differs", protocol, copy.answered_by)))
+    });
+    machine.into_iter().chain(copies).collect()
 }

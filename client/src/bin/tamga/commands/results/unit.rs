@@ -18,10 +18,10 @@ use tamga_client::report::{
     ProtocolFigure, UnitReport, Version, correction_reason_word, is_single_office, unit_report,
 };
 use tamga_client::verify::VerifiedSource;
-use tamga_labels::assessment::EvidenceFormatter;
+use tamga_labels::assessment::{EvidenceFormatter, open_notes};
 use tamga_ledger::assessment::{UnitAssessment, assess};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::irregularities::{UnitNote, notes_of};
+use tamga_ledger::irregularities::UnitNote;
 use tamga_ledger::kinds::CountersignFinding;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{Collision, State};
@@ -75,7 +75,7 @@ pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -
         report,
         assessment: assess(&state).unit(unit).cloned(),
         details,
-        notes: notes_of(&state, unit),
+        notes: open_notes(&state, unit),
         held_scanner: ScannerHold::find(&state, unit),
         machine_counts: state.unit(unit).and_then(|unit| Some(unit.machine_counts()?.to_vec())),
         is_single_office: is_single_office(state.definition()),

@@ -276,7 +276,7 @@ fn format_results(
         let _ = writeln!(text, "{}\n  {}\n", language.say("Need attention"), lines.join("\n  "));
     }
     if definition.has_roll() || tally.machine_protocols.n > 0 {
-        text += &format_differences(results, definition, arguments.differences, language);
+        text += &format_differences(content, definition, arguments.differences, language);
     }
     for balances in certain.balances.iter().filter(|_| arguments.constituency.is_none()) {
         text += &publication::balance_lines(definition, balances, arguments.differences, language).join("\n");
@@ -395,7 +395,8 @@ fn format_units(content: &ResultsOutput, definition: &Definition, language: Lang
     text
 }
 
-fn format_differences(results: &ResultsView, definition: &Definition, most: usize, language: Language) -> String {
+fn format_differences(content: &ResultsOutput, definition: &Definition, most: usize, language: Language) -> String {
+    let ResultsOutput { results, assessment, .. } = content;
     let differ = results.differences.len();
     let Coverage { n, of: all } = results.compared;
     let mut text = if is_single_office(definition) {
@@ -416,7 +417,9 @@ fn format_differences(results: &ResultsView, definition: &Definition, most: usiz
             false => "",
         };
         let label = language.say("Ballots counted differently");
-        let _ = writeln!(text, "  {:<8} {label}: {}{swap}", unit_code(definition, one.unit), one.ballots());
+        let how = assessment.machine_differences.get(&one.unit).and_then(|found| found.describe_resolution(language));
+        let how = how.map(|how| format!(" ({how})")).unwrap_or_default();
+        let _ = writeln!(text, "  {:<8} {label}: {}{swap}{how}", unit_code(definition, one.unit), one.ballots());
     }
     text
 }
