@@ -9,11 +9,12 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use tamga_author::table::OfficialTable;
-use tamga_ledger::parallel::{OfficialCounts, OfficialVersion, SOURCE_BYTES_MAX, official_differences};
+use tamga_ledger::parallel::{OfficialCounts, OfficialVersion, SOURCE_BYTES_MAX};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::verdict::Verdict;
 use tamga_verify::stored::{StoredError, StoredFile};
+use tamga_verify::verify::CertainView;
 use tamga_words::say;
 
 /// The text that separates the source of a version from the digest of its table.
@@ -187,7 +188,8 @@ impl LedgerSession {
                 report.recorded += 1;
             }
         }
-        report.differing = official_differences(&self.state).iter().map(|comparison| comparison.station).collect();
+        let count = CertainView::new(&self.state).parallel.unwrap_or_default();
+        report.differing = count.differences(0).map(|one| one.station).collect();
         Ok(report)
     }
 }

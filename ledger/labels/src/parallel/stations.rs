@@ -1,8 +1,12 @@
 //! One station of a parallel count: its copies, its official figures, and how they differ.
+//!
+//! The assessment compares the official figures with the counts in force. This report adds what that leaves out: copies
+//! that are not counted, and changes between versions. A bundle without its ledger only has [`Difference::find_all`].
 
 use serde::{Deserialize, Serialize};
+use tamga_ledger::assessment::{Source, assess_unit};
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Basis, LineValue};
+use tamga_ledger::kinds::LineValue;
 use tamga_ledger::parallel::{CopyStatus, compare_station};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
@@ -58,6 +62,9 @@ pub struct OfficialReport {
     pub until_ms: u64,
     /// The votes by ballot position. Empty if they are withheld to keep the ballot secret.
     pub counts: Vec<u64>,
+    /// Whether the counts are known to be withheld for having too few ballots, so that they differ from any shown copy.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_few_ballots: bool,
 }
 
 /// Official figures, and the figures that they differ from.
@@ -84,8 +91,8 @@ impl StationReport {
     pub fn new(state: &State, station: u32) -> Self {
         let comparison = compare_station(state, station);
         let status = state.copy_status(station);
-        let in_force = state.unit(UnitId { station, unit: 1 }).and_then(|unit| unit.protocol(Basis::Hand));
-        let in_force = in_force.filter(|_| status == CopyStatus::Counted);
+        let assessed = assess_unit(state, &state.legal(), UnitId { station, unit: 1 });
+        let in_force = assessed.in_force().filter(|_| status == CopyStatus::Counted);
         let counted = in_force.and_then(|protocol| comparison.copies.iter().find(|one| one.counts == protocol.counts));
         let copies = comparison.copies.iter().map(|copy| CopyFigures {
             leaf: copy.leaf,
@@ -97,17 +104,27 @@ impl StationReport {
         });
         let mut official = Vec::new();
         for (version, row) in &comparison.official {
-            OfficialReport::append(&mut official, row.leaf, &version.organisation, version.as_of_ms, &row.counts);
+            OfficialReport::new(
+                row.leaf,
+                &version.organisation,
+                version.as_of_ms,
+                &row.counts,
+                state.takes_official_counts(),
+            )
+            .append_to(&mut official);
         }
+        let copies: Vec<_> = copies.collect();
+        let differs_from_copy = assessed.differing().any(|account| account.source == Source::Official)
+            || Difference::find_all(&copies, &official).iter().any(|one| matches!(one.baseline, Baseline::Copy(_)));
         Self {
             station,
             status,
-            copies: copies.collect(),
+            copies,
             official,
-            differs_from_copy: comparison.differs_from_copy,
+            differs_from_copy,
             matches_copy: comparison.matches_copy,
             has_changed: comparison.has_changed,
-            largest_difference: comparison.votes,
+            largest_difference: comparison.votes.max(differs_from_copy.into()),
         }
     }
 
@@ -125,6 +142,27 @@ impl StationReport {
 }
 
 impl OfficialReport {
+    /// Describes one version. `withholds_only_few` says that the ledger withholds no figures but those of few ballots.
+    #[must_use]
+    pub fn new(leaf: u64, organisation: &str, as_of_ms: u64, counts: &[u64], withholds_only_few: bool) -> Self {
+        Self {
+            leaf,
+            organisation: organisation.to_owned(),
+            as_of_ms,
+            until_ms: as_of_ms,
+            counts: counts.to_vec(),
+            has_few_ballots: withholds_only_few && counts.is_empty(),
+        }
+    }
+
+    fn differs_from_copy(&self, copy: &CopyFigures) -> bool {
+        if copy.counts.is_empty() {
+            // A copy withholds its votes only below the minimum, and shown figures are zero or never below it.
+            return self.counts.iter().any(|votes| *votes > 0);
+        }
+        self.has_few_ballots || self.differs_from(copy.leaf, &copy.counts)
+    }
+
     /// Returns whether these figures are known to differ from the `counts` recorded at `leaf`. An importer never
     /// withholds figures that equal public ones, so withheld figures differ from those that were public before them.
     fn differs_from(&self, leaf: u64, counts: &[u64]) -> bool {
@@ -132,21 +170,15 @@ impl OfficialReport {
     }
 
     /// Adds a version to a station's official figures. Versions must be added in order of date.
-    pub fn append(all: &mut Vec<Self>, leaf: u64, organisation: &str, as_of_ms: u64, counts: &[u64]) {
-        match all.iter_mut().rfind(|one| one.organisation == organisation) {
-            Some(previous) if previous.counts == counts => {
-                previous.until_ms = as_of_ms;
-                if counts.is_empty() {
-                    previous.leaf = previous.leaf.max(leaf);
+    pub fn append_to(self, all: &mut Vec<Self>) {
+        match all.iter_mut().rfind(|one| one.organisation == self.organisation) {
+            Some(previous) if previous.counts == self.counts => {
+                previous.until_ms = self.as_of_ms;
+                if self.counts.is_empty() {
+                    previous.leaf = previous.leaf.max(self.leaf);
                 }
             }
-            _ => all.push(Self {
-                leaf,
-                organisation: organisation.to_owned(),
-                as_of_ms,
-                until_ms: as_of_ms,
-                counts: counts.to_vec(),
-            }),
+            _ => all.push(self),
         }
     }
 }
@@ -162,10 +194,7 @@ impl<'a> Difference<'a> {
                 let has_changed = next.differs_from(one.leaf, &one.counts) || one.differs_from(next.leaf, &next.counts);
                 changes.extend(has_changed.then_some(Self { baseline: Baseline::Earlier(one), official: next }));
             } else {
-                // A copy withholds its votes only below the minimum, and shown figures are never below it.
-                let has_fewer_ballots = |copy: &CopyFigures| copy.counts.is_empty() && !one.counts.is_empty();
-                let differing =
-                    copies.iter().filter(|copy| one.differs_from(copy.leaf, &copy.counts) || has_fewer_ballots(copy));
+                let differing = copies.iter().filter(|copy| one.differs_from_copy(copy));
                 from_copies.extend(differing.map(|copy| Self { baseline: Baseline::Copy(copy), official: one }));
             }
         }

@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tamga_labels::assessment::table::{AccountTable, FigureColumn};
 use tamga_labels::parallel::{OfficialReport, StationReport, words as sentences};
+use tamga_ledger::assessment::Agreement;
 use tamga_ledger::kinds::Station;
 use tamga_ledger::record::UnitId;
 
@@ -26,12 +27,19 @@ pub(crate) fn table(scene: &Scene, stations: &[&Station]) -> Markup {
                     tr {
                         th scope="row" { (link(scene, report.station)) }
                         td data-of=(copy) { (sentences::status(report.status, language)) }
-                        td.flag[report.has_difference()] data-of=(official) { (sentences::comparison(report, language)) }
+                        td.flag[is_flagged(scene, report)] data-of=(official) { (sentences::comparison(report, language)) }
                     }
                 }
             }
         }
     }
+}
+
+/// Returns whether to highlight a station. A difference that the assessment finds slight is only stated.
+fn is_flagged(scene: &Scene, report: &StationReport) -> bool {
+    let units = scene.supplement.assessed_station(report.station);
+    let is_slight = units.iter().any(|unit| unit.status == Agreement::Differs && !unit.needs_attention);
+    report.has_changed || (report.differs_from_copy && !is_slight)
 }
 
 fn link(scene: &Scene, station: u32) -> Markup {
@@ -49,7 +57,7 @@ pub(crate) fn page(scene: Scene) -> Response {
     let main = html! {
         @if let Some(territory) = scene.definition.territory_of(number) { p.crumbs { (territories::link(&scene, territory)) } }
         p.note #status { (about) }
-        @for unit in scene.supplement.assessed_station(number).iter().filter(|unit| unit.needs_attention) {
+        @for unit in scene.supplement.assessed_station(number).iter().filter(|unit| unit.status == Agreement::Differs) {
             (evidence::render_status(&scene, unit))
         }
         @if report.has_difference() { p.why { (sentences::caution(language)) } }

@@ -6,6 +6,8 @@ use std::sync::Arc;
 
 use http::StatusCode;
 use serde_json::json;
+use tamga_labels::parallel::StationReport;
+use tamga_ledger::assessment::{Source, assess};
 use tamga_ledger::definition::Territory;
 use tamga_ledger::documents::Document;
 use tamga_ledger::kinds::Election;
@@ -265,4 +267,31 @@ fn official_ledger_shows_an_organisations_latest_differing_copy_beside_its_photo
 
     file(&mut world, 12);
     assert_says(&page(&world), &["superseded"], &["Ballots counted differently"]);
+}
+
+#[test]
+fn comparison_for_offline_bundles_agrees_with_the_assessment() {
+    let figures = [TRUE_COUNTS, MOVED_COUNTS, [24, 3, 2, 0, 0], [7, 0, 0, 0, 0], [0; 5]];
+    for (rules, is_copy_first) in [(5, true), (5, false), (6, true), (6, false)] {
+        let mut plan = plan();
+        plan.founding.rules = rules;
+        for official in &figures {
+            let mut world = count(&plan, 0, &TRUE_COUNTS);
+            for (station, copy) in (1..=4).zip(&figures) {
+                for is_copy in [is_copy_first, !is_copy_first] {
+                    match is_copy {
+                        true => assert!(world.file_copy(1, station, copy, None).is_accepted()),
+                        false => import(&mut world, station, 1, official),
+                    }
+                }
+            }
+            for unit in assess(&world.state).units {
+                let differs = unit.differing().any(|account| account.source == Source::Official);
+                let report = StationReport::new(&world.state, unit.unit.station);
+                let found = [report.differs_from_copy, !report.differences().is_empty()];
+                assert_eq!(found, [differs; 2], "version {rules}: {report:?}");
+                assert!(!(differs && report.matches_copy), "version {rules}: {report:?}");
+            }
+        }
+    }
 }

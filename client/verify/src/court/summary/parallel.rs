@@ -14,6 +14,7 @@ use tamga_ledger::court::VerifiedCourt;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{Body as _, Countersign, CountersignFinding, Kind};
 use tamga_ledger::parallel::OfficialFigures;
+use tamga_ledger::tally::ballots_counted_differently;
 
 /// The records in force about one station.
 #[derive(Default)]
@@ -22,8 +23,8 @@ struct StationRecords {
     copies: BTreeMap<String, CopyFigures>,
     /// The key and the sequence number of each organisation's latest copy or withdrawal.
     authors: BTreeMap<String, (KeyId, u64)>,
-    /// The leaf and the counts of each version, by date and importer.
-    official: BTreeMap<(u64, String), (u64, Vec<u64>)>,
+    /// Each version of the official figures, by date and importer.
+    official: BTreeMap<(u64, String), OfficialReport>,
 }
 
 /// The sums of the differences that the file lists, for a reader without the ledger.
@@ -35,8 +36,12 @@ struct GainsInFile {
 
 impl GainsInFile {
     fn add_station(&mut self, found: &[Difference<'_>]) {
-        let mut from_copies = found.iter().filter(|one| matches!(one.baseline, Baseline::Copy(_)));
-        let Some(difference) = from_copies.find(|one| one.figures().next().is_some()) else { return };
+        // Like the assessment, take the figures that differ most.
+        let shown = found.iter().filter(|one| one.figures().next().is_some()).filter_map(|one| match one.baseline {
+            Baseline::Copy(copy) => Some((ballots_counted_differently(&copy.counts, &one.official.counts), one)),
+            Baseline::Earlier(_) => None,
+        });
+        let Some((_, difference)) = shown.max_by_key(|&(ballots, one)| (ballots, &one.official.counts)) else { return };
         self.stations += 1;
         self.gains.resize(self.gains.len().max(difference.official.counts.len()), 0);
         for (place, copy, official) in difference.figures() {
@@ -60,9 +65,7 @@ pub(super) fn summarise(facts: &Facts<'_>, verified: &VerifiedCourt, language: L
     for (station, records) in read_stations(verified, language) {
         let filed: Vec<CopyFigures> = records.copies.into_values().collect();
         let mut versions = Vec::new();
-        for ((as_of_ms, organisation), (leaf, counts)) in &records.official {
-            OfficialReport::append(&mut versions, *leaf, organisation, *as_of_ms, counts);
-        }
+        records.official.into_values().for_each(|version| version.append_to(&mut versions));
         copies.extend(filed.iter().map(|copy| words::copy(station, copy, facts.definition, language)));
         let found = Difference::find_all(&filed, &versions);
         sums.add_station(&found);
@@ -118,7 +121,10 @@ fn read_stations(verified: &VerifiedCourt, language: Language) -> BTreeMap<u32, 
         let leaf = item.leaf.get();
         let records = stations.entry(station).or_default();
         if let Ok(figures) = OfficialFigures::from_bytes(&record.body) {
-            records.official.insert((figures.as_of_ms, organisation), (leaf, figures.counts));
+            // Official figures have had their own kind of record since they are withheld for few ballots alone.
+            let has_own_kind = record.kind != Kind::Countersign as u16;
+            let version = OfficialReport::new(leaf, &organisation, figures.as_of_ms, &figures.counts, has_own_kind);
+            records.official.insert((figures.as_of_ms, organisation), version);
         } else if let Ok(Countersign { finding, lines, counts, photo, .. }) = Countersign::from_bytes(&record.body)
             && finding == CountersignFinding::Copy as u8
             && records.authors.get(&organisation).is_none_or(|(own, last)| *own != key || *last <= record.sequence)

@@ -10,6 +10,7 @@ use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::ballot;
 use tamga_labels::parallel::{Contest, Overview, ParallelReport, StationReport, Totals, words};
 use tamga_labels::zone::Zone;
+use tamga_ledger::assessment::{Agreement, UnitAssessment};
 use tamga_ledger::definition::Definition;
 use tamga_words::{Language, say};
 
@@ -28,6 +29,7 @@ struct ParallelOutput<'a> {
 struct StationOutput<'a> {
     checkpoint: &'a CheckpointView,
     parallel: &'a StationReport,
+    assessment: Option<&'a UnitAssessment>,
 }
 
 /// Narrows a report to the constituency and the territory that were asked for.
@@ -99,17 +101,24 @@ pub(super) fn print_results(
 /// Prints one station's copies and official figures.
 pub(super) fn print_station(
     station: &StationReport,
+    assessment: Option<&UnitAssessment>,
     definition: &Definition,
     checkpoint: &CheckpointView,
     output: &Output,
 ) {
     let language = output.language();
-    output.print_verified("unit", &StationOutput { checkpoint, parallel: station }, || {
+    output.print_verified("unit", &StationOutput { checkpoint, parallel: station, assessment }, || {
         let number = station.station;
         let code = definition.station_code(number);
         let mut text = format!("{}\n{} {code}\n", format_heading(checkpoint, language), language.say("Station"));
         let _ =
             writeln!(text, "  {}. {}.", words::status(station.status, language), words::comparison(station, language));
+        if let Some(unit) = assessment.filter(|unit| unit.status == Agreement::Differs) {
+            let wording = EvidenceFormatter::new(definition, language);
+            for line in wording.unit_heading(unit).map(str::to_owned).into_iter().chain(wording.describe_unit(unit)) {
+                let _ = writeln!(text, "  {line}");
+            }
+        }
         for copy in &station.copies {
             let _ = writeln!(text, "  {}", words::copy(number, copy, definition, language));
         }

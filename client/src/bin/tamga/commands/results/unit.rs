@@ -62,7 +62,7 @@ pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -
     let mut report = report.ok_or_else(|| usage_error!("cli.unknown_unit", "there is no unit {unit}", unit))?;
     if checkpoint.unofficial {
         let station = tamga_labels::parallel::StationReport::new(&state, unit.station);
-        super::parallel::print_station(&station, state.definition(), &checkpoint, output);
+        super::parallel::print_station(&station, assess(&state).unit(unit), state.definition(), &checkpoint, output);
         return Ok(());
     }
     let site = source.name();
