@@ -189,8 +189,8 @@ await until("the site's banner", async () => {
   await site.reload();
   return site.isVisible('.note:has-text("The paper ballots confirm the audited outcome.") a[href$=paper-audit]');
 });
-// The banner is green only if no unit needs a second look, and the demo's stations make mistakes.
-const { attention } = await (await fetch(`${node}/api/v1/irregularities`)).json();
-assert.equal(await site.isVisible(".note.good a[href$=paper-audit]"), attention.length === 0);
+// The demo's stations make mistakes, but only a disputed result keeps the banner from being green.
+const { doubtful } = await (await fetch(`${node}/api/v1/results`)).json();
+assert.equal(await site.isVisible(".note.good a[href$=paper-audit]"), doubtful.length === 0);
 await workWithDailyKey(central);
 await finish();

@@ -1,6 +1,7 @@
 //! The page of the paper audit: its conclusion, risk, sample and discrepancies.
 
 use maud::{Markup, html};
+use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::Constituency;
 use tamga_paper_audit::{
     AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit, UnitCount, words as sentences,
@@ -79,11 +80,11 @@ fn is_discrepancy(unit: &SampledUnit) -> bool {
     unit.is_counted() && unit.count.as_ref().is_some_and(|count| count.finding != Finding::Matches)
 }
 
-/// Returns the colour of the audit's notice. It is green only if the audit confirms every constituency, and no unit
-/// needs a second look.
+/// Returns the colour of the audit's notice. It is green only if the audit confirms every constituency, and no result
+/// is disputed. Units that cannot change a result do not count, because every large election has some.
 fn note_class(scene: &Scene, status: &AuditStatus) -> &'static str {
     match status.decision {
-        _ if status.confirms_everything() && scene.supplement.needing_attention().is_empty() => "note good",
+        _ if status.confirms_everything() && scene.supplement.worst_standing() < Standing::Disputed => "note good",
         _ if status.is_inconclusive() => "note",
         Decision::Confirmed | Decision::Counting | Decision::AwaitingSeed => "note",
         Decision::DrawMore | Decision::CountEverything | Decision::Restart | Decision::NotConfirmed => {

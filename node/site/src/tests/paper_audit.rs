@@ -3,12 +3,13 @@
 use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, AuditSeed, BallotCondition, Issuer};
 use tamga_ledger::record::Scope;
 use tamga_paper_audit::{Decision, words};
+use tamga_test_election::doubts::file_copy;
 use tamga_test_election::version_4::legal_act;
 use tamga_test_election::{World, unit};
 use tamga_words::Language;
 
 use super::results::counted_parliament;
-use super::version_4::{Election, assert_json_is_documented};
+use super::version_4::{Election, assert_json_is_documented, count, presidential_evening, presidential_plan};
 use crate::json;
 
 const DICE: &str = "31415626535162346264";
@@ -100,4 +101,20 @@ fn a_hidden_mismatch_is_listed_first_and_without_figures() {
     let page = election.page("paper-audit");
     let first = page.split_once("<tbody>").unwrap().1.split_once("</tr>").unwrap().0;
     assert!(first.contains("/stations/4") && first.contains("class=\"flag\"") && !first.contains("K: "), "{first}");
+}
+
+#[test]
+fn a_confirming_audit_is_green_unless_the_result_is_disputed() {
+    let counts = |station| if station == 4 { [8, 1, 1, 0, 0] } else { [18, 1, 1, 0, 0] };
+    let mut election = presidential_evening(presidential_plan());
+    (1..=4).for_each(|station| count(&mut election, station, counts(station)));
+    plan_audit(&mut election.world);
+    roll_dice(&mut election.world);
+    for drawn in tamga_paper_audit::status(&election.world.state).unwrap().units_to_count() {
+        recount(&mut election.world, drawn.station, &counts(drawn.station), &[]);
+    }
+    file_copy(&mut election.world, 1, &[1, 18, 1, 0, 0]);
+    election.assert_page("paper-audit", &["note good", "Protocols that need a second look: 1."], &[]);
+    file_copy(&mut election.world, 2, &[1, 18, 1, 0, 0]);
+    election.assert_page("paper-audit", &["disputed result"], &["note good"]);
 }
