@@ -16,7 +16,7 @@ use tamga_ledger::tally::{CertainResult, Tally, tally_from_certain};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::panic_text;
 
-use super::assessed::AssessedResults;
+use super::assessed::Assessor;
 use super::decisions::decisions;
 use super::equipment::Pieces;
 use super::{
@@ -37,6 +37,7 @@ pub struct Views {
 struct ViewCache {
     units: BTreeMap<UnitId, Arc<UnitView>>,
     pieces: Pieces,
+    assessor: Assessor,
     /// The cached results and decisions. The cache key has two parts: the number of entries of each relevant kind, and
     /// the legal acts in force. The key includes the acts because an act can take effect without a new entry being
     /// added.
@@ -141,11 +142,11 @@ fn view_without_figures(state: &State) -> View {
 impl ViewCache {
     fn figures(&mut self, state: &State) -> View {
         let has_rules_4 = state.election().is_some_and(|election| election.rules_version >= 4);
-        let assessed = AssessedResults::new(state, has_rules_4, &self.supplement);
-        let certain = if has_rules_4 { &assessed.certain[..] } else { &[] };
-        let (results, decisions) = self.results(state, certain);
         let equipment = self.pieces.follow(state);
         let units = self.units(state);
+        let assessed = self.assessor.assess(state, &units, &self.supplement);
+        let certain = if has_rules_4 { &assessed.certain[..] } else { &[] };
+        let (results, decisions) = self.results(state, certain);
         let turnout =
             if state.definition().is_protocols_only() { turnout_from_protocols(certain) } else { turnout(state) };
         let view = View { turnout, results, decisions, equipment, units, ..view_without_figures(state) };
