@@ -3,6 +3,7 @@
 mod console;
 mod imports;
 mod real;
+mod recount;
 mod tables;
 
 use serde_json::{Value, json};

@@ -8,9 +8,9 @@ use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, SIGNER_UNITS_
 use tamga_ledger::assessment::assess_under;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::irregularities::has_changed_since_results_seal;
-use tamga_ledger::kinds::{HolderClass, KeyGrant, Stage};
+use tamga_ledger::kinds::{ActEffect, Election, HolderClass, KeyGrant, Stage};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::state::State;
+use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::tally::tally_at;
 use tamga_ledger::verdict::Refusal;
 use tamga_paper_audit::{Decision, words};
@@ -65,6 +65,24 @@ pub const fn late_recount_warning(language: Language) -> &'static str {
     language.say(
         "The results are sealed, so this recount can never be filed. The order would take the ballots out of the \
          result until it is cancelled.",
+    )
+}
+
+/// Returns the warning for an act that cancels or suspends a recount order, if that restores the earlier figures.
+#[doc(hidden)]
+#[must_use]
+pub fn restored_protocol_warning(
+    election: &Election,
+    acts: &[RecordedAct],
+    effect: &ActEffect,
+    language: Language,
+) -> Option<&'static str> {
+    let target = effect.about().filter(|_| election.names_recount_orders())?;
+    acts.iter().find(|one| one.id == *target && one.act.effect == ActEffect::Recount)?;
+    Some(
+        language.say(
+            "Any recount filed under this order will be set aside, and the earlier protocol will be in force again.",
+        ),
     )
 }
 

@@ -221,10 +221,14 @@ fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool)
             Some(_) if void.is_some() || has_mismatch => p.note { (scene.say("This protocol is in the ledger.")) },
             Some(_) => p.note.good { "✓ " (scene.say("This protocol is in the ledger and in force.")) },
             None => p.note.preliminary {
-                (scene.say("This protocol is in the ledger, but a newer one has replaced it.")) " "
-                @if let Some(newer) = in_force {
-                    a href=(scene.link(&format!("p/{}", newer.code))) { (newer.code) } " · "
-                    a href=(scene.link(&format!("records/{}", newer.leaf))) { (scene.say("what has changed")) }
+                @if in_force.is_some_and(|other| other.leaf < found.leaf) {
+                    (tamga_labels::assessment::terms::recount_set_aside(scene.lang.language()))
+                } @else { (scene.say("This protocol is in the ledger, but a newer one has replaced it.")) }
+                " "
+                @if let Some(other) = in_force {
+                    @let newer = other.leaf.max(found.leaf);
+                    a href=(scene.link(&format!("p/{}", other.code))) { (other.code) } " · "
+                    a href=(scene.link(&format!("records/{newer}"))) { (scene.say("what has changed")) }
                 }
             },
         }

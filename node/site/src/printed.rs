@@ -129,6 +129,7 @@ fn list_messages(scene: &Scene) -> Value {
         "forged": scene.say("This protocol is not validly signed by this station's commission. Do not rely on it."),
         "inForce": scene.say("This protocol is in the ledger and in force."),
         "replaced": scene.say("This protocol is in the ledger, but a newer one has replaced it."),
+        "setAside": tamga_labels::assessment::terms::recount_set_aside(scene.lang.language()),
         "missing": scene.say("The ledger has no protocol from here yet."),
         "newer": scene.say("This correction is not in the ledger yet. The ledger has the earlier version {0}."),
         "other": scene.say("This protocol is not in the ledger, which has version {0} instead."),
@@ -163,6 +164,7 @@ fn describe_station(scene: &Scene, station: u32) -> Value {
     let units = scene.definition.station(station).into_iter().flat_map(|one| &one.units);
     let units = units.map(|unit| (unit.to_string(), json!(super::names::capitalise(&scene.lang.unit(*unit)))));
     let lines = scene.site.record_index.now().station(station).to_vec();
+    let versions = read_accepted(scene, &lines, Kind::Protocol).filter_map(|one| describe_version(scene, one));
     json!({
         "election": trust.election_id().to_string(),
         "station": station,
@@ -171,7 +173,7 @@ fn describe_station(scene: &Scene, station: u32) -> Value {
         "ballot": labels.collect::<Value>(),
         "forms": forms.collect::<Value>(),
         "keys": describe_keys(scene, station, &lines),
-        "versions": read_accepted(scene, &lines, Kind::Protocol).filter_map(describe_version).collect::<Value>(),
+        "versions": versions.collect::<Value>(),
         "messages": list_messages(scene),
     })
 }
@@ -186,11 +188,14 @@ fn read_accepted(scene: &Scene, lines: &[Line], kind: Kind) -> impl Iterator<Ite
     })
 }
 
-fn describe_version((entry, record): (Entry, Record)) -> Option<Value> {
+fn describe_version(scene: &Scene, (entry, record): (Entry, Record)) -> Option<Value> {
     let protocol = Protocol::from_record(&record).ok().filter(|one| one.basis != ProtocolBasis::Machine as u8)?;
     let Scope::Unit(unit) = record.scope else { return None };
+    let id = entry.record_id().to_string();
+    let in_force = scene.view().unit(unit).and_then(|view| view.hand.as_ref());
     Some(json!({
-        "id": entry.record_id().to_string(),
+        "id": id,
+        "isInForce": in_force.is_some_and(|hand| hand.id == id),
         "code": paper_code(&entry.record_id()),
         "unit": unit.unit,
         "sequence": record.sequence,

@@ -5,28 +5,36 @@ use std::net::SocketAddr;
 use tamga_tests::http;
 use tamga_tests::wait::{GENEROUS, until};
 
-struct ConsoleClient {
+pub(super) struct ConsoleClient {
     address: SocketAddr,
     cookie: String,
 }
 
 impl ConsoleClient {
-    async fn open(url: &str) -> Self {
+    pub(super) async fn open(url: &str) -> Self {
         let (host, path) = url.trim_start_matches("http://").split_once('/').unwrap();
         let address = host.parse().unwrap();
         let answer = http::get(address, &format!("/{path}")).await.unwrap();
         Self { address, cookie: answer.header("set-cookie").unwrap().split(';').next().unwrap().to_owned() }
     }
 
-    async fn wait_for(&self, text: &str) {
+    pub(super) async fn wait_for(&self, text: &str) {
+        self.wait_for_page("/en/import", text).await;
+    }
+
+    pub(super) async fn wait_for_page(&self, path: &str, text: &str) -> String {
         until(text, async || {
-            let page = http::ask(self.address, "GET", "/en/import", &[("Cookie", &self.cookie)]).await.unwrap();
-            if page.text().contains(text) { Ok(()) } else { Err(page.text().to_owned()) }
+            let page = http::ask(self.address, "GET", path, &[("Cookie", &self.cookie)]).await.unwrap();
+            if page.text().contains(text) { Ok(page.text().to_owned()) } else { Err(page.text().to_owned()) }
         })
-        .await;
+        .await
     }
 
     async fn post(&self, path: &str, fields: &[(&str, &str)]) -> String {
+        self.submit(path, fields).await.text().to_owned()
+    }
+
+    pub(super) async fn submit(&self, path: &str, fields: &[(&str, &str)]) -> http::Answer {
         let part = |(name, value): &(&str, &str)| {
             let file = if *name == "table" { "; filename=\"export.csv\"" } else { "" };
             format!("--part\r\nContent-Disposition: form-data; name=\"{name}\"{file}\r\n\r\n{value}\r\n")
@@ -35,14 +43,14 @@ impl ConsoleClient {
         let origin = format!("http://{}", self.address);
         let headers =
             [("Content-Type", "multipart/form-data; boundary=part"), ("Cookie", &self.cookie), ("Origin", &origin)];
-        http::send(self.address, ("POST", path), &headers, body.as_bytes(), GENEROUS).await.unwrap().text().to_owned()
+        http::send(self.address, ("POST", path), &headers, body.as_bytes(), GENEROUS).await.unwrap()
     }
 
-    async fn review(&self, table: &str, option: (&str, &str)) -> String {
+    pub(super) async fn review(&self, table: &str, option: (&str, &str)) -> String {
         self.post("/en/import", &[("table", table), ("count", "hand"), option]).await
     }
 
-    async fn sign(&self, review: &str) -> String {
+    pub(super) async fn sign(&self, review: &str) -> String {
         let (_, rest) = review.split_once("name=\"review\" value=\"").expect(review);
         self.post("/en/import/sign", &[("review", rest.split('"').next().unwrap())]).await
     }

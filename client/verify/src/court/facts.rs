@@ -194,16 +194,20 @@ impl<'a> Facts<'a> {
         self.counts.iter().find(|one| Some(one.id) == entry.supersedes || Some(one.leaf) == entry.replaced_leaf)
     }
 
+    /// Returns whether the ledger shows that `entry` is a recount whose order no longer stands.
+    pub(super) fn is_set_aside(&self, entry: &CountEntry) -> bool {
+        let in_force = self.ledger.and_then(|ledger| ledger.unit(entry.unit)?.in_force()?.leaf);
+        entry.basis().map(ProtocolBasis::side) == Some(Basis::Hand) && in_force.is_some_and(|leaf| leaf < entry.leaf)
+    }
+
     /// Returns the latest counts of each unit that the court bundle covers.
     pub(super) fn latest_counts(&self) -> BTreeMap<UnitId, UnitCounts<'_>> {
         let mut latest: BTreeMap<UnitId, UnitCounts<'_>> =
             self.units.iter().map(|unit| (*unit, UnitCounts::default())).collect();
         for entry in self.counts.iter().filter(|entry| entry.audit_finding().is_none()) {
             let unit = latest.entry(entry.unit).or_default();
-            let in_force = self.ledger.and_then(|ledger| ledger.unit(entry.unit)?.in_force()?.leaf);
             match entry.basis().map(ProtocolBasis::side) {
-                // Cancelling a recount's order puts the earlier protocol back in force.
-                Some(Basis::Hand) if in_force.is_some_and(|leaf| leaf < entry.leaf) => {}
+                Some(Basis::Hand) if self.is_set_aside(entry) => {}
                 Some(Basis::Hand) => unit.hand = Some(entry),
                 // The results use the scanner's opening, so a machine protocol never takes its place.
                 Some(Basis::Machine) if unit.machine.is_some_and(|earlier| earlier.protocol().is_none()) => {}

@@ -110,6 +110,12 @@ pub const fn step(step: Step, language: Language) -> &'static str {
     }
 }
 
+/// Explains why a protocol is not in force, although it is newer than the one that is.
+#[must_use]
+pub const fn recount_set_aside(language: Language) -> &'static str {
+    language.say("This recount is not in force, because its order has been cancelled or suspended.")
+}
+
 /// Cites the entries that have resolved a flag.
 #[must_use]
 pub fn resolution(flag: &ExplainedFlag, language: Language) -> String {

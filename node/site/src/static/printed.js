@@ -3,7 +3,8 @@
 "use strict";
 (() => {
   /**
-   * @typedef {{id: string, code: string, unit: number, sequence: number, isTranscribed: boolean, lines: [string, number][], counts: number[]}} Version
+   * @typedef {{id: string, code: string, unit: number, sequence: number, isTranscribed: boolean, isInForce: boolean,
+   *   lines: [string, number][], counts: number[]}} Version
    * @typedef {{key: string, unit: number, role: number, isRevoked: boolean}} Member
    * @typedef {{election: string, station?: number, units: Record<string, string>, quorum: number, ballot: string[],
    *   forms: Record<string, [string, boolean][]>, keys: Record<string, Member>, versions: Version[], messages: Record<string, any>}} Station
@@ -78,8 +79,8 @@
   /** Parses a signed hand protocol, and throws if the bytes are anything else. @param {Uint8Array} bytes @returns {Protocol} */
   function parseProtocol(bytes) {
     const [record, signatures] = Tamga.cbor(bytes);
-    const [, election, kind, , [level, station, unit], signers, , sequence, , supersedes, , body] = Tamga.cbor(record);
-    const [form, version, basis, lines, counts, , , , dissenting] = Tamga.cbor(body);
+    const [, election, kind, kindVersion, [level, station, unit], signers, , sequence, , supersedes, , body] = Tamga.cbor(record);
+    const [form, version, basis, lines, counts, , , , dissenting] = Tamga.parseBody({ kind, kindVersion, body });
     const isWellFormed = kind === PROTOCOL_KIND && level === UNIT_SCOPE && HAND_BASES.includes(basis) && signers.length === signatures.length
       && [...counts, ...lines.map((/** @type {unknown[]} */ line) => line[1])].every(Number.isInteger);
     if (!isWellFormed) throw new Error("not a hand protocol");
@@ -107,13 +108,15 @@
 
   /** Returns how the protocol relates to the ledger, as the name of a message. @param {Protocol} protocol @param {Version[]} versions */
   function relate(protocol, versions) {
-    const inForce = versions[versions.length - 1];
+    const inForce = versions.find(({ isInForce }) => isInForce);
     if (!inForce) return "missing";
     if (inForce.id === protocol.id) return "inForce";
+    const setAside = versions.slice(versions.indexOf(inForce) + 1).map(({ id }) => id);
+    if (setAside.includes(protocol.id)) return "setAside";
     if (versions.some(({ id }) => id === protocol.id)) return "replaced";
     const skipsUnsent = protocol.supersedes !== "" && !versions.some(({ id }) => id === protocol.supersedes)
       && !inForce.isTranscribed && protocol.sequence > inForce.sequence;
-    return protocol.supersedes === inForce.id || skipsUnsent ? "newer" : "other";
+    return [inForce.id, ...setAside].includes(protocol.supersedes) || skipsUnsent ? "newer" : "other";
   }
 
   // ---- rendering
@@ -171,10 +174,10 @@
     const versions = station.versions.filter(({ unit }) => unit === protocol.unit);
     const state = relate(protocol, versions);
     // A key may have been revoked after the ledger accepted its signature.
-    const isRecorded = state === "inForce" || state === "replaced";
+    const isRecorded = ["inForce", "replaced", "setAside"].includes(state);
     const isSigned = signers.length >= station.quorum && signers.every(({ fault }) => !fault || (isRecorded && fault === "revokedKey"));
     if (!isSigned) return display("forged", [note("preliminary", `✗ ${say("forged")}`)], renderSigners(protocol, signers));
-    const other = state === "inForce" ? undefined : versions[versions.length - 1];
+    const other = state === "inForce" ? undefined : versions.find(({ isInForce }) => isInForce);
     const figures = listFigures(station, protocol, other);
     const differing = figures.filter(({ value, recorded }) => value !== recorded).length;
     const comparison = `${state === "inForce" ? "✓ " : ""}${say(state, other?.code)}${other ? ` ${say("differs", differing)}` : ""}`;

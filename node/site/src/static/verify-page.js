@@ -23,7 +23,7 @@
   const BASES = ["byMachine", "byHand", "recount", "transcribed"];
   /** What kind of record it is; of a protocol also who has counted. */
   function whatOf(parsed) {
-    const basis = parsed.kind === PROTOCOL && parsed.body ? BASES[Number(Tamga.cbor(parsed.body)[2])] : undefined;
+    const basis = parsed.kind === PROTOCOL && parsed.body ? BASES[Number(Tamga.parseBody(parsed)[2])] : undefined;
     return basis ? say(basis) : SAID.kinds[parsed.kind] ?? say("recordNamed", parsed.kind);
   }
   /** Where it is about. Of a record that shows counts too early there is a stub, which does not say it. */
@@ -317,8 +317,9 @@
     const entry = await node.entry(leaf, note.size);
     await Tamga.included(node, note, leaf, entry);
     report.good("included", leaf, note.size);
-    const { kind, verdict, body } = Tamga.parseEntry(entry);
-    const digest = verdict !== REFUSED && kind in DOCUMENT_FIELDS ? Tamga.cbor(body)[DOCUMENT_FIELDS[kind]] : undefined;
+    const parsed = Tamga.parseEntry(entry);
+    const { kind, verdict } = parsed;
+    const digest = verdict !== REFUSED && kind in DOCUMENT_FIELDS ? Tamga.parseBody(parsed)[DOCUMENT_FIELDS[kind]] : undefined;
     if (digest?.length !== 32) throw new Error(unnamed);
     const own = Blake3.hash(bytes);
     const isNamed = Tamga.same(own, digest) || (await listPages(node, digest)).some((page) => Tamga.same(page, own));

@@ -321,7 +321,13 @@ var Tamga = (() => {
     if (form === 1) return { ...said, id: cbor(payload)[0], kind: cbor(payload)[1] };
     const [record, signatures] = cbor(payload);
     const header = cbor(record);
-    return { ...said, record, signatures, kind: header[2], scope: header[4], body: header[11], id: Blake3.derive("tamga 2025 record id v1", record) };
+    return { ...said, record, signatures, kind: header[2], kindVersion: header[3], scope: header[4], body: header[11], id: Blake3.derive("tamga 2025 record id v1", record) };
+  }
+
+  // Decodes a body's fields. An ordered recount (body version 2) wraps its protocol's fields with the order's id.
+  function parseBody({ kind, kindVersion, body }) {
+    const PROTOCOL = 12;
+    return kind === PROTOCOL && kindVersion === 2 ? cbor(body)[0] : cbor(body);
   }
 
   // What the genesis record says, if it is the one with this id.
@@ -430,6 +436,6 @@ var Tamga = (() => {
 
   return {
     Refuted, refute, TREES, Node, cbor, hex, unhex, unbase64, same, text, parseNote, parseEntry, parseGenesis, parseReceipt, founded, policyAt, follow,
-    proven, included, rootsAt, cosigned, admission, ed25519, hasEd25519,
+    parseBody, proven, included, rootsAt, cosigned, admission, ed25519, hasEd25519,
   };
 })();

@@ -239,6 +239,10 @@ fn describe_protocol(facts: &Facts<'_>, entry: &CountEntry, language: Language) 
     } else if entry.is_replacement() {
         sentences.push(language.say("The protocol that it replaces is not in this file.").to_owned());
     }
+    if facts.is_set_aside(entry) {
+        sentences.push(terms::recount_set_aside(language).to_owned());
+        return Some(from_ledger(&sentences.join(" ")));
+    }
     let leaves = replaced.into_iter().chain([entry]).map(|entry| entry.leaf);
     Some(from_entries(facts, sentences.join(" "), leaves))
 }

@@ -21,7 +21,7 @@ use crate::support::output::Output;
 use crate::support::preview::number_drafts;
 use crate::support::signers::{commission_names, organisation_record_keys, require_second_signer, resolve_key};
 use crate::support::source::open_source;
-use crate::warnings::late_recount_warning;
+use crate::warnings::{late_recount_warning, restored_protocol_warning};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::{Draft, TypedTime};
@@ -147,9 +147,15 @@ pub(crate) fn draft_act(
         true => Some(require_audit("act", &opened, output.language(), output)?.1),
         false => None,
     };
+    let needs_acts = !arguments.duplicates.allow_duplicate || act.effect.about().is_some();
+    let recorded = if needs_acts { read_recorded_acts(&opened, output)? } else { Vec::new() };
+    if let Some(warning) = restored_protocol_warning(opened.trust.election(), &recorded, &act.effect, output.language())
+    {
+        print_warning(warning, output);
+    }
     let acts = match arguments.duplicates.allow_duplicate {
         true => vec![act],
-        false => acts_to_record(&read_recorded_acts(&opened, output)?, scope, act).map_err(draft_error)?,
+        false => acts_to_record(&recorded, scope, act).map_err(draft_error)?,
     };
     document.keep(&arguments.out, disk, output)?;
     let builder = record_builder(&opened);
