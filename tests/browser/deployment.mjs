@@ -11,7 +11,7 @@ import { expect } from "./keyboard.mjs";
 import { Pages, passphraseOf, root } from "./machines.mjs";
 import { attempt, codeIn, done, repeated, take } from "./office-steps.mjs";
 
-/** The folder with the installed package. Without it, every office runs its services as children. */
+/** A Debian root with the installed package. Without it, every office runs its services as children. */
 export const INSTALLED = process.env.TAMGA_INSTALLED;
 /** How many ports a server takes: the office's eleven, and two for the office's page and admin port. */
 export const SERVER_PORTS = 13;
@@ -34,9 +34,16 @@ const readiness = (/** @type {number} */ port) => fetch(`http://127.0.0.1:${port
 /** Waits for a status of /readyz. 0 stands for no answer. @param {number} port */
 const untilStatus = (port, status = 200) => until(`status ${status} at port ${port}`, async () => await readiness(port) === status);
 
+/** `kill UNIT` ends all of a unit's processes, and `crash UNIT` only the service that it supervises. @param {string} failure */
+function toShell(failure) {
+  const [kind, unit] = failure.split(" ");
+  if (kind === "kill") return `systemctl kill --signal=KILL ${unit}`;
+  return `kill -KILL $(cat /proc/$(systemctl show --property=MainPID --value ${unit})/task/*/children)`;
+}
+
 /** Switches on the machine whose disk is in this folder. @param {string} folder */
 function boot(folder) {
-  const child = spawn("python3", [fileURLToPath(new URL("../stand_in.py", import.meta.url)), folder, String(INSTALLED)], { stdio: ["pipe", "pipe", "inherit"] });
+  const child = spawn("python3", [fileURLToPath(new URL("../container.py", import.meta.url)), folder, String(INSTALLED)], { stdio: ["pipe", "pipe", "inherit"] });
   const answers = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   return {
     /** @param {string} line @returns {Promise<string>} */
@@ -133,7 +140,7 @@ export async function runDrill({ admitVoter, offices, id, sparePort, step }) {
   ])) {
     step(`${server.machine}: ${command}`);
     await untilStatus(port);
-    await server.system.run(command);
+    await server.system.run(toShell(command));
     await untilStatus(port, 0);
     if (command.endsWith("office")) expect(await readiness(server.port + 3), "a service has stopped with its office");
     await admitVoter(command.includes("@node"));
@@ -145,7 +152,7 @@ export async function runDrill({ admitVoter, offices, id, sparePort, step }) {
   for (const offset of [3, 5, OFFICE_ADMIN]) await untilStatus(cec.port + offset);
   const second = passphraseOf("the second officer");
   const search = (/** @type {string} */ places) => registry.system.run(`grep -rlsF -e '${second}' -e '${passphraseOf("registry")}' ${places} || true`);
-  expect(await search("/run/tamga") && !await search(`'${registry.folder}' /proc/*/environ`), "a tag key's passphrase is outside the ramfs");
+  expect(await search("/run/tamga") && !await search("/mnt/registry /run/log /proc/*/environ"), "a tag key's passphrase is outside the ramfs");
   await registry.reboot();
   await untilStatus(registry.port + OFFICE_ADMIN, 503);
   expect((await attempt(registry, "serve", { second: "a mistyped passphrase" })).includes('role="alert"'), "one officer can start the registry");
@@ -172,7 +179,7 @@ export async function runDrill({ admitVoter, offices, id, sparePort, step }) {
     const backup = join(lost.folder, "var/lib/tamga/backup.tar");
     expect(!readFileSync(backup).includes("six random words"), "a backup holds a passphrase");
     const server = new Server(lost.machine, lost.port, `new-${lost.machine}`);
-    await server.system.run(`cp '${backup}' /var/lib/tamga; ${documented("--extract")}`);
+    await server.system.run(`cp /mnt/${lost.machine}/var/lib/tamga/backup.tar /var/lib/tamga; ${documented("--extract")}`);
     return server.enable();
   };
   await replaceNode(await restore(cec), signers("cec", "observers", "lawyers"));
