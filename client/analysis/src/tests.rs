@@ -194,6 +194,20 @@ fn probability_of_a_whole_percentage_agrees_with_exact_fractions() {
 }
 
 #[test]
+fn community_that_prefers_the_runner_up_is_not_flagged_but_a_lone_swap_is() {
+    let mut day = honest_day(9, 200);
+    for (index, station) in (0_u64..).zip(&mut day.stations) {
+        let leader = if index < 20 || index == 120 { 180 } else { 780 } + index * 7 % 40;
+        station.counts = vec![leader, 1_000 - leader, 0, 0];
+        station.district = None;
+    }
+    // Neighbours are found by their numbers, however the table is sorted.
+    day.stations.sort_by_key(|station| station.counts[0]);
+    let lone = day.stations.iter().position(|station| station.id == "121").unwrap();
+    assert_eq!(indexes(analyse(day).swaps.unwrap().named.iter().map(|one| &one.station)), [lone].into());
+}
+
+#[test]
 fn swapped_finalists_are_flagged_where_the_leader_is_far_ahead() {
     let mut day = honest_day(9, 2_000);
     // The first station of each stronghold, where the leader has about four fifths of the two candidates' votes.

@@ -98,8 +98,8 @@ fn swaps(language: Language) -> Notes {
         rule: language
             .say(
                 "A station is named if its split between the two is further from that of its territory than the spread \
-                 between stations explains, but would be typical if swapped. Chance names a station in at most one \
-                 election in 20.",
+                 between stations explains, but would be typical if swapped. It is not named if stations with \
+                 neighbouring numbers lean the same way. A few honest stations may still be named.",
             )
             .to_owned(),
     }
