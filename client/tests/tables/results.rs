@@ -57,6 +57,26 @@ fn columns_that_are_not_votes_never_become_candidates() {
 }
 
 #[test]
+fn implausible_figures_under_a_name_stop_a_table_without_sums() {
+    let build = |cell: &dyn Fn(u64) -> u64| {
+        let rows = (1..=12).map(|row| format!("{row};{};{};{}\n", 300 + row * 37 % 90, 100 + row * 13 % 50, cell(row)));
+        TableInput::new(rows.fold("УИК;Асанов Азамат;Бекова Айгуль;Жумаев Эрлан\n".to_owned(), |all, row| all + &row))
+    };
+    // Phone numbers of four lengths, postcodes and years of birth, in all rows or with zeros for the unknown ones.
+    for (first, step) in
+        [(996_555_000_000, 731), (555_000_000, 731), (310_000, 41_017), (21_000, 3_017), (720_000, 7), (1_960, 3)]
+    {
+        for unknown in [0, 2] {
+            let input = build(&|row| if row > unknown { first + row * step } else { 0 });
+            assert_error(analyse(&input), "the columns \"Жумаев Эрлан\" do not look like votes");
+            assert_eq!(input.question(), Some(Question::Unclear(vec![3])));
+            assert_eq!(analyse(&input.ignoring(&["4".to_owned()])).unwrap().1[0], [337, 113, 0, 0]);
+        }
+    }
+    assert_eq!(analyse(&build(&|row| 2_000 + row * 311)).unwrap().1[0], [337, 113, 2_311, 0, 0], "a landslide");
+}
+
+#[test]
 fn roll_is_neither_the_turnout_nor_the_station_number() {
     let table = "Избирательный участок;Проголосовало избирателей;Всего избирателей;А;Б\n1001;50;700;30;20\n";
     let row = analyse(&TableInput::new(table)).unwrap().0.rows.remove(0);

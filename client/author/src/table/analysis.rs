@@ -15,6 +15,11 @@ const FORM: &str = include_str!("../../../data/inferred-form.toml");
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("inferred_layout")]
 enum InferError {
+    #[error(
+        "the figures in the columns {headings} do not look like votes: leave those columns out with --ignore-column, or \
+         choose the candidates' columns with --candidate-columns"
+    )]
+    ImplausibleVotes { headings: String },
     #[error("no heading names the station: choose its column with --station-column. The headings are {headings}")]
     NoStation { headings: String },
     #[error("{name} is not the heading or number of exactly one column. The headings are {headings}")]
@@ -166,6 +171,14 @@ fn recognise_figures(grid: &mut Grid, input: &TableInput) -> Result<(), ReadingE
     if !is_stated && grid.holds_mostly(&roll, |row| grid.sum(row, &votes) > grid.sum(row, &roll)) {
         grid.ask(Question::Unclear([roll, votes.clone()].concat()));
         return Err(ReadingError::from_other(InferError::TooManyVotes { headings: grid.list_labels(&votes) }));
+    }
+    if grid.notices.iter().any(|notice| matches!(notice, Notice::UncheckedVotes)) {
+        let implausible = grid.find_implausible_votes(&votes);
+        if !implausible.is_empty() {
+            let headings = grid.list_labels(&implausible);
+            grid.ask(Question::Unclear(implausible));
+            return Err(ReadingError::from_other(InferError::ImplausibleVotes { headings }));
+        }
     }
     Ok(())
 }

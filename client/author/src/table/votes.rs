@@ -5,6 +5,7 @@
 
 use super::headings::{is_capitalised, split_number};
 use super::{Grid, GridRow, Notice, Question, ReadingError, Role};
+use tamga_tables::read::NotWhole;
 use tamga_tables::read::vocabulary::recognise_heading;
 
 /// The number of rows on which a reading is tested. They are spread over the whole table.
@@ -12,6 +13,9 @@ const SAMPLE_ROWS: usize = 500;
 
 /// A column whose figures all exceed this holds codes or phone numbers, even if the electorate is unknown.
 const VOTES_MAX: u64 = 10_000_000;
+
+/// Hardly any polling station gives one candidate more votes than this.
+const STATION_VOTES_MAX: u64 = 10_000;
 
 /// Columns that may state the sum of the votes.
 struct StatedSum {
@@ -83,10 +87,6 @@ impl Grid {
     /// Returns whether columns look like a ballot's candidates, in a table that has no sum to confirm them. Their
     /// headings must be written alike, and none may be a running number, a constant or a likely total.
     pub(super) fn look_like_candidates(&self, columns: &[usize]) -> bool {
-        let style = |column: &usize| {
-            let (number, name) = split_number(&self.headings[*column]);
-            (number.is_none(), number.is_some() || name.contains(' '), number.is_some() || is_capitalised(name))
-        };
         let is_named = |column: &usize| self.headings[*column].contains(char::is_alphabetic);
         let all = [columns, &self.select(Role::is_ballots)].concat();
         let is_serial = |column: &usize| {
@@ -111,9 +111,64 @@ impl Grid {
         };
         columns.len() > 1
             && self.select(Role::is_votes).is_empty()
-            && columns.iter().all(|column| is_named(column) && style(column) == style(&columns[0]))
+            && columns.iter().all(|column| is_named(column) && self.are_headed_alike(*column, columns[0]))
             && !columns.iter().any(|column| is_serial(column) || is_total(column))
             && [Role::Valid, Role::TookPart].iter().all(fits_sum)
+    }
+
+    fn are_headed_alike(&self, one: usize, other: usize) -> bool {
+        let style = |column: usize| {
+            let (number, name) = split_number(&self.headings[column]);
+            (number.is_none(), number.is_some() || name.contains(' '), number.is_some() || is_capitalised(name))
+        };
+        style(one) == style(other)
+    }
+
+    /// Finds the columns that are headed like the candidates, but hold something like phone numbers, postcodes or years.
+    /// Leaving one out unasked would be a guess too: it may have overwritten a candidate's votes.
+    pub(super) fn find_implausible_votes(&self, votes: &[usize]) -> Vec<usize> {
+        let mut columns = self.select(|role| role.is_votes() || *role == Role::Ignored);
+        columns.retain(|column| {
+            let heading = &self.headings[*column];
+            let is_name = heading.contains(char::is_alphabetic)
+                && recognise_heading(heading).is_none()
+                && votes.first().is_some_and(|first| self.are_headed_alike(*column, *first));
+            !self.is_stated[*column]
+                && is_name
+                && (self.is_oversized(*column, votes) || self.is_uniform(*column, votes))
+        });
+        columns
+    }
+
+    /// Returns whether most of a column's figures exceed the roll or, without one, dwarf the other candidates' votes.
+    fn is_oversized(&self, column: usize, votes: &[usize]) -> bool {
+        let electorate = self.columns(&Role::Electorate);
+        let exceeds = |row: &GridRow, figure: u64| match self.sum(row, &electorate) {
+            0 if figure <= STATION_VOTES_MAX => false,
+            0 => {
+                let others = votes.iter().filter(|other| **other != column);
+                let rest: u64 = others.map(|other| self.sum(row, &[*other])).sum();
+                figure > VOTES_MAX || figure > 10 * rest
+            }
+            voters => figure > voters,
+        };
+        let judge = |row: &GridRow| match self.figure(row, column) {
+            Ok(figure) if figure > 0 => Some(exceeds(row, figure)),
+            Err(NotWhole::TooLarge | NotWhole::Rounded) => Some(true),
+            _ => None,
+        };
+        let verdicts: Vec<bool> = self.rows.iter().filter_map(judge).take(SAMPLE_ROWS).collect();
+        verdicts.iter().filter(|is_oversized| **is_oversized).count() * 2 > verdicts.len()
+    }
+
+    /// Returns whether a column of `votes` has ten or more large figures, all within 5 % of each other.
+    fn is_uniform(&self, column: usize, votes: &[usize]) -> bool {
+        let figures = || self.rows.iter().map(|row| self.sum(row, &[column])).filter(|figure| *figure > 0);
+        let least = figures().min().unwrap_or(0);
+        votes.contains(&column)
+            && least >= 1_000
+            && figures().count() >= 10
+            && figures().all(|one| one <= least + least / 20)
     }
 
     /// Returns whether `test` holds in most of the rows that have a figure in `columns`, going by a sample.
