@@ -70,12 +70,16 @@ impl TableField {
         let Some(bytes) = form.file(self.name) else { return self.find_kept(form) };
         let digest = blake3::hash(bytes).to_string();
         let input = TableInput::new(bytes);
+        Some(self.keep(form, digest, input))
+    }
+
+    fn keep(&self, form: &mut FormData, digest: String, input: TableInput) -> TableInput {
         self.forget(form);
         form.set(&self.name_part("kept"), &*digest);
         let mut kept = self.lock();
         kept.insert(0, (digest, input.clone()));
         kept.truncate(KEPT_MAX);
-        Some(input)
+        input
     }
 
     /// Returns the table with the mapping in the file `saved` and the user's corrections, or rejects the field.
@@ -85,6 +89,36 @@ impl TableField {
             form.reject(self.name, language.say("Choose a file."));
             return None;
         };
+        self.apply_choices(input, &earlier, form, disk, saved, language)
+    }
+
+    /// Like [`Self::read`], for a table that the page stores and streams. Only its columns stay in memory.
+    pub fn read_stored(
+        &self,
+        form: &mut FormData,
+        disk: &dyn Disk,
+        saved: &Path,
+        language: Language,
+    ) -> Option<TableInput> {
+        let earlier = form.text(&self.name_part("kept")).to_owned();
+        let digest = match form.file(self.name) {
+            None if !earlier.is_empty() => earlier.clone(),
+            bytes => blake3::hash(bytes.unwrap_or_default()).to_string(),
+        };
+        let input = self.keep(form, digest, TableInput::default());
+        self.apply_choices(input, &earlier, form, disk, saved, language)
+    }
+
+    /// Adds the saved mapping and the form's choices, which were made for the upload with the digest `earlier`.
+    fn apply_choices(
+        &self,
+        input: TableInput,
+        earlier: &str,
+        form: &mut FormData,
+        disk: &dyn Disk,
+        saved: &Path,
+        language: Language,
+    ) -> Option<TableInput> {
         let mut input = input.ignoring(&self.list_ignored(form));
         input.sheet = self.find_sheet(form);
         input.mapping = Mapping::from_file(disk, saved)
@@ -109,11 +143,11 @@ impl TableField {
         Some(input)
     }
 
-    pub fn find_sheet(&self, form: &FormData) -> Option<String> {
+    fn find_sheet(&self, form: &FormData) -> Option<String> {
         Some(form.text(&self.name_part("sheet")).to_owned()).filter(|name| !name.is_empty())
     }
 
-    pub fn list_ignored(&self, form: &FormData) -> Vec<String> {
+    fn list_ignored(&self, form: &FormData) -> Vec<String> {
         let lines = form.text(&self.name_part("ignored")).lines().map(str::trim);
         lines.filter(|line| !line.is_empty()).map(str::to_owned).collect()
     }

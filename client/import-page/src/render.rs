@@ -54,6 +54,17 @@ impl TableField {
         }
     }
 
+    /// Renders the columns of a table that was last read with [`Self::read_stored`].
+    pub fn render_stored_columns(&self, form: &FormData, language: Language) -> Markup {
+        let name = self.name_part("kept");
+        html! {
+            @if let Some(input) = self.find_kept(form) {
+                input type="hidden" name=(name) value=(form.text(&name));
+                (self.render_columns(&input, form, language))
+            }
+        }
+    }
+
     fn render_columns(&self, input: &TableInput, form: &FormData, language: Language) -> Markup {
         let name = self.name_part("column");
         let chosen = form.all(&name);

@@ -19,6 +19,8 @@ use tamga_ledger::state::State;
 use tamga_platform::calendar::{BISHKEK_OFFSET_MS, BishkekTime};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::port::ReservedPort;
+use tamga_workflows::support::table_file::TableFile;
+use tamga_workflows::table::{ColumnChoice, Role, TableInput};
 use tamga_workflows::tasks::RollImport;
 
 pub(crate) const MINUTE_MS: u64 = 60_000;
@@ -155,10 +157,10 @@ fn submit_roll(cluster: &Cluster) -> StepResult {
     cluster.run(|tasks| {
         tasks.import_roll(RollImport {
             table: cluster.path("voters.csv"),
-            sheet: None,
-            ignored_columns: Vec::new(),
-            pin_column: "pin",
-            station_column: "station",
+            reading: TableFile::from_upload(
+                "voters.csv",
+                TableInput { columns: vec![ColumnChoice::new(Role::Station, "station")], ..TableInput::default() },
+            ),
             definition: cluster.path("founding/election"),
             tag_keys: ["registry.hex", "commission.hex"].map(|name| cluster.path(name)),
             second_passphrase: None,

@@ -9,7 +9,7 @@ use crate::voter_list_error::VoterListError;
 use std::collections::BTreeMap;
 use std::io::Read;
 use tamga_author::registry::{RegistryAdapter, TagKeys, find_optional_name_columns};
-use tamga_tables::read::{Format, Table};
+use tamga_author::table::TableInput;
 
 /// How many voters are read between two progress reports.
 const PROGRESS_EVERY: u64 = 10_000;
@@ -34,7 +34,7 @@ impl VoterDirectory {
         keys: &TagKeys,
         progress: impl FnMut(u64),
     ) -> Result<Self, VoterListError> {
-        Self::import(table, &Format::default(), roll, keys, progress).map(|(directory, _)| directory)
+        Self::import(table, &TableInput::default(), roll, keys, progress).map(|(directory, _)| directory)
     }
 
     /// Like [`read`](Self::read), but also returns what was left out, which the user must be shown.
@@ -44,12 +44,12 @@ impl VoterDirectory {
     #[doc(hidden)]
     pub fn import(
         table: impl Read,
-        format: &Format,
+        input: &TableInput,
         roll: &dyn RegistryAdapter,
         keys: &TagKeys,
         mut progress: impl FnMut(u64),
     ) -> Result<(Self, SkippedNames), VoterListError> {
-        let mut table = Table::open(table, format)?;
+        let mut table = input.open_stream(table)?;
         let (heading, number_column, name_columns) = find_optional_name_columns(&mut table)?;
         let mut builders = BTreeMap::new();
         let mut has_names = false;

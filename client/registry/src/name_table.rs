@@ -69,7 +69,7 @@ pub(crate) fn read_name_rows(
     usage.required = vec![pin, names.first().copied().unwrap_or(pin)];
     usage.optional = names.to_vec();
     // The roll decides who may vote, so a column of statuses changes nothing here.
-    let mut rows = table.stream(heading, usage)?.listing_unread_columns();
+    let mut rows = table.stream(heading, usage)?.listing_unread_columns().obeying_corrections();
     let mut skipped = SkippedNames::default();
     let mut read_row = |row: &Row<'_>| -> Result<(), VoterListError> {
         let line = row.line;

@@ -22,10 +22,11 @@ use std::fmt;
 use std::io::{BufRead, Read};
 use tamga_author::counting::{OpeningKey, encrypt_to};
 use tamga_author::registry::{PersonalNumber, RollFile, RollLine, TagKeys, find_name_columns};
+use tamga_author::table::TableInput;
 use tamga_ledger::codec;
 use tamga_ledger::ids::{ElectionId, Tag};
 use tamga_platform::entropy::{Entropy, random_bytes};
-use tamga_tables::read::{Format, Omissions, Row, Table, plain};
+use tamga_tables::read::{Omissions, Row, plain};
 use zeroize::{Zeroize as _, Zeroizing};
 
 const HEADER: &[u8] = b"tamga station pack v1\n";
@@ -125,7 +126,7 @@ impl OfflineVoterList {
     /// [`VoterListError::Names`] if the table cannot be read, lacks those columns, or has a damaged row or a wrong
     /// total.
     pub fn add_names(&mut self, table: impl Read) -> Result<usize, VoterListError> {
-        self.import_names(table, &Format::default()).map(|(named, _)| named)
+        self.import_names(table, &TableInput::default()).map(|(named, _)| named)
     }
 
     /// Like [`add_names`](Self::add_names), but also returns what was left out, which the user must be shown.
@@ -133,8 +134,12 @@ impl OfflineVoterList {
     /// # Errors
     /// The same as for [`add_names`](Self::add_names).
     #[doc(hidden)]
-    pub fn import_names(&mut self, table: impl Read, format: &Format) -> Result<(usize, SkippedNames), VoterListError> {
-        let mut table = Table::open(table, format)?;
+    pub fn import_names(
+        &mut self,
+        table: impl Read,
+        input: &TableInput,
+    ) -> Result<(usize, SkippedNames), VoterListError> {
+        let mut table = input.open_stream(table)?;
         let (heading, pin, columns) = find_name_columns(&mut table)?;
         let mut names: Zeroizing<Vec<Option<String>>> = Zeroizing::new(vec![None; self.voters.len()]);
         let mut births = vec![BirthDate::default(); self.voters.len()];

@@ -117,6 +117,52 @@ fn new_range_of_candidates_replaces_the_saved_one() {
     assert_eq!(folder.analyse("stations --candidate-columns 3 4")["stations"][0]["counts"], json!([300, 200, 0, 0]));
 }
 
+/// Returns a folder with both halves of a tag key, and the command that imports its file `voters`.
+fn prepare_roll() -> (Folder, String) {
+    let folder = Folder::new("");
+    folder.write("a", &"11".repeat(32)).write("b", &"22".repeat(32));
+    (folder, format!("roll import voters --out roll --registry-key a --commission-key b --genesis {}", "ab".repeat(32)))
+}
+
+#[test]
+fn roll_keeps_its_corrections_until_any_row_is_marked_as_removed() {
+    let (folder, import) = prepare_roll();
+    let table = "Код;Где;Статус\n10101199000001;7;\n10101199000002;7;новый\n";
+    folder.write("voters", table).run(&import, 1, &["--column ROLE=COLUMN", "pin, station"]);
+    let named = format!("{import} --column pin=Код --column station=2");
+    folder.run(&named, 2, &["could change the result: \"Статус\""]);
+    folder.run(&format!("{named} --ignore-column Статус"), 0, &["personal number  Код", "2 voters"]);
+    folder.run(&format!("{import} --skip-rows 2"), 0, &["on request: rows 2", "from line 3 to line 3"]);
+    let long = (0..10_001).fold(table.to_owned(), |all, voter| all + &format!("201011990{voter:05};7;да\n"));
+    folder.write("voters", &(long + "10101199000003;7;умер\n")).run(&import, 2, &["result: \"Статус\""]);
+}
+
+#[test]
+fn roll_without_a_heading_saves_only_the_numbers_of_its_columns() {
+    let (folder, import) = prepare_roll();
+    folder.write("voters", "Пинчук;10101199000001;7\nБекова;10101199000002;7\n");
+    folder.run(&format!("{import} --column pin=2 --column station=3 --ignore-column 1"), 0, &["2 voters"]);
+    let saved = folder.read("roll.columns.toml");
+    assert!(saved.ends_with("[columns]\n\"#1\" = \"ignore\"\n\"#2\" = \"pin\"\n\"#3\" = \"station\"\n"), "{saved}");
+    folder.run(&import, 0, &["2 voters"]);
+}
+
+#[test]
+fn corrections_override_the_mapping_of_protocols_to_check() {
+    let folder = Folder::new("");
+    let mapping = "absent = ['1', '2', '3', '4', '5', '6', '7', '8']\n[identify]\nprecinct = 'Station'\n\
+                   [lines]\n9 = 'Invalid'\n10 = 'Valid'\n[votes]\ncandidates = { from = 'A' }\ninvalid = 'Invalid'\n";
+    folder.write("mapping", mapping).write("table", "Station;Bad;Valid;A;Floor;B\n1;2;50;30;3;20\n2;1;60;45;1;15\n");
+    let check = "protocols check table --form kg-2025-rehearsal --mapping mapping --columns-file saved";
+    folder.run(check, 2, &["no column of the table is called \"Invalid\"", "--column ROLE=COLUMN"]);
+    folder.run(&format!("{check} --column line:9=Bad"), 1, &["A, Floor, B"]);
+    folder.run(&format!("{check} --ignore-column Floor"), 0, &["A, B"]);
+    folder.write("table", "Bad;Station;Valid;A;B;Floor\n2;1;50;30;20;3\n1;2;99;45;15;1\n").run(check, 1, &[]);
+    folder.run(&format!("{check} --skip-rows 3"), 0, &["on request: rows 3"]);
+    folder.run(&format!("{check} --column seats=Floor"), 2, &["“seats” is not a role"]);
+    folder.run(&format!("{check} --ignore-column Station"), 2, &["--column station=COLUMN"]);
+}
+
 #[test]
 fn ballot_of_lists_needs_no_sex() {
     let folder = Folder::new("УИК\n1\n");

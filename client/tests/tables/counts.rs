@@ -1,6 +1,24 @@
 //! Files of a scanner's counts. Constituency 1 has three candidates, constituency 2 has two.
 
-use super::{assert_error, counts};
+use super::{SMALL, assert_error, counts};
+use tamga_client::counting::import_counts;
+use tamga_workflows::table::TableInput;
+
+#[test]
+fn columns_are_corrected_by_heading_or_number() {
+    let read = |table: &str, choices: &[&str]| {
+        let input =
+            TableInput { columns: choices.iter().map(|one| one.parse().unwrap()).collect(), ..TableInput::default() };
+        let batches = import_counts(table.as_bytes(), &input, SMALL.definition());
+        batches.map(|batches| batches[&3][&2].clone()).map_err(|errors| errors[0].to_string())
+    };
+    let table = "Лист;Окно;Округ;К1;К2;Брак;Против всех\n9;3;2;30;20;1;4\n";
+    assert_eq!(read(table, &["ignore=Лист", "batch=Окно", "invalid=Брак"]).unwrap(), [30, 20, 4, 1]);
+    assert_eq!(read("08:00;2;3;30;20;4;1\n", &["ignore=1", "constituency=2"]).unwrap(), [30, 20, 4, 1]);
+    assert_error(read(table, &["ignore=Лист"]), "column 6 names no position");
+    assert_error(read(table, &["invalid=Порча"]), "no column “Порча”");
+    assert_error(read(table, &["station=Лист"]), "is not a role");
+}
 
 #[test]
 fn spreadsheet_error_value_is_not_mistaken_for_a_comment() {

@@ -13,10 +13,10 @@ use tamga_client::protocols::{TableFinding, Unlikely};
 use tamga_client::registry::FileRegistry;
 use tamga_client::station::{OfflineVoterList, VoterDirectory};
 use tamga_platform::entropy::OsEntropy;
-use tamga_tables::read::Format;
 use tamga_test_election::World;
 use tamga_test_election::version_4::Plan4;
 use tamga_words::Language;
+use tamga_workflows::table::TableInput;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
@@ -181,10 +181,10 @@ impl Kind {
         let keys = tag_keys();
         let imported = if self == Self::OfflineNames {
             let mut list = OfflineVoterList::make(station_roll().as_bytes(), &keys, 1, &OsEntropy).unwrap();
-            list.import_names(table, &Format::default()).map(|(_, skipped)| (list_voters(&list), skipped))
+            list.import_names(table, &TableInput::default()).map(|(_, skipped)| (list_voters(&list), skipped))
         } else {
             let registry = FileRegistry::read(station_roll().as_bytes(), tag_keys()).unwrap();
-            let imported = VoterDirectory::import(table, &Format::default(), &registry, &keys, |_| {});
+            let imported = VoterDirectory::import(table, &TableInput::default(), &registry, &keys, |_| {});
             imported.map(|(directory, skipped)| (list_voters(directory.list(1).unwrap()), skipped))
         };
         let (voters, skipped) = imported.map_err(|error| error.to_string())?;

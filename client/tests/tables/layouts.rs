@@ -1,10 +1,20 @@
 //! Lays out the same tables in seeded ways. Every importer must read the same values, or name the column in its way.
 
 use super::results::{PRESIDENTIAL, analyse};
+use std::sync::Arc;
+use tamga_client::counting::import_counts;
 use tamga_client::election::import::{ImportTarget, read_candidates, read_confirmed_protocols, read_stations_for};
+use tamga_client::election::{FormFile, shipped_form};
+use tamga_client::protocols::{Mapping, read_corrected};
+use tamga_client::registry::RollFile;
 use tamga_commission::service::MemberTable;
+use tamga_ledger::kinds::Basis;
 use tamga_platform::entropy::{SeededEntropy, random_bytes};
+use tamga_test_election::protocols::ProtocolsPlan;
+use tamga_test_election::{public, record_key, relation};
 use tamga_workflows::define::{ElectionSettings, define_election};
+use tamga_workflows::filing::DraftChecker;
+use tamga_workflows::import::{ImportRequest, plan_import};
 use tamga_workflows::table::people::{PeopleList, TableProblem, find_station};
 use tamga_workflows::table::{OfficialTable, TableInput};
 
@@ -182,7 +192,7 @@ fn candidates_and_stations_read_every_layout() {
 }
 
 #[test]
-fn members_volunteers_and_voters_read_every_layout() {
+fn members_and_volunteers_read_every_layout() {
     PEOPLE.check(&format!("{NAMES} 2"), |input| {
         let table = MemberTable::import(input, None).map_err(|errors| describe(&errors[0]))?.table;
         Ok(format!("{} {}", list_values(&serde_json::to_string(&table).unwrap(), "\"name\":\""), table.stations()))
@@ -196,9 +206,66 @@ fn members_volunteers_and_voters_read_every_layout() {
         });
         Ok(read.map_err(|errors| describe(&errors[0]))?.0.join(", "))
     });
+}
+
+#[test]
+fn roll_reads_every_layout() {
     let text = "УИК;ПИН\n1;10101199000001\n1;10101199000002\n2;10101199000003";
-    Sample { text, merged: 0, ..PEOPLE }.check("[2, 1]", |input| {
-        let (roll, _) = super::roll(&input.bytes)?;
-        Ok(format!("{:?}", roll.stations().values().map(Vec::len).collect::<Vec<_>>()))
+    Sample { text, merged: 0, ..PEOPLE }.check("[1, 1, 2]", |input| {
+        let input = TableInput { columns: vec!["station=УИК".parse().unwrap()], ..input.clone() };
+        let voters = RollFile::with_input(&input.bytes[..], &input);
+        let stations = voters.map(|voter| voter.map_err(describe)?.map(|voter| voter.station).map_err(describe));
+        Ok(format!("{:?}", stations.collect::<Result<Vec<_>, _>>()?))
+    });
+}
+
+#[test]
+fn scanner_counts_read_every_layout() {
+    let text = "Партия;Округ;Бекова Айгуль;Асанов Азамат;Исаков Данияр;Против всех;Недействительные\n\
+                1;1;320;210;55;7;5\n2;1;240;180;60;10;9\n3;1;700;50;20;4;6";
+    Sample { text, merged: 0, votes: 2..5, subheading: "Партия № " }.check(COUNTS, |input| {
+        let explain = |errors| format!("{errors:?} {:?}", input.describe_question(tamga_words::Language::En));
+        let batches = import_counts(&input.bytes, input, PRESIDENTIAL.definition()).map_err(explain)?;
+        Ok(format!("{:?}", batches.values().map(|batch| &batch[&1]).collect::<Vec<_>>()))
+    });
+}
+
+#[test]
+fn protocols_to_check_read_every_layout() {
+    let shipped = shipped_form("kg-2025-rehearsal").unwrap();
+    let form = FormFile::parse(shipped.name, shipped.text).unwrap();
+    let mapping = "absent = ['2', '3', '4', '5', '6', '7', '8']\n[identify]\nregion = 'Область'\nprecinct = 'УИК'\n\
+                   [lines]\n1 = 'В списке'\n9 = 'Недействительные'\n10 = 'Действительные'\n\
+                   [votes]\ncandidates = ['Асанов Азамат', 'Бекова Айгуль', 'Исаков Данияр']\n\
+                   against_all = 'Против всех'\ninvalid = 'Недействительные'\n";
+    let mapping = Mapping::parse("mapping", mapping, &form.form).unwrap();
+    RESULTS.check(&format!("{COUNTS} 2 true"), |input| {
+        let table = read_corrected(&input.bytes[..], input, &form, &mapping, |_, _| {}).map_err(describe)?;
+        let counts = table.rows.iter().flat_map(|row| &row.figures).map(|all| &all[table.has_line.len()..]);
+        Ok(format!("{:?} {} {}", counts.collect::<Vec<_>>(), table.areas.len(), table.report.is_clean()))
+    });
+}
+
+#[test]
+fn protocols_to_publish_match_the_ledger_in_every_layout() {
+    let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 900), (1, 800), (1, 950)]);
+    plan.founding.relations.push(relation(&["9"], 0, &["@invalid"], 1));
+    plan.extra.presentation.as_mut().unwrap().has_against_all = true;
+    for (candidate, name) in plan.constituencies[0].candidates.iter_mut().zip(NAMES.split(", ")) {
+        name.clone_into(&mut candidate.name_ru);
+    }
+    let mut world = plan.found();
+    for (station, counts) in (1..).zip(serde_json::from_str::<Vec<Vec<u64>>>(COUNTS).unwrap()) {
+        assert!(world.publish(station, &counts).is_accepted());
+    }
+    let checker =
+        DraftChecker::new(&world.state, public(&record_key(1)), world.time_ms, Arc::new(SeededEntropy::new(1)))
+            .unwrap();
+    let text = "Район;УИК;В списке;Асанов Азамат;Бекова Айгуль;Исаков Данияр;Против всех;Недействительные;\
+                Действительные;Проголосовало\n\
+                D1;01;900;210;320;55;7;5;592;597\nD1;02;800;180;240;60;10;9;490;499\nD2;01;950;50;700;20;4;6;774;780";
+    Sample { text, subheading: "Район ", ..RESULTS }.check("3 []", |input| {
+        let report = plan_import(&ImportRequest::new(input.clone(), Basis::Hand), &checker).map_err(describe)?.report;
+        Ok(format!("{} {:?}", report.unchanged, report.problems))
     });
 }

@@ -1,6 +1,27 @@
 //! Tables of voters.
 
 use super::{assert_error, roll, roll_ignoring, workbook};
+use tamga_client::registry::{RollFile, find_optional_name_columns};
+use tamga_workflows::table::TableInput;
+
+#[test]
+fn voters_row_never_reaches_an_error_a_log_or_a_mapping() {
+    // The surname matches the pattern for the heading "ПИН".
+    for first in ["Пинчук;10101199000001;7", "Пинчук;1010119900O001;7", "Ткачук;1,01012E+13;7", "Ткачук;;7"]
+    {
+        for choices in [&[][..], &["pin=2"], &["station=3"], &["pin=2", "station=3", "ignore=1"], &["pin=Код"]] {
+            let mut input = TableInput::new(format!("{first}\nТкачук;10101199000002;7\n"));
+            input.columns = choices.iter().map(|choice| choice.parse().unwrap()).collect();
+            let check = |result: String| {
+                let text = format!("{result} {:?} {}", input.log, input.to_corrected_mapping().to_toml());
+                assert!(!text.contains("чук") && !text.contains("0101"), "{first} {choices:?}: {text}");
+            };
+            let voters = RollFile::with_input(&input.bytes[..], &input);
+            check(format!("{:?}", voters.map(|voter| voter.map(Result::err)).collect::<Vec<_>>()));
+            check(format!("{:?}", find_optional_name_columns(&mut input.open().unwrap())));
+        }
+    }
+}
 
 #[test]
 fn a_shifted_row_does_not_move_a_voter_to_another_station() {

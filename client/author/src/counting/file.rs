@@ -13,12 +13,16 @@
 mod heading;
 
 use super::CountsByConstituency;
-use heading::{CountsHeading, KEY_COLUMNS};
+use crate::table::{Question, Role, TableInput};
+use heading::{ArrangeError, CountsHeading, names_batch};
 use std::collections::BTreeMap;
 use std::fmt;
 use tamga_ledger::commitment::COUNT_MAX;
 use tamga_ledger::definition::Definition;
-use tamga_tables::read::{Defect, Format, NotWhole, Position, Row, Table, TableError, Totals, is_total};
+use tamga_tables::read::{
+    Defect, Marks, NotWhole, Position, Row, TableError, Totals, column_keys, find_named_columns, is_area, is_total,
+    listed, mentions_removal,
+};
 
 /// The maximum size of a file of scanner counts. It allows for 400 batches of 512 lines (one per constituency), at 40
 /// bytes per line.
@@ -52,14 +56,20 @@ pub fn read_counts(
     bytes: &[u8],
     definition: &Definition,
 ) -> Result<BTreeMap<u32, CountsByConstituency>, Vec<CountsFault>> {
-    read_counts_from_sheet(bytes, &Format::default(), definition)
+    let input = TableInput::default();
+    import_counts(bytes, &input, definition).map_err(|faults| match input.question() {
+        Some(Question::Sheet(names)) => {
+            vec![CountsFault { line: 1, what: TableError::OneSheetOnly { names }.to_string() }]
+        }
+        _ => faults,
+    })
 }
 
-/// Like [`read_counts`], for a workbook whose sheet the user has chosen.
+/// Like [`read_counts`], but obeys the user's corrections and logs how the table was read.
 #[doc(hidden)]
-pub fn read_counts_from_sheet(
+pub fn import_counts(
     bytes: &[u8],
-    format: &Format,
+    input: &TableInput,
     definition: &Definition,
 ) -> Result<BTreeMap<u32, CountsByConstituency>, Vec<CountsFault>> {
     let fault = |line, what: String| CountsFault { line, what };
@@ -69,22 +79,47 @@ pub fn read_counts_from_sheet(
             format!("{} bytes; a file of counts may have at most {COUNTS_BYTES_MAX}", bytes.len()),
         )]);
     }
-    let table = Table::open(bytes, format).map_err(TableError::without_sheet_option);
-    let mut table = table.map_err(|error| vec![fault(1, error.to_string())])?;
-    let mut reader = CountsReader::default();
+    let unusable = |error: TableError| vec![fault(1, error.to_string())];
+    let mut table = input.open_stream(bytes).map_err(unusable)?;
+    input.offer_roles(&list_roles(definition)).map_err(unusable)?;
+    let corrections = input.to_corrections();
+    let mut reader = CountsReader::new(input, CountsHeading::new(definition, &corrections));
     let mut faults = Vec::new();
     while faults.len() < FAULTS_MAX {
         let line = table.line();
         let row = table.next_unchecked_row().map_err(|error| vec![fault(line.max(1) as usize, error.to_string())])?;
         let Some(row) = row else { break };
-        if let Err(what) = reader.read_row(&row, definition) {
+        if row.lines <= 1 && corrections.skipped_rows.contains(&row.line) {
+            input.log.lock().skipped.push(row.line);
+        } else if let Err(what) = reader.read_row(&row, definition) {
             faults.push(fault(row.line as usize, what));
         }
+    }
+    if let Some(name) = reader.unmatched.first().filter(|_| reader.has_counts) {
+        input.log.lock().question = None;
+        return Err(unusable(TableError::UnknownColumn {
+            name: (*name).to_owned(),
+            headings: listed(&input.list_keys()),
+        }));
     }
     if faults.is_empty() {
         faults.extend(reader.wrong_totals().take(FAULTS_MAX).map(|line| fault(line, Defect::WrongTotal.to_string())));
     }
     if faults.is_empty() { Ok(reader.batches) } else { Err(faults) }
+}
+
+fn list_roles(definition: &Definition) -> Vec<Role> {
+    let longest = definition.constituencies().iter().map(|ballot| ballot.candidates.len()).max().unwrap_or(0);
+    let others = [Role::from_field("batch"), Role::Constituency, Role::AgainstAll, Role::Invalid];
+    others.into_iter().chain((1..).take(longest).map(Role::Number)).collect()
+}
+
+/// Returns whether a row only names the batch or the constituency of the rows below it.
+fn is_subheading(row: &Row<'_>) -> bool {
+    let text = row.text(0);
+    (1..row.width()).all(|index| row.text(index).is_empty())
+        && (is_area(&text) || names_batch(&text))
+        && Marks::default().read_among_words(&text).is_ok()
 }
 
 /// The maximum number of rows that may precede the counts in a table: one title row and two header rows.
@@ -98,10 +133,12 @@ struct StatedTotal {
     figures: Vec<Option<u64>>,
 }
 
-#[derive(Default)]
-struct CountsReader {
+struct CountsReader<'a> {
+    input: &'a TableInput,
+    /// The columns that the user has named, and that no heading has had so far.
+    unmatched: Vec<&'a str>,
     batches: BTreeMap<u32, CountsByConstituency>,
-    heading: CountsHeading,
+    heading: CountsHeading<'a>,
     /// The number of title and heading rows since the last row of counts.
     heading_rows: usize,
     has_counts: bool,
@@ -110,7 +147,21 @@ struct CountsReader {
     stated: Vec<StatedTotal>,
 }
 
-impl CountsReader {
+impl<'a> CountsReader<'a> {
+    fn new(input: &'a TableInput, heading: CountsHeading<'a>) -> Self {
+        let chosen = input.columns.iter().filter(|choice| choice.role != Role::Ignored);
+        Self {
+            input,
+            unmatched: chosen.map(|choice| choice.column.as_str()).collect(),
+            batches: BTreeMap::new(),
+            heading,
+            heading_rows: 0,
+            has_counts: false,
+            sums: BTreeMap::new(),
+            stated: Vec::new(),
+        }
+    }
+
     fn read_row(&mut self, row: &Row<'_>, definition: &Definition) -> Result<(), String> {
         if row.too_long && row.defect().is_none() {
             return Err(TableError::TooLong { line: row.line }.to_string());
@@ -123,25 +174,43 @@ impl CountsReader {
         if row.text(0).starts_with('#') && !(has_figures && row.cell_defect(0).is_some()) && !self.starts_heading(row) {
             return Ok(());
         }
-        if (0..KEY_COLUMNS).any(|index| is_total(&row.text(index))) {
-            let constituency = row.figure(self.constituency_column()).ok();
-            let figures = (KEY_COLUMNS..row.width()).map(|index| row.figure(index).ok()).collect();
+        self.heading.widen(row);
+        if self.heading.keys.iter().chain(&[0]).any(|index| is_total(&row.text(*index))) {
+            self.input.log.lock().omitted.totals.push(row.line);
+            let constituency = row.figure(self.heading.keys[1]).ok();
+            let figures = self.list_counted(row.width()).map(|index| row.figure(index).ok()).collect();
             let position = self.sums.entry(constituency).or_default().mark();
             self.stated.push(StatedTotal { line: row.line as usize, constituency, position, figures });
             return Ok(());
         }
-        if let Some(defect) = row.defect().or_else(|| (0..row.width()).find_map(|index| row.cell_defect(index))) {
+        let damaged = self
+            .heading
+            .keys
+            .into_iter()
+            .chain(self.list_counted(row.width()))
+            .find_map(|index| row.cell_defect(index));
+        if let Some(defect) = row.defect().or(damaged) {
             return Err(defect.to_string());
+        }
+        if is_subheading(row) {
+            self.input.log.lock().omitted.subheadings.push(row.line);
+            return Ok(());
         }
         if self.is_heading(row) {
             if self.heading_rows == 0 {
-                self.heading = CountsHeading::default();
+                self.heading.names.clear();
             }
             self.heading_rows += 1;
-            self.heading.add_row(row, definition);
+            self.heading.add_row(row);
             return Ok(());
         }
         let follows_heading = std::mem::take(&mut self.heading_rows) > 0;
+        if follows_heading || !self.has_counts {
+            self.unmatched.retain(|name| find_named_columns(&self.heading.names, name).len() != 1);
+            if self.input.question().is_none() {
+                self.input.log_columns(&self.heading.names, self.heading.list_roles());
+            }
+        }
         self.has_counts = true;
         if follows_heading && row.width() > 4 && (0..row.width()).all(|index| row.figure(index) == Ok(index as u64 + 1))
         {
@@ -149,7 +218,31 @@ impl CountsReader {
                 "this row seems to number the columns: delete it, or delete the heading if these are counts".into()
             );
         }
+        self.check_notes(row)?;
         self.read_batch_row(row, definition)
+    }
+
+    /// Asks about an unread column that marks the row as removed. A choice saved for an earlier file does not cover it.
+    fn check_notes(&self, row: &Row<'_>) -> Result<(), String> {
+        let CountsHeading { names, keys, counted, .. } = &self.heading;
+        let is_chosen = |index: &usize| {
+            self.input.columns.iter().any(|choice| find_named_columns(names, &choice.column).contains(index))
+        };
+        let mut unread =
+            (0..row.width()).filter(|index| !keys.contains(index) && counted.binary_search(index).is_err());
+        let Some(index) = unread.find(|index| mentions_removal(&row.text(*index)) && !is_chosen(index)) else {
+            return Ok(());
+        };
+        self.ask_about(index);
+        Err(TableError::Unconfirmed { columns: listed(&column_keys(names)[index..=index]) }.to_string())
+    }
+
+    /// Asks the user what a column holds, unless there is a question already.
+    fn ask_about(&self, index: usize) {
+        if self.input.question().is_none() {
+            self.input.log_columns(&self.heading.names, self.heading.list_roles());
+            self.input.log.ask(Question::Unclear(vec![index]));
+        }
     }
 
     /// Returns whether a row that starts with `#` is the table's heading, with `#` as the name of its first column.
@@ -157,23 +250,34 @@ impl CountsReader {
         row.text(0) == "#" && !self.has_counts && self.is_heading(row)
     }
 
-    const fn constituency_column(&self) -> usize {
-        if self.heading.constituency_first { 0 } else { 1 }
+    /// Returns the indexes of the columns of counts among the first `width` columns.
+    fn list_counted(&self, width: usize) -> impl Iterator<Item = usize> {
+        self.heading.counted.iter().copied().take_while(move |index| *index < width)
+    }
+
+    /// Returns an error's text, and asks about the column if its heading is the cause.
+    fn explain(&self, error: &ArrangeError) -> String {
+        if let ArrangeError::Heading { column, .. } = error {
+            self.ask_about(column - 1);
+        }
+        error.to_string()
     }
 
     /// Returns whether a row is a header row, meaning that its batch and constituency cells hold text or are empty. The
     /// candidates' columns may be labelled with numbers, such as 1, 2, 3.
     fn is_heading(&self, row: &Row<'_>) -> bool {
         let is_text = |index: usize| row.figure(index) == Err(NotWhole::Other);
-        let counts: Vec<usize> = (KEY_COLUMNS..row.width()).filter(|index| !row.text(*index).is_empty()).collect();
-        let names = counts.iter().filter(|index| is_text(**index) && !row.is_blank(**index)).count();
+        let counts: Vec<usize> = (0..row.width())
+            .filter(|index| !self.heading.keys.contains(index) && !row.text(*index).is_empty())
+            .collect();
+        let has_names = counts.iter().any(|index| is_text(*index) && !row.is_blank(*index));
         let mut numbers: Vec<u64> = counts.iter().filter_map(|index| row.figure(*index).ok()).collect();
         numbers.sort_unstable();
         let numbers_positions = numbers.iter().copied().eq(1..=numbers.len() as u64);
-        (0..KEY_COLUMNS).all(|index| is_text(index) || row.text(index).is_empty())
+        self.heading.keys.into_iter().all(|index| is_text(index) || row.text(index).is_empty())
             && self.heading_rows < ROWS_ABOVE
             && numbers_positions
-            && (names > 0 || !self.has_counts)
+            && (has_names || !self.has_counts)
     }
 
     fn read_batch_row(&mut self, row: &Row<'_>, definition: &Definition) -> Result<(), String> {
@@ -183,13 +287,17 @@ impl CountsReader {
             let field = row.text(index);
             row.figure(index).map_err(|_| format!("{field:?} is not a number"))
         };
-        let keys = (0..width.min(KEY_COLUMNS)).map(figure).collect::<Result<Vec<u64>, String>>()?;
+        let keys = self
+            .heading
+            .keys
+            .into_iter()
+            .filter(|index| *index < width)
+            .map(figure)
+            .collect::<Result<Vec<u64>, String>>()?;
         let count = |index: usize| if row.is_blank(index) { Ok(None) } else { figure(index).map(Some) };
-        let cells = (KEY_COLUMNS..width).map(count).collect::<Result<Vec<Option<u64>>, String>>()?;
-        let (batch, number) = match keys[..] {
-            [number, batch] if self.heading.constituency_first => (batch, number),
-            [batch, number] => (batch, number),
-            _ => return Err("expected a batch, a constituency and a count for each position".to_owned()),
+        let cells = self.list_counted(width).map(count).collect::<Result<Vec<Option<u64>>, String>>()?;
+        let [batch, number] = keys[..] else {
+            return Err("expected a batch, a constituency and a count for each position".to_owned());
         };
         let batch = u32::try_from(batch).ok().filter(|batch| (1..=BATCHES_MAX).contains(batch));
         let batch = batch.ok_or_else(|| format!("batches are numbered from 1 to {BATCHES_MAX}"))?;
@@ -198,7 +306,13 @@ impl CountsReader {
         }
         let known = u32::try_from(number).ok().and_then(|number| definition.constituency(number));
         let known = known.ok_or_else(|| format!("the election has no constituency {number}"))?;
-        let counts = self.heading.arrange(&cells, known).map_err(|error| error.to_string())?;
+        let arranged = self.heading.arrange(&cells, known);
+        // A zero under an unknown heading matters only if the ballot lacks a count.
+        let has_count = |index: &&usize| row.figure(**index).is_ok_and(|count| count > 0 || arranged.is_err());
+        if let Some(index) = self.heading.unknown.iter().take_while(|index| **index < width).find(has_count) {
+            return Err(self.explain(&ArrangeError::Heading { column: index + 1, number: known.number }));
+        }
+        let counts = arranged.map_err(|error| self.explain(&error))?;
         if let Some(count) = counts.iter().find(|count| **count > COUNT_MAX) {
             return Err(format!("{count} is more than a cell can hold"));
         }

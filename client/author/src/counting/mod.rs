@@ -35,7 +35,7 @@ pub use audit_code::AuditCode;
 pub use batch::{BatchBuilder, UnitSeed};
 pub use cells::{commit_cells, hide_cells, protocol_number};
 #[doc(hidden)]
-pub use file::read_counts_from_sheet;
+pub use file::import_counts;
 pub use file::{BATCHES_MAX, COUNTS_BYTES_MAX, CountsFault, read_counts};
 #[doc(hidden)]
 pub use holders::encrypt_to;

@@ -20,12 +20,13 @@ use super::sums::Sums;
 use crate::document::Problems;
 use crate::election::FormFile;
 use crate::election::form_lines::find_ballot_lines;
+use crate::table::TableInput;
 use cells::excerpt;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::io::{self, Read};
 use survey::{has_numbered_stations, infer_marks};
 use tamga_ledger::forms::Operand;
-use tamga_tables::read::{Defect, Marks, Row, Table, TableError, plain};
+use tamga_tables::read::{Defect, Marks, Row, TableError, plain};
 
 /// The maximum number of protocols in a table. Duplicate detection keeps 24 bytes for each.
 const ROWS_MAX: u64 = 50_000_000;
@@ -87,7 +88,20 @@ pub fn check(
     sink: impl FnMut(TableFinding) -> io::Result<()>,
     progress: impl FnMut(u64, u64),
 ) -> Result<CheckReport, CheckError> {
-    Ok(check_rows(table, form, mapping, None, sink, progress)?.report)
+    check_corrected(table, &TableInput::default(), form, mapping, sink, progress)
+}
+
+/// Like [`check`], but obeys the user's corrections and logs the columns. Any question comes before the first finding.
+#[doc(hidden)]
+pub fn check_corrected(
+    table: impl Read,
+    input: &TableInput,
+    form: &FormFile,
+    mapping: &Mapping,
+    sink: impl FnMut(TableFinding) -> io::Result<()>,
+    progress: impl FnMut(u64, u64),
+) -> Result<CheckReport, CheckError> {
+    Ok(check_rows(table, input, form, mapping, None, sink, progress)?.report)
 }
 
 /// Reads a table in the same way as [`check`], and returns its protocols instead of individual findings.
@@ -100,28 +114,47 @@ pub fn read(
     mapping: &Mapping,
     progress: impl FnMut(u64, u64),
 ) -> Result<ProtocolTable, CheckError> {
-    let checker = check_rows(table, form, mapping, Some(RowCollector::default()), |_| Ok(()), progress)?;
-    Ok(checker.collector.unwrap_or_default().finish(&checker.columns, mapping.unique, checker.report))
+    read_corrected(table, &TableInput::default(), form, mapping, progress)
+}
+
+/// Like [`read`], but obeys the user's corrections and logs the columns.
+#[doc(hidden)]
+pub fn read_corrected(
+    table: impl Read,
+    input: &TableInput,
+    form: &FormFile,
+    mapping: &Mapping,
+    progress: impl FnMut(u64, u64),
+) -> Result<ProtocolTable, CheckError> {
+    let checker = check_rows(table, input, form, mapping, Some(RowCollector::default()), |_| Ok(()), progress)?;
+    Ok(checker.collector.unwrap_or_default().finish(&checker.columns, checker.mapping.unique, checker.report))
 }
 
 fn check_rows<'a>(
     table: impl Read,
+    input: &TableInput,
     form: &'a FormFile,
-    mapping: &'a Mapping,
+    mapping: &Mapping,
     collector: Option<RowCollector>,
     mut sink: impl FnMut(TableFinding) -> io::Result<()>,
     mut progress: impl FnMut(u64, u64),
 ) -> Result<Checker<'a>, CheckError> {
-    let mut table = Table::open(table, &mapping.format)?;
-    let columns = heading::read(&mut table, mapping)?;
-    let marks = infer_marks(&mut table, mapping, &columns)?;
+    let mut table = input.open_uncorrected(table, &mapping.format)?.resolving_units(mapping.needs_resolved_units());
+    let (mapping, columns) = heading::read(&mut table, input, &form.form, mapping)?;
+    let marks = infer_marks(&mut table, &mapping, &columns)?;
+    let skipped: BTreeSet<u64> = input.skipped_rows.iter().copied().collect();
     let mut checker = Checker::new(form, mapping, columns, marks);
     checker.collector = collector;
     checker.has_numbered_stations = has_numbered_stations(&mut table, &checker.columns)?;
     loop {
         let read_bytes = table.read_bytes();
         let Some(row) = table.next_unchecked_row()? else { break };
-        checker.check_row(&row, &mut sink)?;
+        if skipped.contains(&row.line) {
+            checker.report.skipped += 1;
+            input.log.lock().skipped.push(row.line);
+        } else {
+            checker.check_row(&row, &mut sink)?;
+        }
         let done = checker.report.rows + checker.report.skipped;
         if done > ROWS_MAX {
             return Err(CheckError::Table(format!("the table has more than {ROWS_MAX} rows: cut it")));
@@ -144,7 +177,7 @@ fn check_rows<'a>(
 
 struct Checker<'a> {
     form: &'a FormFile,
-    mapping: &'a Mapping,
+    mapping: Mapping,
     columns: Columns,
     /// The number format of each column.
     marks: Vec<Marks>,
@@ -168,7 +201,7 @@ struct Checker<'a> {
 }
 
 impl<'a> Checker<'a> {
-    fn new(form: &'a FormFile, mapping: &'a Mapping, columns: Columns, marks: Vec<Marks>) -> Self {
+    fn new(form: &'a FormFile, mapping: Mapping, columns: Columns, marks: Vec<Marks>) -> Self {
         let mut testable = Vec::new();
         let mut relations = Vec::new();
         for (relation, named) in form.form.relations.iter().zip(&form.relations) {

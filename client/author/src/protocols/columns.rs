@@ -110,7 +110,12 @@ impl Finder<'_> {
             names: Vec::new(),
             identity: [0, 1, 2, 3].map(|index| one(&mapping.identity[index])),
             lines: mapping.lines.iter().map(one).collect(),
-            candidates: mapping.candidates.as_ref().map(|candidates| self.candidates(candidates)),
+            candidates: mapping.candidates.as_ref().map(|candidates| {
+                self.candidates(candidates)
+                    .into_iter()
+                    .filter(|index| !mapping.not_candidates.contains(index))
+                    .collect()
+            }),
             against_all: one(&mapping.against_all),
             invalid: one(&mapping.invalid),
             skip: mapping

@@ -2,8 +2,11 @@
 
 use super::check::CheckError;
 use super::columns::Columns;
+use super::corrections::list_single_roles;
 use super::mapping::Mapping;
+use crate::table::{Role, TableInput};
 use std::io::Read;
+use tamga_ledger::kinds::Form;
 use tamga_tables::read::{Column, Encoding, Marks, NotWhole, ROW_BYTES_MAX, Row, Table, TableError, plain};
 
 /// The number of extra rows to search for column names if the row that the mapping specifies does not contain them.
@@ -68,8 +71,16 @@ impl LeadingRow {
     }
 }
 
-/// Consumes the heading rows and resolves the mapping's columns.
-pub(super) fn read<R: Read>(table: &mut Table<R>, mapping: &Mapping) -> Result<Columns, CheckError> {
+/// Consumes the heading rows. Returns the mapping with the user's corrections, and its columns.
+pub(super) fn read<R: Read>(
+    table: &mut Table<R>,
+    input: &TableInput,
+    form: &Form,
+    given: &Mapping,
+) -> Result<(Mapping, Columns), CheckError> {
+    let roles = list_single_roles(form);
+    input.offer_roles(&[&roles[..], &[Role::Votes]].concat())?;
+    let mapping = &given.without_corrected(input, &roles);
     table.transpose_station_columns()?;
     // Neither `header_rows` nor `names_row` exceeds `HEADER_ROWS_MAX`.
     let header_rows = mapping.header_rows.map(|rows| rows as usize);
@@ -95,12 +106,20 @@ pub(super) fn read<R: Read>(table: &mut Table<R>, mapping: &Mapping) -> Result<C
         }
         None => find(table, mapping, &above)?,
     };
-    let columns = Columns::resolve(mapping, names)
-        .map_err(|problems| diagnose(table, mapping, &above).map_or(CheckError::Columns(problems), CheckError::from))?;
+    let corrected =
+        given.with_corrections(input, &roles, &names).map_err(|error| CheckError::Table(error.to_string()))?;
+    let columns = Columns::resolve(&corrected, names).map_err(|problems| match diagnose(table, mapping, &above) {
+        Some(cause) => {
+            input.log.lock().question = None;
+            cause.into()
+        }
+        None => CheckError::Columns(problems),
+    })?;
+    columns.log(input, &roles);
     for _ in 0..header_rows.unwrap_or_default() {
         table.next_unchecked_row()?;
     }
-    Ok(columns)
+    Ok((corrected, columns))
 }
 
 /// Detects and consumes the table's header rows, and returns the column names. Used when the column mapping does not
@@ -114,8 +133,10 @@ fn find<R: Read>(table: &mut Table<R>, mapping: &Mapping, above: &[LeadingRow]) 
     match table.heading_unless(&wanted, |cells| is_protocol(cells, mapping)) {
         Ok(heading) if heading.rows > 0 => Ok(heading.names),
         Ok(_) => Ok(vec![String::new(); above[0].cells.len()]),
-        // Fall back to the first row, which gives the clearest error about missing columns.
-        Err(TableError::Columns { .. } | TableError::Twice { .. }) => Ok(above[0].cells.clone()),
+        // Fall back to the closest row, which gives the clearest error about missing columns.
+        Err(TableError::Columns { line, .. } | TableError::Twice { line, .. }) => {
+            Ok(above.iter().find(|row| row.line == line).unwrap_or(&above[0]).cells.clone())
+        }
         Err(error) => Err(error.into()),
     }
 }

@@ -82,6 +82,8 @@ pub struct Mapping {
     /// The column for each line of the form, or `None` if the table lacks that line.
     pub(super) lines: Vec<Option<MappedColumn>>,
     pub(super) candidates: Option<Candidates>,
+    /// The indexes of the columns that the user has taken out of `candidates`.
+    pub(super) not_candidates: Vec<usize>,
     pub(super) empty: EmptyCells,
     pub(super) against_all: Option<MappedColumn>,
     pub(super) invalid: Option<MappedColumn>,
@@ -119,6 +121,7 @@ impl Mapping {
             unique: [false; 4],
             lines: Vec::new(),
             candidates: None,
+            not_candidates: Vec::new(),
             empty: EmptyCells::Malformed,
             against_all: None,
             invalid: None,

@@ -10,6 +10,7 @@
 //! | `mapping` | [`Mapping`]: a user-written file that assigns columns to form lines |
 //! | `heading` | locates a table's heading, and explains why a mapping does not fit it |
 //! | `columns` | applies the mapping to a heading to get column indexes |
+//! | `corrections` | lets the choices of the import step override the mapping |
 //! | `draft` | [`draft`]: generates a starter mapping from a header |
 //! | `areas` | the territories of each row, with merged cells filled in |
 //! | `check` | [`check`]: checks the whole file |
@@ -27,6 +28,7 @@
 mod areas;
 mod check;
 mod columns;
+mod corrections;
 mod draft;
 mod finding;
 mod heading;
@@ -41,6 +43,8 @@ mod sums;
 #[doc(hidden)]
 pub use crate::compat::protocols::*;
 pub use check::{CheckError, check, read};
+#[doc(hidden)]
+pub use check::{check_corrected, read_corrected};
 pub use draft::{draft, draft_of};
 pub use finding::{Broken, CheckReport, FaultKind, RelationReport, RowFault, RowLocation, TableFinding};
 pub use malformed::MalformedReason;

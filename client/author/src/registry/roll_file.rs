@@ -7,12 +7,13 @@
 use super::number::PersonalNumber;
 use super::roll_fault::{RollFault, RollFaultKind};
 use super::tag::TagKeys;
+use crate::table::{ColumnChoice, Question, Role, TableInput};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read};
 use std::ops::ControlFlow;
 use tamga_ledger::ids::RollLeaf;
 use tamga_tables::read::{
-    Column, Defect, Format, Heading, Marks, NotWhole, Noun, Omissions, Row, RowStream, Table, TableError, Usage, plain,
+    Column, Defect, Format, Heading, Marks, NotWhole, Noun, Omissions, Row, RowStream, Table, TableError, Usage,
     vocabulary,
 };
 use zeroize::Zeroizing;
@@ -25,6 +26,8 @@ pub const VOTERS_MAX: usize = 50_000_000;
 pub const FAULTS_LISTED_MAX: usize = 100;
 
 pub(super) const HEADER: &str = "pin,station";
+const NAME_COLUMNS: [Column<'static>; 4] =
+    [vocabulary::FULL_NAME, vocabulary::SURNAME, vocabulary::GIVEN_NAME, vocabulary::PATRONYMIC];
 
 /// One voter from a roll file.
 #[derive(Debug, Clone)]
@@ -80,6 +83,19 @@ pub struct RollColumns {
     pub station: String,
 }
 
+impl RollColumns {
+    /// Returns the same selection as choices for the import step.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn to_choices(&self) -> [ColumnChoice; 2] {
+        // A number always selects a column by position, whatever the heading says.
+        [(Role::from_field("pin"), &self.pin), (Role::Station, &self.station)].map(|(role, name)| {
+            let column = name.trim().parse::<usize>().map_or_else(|_| name.clone(), |number| format!("#{number}"));
+            ColumnChoice { role, column }
+        })
+    }
+}
+
 /// A summary of which columns and rows of the roll table were read, for the user to review.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RollRead {
@@ -107,6 +123,9 @@ pub struct RollFile<R> {
     rows: Option<RowStream<R>>,
     format: Format,
     columns: Option<RollColumns>,
+    input: Option<TableInput>,
+    /// Whether the user has said which columns to read, so that the table may have others.
+    is_mapped: bool,
     /// The zero-based indexes of the personal-number and station columns.
     places: [usize; 2],
     read: RollRead,
@@ -132,11 +151,19 @@ impl<R: Read> RollFile<R> {
             rows: None,
             format,
             columns,
+            input: None,
+            is_mapped: false,
             places: [0, 1],
             read,
             ignored: Vec::new(),
             omitted: None,
         }
+    }
+
+    /// Starts reading a table with the user's corrections, and logs how it is read.
+    #[doc(hidden)]
+    pub fn with_input(reader: R, input: &TableInput) -> Self {
+        Self { input: Some(input.clone()), ..Self::new(reader) }
     }
 
     /// Lets the import skip these columns, even if their headings suggest that they hold a voter's status. Each column
@@ -172,56 +199,43 @@ impl<R: Read> RollFile<R> {
     /// Detects the file format and finds the columns of personal numbers and stations. If this fails, no rows are read,
     /// because the error would affect all of them.
     fn open(&mut self, reader: R) -> Result<Result<(), RollFault>, RollFileError> {
-        let mut table = match Table::open(reader, &self.format) {
-            Ok(table) => table,
+        let mut input = self.input.take().unwrap_or_default();
+        input.columns.extend(self.columns.iter().flat_map(RollColumns::to_choices));
+        let mut table = match input.open_uncorrected(reader, &self.format) {
+            Ok(table) => table.with_corrections(input.to_corrections()),
             Err(error) => return table_error(error),
         };
-        let mut first = Vec::new();
-        if let Err(error) = table.peek_rows(|row| {
-            first = (0..row.width()).map(|place| plain(&row.text(place))).collect();
-            first.iter().all(String::is_empty)
-        }) {
-            return table_error(error);
-        }
-        let fault = |line, what| Ok(Err(RollFault { line, what }));
-        if first.iter().all(String::is_empty) {
-            return fault(1, RollFaultKind::Empty);
-        }
-        let columns = self.columns.as_ref().map(|columns| [columns.pin.as_str(), columns.station.as_str()]);
-        // A number always selects a column by position, whatever the heading says.
-        let number = |name: &&str| name.trim().parse::<usize>().ok().filter(|number| *number > 0);
-        let names = columns.map(|columns| columns.map(|name| [name]));
         let stations = [vocabulary::STATION.names, vocabulary::VOTER_STATION.names].concat();
-        let wanted: Vec<Column<'_>> = match &names {
-            Some(names) => {
-                names.iter().filter(|[name]| number(name).is_none()).map(|name| Column::due("", name)).collect()
-            }
-            None => vec![vocabulary::PIN.required(), Column::due("station", &stations)],
+        let mut wanted = vec![vocabulary::PIN.required(), Column::due("station", &stations)];
+        // A roll has no names, but the registry's service reads them from the same table with the same corrections.
+        wanted.extend(NAME_COLUMNS.map(|column| Column::optional(column.title, &[])));
+        let found = table.read_voter_heading(&wanted);
+        let headings = input.log.lock().headings.clone();
+        let fault = |line, what| Ok(Err(RollFault { line, what }));
+        let mismatch = match headings.len() {
+            _ if input.columns.iter().any(|choice| choice.role != Role::Ignored) => RollFaultKind::NoColumns,
+            // A two-column table just lacks its header. With more columns it is probably a different table.
+            0..=2 => RollFaultKind::NoHeader,
+            _ => RollFaultKind::OtherTable,
         };
-        let is_data = |cells: &[String]| cells.iter().any(|cell| parse_number_cell(cell).is_ok());
-        let heading = match table.heading_unless(&wanted, is_data) {
+        let heading = match found {
             Ok(heading) => heading,
-            Err(TableError::Columns { line, .. } | TableError::Twice { line, .. }) => {
-                return fault(
-                    line,
-                    match first.iter().filter(|name| !name.is_empty()).count() {
-                        _ if columns.is_some() => RollFaultKind::NoColumns,
-                        // A two-column table just lacks its header. With more columns it is probably a different table.
-                        0..=2 => RollFaultKind::NoHeader,
-                        _ => RollFaultKind::OtherTable,
-                    },
-                );
+            Err(TableError::Columns { line, .. } | TableError::Twice { line, .. }) => return fault(line, mismatch),
+            Err(TableError::UnknownColumn { .. } | TableError::Rivals { .. }) => {
+                return fault(table.line().max(1), mismatch);
             }
             Err(error) => return table_error(error),
         };
-        let mut found = heading.places.iter().flatten().copied();
-        let mut place = |name: Option<&str>| match name.as_ref().and_then(number) {
-            Some(number) => number - 1,
-            None => found.next().unwrap_or_default(),
-        };
-        self.places = [place(columns.map(|columns| columns[0])), place(columns.map(|columns| columns[1]))];
-        // Extra columns may hold names and addresses, so the user must say which two to read.
-        if self.columns.is_none() && heading.names.iter().filter(|name| !name.is_empty()).count() > 2 {
+        self.places = [0, 1].map(|index| heading.places[index].unwrap_or_default());
+        let corrections = input.to_corrections();
+        let stated = corrections.find_stated_roles(&headings);
+        self.is_mapped = stated.iter().any(Option::is_some);
+        // Another column may hold the voter's new station, so the user must say which to read, or which to ignore.
+        let is_open =
+            |index: &usize| !self.places.contains(index) && !headings[*index].is_empty() && stated[*index].is_none();
+        let open: Vec<usize> = (0..headings.len()).filter(is_open).collect();
+        if !open.is_empty() && stated[self.places[1]].is_none() {
+            input.log.ask(Question::Unclear(open));
             return fault(heading.line, RollFaultKind::OtherTable);
         }
         let [pin, station] =
@@ -230,11 +244,13 @@ impl<R: Read> RollFile<R> {
         let mut usage = Usage::default();
         usage.required = self.places.to_vec();
         let rows = match table.stream(&heading, usage) {
-            Ok(rows) => rows.confirming(vocabulary::ACTION_WORDS, std::mem::take(&mut self.ignored)),
+            Ok(rows) => {
+                rows.confirming(vocabulary::ACTION_WORDS, std::mem::take(&mut self.ignored)).obeying_corrections()
+            }
             Err(error) => return table_error(error),
         };
         // With two columns nothing can shift unnoticed, and `parse` names the cause more exactly.
-        self.rows = Some(if self.columns.is_some() { rows } else { rows.leaving_width_to_importer() });
+        self.rows = Some(if self.is_mapped { rows } else { rows.leaving_width_to_importer() });
         Ok(Ok(()))
     }
 
@@ -245,7 +261,7 @@ impl<R: Read> RollFile<R> {
             return Ok(Some(Err(fault)));
         }
         let Some(rows) = &mut self.rows else { return Ok(None) };
-        let (line, parsed) = match rows.convert_next(|row| parse(row, self.places, self.columns.is_some())) {
+        let (line, parsed) = match rows.convert_next(|row| parse(row, self.places, self.is_mapped)) {
             Ok(ControlFlow::Continue(next)) => next,
             Ok(ControlFlow::Break(omitted)) => {
                 self.read.sums = omitted.totals.iter().copied().take(SUMS_LISTED_MAX).collect();
@@ -272,21 +288,16 @@ impl<R: Read> RollFile<R> {
 /// one column for the full name, or separate ones for the surname, given name and patronymic.
 #[doc(hidden)]
 pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize, Vec<usize>), TableError> {
-    let mut columns = [
-        vocabulary::PIN.required(),
-        vocabulary::FULL_NAME.required(),
-        vocabulary::SURNAME,
-        vocabulary::GIVEN_NAME,
-        vocabulary::PATRONYMIC,
-    ];
-    let heading = match table.heading(&columns) {
-        // No rows have been consumed yet, so the search can be retried.
-        Err(error @ TableError::Columns { .. }) => {
-            (columns[1].due, columns[2].due) = (false, true);
-            table.heading(&columns).map_err(|_| error)?
+    // A failed search consumes no rows. The last one repeats the first, so that the user is asked for the full name.
+    let mut found = Err(TableError::Empty);
+    for required in [vocabulary::FULL_NAME, vocabulary::SURNAME, vocabulary::FULL_NAME] {
+        let names = NAME_COLUMNS.map(|column| Column { due: column.title == required.title, ..column });
+        found = table.read_voter_heading(&[&[vocabulary::PIN.required()][..], &names].concat());
+        if !matches!(found, Err(TableError::Columns { .. })) {
+            break;
         }
-        found => found?,
-    };
+    }
+    let heading = found?;
     let mut places = heading.places.iter().copied();
     let pin = places.next().flatten();
     let whole = places.next().flatten();
@@ -299,7 +310,8 @@ pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize
 pub fn find_optional_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize, Vec<usize>), TableError> {
     match find_name_columns(table) {
         Err(TableError::Columns { .. }) => {
-            let heading = table.heading(&[vocabulary::PIN.required()])?;
+            let names = NAME_COLUMNS.map(|column| Column::optional(column.title, &[]));
+            let heading = table.read_voter_heading(&[&[vocabulary::PIN.required()][..], &names].concat())?;
             let pin = heading.places.first().copied().flatten().unwrap_or_default();
             Ok((heading, pin, Vec::new()))
         }

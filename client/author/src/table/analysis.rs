@@ -110,10 +110,6 @@ fn identify_candidates(grid: &mut Grid, known: &[String]) {
     }
 }
 
-fn field(name: &str) -> Role {
-    Role::Field(name.to_owned())
-}
-
 /// Finds the votes, and fails if the table's sums or its roll contradict a guess.
 fn recognise_figures(grid: &mut Grid, input: &TableInput) -> Result<(), ReadingError> {
     grid.recognise_blank_ballots();
@@ -128,7 +124,7 @@ fn recognise_figures(grid: &mut Grid, input: &TableInput) -> Result<(), ReadingE
     grid.assign(&unused, &Role::Ignored);
     unused.iter().for_each(|column| grid.is_stated[*column] = true);
     grid.recognise_votes_or(Grid::look_like_candidates)?;
-    for (meaning, role) in [("visitors", field("visitors")), ("other/issued", field("issued"))] {
+    for (meaning, role) in [("visitors", Role::from_field("visitors")), ("other/issued", Role::from_field("issued"))] {
         let mut found = grid.find_headed(meaning);
         found.retain(|column| {
             !grid.is_stated[*column] && grid.roles[*column] == Some(Role::Ignored) && grid.has_figures(*column)
@@ -212,9 +208,10 @@ fn is_one_race(grid: &Grid, votes: &[usize], standing: &BTreeMap<String, BTreeSe
 fn read_rows(grid: &Grid, votes: &[usize], empty_is_zero: bool, problems: &mut Vec<RowProblem>) -> ProtocolTable {
     let find =
         |role: Role| grid.columns(&role).into_iter().filter(|column| !grid.is_empty(*column)).collect::<Vec<_>>();
-    let issued =
-        Some(find(field("issued"))).filter(|columns| !columns.is_empty()).unwrap_or_else(|| find(Role::TookPart));
-    let lines = [find(Role::Electorate), find(field("visitors")), find(Role::Valid), issued];
+    let issued = Some(find(Role::from_field("issued")))
+        .filter(|columns| !columns.is_empty())
+        .unwrap_or_else(|| find(Role::TookPart));
+    let lines = [find(Role::Electorate), find(Role::from_field("visitors")), find(Role::Valid), issued];
     let piles = [Role::AgainstAll, Role::Invalid].map(find);
     let valid = [votes, &piles[0]].concat();
     let ballots = [&valid[..], &piles[1]].concat();

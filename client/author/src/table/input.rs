@@ -2,6 +2,8 @@
 
 use super::{ColumnChoice, ColumnReading, Mapping, Question, ReadingError, Role, TableReading};
 use crate::election::import::OmittedView;
+use std::collections::BTreeMap;
+use std::io::Read;
 use tamga_tables::read::vocabulary::{is_share, recognise_heading};
 use tamga_tables::read::{
     Corrections, Format, Outline, ReadingLog, Table, TableError, column_keys, find_named_columns, find_saved_roles,
@@ -15,6 +17,7 @@ pub const TABLE_BYTES_MAX: u64 = 64 << 20;
 /// A table, and what the user has said about it. Clones share one log.
 #[derive(Debug, Clone, Default)]
 pub struct TableInput {
+    /// The file. It is empty if the importer streams the table.
     pub bytes: Vec<u8>,
     pub sheet: Option<String>,
     pub columns: Vec<ColumnChoice>,
@@ -47,17 +50,50 @@ impl TableInput {
 
     /// Opens the table for an importer, and starts a new log.
     pub fn open(&self) -> Result<Table<&[u8]>, TableError> {
+        self.open_stream(&self.bytes[..])
+    }
+
+    /// Like [`Self::open`], for a table that is not kept in memory.
+    pub fn open_stream<R: Read>(&self, reader: R) -> Result<Table<R>, TableError> {
+        Ok(self.open_uncorrected(reader, &Format::default())?.with_corrections(self.to_corrections()))
+    }
+
+    /// Opens the chosen sheet and starts a new log. The caller applies the other choices.
+    pub(crate) fn open_uncorrected<R: Read>(&self, reader: R, format: &Format) -> Result<Table<R>, TableError> {
         *self.log.lock() = Outline::default();
-        let opened = Table::open(&self.bytes[..], &Format { sheet: self.sheet.clone(), ..Format::default() });
+        let sheet = self.sheet.clone().or_else(|| format.sheet.clone());
+        let opened = Table::open(reader, &Format { sheet, ..*format });
         if let Err(TableError::Sheets { names }) = &opened {
             self.log.ask(Question::Sheet(names.clone()));
         }
-        Ok(opened?.with_corrections(Corrections {
+        opened
+    }
+
+    pub(crate) fn to_corrections(&self) -> Corrections {
+        Corrections {
             chosen: self.columns.iter().map(|choice| (choice.role.to_string(), choice.column.clone())).collect(),
             saved: self.mapping.columns.iter().map(|(key, role)| (key.clone(), role.to_string())).collect(),
             skipped_rows: self.skipped_rows.iter().copied().collect(),
             log: self.log.clone(),
-        }))
+        }
+    }
+
+    /// Logs the roles that an importer knows. Fails if the user has chosen another.
+    pub(crate) fn offer_roles(&self, roles: &[Role]) -> Result<(), TableError> {
+        let offered: Vec<String> = roles.iter().map(Role::to_string).collect();
+        self.log.lock().offered.clone_from(&offered);
+        match self.columns.iter().find(|choice| choice.role != Role::Ignored && !roles.contains(&choice.role)) {
+            Some(choice) => Err(TableError::UnknownRole { role: choice.role.to_string(), roles: offered.join(", ") }),
+            None => Ok(()),
+        }
+    }
+
+    /// Logs the headings, and the role of each column that is read, by its index.
+    pub(crate) fn log_columns(&self, headings: &[String], roles: impl IntoIterator<Item = (usize, Role)>) {
+        let roles: BTreeMap<usize, Role> = roles.into_iter().collect();
+        let mut outline = self.log.lock();
+        outline.headings = headings.to_vec();
+        outline.roles = (0..headings.len()).map(|index| roles.get(&index).map(Role::to_string)).collect();
     }
 
     /// Returns how the table was last read, even if its import failed.
@@ -136,7 +172,7 @@ impl TableInput {
     }
 
     /// Returns the roles that the user and the mapping state. Single columns override ranges.
-    pub(super) fn find_stated_roles(&self, headings: &[String]) -> Result<Vec<Option<Role>>, ReadingError> {
+    pub(crate) fn find_stated_roles(&self, headings: &[String]) -> Result<Vec<Option<Role>>, ReadingError> {
         let find = |name: &str| match find_named_columns(headings, name)[..] {
             [column] => Ok(column),
             _ => Err(ReadingError::UnknownColumn { name: name.to_owned(), headings: listed(headings) }),

@@ -8,6 +8,8 @@
 //!             └─► Grid ─► importer of results ┴─► reading, question, corrected mapping
 //! ```
 //!
+//! Rolls, scanners' counts and protocols to check are streamed: their importers also take a reader.
+//!
 //! | module | purpose |
 //! |---|---|
 //! | `input`, `reading` | a table with the user's choices, and the account of how it was read |

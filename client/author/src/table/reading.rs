@@ -54,18 +54,18 @@ impl TableReading {
         lines.join("\n")
     }
 
+    #[must_use]
+    pub fn describe_skipped(&self, language: Language) -> Option<String> {
+        (!self.skipped.is_empty())
+            .then(|| say!(language, "left out as notes, or on request: rows {rows}", rows = list_rows(&self.skipped)))
+    }
+
     /// Returns one line for each kind of skipped row, and for each notice.
     #[must_use]
     pub fn describe_notices(&self, language: Language) -> Vec<String> {
         let omitted = format_skipped_totals(&self.totals, language) + &self.omitted.text(language);
         let mut lines: Vec<String> = omitted.lines().map(str::to_owned).collect();
-        if !self.skipped.is_empty() {
-            lines.push(say!(
-                language,
-                "left out as notes, or on request: rows {rows}",
-                rows = list_rows(&self.skipped)
-            ));
-        }
+        lines.extend(self.describe_skipped(language));
         for notice in &self.notices {
             lines.push(say!(language, "Note: {notice}", notice = language.translate_error(notice)));
         }

@@ -62,6 +62,10 @@ pub(super) const NAMES: [(&str, Role); 17] = [
 ];
 
 impl Role {
+    pub fn from_field(name: &str) -> Self {
+        Self::Field(name.to_owned())
+    }
+
     pub const fn is_votes(&self) -> bool {
         matches!(self, Self::Votes | Self::Number(_) | Self::Candidate(_))
     }
@@ -137,6 +141,8 @@ fn describe_field(name: &str, language: Language) -> Option<&'static str> {
         "scanner" => language.say_as("column", "scanner"),
         "role" => language.say_as("column", "role"),
         "phone" => language.say_as("column", "phone number"),
+        "pin" => language.say_as("column", "personal number"),
+        "batch" => language.say_as("column", "batch"),
         "unit" => language.say_as("column", "unit"),
         "ballot-constituency" => language.say_as("column", "constituency of the ballots"),
         "visitors" => language.say_as("column", "voters from other stations"),

@@ -124,7 +124,7 @@ impl Grid {
         style(one) == style(other)
     }
 
-    /// Finds the columns that are headed like the candidates, but hold something like phone numbers, postcodes or years.
+    /// Finds the columns that are headed like the candidates, but seem to hold phone numbers, postcodes or years.
     /// Leaving one out unasked would be a guess too: it may have overwritten a candidate's votes.
     pub(super) fn find_implausible_votes(&self, votes: &[usize]) -> Vec<usize> {
         let mut columns = self.select(|role| role.is_votes() || *role == Role::Ignored);

@@ -39,7 +39,7 @@ use ed25519_dalek::SigningKey;
 use ledger_facts::LedgerFacts;
 use std::io;
 use std::ops::Deref;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicU32;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -244,6 +244,10 @@ impl UnitContext {
     /// Locks the annex for reading.
     pub(crate) fn annex(&self) -> impl Deref<Target = EncryptedFile<Annex>> {
         self.storage.annex()
+    }
+
+    pub(crate) fn scanner_columns_path(&self) -> PathBuf {
+        self.storage.scanner_columns_path()
     }
 
     pub(crate) fn scanner_count(&self) -> ScannerCount {

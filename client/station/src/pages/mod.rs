@@ -66,6 +66,7 @@ use std::collections::VecDeque;
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use tamga_author::table::TableReading;
 use tamga_keys::Key;
 use tamga_ledger::kinds::Phase;
 use tamga_platform::disk::Disk;
@@ -119,6 +120,8 @@ struct PageState {
 /// The outcomes of recent form submissions, kept so that they can be shown after the redirect.
 #[derive(Default)]
 struct Notices {
+    /// How the scanner's file was last imported.
+    scanner_reading: Option<TableReading>,
     /// The last signed report and its outcome.
     signed: Option<(Phase, ReportOutcome)>,
     /// The message to show about the latest submission of the protocol form, if any. It lists the flags that the ledger

@@ -14,10 +14,12 @@ use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use std::sync::Arc;
-use tamga_author::counting::{CountsByConstituency, read_counts_from_sheet};
+use tamga_author::counting::{CountsByConstituency, import_counts};
+use tamga_import_page::{TableField, is_check, render_check_button, render_reading};
 use tamga_ledger::sign::Signer;
-use tamga_tables::read::Format;
 use tamga_words::{Language, say};
+
+static FILE: TableField = TableField::new("file");
 
 pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new().route("/{language}/scanner", get(show).post(post_step))
@@ -153,6 +155,10 @@ fn render_entry(site: &PageState, count: &ScannerCount, form: &FormData, languag
     let groups = protocol.vote_groups();
     let focus = groups.first().map(|group| Field { constituency: group.constituency, place: 0 });
     let prefill = Prefill { figures: to_figures(count), ..Prefill::with_focus(focus) };
+    let file = FormField::file("file", language.say("Or read the scanner's file"))
+        .hint(language.say("A table with the columns: batch, constituency, each candidate, against all, invalid."))
+        .state(form);
+    let reading = site.notices().scanner_reading.as_ref().map(|reading| render_reading(reading, language));
     html! {
         div.columns {
             form method="post" action=(action) autocomplete="off" data-figures {
@@ -165,14 +171,10 @@ fn render_entry(site: &PageState, count: &ScannerCount, form: &FormData, languag
             div {
                 form method="post" action=(action) enctype="multipart/form-data" {
                     input type="hidden" name="step" value="file";
-                    (FormField::file("file", language.say("Or read the scanner's file"))
-                        .hint(language.say("A table with the columns: batch, constituency, each candidate, against \
-                             all, invalid."))
-                        .state(form))
-                    @if form.error("file").is_some() {
-                        (FormField::text("sheet", language.say("Sheet of the workbook")).state(form))
-                    }
+                    (FILE.render(file, form, language))
                     button.quiet id="upload" { (language.say("Read the file")) }
+                    " " (render_check_button(language))
+                    @if let Some(reading) = reading { (reading) }
                 }
                 @if site.desk().definition().constituencies().len() > 1 {
                     form method="get" action=(action) autocomplete="off" {
@@ -195,6 +197,7 @@ async fn post_step(
     PageLanguage(language): PageLanguage,
     mut form: FormData,
 ) -> Response {
+    site.notices().scanner_reading = None;
     let (field, counts) = match form.text("step") {
         "sign" => {
             sign_after_closing(&site, &mut form, language).await;
@@ -206,7 +209,7 @@ async fn post_step(
     if let Some(Err(error)) = counts.map(|counts| site.desk().counting().enter_scanner_counts(counts)) {
         form.reject(field, language.translate_error(&error));
     }
-    if form.has_errors() { render(&site, &form, language) } else { redirect(language, "/scanner") }
+    if form.has_errors() || is_check(&form) { render(&site, &form, language) } else { redirect(language, "/scanner") }
 }
 
 /// Parses the scanner's counts as typed by the members. There is no double entry, so typos are caught by checking the
@@ -228,26 +231,28 @@ fn read_typed(site: &PageState, form: &mut FormData, language: Language) -> Opti
 
 /// Parses the uploaded file of scanner counts, and adds up the counts of all its ballot batches.
 fn read_file(site: &PageState, form: &mut FormData, language: Language) -> Option<CountsByConstituency> {
-    let sheet = Some(form.text("sheet").to_owned()).filter(|name| !name.is_empty());
-    let format = Format { sheet, ..Format::default() };
-    let error = match form.file("file").map(|bytes| read_counts_from_sheet(bytes, &format, site.desk().definition())) {
-        None => language.say("Choose a file.").to_owned(),
-        Some(Err(errors)) => {
+    let saved = site.desk().context().scanner_columns_path();
+    let input = FILE.read(form, &*site.plan.disk, &saved, language)?;
+    let batches = match import_counts(&input.bytes, &input, site.desk().definition()) {
+        Ok(batches) if batches.is_empty() => Err(language.say("The file has no counts.").to_owned()),
+        Ok(batches) => Ok(batches),
+        Err(errors) => {
             let errors: Vec<String> = errors.iter().map(|error| language.translate_error(&error.to_string())).collect();
-            errors.join("; ")
-        }
-        Some(Ok(batches)) if batches.is_empty() => language.say("The file has no counts.").to_owned(),
-        Some(Ok(batches)) => {
-            let mut totals = CountsByConstituency::new();
-            for (constituency, counts) in batches.into_values().flatten() {
-                let total = totals.entry(constituency).or_insert_with(|| vec![0; counts.len()]);
-                total.iter_mut().zip(counts).for_each(|(total, count)| *total = total.saturating_add(count));
-            }
-            return Some(totals);
+            Err(errors.join("; "))
         }
     };
-    form.reject("file", error);
-    None
+    let batches = batches.map_err(|error| FILE.reject(form, &input, &error, language)).ok()?;
+    if is_check(form) {
+        return None;
+    }
+    FILE.finish(form, &input, &*site.plan.disk, &saved, language)?;
+    site.notices().scanner_reading = Some(input.reading());
+    let mut totals = CountsByConstituency::new();
+    for (constituency, counts) in batches.into_values().flatten() {
+        let total = totals.entry(constituency).or_insert_with(|| vec![0; counts.len()]);
+        total.iter_mut().zip(counts).for_each(|(total, count)| *total = total.saturating_add(count));
+    }
+    Some(totals)
 }
 
 async fn sign_after_closing(site: &PageState, form: &mut FormData, language: Language) {

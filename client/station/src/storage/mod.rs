@@ -77,6 +77,11 @@ impl Storage {
         self.annex.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Returns the file that keeps the corrected columns of the scanner's table. It holds no counts.
+    pub(crate) fn scanner_columns_path(&self) -> PathBuf {
+        self.files.folder.join("scanner-columns.toml")
+    }
+
     pub(crate) const fn files(&self) -> &Files {
         &self.files
     }

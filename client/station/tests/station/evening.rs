@@ -97,6 +97,25 @@ async fn members_sign_only_the_counts_that_they_saw_whether_from_a_file_or_from_
 }
 
 #[tokio::test]
+async fn unknown_column_of_the_scanners_file_is_corrected_once_without_a_second_upload() {
+    let (_town, browser, _folder) = station_with_scanner().await;
+    let upload = async |votes: u32| {
+        let body = format!(
+            "--b\r\nContent-Disposition: form-data; name=\"step\"\r\n\r\nfile\r\n\
+             --b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.csv\"\r\n\r\n\
+             Batch,Constituency,K2,Tray,K3,Against all,Invalid\n1,1,0,{votes},0,0,0\n\r\n--b--"
+        );
+        browser.send(SCANNER, "multipart/form-data; boundary=b", &body).await
+    };
+    let page = upload(2).await;
+    assert!(page.contains("What does each of them hold?") && page.contains("number:1=Tray"), "{page}");
+    let kept = page.split_once(r#"name="file-kept" value=""#).unwrap().1.split('"').next().unwrap();
+    let page = browser.post(SCANNER, &format!("step=file&file-kept={kept}&file-column=number:1%3DTray")).await;
+    assert!(page.contains("1. К1</td><td class=\"n\">2<") && page.contains("K2, Tray, K3"), "{page}");
+    assert!(upload(3).await.contains("1. К1</td><td class=\"n\">3<"));
+}
+
+#[tokio::test]
 async fn votes_that_differ_from_the_scanners_are_shown_after_both_entries_and_must_be_confirmed() {
     let (_town, browser, _folder) = station_with_scanner().await;
     browser.post(SCANNER, &format!("{}&total=4", TYPED.replace("f1-1=1&f1-2=0", "f1-1=0&f1-2=1"))).await;

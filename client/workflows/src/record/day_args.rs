@@ -2,6 +2,7 @@
 
 use super::signing_args::{MergeArgs, NumberingArgs, SignArgs, SubmitArgs};
 use crate::support::args::{ScopeArgs, SourceArgs};
+use crate::support::table_args::TableArgs;
 use clap::{Args, Subcommand, ValueEnum};
 use std::path::PathBuf;
 use tamga_ledger::ids::{Digest, RecordId};
@@ -230,9 +231,8 @@ pub enum DayRecord {
         /// position.
         #[arg(long, value_name = "FILE")]
         counts: PathBuf,
-        /// The sheet to read, if several contain data.
-        #[arg(long, value_name = "NAME")]
-        sheet: Option<String>,
+        #[command(flatten)]
+        reading: Box<TableArgs>,
         /// The unit's secret seed file, created by `tamga record seed`.
         #[arg(long, value_name = "FILE")]
         seed: PathBuf,

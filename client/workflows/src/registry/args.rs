@@ -1,10 +1,13 @@
 //! Arguments of `tamga roll` and `tamga registry tag-key`.
 
-use crate::support::args::{GenesisArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs, SubmitAllArgs};
+use crate::support::args::{GenesisArgs, NodeArgs, PassphraseArgs, SourceArgs, SubmitAllArgs};
+use crate::support::error::Failure;
+use crate::support::table_args::TableArgs;
+use crate::support::table_file::TableFile;
 use clap::{Args, Subcommand, ValueEnum};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use tamga_author::registry::RollColumns;
-use tamga_tables::read::Format;
+use tamga_platform::disk::Disk;
 
 #[derive(Debug, Subcommand)]
 pub enum RollCommand {
@@ -53,29 +56,25 @@ pub struct TagKeyArgs {
 }
 
 /// Options that select the sheet and columns of a table of voters.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct VoterTableArgs {
     #[command(flatten)]
-    pub(crate) sheet: InputSheetArgs,
+    pub(crate) reading: TableArgs,
     /// The heading or number of the column with personal numbers, if the table has other columns too.
     #[arg(long, value_name = "COLUMN", requires = "station_column")]
     pub(crate) pin_column: Option<String>,
     /// The column with station numbers.
     #[arg(long, value_name = "COLUMN", requires = "pin_column")]
     pub(crate) station_column: Option<String>,
-    /// Ignore this unrecognised column of the table. Give its heading or number; may be repeated.
-    #[arg(long, value_name = "COLUMN", requires = "pin_column")]
-    pub ignore_column: Vec<String>,
 }
 
 impl VoterTableArgs {
-    pub fn format(&self) -> Format {
-        self.sheet.format()
-    }
-
-    pub fn columns(&self) -> Option<RollColumns> {
-        let (pin, station) = self.pin_column.clone().zip(self.station_column.clone())?;
-        Some(RollColumns { pin, station })
+    pub fn prepare(&self, path: &Path, saved: Option<PathBuf>, disk: &dyn Disk) -> Result<TableFile, Failure> {
+        let mut file = self.reading.prepare(path, saved, disk)?;
+        if let Some((pin, station)) = self.pin_column.clone().zip(self.station_column.clone()) {
+            file.input.columns.extend(RollColumns { pin, station }.to_choices());
+        }
+        Ok(file)
     }
 }
 

@@ -62,7 +62,7 @@ pub struct SpreadsheetArgs {
 }
 
 /// The option that selects a sheet of an input workbook.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct InputSheetArgs {
     /// The sheet to read, if several contain data.
     #[arg(long, value_name = "NAME")]
@@ -77,7 +77,7 @@ impl InputSheetArgs {
 }
 
 /// The option that confirms the unread columns of an input table.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct IgnoredColumnArgs {
     /// Ignore this column of the table. Give its heading or number; may be repeated.
     #[arg(long, value_name = "COLUMN")]

@@ -5,7 +5,7 @@ use clap::Args;
 use std::path::PathBuf;
 use tamga_author::table::ColumnChoice;
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct TableArgs {
     /// Say what a column holds, such as station=Code. Give its heading or number; may be repeated. The roles are listed
     /// in docs/reference/tables.md.

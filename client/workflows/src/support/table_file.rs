@@ -4,6 +4,7 @@ use super::error::{CliResult, Failure, library_error, read_error};
 use super::output::{self, Output};
 use super::table_args::{ListTablesArgs, TableArgs};
 use std::path::{Path, PathBuf};
+use tamga_author::streams::FileReader;
 use tamga_author::table::{ColumnChoice, Mapping, Question, Role, TABLE_BYTES_MAX, TableInput};
 use tamga_platform::disk::Disk;
 use tamga_tables::read::{Column, TableError, find_named_columns};
@@ -23,7 +24,12 @@ pub struct TableFile {
 impl TableArgs {
     /// Reads a table. Its corrections are kept in `saved`, unless the user has named another file.
     pub fn read(&self, path: &Path, saved: Option<PathBuf>, disk: &dyn Disk) -> Result<TableFile, Failure> {
-        let mut file = TableFile::read(path, self.columns_file.clone().or(saved), disk)?;
+        self.prepare(path, saved, disk)?.load(disk)
+    }
+
+    /// Like [`Self::read`], but leaves the table on disk for [`TableFile::stream`].
+    pub fn prepare(&self, path: &Path, saved: Option<PathBuf>, disk: &dyn Disk) -> Result<TableFile, Failure> {
+        let mut file = TableFile::new(path, self.columns_file.clone().or(saved), disk)?;
         file.input.sheet.clone_from(&self.input.sheet);
         file.input.columns.clone_from(&self.column);
         file.input.skipped_rows.clone_from(&self.skip_rows);
@@ -79,7 +85,17 @@ impl ListTablesArgs {
 
 impl TableFile {
     pub fn read(path: &Path, saved: Option<PathBuf>, disk: &dyn Disk) -> Result<Self, Failure> {
-        let mut input = TableInput::new(disk.read(path, TABLE_BYTES_MAX).map_err(|error| read_error(path, error))?);
+        Self::new(path, saved, disk)?.load(disk)
+    }
+
+    fn load(mut self, disk: &dyn Disk) -> Result<Self, Failure> {
+        self.input.bytes = disk.read(&self.path, TABLE_BYTES_MAX).map_err(|error| read_error(&self.path, error))?;
+        Ok(self)
+    }
+
+    /// Reads only the saved corrections.
+    pub fn new(path: &Path, saved: Option<PathBuf>, disk: &dyn Disk) -> Result<Self, Failure> {
+        let mut input = TableInput::default();
         if let Some(saved) = &saved {
             input.mapping = Mapping::from_file(disk, saved).map_err(library_error)?;
         }
@@ -99,7 +115,11 @@ impl TableFile {
     }
 
     /// Runs an importer, again after each of its questions that the user answers. Shows how the columns were read.
-    pub fn import<T, E>(&mut self, output: &Output, importer: impl Fn(&TableInput) -> Result<T, E>) -> Result<T, E> {
+    pub fn import<T, E>(
+        &mut self,
+        output: &Output,
+        mut importer: impl FnMut(&TableInput) -> Result<T, E>,
+    ) -> Result<T, E> {
         let mut result = importer(&self.input);
         while result.is_err() && self.option_prefix.is_some() && answer_question(&mut self.input, output) {
             result = importer(&self.input);
@@ -127,6 +147,28 @@ impl TableFile {
             )),
         }
         result
+    }
+
+    /// Like [`Self::import`], but opens the file for each attempt, so that it never has to fit into memory.
+    pub fn stream<T>(
+        &mut self,
+        disk: &dyn Disk,
+        output: &Output,
+        mut importer: impl FnMut(FileReader, &TableInput) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        let path = self.path.clone();
+        let imported = self.import(output, |input| {
+            importer(FileReader::open(disk, &path).map_err(|error| read_error(&path, error))?, input)
+        })?;
+        self.print_skipped_rows(output);
+        Ok(imported)
+    }
+
+    /// Lists the rows that the user has left out.
+    pub(crate) fn print_skipped_rows(&self, output: &Output) {
+        if let Some(line) = self.input.reading().describe_skipped(output.language()) {
+            self.print_notice(&line, output);
+        }
     }
 
     pub fn print_notice(&self, text: &str, output: &Output) {

@@ -25,9 +25,7 @@ use crate::registry::args::{
     RegistryTagKeyArgs, RollCommand, RollImportArgs, RollSubmitArgs, TagKeyArgs, VoterTableArgs,
 };
 use crate::registry::{roll, tag_key};
-use crate::support::args::{
-    GenesisArgs, InputSheetArgs, NodeArgs, PassphraseArgs, ScopeArgs, SourceArgs, SubmitAllArgs,
-};
+use crate::support::args::{GenesisArgs, NodeArgs, PassphraseArgs, ScopeArgs, SourceArgs, SubmitAllArgs};
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::output::Output;
 use crate::support::table_file::TableFile;
@@ -64,10 +62,8 @@ pub struct DecreeFile {
 /// A table of voters, and the files that turn it into a roll.
 pub struct RollImport<'a> {
     pub table: PathBuf,
-    pub sheet: Option<String>,
-    pub ignored_columns: Vec<String>,
-    pub pin_column: &'a str,
-    pub station_column: &'a str,
+    /// The table's label, and the user's choices.
+    pub reading: TableFile,
     pub definition: PathBuf,
     /// The registry's half of the tag key, and the commission's. A missing one is created.
     pub tag_keys: [PathBuf; 2],
@@ -276,22 +272,16 @@ impl<'a> Tasks<'a> {
             commission_passphrase_file: None,
             typed: typed.into_iter().map(Passphrase::new).collect(),
         };
-        let input = VoterTableArgs {
-            sheet: InputSheetArgs { sheet: import.sheet },
-            pin_column: Some(import.pin_column.to_owned()),
-            station_column: Some(import.station_column.to_owned()),
-            ignore_column: import.ignored_columns,
-        };
         let arguments = RollImportArgs {
             table: import.table,
-            input,
+            input: VoterTableArgs::default(),
             keys,
             earlier: None,
             definition: Some(import.definition),
             new_keys: import.second_passphrase.is_none(),
             out: import.out,
         };
-        roll::run(&RollCommand::Import(arguments), &self.disk, self.output)
+        roll::import_roll(&arguments, import.reading, &*self.disk, self.output)
     }
 
     /// Submits a roll. Asks first if a station would get an empty one.

@@ -5,14 +5,14 @@
 use super::error::TableError;
 use super::heading::{Column, fits, listed, places_of};
 use super::names::same_heading;
-use super::screen::Omissions;
+use super::screen::{Omissions, UnreadColumn};
 use super::table::Table;
 use super::vocabulary::{is_share, names_another_person};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The role of a column that is not read.
-const IGNORE: &str = "ignore";
+pub(super) const IGNORE: &str = "ignore";
 
 /// A decision that the user must make before a table can be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -93,7 +93,8 @@ pub fn find_named_columns(headings: &[String], name: &str) -> Vec<usize> {
     let (heading, number) = name.rsplit_once('#').unwrap_or(("", name));
     let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
     let has_heading = |index: &usize| headings.get(*index).is_some_and(|found| heading.is_empty() || found == heading);
-    index.filter(|index| named.len() != 1 && has_heading(index)).map_or(named, |index| vec![index])
+    let is_position = name.starts_with('#') && headings.iter().all(|heading| heading != name);
+    index.filter(|index| (is_position || named.len() != 1) && has_heading(index)).map_or(named, |index| vec![index])
 }
 
 /// Looks up each column in a saved mapping, whatever the case and punctuation of its heading.
@@ -112,7 +113,8 @@ pub fn find_saved_roles<'a, T>(saved: &'a BTreeMap<String, T>, headings: &[Strin
 
 impl Corrections {
     /// Returns the role that the user has given to each column, now or earlier.
-    fn find_stated_roles(&self, headings: &[String]) -> Vec<Option<&String>> {
+    #[must_use]
+    pub fn find_stated_roles(&self, headings: &[String]) -> Vec<Option<&String>> {
         let mut roles = find_saved_roles(&self.saved, headings);
         for (role, name) in &self.chosen {
             roles.iter_mut().filter(|other| **other == Some(role) && role != IGNORE).for_each(|other| *other = None);
@@ -178,9 +180,24 @@ impl Corrections {
         }
     }
 
+    /// Fails with a question if the user has not agreed to ignore an unread column that `is_important`.
+    pub(super) fn require_confirmation(
+        &self,
+        headings: &[String],
+        omitted: &Omissions,
+        is_important: &dyn Fn(&UnreadColumn) -> bool,
+    ) -> Result<(), TableError> {
+        let confirmed = self.list_confirmed(headings, omitted);
+        let is_open = |column: &UnreadColumn| is_important(column) && !confirmed.contains(&(column.number - 1));
+        omitted.require_confirmation_of(&is_open, &[]).inspect_err(|_| {
+            let open = omitted.columns.iter().filter(|column| is_open(column));
+            self.log.ask(Question::Unclear(open.map(|column| column.number - 1).collect()));
+        })
+    }
+
     /// Returns the indexes of the unread columns that the user has agreed to ignore. A saved choice does not cover a
     /// column in which this file says that a row was removed.
-    pub(super) fn list_confirmed(&self, headings: &[String], omitted: &Omissions) -> BTreeSet<usize> {
+    fn list_confirmed(&self, headings: &[String], omitted: &Omissions) -> BTreeSet<usize> {
         let stated = self.find_stated_roles(headings);
         let harmless = omitted.columns.iter().filter(|column| !column.mentions_removal).map(|column| column.number - 1);
         let saved = harmless.filter(|index| stated.get(*index).copied().flatten().is_some_and(|role| role == IGNORE));
@@ -195,6 +212,14 @@ impl<R> Table<R> {
     #[must_use]
     pub fn with_corrections(mut self, corrections: Corrections) -> Self {
         self.corrections = Some(corrections);
+        self.resolving_units(true)
+    }
+
+    /// Sets whether a heading such as "votes" or "%" takes the name above it.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn resolving_units(mut self, resolves_units: bool) -> Self {
+        self.resolves_units = resolves_units;
         self
     }
 }

@@ -9,7 +9,7 @@ use super::vocabulary::{is_share, is_unit};
 use std::io::Read;
 
 /// The number of leading rows that are searched for the heading.
-const ROWS_MAX: usize = 50;
+pub(super) const ROWS_MAX: usize = 50;
 /// The maximum number of rows that a table's heading can span: one for a title, one for column groups and one for
 /// column names.
 const MERGED_MAX: usize = 3;
@@ -57,7 +57,7 @@ impl<'a> Column<'a> {
     }
 
     /// Returns the name to show to users, which is the first accepted name.
-    fn wanted(&self) -> String {
+    pub(super) fn wanted(&self) -> String {
         self.names.first().map_or_else(|| self.title.to_owned(), |name| format!("\"{name}\""))
     }
 }
@@ -173,8 +173,7 @@ impl<R: Read> Table<R> {
         let Some((at, names)) = found else { return Ok(Heading::default()) };
         let mut end = at + 1;
         let mut names = names;
-        // A mapping for `tamga protocols check` refers to the headings as they stand.
-        let resolves_units = corrections.is_some();
+        let resolves_units = self.resolves_units;
         let is_heading = |names: &[String], row: &RowText| {
             row.numbers_columns() || continues(names, row) || (resolves_units && gives_units(names, row))
         };
@@ -350,7 +349,7 @@ pub fn places_of(names: &[String], patterns: &[&str]) -> Vec<usize> {
     if exact.is_empty() { all(same_heading) } else { exact }
 }
 
-fn find(
+pub(super) fn find(
     names: &[String],
     columns: &[Column<'_>],
     line: u64,

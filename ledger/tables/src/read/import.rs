@@ -4,7 +4,6 @@
 //! if no row has a defect and every important unread column has been confirmed, and only together with the list of what
 //! was left out or filled in.
 
-use super::corrections::Question;
 use super::error::{Defect, TableError};
 use super::heading::Column;
 use super::records::{Cell, ErrorValues, Record, TableContents};
@@ -157,15 +156,9 @@ impl<R: Read> Table<R> {
         rows.retain(|(line, _)| contents.defects.binary_search_by_key(line, |(line, _)| *line).is_err());
         rows.extend(contents.defects.iter().map(|(line, defect)| (*line, from_defect(*line, *defect))));
         rows.sort_by_key(|(line, _)| *line);
-        let confirmed = corrections.list_confirmed(&contents.records.heading.names, &contents.omitted);
-        let is_open = |column: &UnreadColumn| {
-            (plan.is_important)(column) && !confirmed.contains(&(column.number - 1)) && !column.is_among(plan.ignored)
-        };
-        let table = contents.omitted.require_confirmation_of(&is_open, &[]).err();
-        if table.is_some() {
-            let open = contents.omitted.columns.iter().filter(|column| is_open(column));
-            corrections.log.ask(Question::Unclear(open.map(|column| column.number - 1).collect()));
-        }
+        let is_important = |column: &UnreadColumn| (plan.is_important)(column) && !column.is_among(plan.ignored);
+        let table =
+            corrections.require_confirmation(&contents.records.heading.names, &contents.omitted, &is_important).err();
         if table.is_some() || !rows.is_empty() {
             return Err(ImportErrors { table, rows });
         }

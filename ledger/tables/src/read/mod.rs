@@ -65,6 +65,7 @@ mod totals;
 mod transpose;
 #[doc(hidden)]
 pub mod vocabulary;
+mod voters;
 mod workbook;
 
 #[doc(hidden)]

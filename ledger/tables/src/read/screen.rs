@@ -180,6 +180,7 @@ struct StatedTotal {
 struct UnreadColumnScan {
     place: usize,
     cells_seen: u32,
+    is_searched_in_full: bool,
     mentions_removal: bool,
     says_no: bool,
     has_figures: bool,
@@ -290,6 +291,11 @@ impl Screen {
     /// Lifts the limit on the cells that are searched in each unread column, for a table that is small enough.
     pub(super) const fn search_every_cell(&mut self) {
         self.cells_searched_max = u32::MAX;
+    }
+
+    /// Lifts that limit for the unread columns whose indexes pass `test`.
+    pub(super) fn search_in_full(&mut self, test: impl Fn(usize) -> bool) {
+        self.unread.iter_mut().for_each(|unread| unread.is_searched_in_full = test(unread.place));
     }
 
     /// Classifies a row, for example as data or as a total. Totals, subheadings and repeated headings are recorded as
@@ -409,10 +415,14 @@ impl Screen {
             let figure = |place: &usize| row.figure(*place).ok().or_else(|| row.is_blank(*place).then_some(0));
             self.totals.add(&self.usage.summed.iter().map(figure).collect::<Vec<_>>());
         }
-        for unread in self.unread.iter_mut().filter(|unread| unread.cells_seen < self.cells_searched_max) {
+        for unread in self
+            .unread
+            .iter_mut()
+            .filter(|unread| unread.is_searched_in_full || unread.cells_seen < self.cells_searched_max)
+        {
             let text = row.text(unread.place);
             if !text.is_empty() {
-                unread.cells_seen += 1;
+                unread.cells_seen = unread.cells_seen.saturating_add(1);
                 unread.mentions_removal |= mentions_removal(&text);
                 unread.says_no |= NO.contains(&text.to_lowercase().as_str());
                 unread.has_figures = unread.has_figures || row.figure(unread.place).is_ok();

@@ -3,9 +3,10 @@
 //! An importer only sees the rows that have no defect. It learns that the table has ended only after the last defect,
 //! if every important unread column has been confirmed, and only by receiving the list of what was left out.
 
+use super::corrections::{Corrections, IGNORE, find_saved_roles};
 use super::error::{Defect, TableError};
 use super::heading::Heading;
-use super::screen::{Omissions, Role, Screen, Usage};
+use super::screen::{Omissions, Role, Screen, UnreadColumn, Usage};
 use super::table::{Row, Table};
 use std::io::Read;
 use std::ops::ControlFlow;
@@ -22,6 +23,7 @@ pub struct RowStream<R> {
     /// More words that make an unread column important, or `None` if no column needs confirmation.
     significant: Option<&'static [&'static str]>,
     ignored: Vec<String>,
+    corrections: Corrections,
     checks_width: bool,
     /// The defects that were only found after the last row, such as wrong totals.
     late_defects: std::vec::IntoIter<(u64, Defect)>,
@@ -40,6 +42,7 @@ impl<R: Read> Table<R> {
             table: self,
             significant: Some(&[]),
             ignored: Vec::new(),
+            corrections: Corrections::default(),
             checks_width: true,
             late_defects: Vec::new().into_iter(),
             omitted: Omissions::default(),
@@ -53,6 +56,19 @@ impl<R: Read> RowStream<R> {
     #[must_use]
     pub fn confirming(self, significant: &'static [&'static str], ignored: Vec<String>) -> Self {
         Self { significant: Some(significant), ignored, ..self }
+    }
+
+    /// Leaves out the rows and columns that the table's corrections name, and logs what was left out.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn obeying_corrections(mut self) -> Self {
+        self.corrections = self.table.corrections.take().unwrap_or_default();
+        // A column that was harmless in an earlier file may mark any row of this one as removed.
+        let saved = find_saved_roles(&self.corrections.saved, &self.corrections.log.lock().headings);
+        if let Some(screen) = self.screen.as_mut().filter(|_| self.significant.is_some()) {
+            screen.search_in_full(|index| saved.get(index).copied().flatten().is_some_and(|role| role == IGNORE));
+        }
+        self
     }
 
     /// Only lists the unread columns. Use this if the rows merely describe entries that another table has decided on.
@@ -82,6 +98,11 @@ impl<R: Read> RowStream<R> {
                     return Err(TableError::TooLong { line });
                 }
                 let converted = match screen.inspect(&row) {
+                    // Skipping a row that has swallowed others would drop them too.
+                    _ if row.lines <= 1 && self.corrections.skipped_rows.contains(&line) => {
+                        self.corrections.log.lock().skipped.push(line);
+                        continue;
+                    }
                     Ok(Role::Data) => Ok(convert(&row)),
                     Ok(_) => continue,
                     Err(Defect::Width { .. } | Defect::NoHeading { .. }) if !self.checks_width => Ok(convert(&row)),
@@ -90,12 +111,17 @@ impl<R: Read> RowStream<R> {
                 return Ok(ControlFlow::Continue((line, converted)));
             }
         }
-        if let Some((omitted, defects)) = self.screen.take().map(Screen::finish) {
+        if let Some((omitted, mut defects)) = self.screen.take().map(Screen::finish) {
+            defects.retain(|(line, _)| !self.corrections.skipped_rows.contains(line));
+            self.corrections.log.lock().omitted.clone_from(&omitted);
             self.omitted = omitted;
             self.late_defects = defects.into_iter();
         }
         if let Some(significant) = self.significant {
-            self.omitted.require_confirmation(significant, &self.ignored)?;
+            let headings = self.corrections.log.lock().headings.clone();
+            let is_important =
+                |column: &UnreadColumn| column.looks_important(significant) && !column.is_among(&self.ignored);
+            self.corrections.require_confirmation(&headings, &self.omitted, &is_important)?;
         }
         Ok(match self.late_defects.next() {
             Some((line, defect)) => ControlFlow::Continue((line, Err(defect))),

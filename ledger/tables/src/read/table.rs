@@ -224,6 +224,8 @@ pub struct Table<R> {
     /// The title rows above the heading, each with its line number.
     pub(super) titles: Vec<(u64, Vec<String>)>,
     pub(super) corrections: Option<Corrections>,
+    /// Whether a heading such as "votes" or "%" takes the name above it.
+    pub(super) resolves_units: bool,
 }
 
 enum RowSource<R> {
@@ -270,6 +272,7 @@ impl<R: Read> Table<R> {
             last_row: (0, false),
             titles: Vec::new(),
             corrections: None,
+            resolves_units: false,
         })
     }
 

@@ -1,12 +1,13 @@
 //! The heading of a counts file, which decides the ballot position that each column belongs to.
 
+use crate::table::Role;
+use std::collections::BTreeSet;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency};
-use tamga_tables::read::vocabulary::{ALL_COUNTS, NUMBERED, SCANNER_POSITION, recognise_heading};
-use tamga_tables::read::{Row, is_one_of, plain, same_heading, words};
-
-/// The number of columns that precede the counts. They hold the batch number and the constituency.
-pub(super) const KEY_COLUMNS: usize = 2;
+use tamga_tables::read::vocabulary::{
+    ALL_COUNTS, BATCH, NUMBERED, ROW_NUMBER, SCANNER_POSITION, is_share, recognise_heading,
+};
+use tamga_tables::read::{Corrections, Row, is_one_of, plain, same_heading, words};
 
 /// The reason why a row's counts cannot be matched to the ballot positions of a constituency.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
@@ -53,6 +54,24 @@ impl ColumnLabel {
         }
     }
 
+    fn from_role(role: &Role) -> Option<Self> {
+        match role {
+            Role::Number(number) => Some(Self::Candidate(*number as usize)),
+            Role::AgainstAll => Some(Self::AgainstAll),
+            Role::Invalid => Some(Self::Invalid),
+            _ => None,
+        }
+    }
+
+    fn to_role(&self) -> Role {
+        match self {
+            Self::Candidate(number) => u32::try_from(*number).map_or(Role::Votes, Role::Number),
+            Self::AgainstAll => Role::AgainstAll,
+            Self::Invalid => Role::Invalid,
+            Self::None | Self::Position(_) | Self::Name(_) => Role::Votes,
+        }
+    }
+
     /// Returns the index of the ballot position that this column label names, or `None` if the ballot has no such
     /// position.
     fn index(&self, column: usize, ballot: &Constituency) -> Option<usize> {
@@ -77,42 +96,139 @@ fn is_called(candidate: &Candidate, heading: &str) -> bool {
     let (number, name) = heading.split_at(heading.find(char::is_alphabetic).unwrap_or(0));
     let number = number.trim_matches(|letter: char| !letter.is_ascii_digit());
     let name = same_heading(name);
-    let matches = |full: &String| {
-        same_heading(full) == name || full.split_whitespace().next().is_some_and(|first| same_heading(first) == name)
-    };
-    (number.is_empty() || number.parse() == Ok(candidate.position))
-        && [&candidate.name_ky, &candidate.name_ru].into_iter().any(matches)
+    (number.is_empty() || number.parse() == Ok(candidate.position)) && list_spellings(candidate).any(|one| one == name)
+}
+
+fn list_spellings(candidate: &Candidate) -> impl Iterator<Item = String> {
+    let names = [&candidate.name_ky, &candidate.name_ru].into_iter();
+    names.flat_map(|full| [full.as_str(), full.split_whitespace().next().unwrap_or_default()]).map(same_heading)
+}
+
+/// Returns whether the words of a heading or subheading only say "batch", or "number of the batch".
+pub(super) fn names_batch(text: &str) -> bool {
+    let mut words = words(text);
+    words.retain(|word| word != "number" && !is_one_of(word, ROW_NUMBER));
+    matches!(&words[..], [word] if is_one_of(word, BATCH))
+}
+
+fn names_constituency(heading: &str) -> bool {
+    words(heading).iter().any(|word| word == "district" || recognise_heading(word) == Some("other/constituency"))
 }
 
 /// The column headings in effect for the rows of counts being read. If there are none, counts are taken to be in ballot
 /// order.
-#[derive(Debug, Default)]
-pub(super) struct CountsHeading {
-    /// Whether the constituency column comes before the batch number column.
-    pub(super) constituency_first: bool,
+pub(super) struct CountsHeading<'a> {
+    definition: &'a Definition,
+    corrections: &'a Corrections,
+    /// The full names and surnames on all ballots.
+    spellings: BTreeSet<String>,
+    pub(super) names: Vec<String>,
+    /// The indexes of the batch's and the constituency's columns.
+    pub(super) keys: [usize; 2],
+    /// The indexes of the columns of counts.
+    pub(super) counted: Vec<usize>,
+    /// The labels of those columns, up to the last that has one.
     labels: Vec<ColumnLabel>,
-    /// Whether the headings list the count columns in an order that differs from the ballot order of every
-    /// constituency.
+    /// The indexes of the columns whose headings are on no ballot. They may hold anything except counts.
+    pub(super) unknown: Vec<usize>,
+    /// Whether the headings differ from the ballot order of every constituency.
     is_reordered: bool,
 }
 
-impl CountsHeading {
-    /// Adds one row of a multi-row header. Each row overrides the rows above it.
-    pub(super) fn add_row(&mut self, row: &Row<'_>, definition: &Definition) {
-        let means_constituency =
-            |word: &String| word == "district" || recognise_heading(word) == Some("other/constituency");
-        let is_constituency = |place| words(&row.text(place)).iter().any(means_constituency);
-        if !row.text(1).is_empty() {
-            self.constituency_first = is_constituency(0) && !is_constituency(1);
+impl<'a> CountsHeading<'a> {
+    pub(super) fn new(definition: &'a Definition, corrections: &'a Corrections) -> Self {
+        let candidates = definition.constituencies().iter().flat_map(|ballot| &ballot.candidates);
+        Self {
+            definition,
+            corrections,
+            spellings: candidates.flat_map(list_spellings).collect(),
+            names: Vec::new(),
+            keys: [0, 1],
+            counted: Vec::new(),
+            labels: Vec::new(),
+            unknown: Vec::new(),
+            is_reordered: false,
         }
-        for place in (KEY_COLUMNS..row.width()).filter(|place| !row.text(*place).is_empty()) {
-            self.labels.resize(self.labels.len().max(place + 1 - KEY_COLUMNS), ColumnLabel::None);
-            self.labels[place - KEY_COLUMNS] = ColumnLabel::parse(&plain(&row.text(place)));
+    }
+
+    /// Adds columns without a heading if `row` is wider than the rows before it.
+    pub(super) fn widen(&mut self, row: &Row<'_>) {
+        if row.width() > self.names.len() {
+            self.names.resize(row.width(), String::new());
+            self.assign_columns();
+        }
+    }
+
+    /// Adds one row of a multi-row header. It overrides the rows above it, except with a unit such as "votes".
+    pub(super) fn add_row(&mut self, row: &Row<'_>) {
+        self.names.resize(self.names.len().max(row.width()), String::new());
+        let is_title = (1..row.width()).all(|index| row.text(index).is_empty());
+        for index in (0..row.width()).filter(|index| !is_title && !row.text(*index).is_empty()) {
+            let text = plain(&row.text(index));
+            let is_unit = !is_share(&text) && ColumnLabel::parse(&text) == ColumnLabel::None;
+            if !is_unit || self.names[index].is_empty() {
+                self.names[index] = text;
+            }
+        }
+        self.assign_columns();
+    }
+
+    fn names_candidate(&self, heading: &str) -> bool {
+        let name = heading.trim_start_matches(|letter: char| !letter.is_alphabetic());
+        !heading.contains('%') && self.spellings.contains(&same_heading(name))
+    }
+
+    /// Finds the batch's and the constituency's columns: by the user's choice, by their headings, or as the first two.
+    fn find_keys(&self, stated: &[Option<Role>]) -> [usize; 2] {
+        let find = |role: Role, first: usize, is_named: fn(&str) -> bool| {
+            let fits = |index: &usize| {
+                stated.get(*index) == Some(&None)
+                    && is_named(&self.names[*index])
+                    && !self.names_candidate(&self.names[*index])
+            };
+            let chosen = stated.iter().position(|one| one.as_ref() == Some(&role));
+            chosen.or_else(|| std::iter::once(first).chain(0..stated.len()).find(fits))
+        };
+        let batch = find(Role::from_field("batch"), 0, |name| names_batch(name) && !name.contains(char::is_numeric));
+        let found = [batch, find(Role::Constituency, 1, names_constituency)];
+        let mut free = (0..stated.len()).filter(|index| stated[*index].is_none() && !found.contains(&Some(*index)));
+        found.map(|key| key.or_else(|| free.next()).unwrap_or(stated.len()))
+    }
+
+    fn assign_columns(&mut self) {
+        let stated = self.corrections.find_stated_roles(&self.names).into_iter();
+        let stated: Vec<Option<Role>> = stated.map(|role| Role::try_from(role?.clone()).ok()).collect();
+        self.keys = self.find_keys(&stated);
+        self.unknown.clear();
+        let mut columns = Vec::new();
+        for (index, name) in self.names.iter().enumerate().filter(|(index, _)| !self.keys.contains(index)) {
+            match (&stated[index], ColumnLabel::parse(name)) {
+                (Some(role), _) => columns.extend(ColumnLabel::from_role(role).map(|label| (index, label))),
+                (None, label) if self.names_candidate(name) => columns.push((index, label)),
+                _ if is_share(name) => {}
+                (None, ColumnLabel::Name(_)) => self.unknown.push(index),
+                (None, label) => columns.push((index, label)),
+            }
+        }
+        (self.counted, self.labels) = columns.into_iter().unzip();
+        while self.labels.last() == Some(&ColumnLabel::None) {
+            self.labels.pop();
         }
         let follows = |ballot: &Constituency| {
             self.labels.iter().enumerate().all(|(column, label)| label.index(column, ballot) == Some(column))
         };
-        self.is_reordered = !definition.constituencies().iter().any(follows);
+        // With a column left out, a row could fit a shorter ballot by chance.
+        let has_gaps = !self.labels.is_empty() && self.counted.len() + self.keys.len() < self.names.len();
+        self.is_reordered = has_gaps || !self.definition.constituencies().iter().any(follows);
+    }
+
+    /// Returns the index and the role of each column that is read.
+    pub(super) fn list_roles(&self) -> impl Iterator<Item = (usize, Role)> {
+        let roles = self.labels.iter().map(ColumnLabel::to_role).chain(std::iter::repeat(Role::Votes));
+        self.keys
+            .into_iter()
+            .zip([Role::from_field("batch"), Role::Constituency])
+            .chain(self.counted.iter().copied().zip(roles))
     }
 
     /// Sorts a row's counts by ballot position. In `cells`, `None` stands for a blank cell.
@@ -143,7 +259,7 @@ impl CountsHeading {
         }
         let unknown = self.labels.iter().enumerate().position(|(column, label)| label.index(column, ballot).is_none());
         Err(match stray.or(unknown).filter(|_| self.is_reordered) {
-            Some(column) => ArrangeError::Heading { column: column + KEY_COLUMNS + 1, number },
+            Some(column) => ArrangeError::Heading { column: self.counted[column] + 1, number },
             None if given.len() == due => ArrangeError::Gap,
             None => ArrangeError::Length { given: given.len(), number, due },
         })

@@ -35,7 +35,7 @@ impl Checker<'_> {
                 continue;
             };
             let empty = if candidates.contains(&number) { self.mapping.empty } else { EmptyCells::Malformed };
-            let figure = parse_figure(row, column, self.mapping, self.marks[column], empty);
+            let figure = parse_figure(row, column, &self.mapping, self.marks[column], empty);
             missing += usize::from(figure == Err(MalformedReason::Empty));
             there += usize::from(figure.as_ref().is_ok_and(|figure| *figure > 0));
             if let Err(what) = &figure

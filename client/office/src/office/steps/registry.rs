@@ -17,6 +17,8 @@ use tamga_platform::disk::OsDisk;
 use tamga_web::{FormData, FormField};
 use tamga_workflows::support::error::{CliResult, describe_failure, library_error};
 use tamga_workflows::support::programs::Readiness;
+use tamga_workflows::support::table_file::TableFile;
+use tamga_workflows::table::{ColumnChoice, Role};
 use tamga_workflows::tasks::RollImport;
 
 pub(super) static IMPORT: Step =
@@ -26,9 +28,9 @@ pub(super) static SUBMIT: Step =
 pub(super) static SERVE: Step =
     Step { id: "serve", title: |language| language.say("Start the registry service"), show: show_start, take: serve };
 
-/// The table is too large to keep in memory, so only this field's options are used.
 static TABLE: TableField = TableField::new("table");
 
+const COLUMNS_FILE: &str = "voters-columns.toml";
 const ROLL_FILE: &str = "roll.tamga";
 /// The import's report. It exists only while the roll matches the table.
 const REPORT_FILE: &str = "roll.txt";
@@ -87,6 +89,7 @@ fn show_import(round: &Round<'_>, form: &FormData) -> Card {
             (field(FormField::text, "pin", language.say("Heading of the personal numbers")).value(pin))
             (field(FormField::text, "station", language.say("Heading of the stations")).value(station))
         }
+        (TABLE.render_stored_columns(form, language))
         details open[form.error("table").is_some()] {
             summary { (language.say("Sheet and unread columns")) }
             (TABLE.render_options(&format!("import-{}-", round.number), form, language))
@@ -119,39 +122,48 @@ fn import(round: &Round<'_>, form: &mut FormData) -> CliResult {
     if form.file("table").is_none() && !locate_table(round).is_file() {
         form.reject("table", language.say("Choose a file."));
     }
-    let columns = form.read_required("pin", language).zip(form.read_required("station", language));
-    let Some((pin, station)) = columns.filter(|_| !form.has_errors()) else { return Ok(()) };
+    let saved = round.office.folder.join(COLUMNS_FILE);
+    let input = TABLE.read_stored(form, &OsDisk, &saved, language);
+    let Some(mut input) = input.filter(|_| !form.has_errors()) else { return Ok(()) };
+    let roles = [Role::from_field("pin"), Role::Station];
+    for role in &roles {
+        let typed = form.text(&role.to_string());
+        if !typed.is_empty() && input.columns.iter().all(|choice| choice.role != *role) {
+            input.columns.insert(0, ColumnChoice::new(role.clone(), typed));
+        }
+    }
     // The service unlocks the record key and the first half with one passphrase, so a typing error must show now.
     read_key(&OsDisk, &round.keys(), Purpose::Record, &Passphrases::fixed(passphrase(form))).map_err(library_error)?;
     write(&round.path(REPORT_FILE), "")?;
     form.file("table").map_or(Ok(()), |table| write(&round.path("voters"), table))?;
-    write(&round.office.folder.join("columns.txt"), [&*pin, &station].join("\n"))?;
     round
         .of_commission(Item::Definition)
         .map_or(Ok(()), |packed| unpack(&read(&packed.path)?, &round.path("election")))?;
-    let sheet = TABLE.find_sheet(form).or_else(|| find_sheet(round).filter(|_| form.file("table").is_none()));
-    write(&locate_table(round).with_extension("sheet"), sheet.as_deref().unwrap_or_default())?;
+    input.sheet = input.sheet.or_else(|| find_sheet(round).filter(|_| form.file("table").is_none()));
+    write(&locate_table(round).with_extension("sheet"), input.sheet.as_deref().unwrap_or_default())?;
     let import = RollImport {
-        sheet,
-        ignored_columns: TABLE.list_ignored(form),
         table: locate_table(round),
-        pin_column: &pin,
-        station_column: &station,
+        reading: TableFile::from_upload(language.say("Table of voters"), input.clone()),
         definition: round.path("election"),
         tag_keys: ["first.tag", "second.tag"].map(|name| round.path(name)),
         second_passphrase: Some(form.get("second").unwrap_or_default()),
         out: round.path(ROLL_FILE),
     };
-    let failure = match round.run(form, |tasks| tasks.import_roll(import)) {
-        Ok(((), report)) => return write(&round.path(REPORT_FILE), report),
-        Err(failure) => failure,
+    let report = match round.run(form, |tasks| tasks.import_roll(import)) {
+        Ok(((), report)) => report,
+        Err(failure) => {
+            let text = describe_failure(&failure, language);
+            if input.question().is_none() && name_fields(&text, language) == text {
+                return Err(failure);
+            }
+            TABLE.reject(form, &input, &text, language);
+            return Ok(());
+        }
     };
-    let text = describe_failure(&failure, language);
-    let Some((_, cause)) = text.split_once(&format!("{}: ", locate_table(round).display())) else {
-        return Err(failure);
-    };
-    form.reject("table", name_fields(cause, language));
-    Ok(())
+    let columns = input.reading().columns;
+    let headings = roles.map(|role| columns.iter().find(|one| one.role == role).map_or("", |one| &one.heading));
+    write(&round.office.folder.join("columns.txt"), headings.join("\n"))?;
+    TABLE.finish(form, &input, &OsDisk, &saved, language).map_or(Ok(()), |()| write(&round.path(REPORT_FILE), report))
 }
 
 /// Returns the sheet from which the table of voters was last imported.
@@ -219,6 +231,7 @@ fn serve(round: &Round<'_>, form: &mut FormData) -> CliResult {
             .with_ledger(round.tamga("registry serve").argument(round.path(ROLL_FILE)))
             .option("key", round.record_key())
             .option("voters", locate_table(round))
+            .option("columns-file", round.office.folder.join(COLUMNS_FILE))
             .option("folder", round.path(instance.tls_folder))
             .option("listen", host.listener(host.port(round.number, instance.port)).to_string())
             .option("admin", host.admin_address(round.number, instance.admin))

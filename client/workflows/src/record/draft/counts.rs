@@ -7,20 +7,22 @@ use crate::support::audit::require_audit;
 use crate::support::error::{
     CliResult, Failure, draft_error, invalid_file, join_errors, library_error, unknown_constituency, usage_error,
 };
-use crate::support::files::{read_file, write_file};
+use crate::support::files::{companion_path, read_file, write_file};
 use crate::support::ledger::{record_builder, require_parts};
 use crate::support::output::Output;
 use crate::support::preview::request_preview;
+use crate::support::table_args::TableArgs;
 use crate::warnings::describe_admission_refusal;
 use serde::Serialize;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::Draft;
-use tamga_author::counting::{COUNTS_BYTES_MAX, PART_BYTES_MAX, Part, UnitSeed, read_counts_from_sheet};
+use tamga_author::counting::{COUNTS_BYTES_MAX, PART_BYTES_MAX, Part, UnitSeed, import_counts};
 use tamga_author::drafting::{
     BatchInput, DraftError, NextBatch, PartProblem, TotalBuilder, check_embargo_ended, open_unit_count,
 };
+use tamga_author::table::MAPPING_FILE;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::kinds::{Basis, TotalOpening};
@@ -30,7 +32,6 @@ use tamga_ledger::verdict::Refusal;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
-use tamga_tables::read::Format;
 use tamga_verify::report::is_single_office;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
@@ -123,7 +124,7 @@ pub(super) fn save_part(part: &Part, path: &Path, disk: &Arc<dyn Disk>) -> CliRe
 pub struct BatchFiles<'a> {
     pub seed: &'a Path,
     pub counts: &'a Path,
-    pub sheet: Option<String>,
+    pub reading: &'a TableArgs,
     pub part: &'a Path,
 }
 
@@ -141,11 +142,12 @@ pub(super) fn draft_batch(
         return Err(usage_error!("cli.batch_needs_unit", "a batch belongs to a unit: pass --station and --unit"));
     };
     let text = Zeroizing::new(read_file(disk, files.counts, COUNTS_BYTES_MAX as u64)?);
-    let format = Format { sheet: files.sheet.clone(), ..Format::default() };
-    let counts = read_counts_from_sheet(&text, &format, known).map_err(|faults| {
+    let mut table = files.reading.prepare(files.counts, Some(companion_path(files.part, MAPPING_FILE)), &**disk)?;
+    let counts = table.import(output, |input| import_counts(&text, input, known)).map_err(|faults| {
         let path = files.counts.display();
         library_error(faults.iter().map(|fault| format!("{path}: {fault}")).collect::<Vec<_>>().join("\n"))
     })?;
+    table.input.reading().describe_notices(language).iter().for_each(|line| table.print_notice(line, output));
     if !counts.contains_key(&number) {
         output.print_notice(&format!(
             "tamga: WARNING: {}: batch {number} has no line, so no papers",
@@ -177,6 +179,7 @@ pub(super) fn draft_batch(
     // If the node does not respond, its ledger may already have the batch, so fail. The command can safely be rerun.
     let preview = request_preview(opened, draft.record(), 1, None, language)?;
     next.check_resumed(preview.as_ref()).map_err(|error| invalid_file(files.part, error))?;
+    table.save(&**disk, output)?;
     save_part(&next.part, files.part, disk)?;
     if let Some(preview) = &preview {
         next.check_not_recorded(preview).map_err(draft_error)?;

@@ -162,9 +162,9 @@ impl DayDrafter<'_> {
                 warn_of_early_close(scope, opened, output)?;
                 self.encode(&UnitClosure { reason: ClosureReason::from(*reason) as u8 })
             }
-            DayRecord::Batch { number, last, counts, sheet, seed, part } => {
+            DayRecord::Batch { number, last, counts, reading, seed, part } => {
                 let definition = require_definition(opened)?;
-                let files = BatchFiles { seed, counts, part, sheet: sheet.clone() };
+                let files = BatchFiles { seed, counts, part, reading };
                 draft_batch(&files, (*number, *last), (scope, keys), (opened, &definition), disk, output)
             }
             DayRecord::Opening { part } => self.encode(&open_own_count(part, scope, opened, disk, output)?),

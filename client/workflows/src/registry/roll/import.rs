@@ -7,6 +7,7 @@ use crate::registry::tag_key::{check_fingerprint, load_tag_keys, write_fingerpri
 use crate::support::definition::MAIN_FILE;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
 use crate::support::output::{Output, advance};
+use crate::support::table_file::TableFile;
 use serde::Serialize;
 use std::io::{self, BufWriter};
 use std::path::Path;
@@ -138,36 +139,48 @@ fn create_missing_keys(arguments: &RollImportArgs, election: Option<&ElectionFil
     Ok(())
 }
 
-pub(super) fn import_roll(arguments: &RollImportArgs, disk: &dyn Disk, output: &Output) -> CliResult {
+pub(crate) fn import_roll(
+    arguments: &RollImportArgs,
+    mut table: TableFile,
+    disk: &dyn Disk,
+    output: &Output,
+) -> CliResult {
     let election = arguments.definition.as_deref().map(|definition| read_definition(disk, definition)).transpose()?;
     if arguments.new_keys {
         create_missing_keys(arguments, election.as_ref().map(ElectionPlan::file), disk)?;
     }
     let keys = load_tag_keys(disk, &arguments.keys, output)?;
     let known = election.as_ref().map(|plan| stations_with_ballot(plan.definition()));
-    let earlier = match &arguments.earlier {
-        Some(path) => {
+    // The errors in rows are printed only after the last attempt.
+    let mut row_errors = None;
+    let imported = table.import(output, |input| {
+        row_errors = None;
+        let read_earlier = |path: &Path| {
             let earlier = read_roll_for_election(path, &arguments.keys.pinned.genesis, disk)?;
-            check_fingerprint(disk, path, &keys)?;
-            Some(earlier)
-        }
-        None => None,
-    };
-    let unread = |error: io::Error| read_error(&arguments.table, error);
-    let table = FileReader::open(disk, &arguments.table).map_err(unread)?;
-    let bytes = table.len_bytes().map_err(unread)?;
-    let bar = output.progress("importing voters");
-    let file = RollFile::with_columns(table, arguments.input.format(), arguments.input.columns());
-    let file = file.ignoring_columns(arguments.input.ignore_column.clone());
-    let progress = |_, done| advance(&bar, done, bytes);
-    let imported = ImportedRoll::import_file(file, &keys, known.as_ref(), earlier, progress);
-    bar.finish_and_clear();
-    let (roll, read, omitted) = match imported {
-        Ok(imported) => imported,
-        Err(RollFileError::Faults { faults, total }) => return Err(report_roll_errors(&faults, total, output)),
-        Err(other) => return Err(library_error(other)),
-    };
-    let unread = collect_unread_columns(&omitted, arguments, disk)?;
+            check_fingerprint(disk, path, &keys).map(|_| earlier)
+        };
+        let earlier = arguments.earlier.as_deref().map(read_earlier).transpose()?;
+        let unread = |error: io::Error| read_error(&arguments.table, error);
+        let reader = FileReader::open(disk, &arguments.table).map_err(unread)?;
+        let bytes = reader.len_bytes().map_err(unread)?;
+        let bar = output.progress("importing voters");
+        let progress = |_, done| advance(&bar, done, bytes);
+        let imported =
+            ImportedRoll::import_file(RollFile::with_input(reader, input), &keys, known.as_ref(), earlier, progress);
+        bar.finish_and_clear();
+        imported.map_err(|error| {
+            if let RollFileError::Faults { faults, total } = &error {
+                row_errors = Some((faults.clone(), *total));
+            }
+            library_error(error)
+        })
+    });
+    if let Some((faults, total)) = row_errors {
+        return Err(report_roll_errors(&faults, total, output));
+    }
+    let (roll, read, omitted) = imported?;
+    table.print_skipped_rows(output);
+    let unread = collect_unread_columns(&omitted, &table.input, arguments, disk)?;
     let unwritten = |error: io::Error| write_error(&arguments.out, error);
     let file = StagedFile::create(disk, &arguments.out).map_err(unwritten)?;
     let mut writer = BufWriter::with_capacity(BUFFER_BYTES, file);
@@ -177,6 +190,7 @@ pub(super) fn import_roll(arguments: &RollImportArgs, disk: &dyn Disk, output: &
     // A crash before this point leaves the earlier roll, or no file, at the output path.
     file.finish(disk).map_err(unwritten)?;
     write_fingerprint(disk, &arguments.out, &keys)?;
+    table.save(disk, output)?;
     let content =
         RollImportOutput { roll: RollSummary::new(&roll, digest), table: TableSummary::new(read, omitted.into()) };
     output.print(NAME, "imported", &content, || content.text(output.language()));

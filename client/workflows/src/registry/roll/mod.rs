@@ -10,12 +10,13 @@ mod unread_columns;
 use super::args::{RollCommand, RollSubmitArgs};
 use crate::support::confirm::confirm;
 use crate::support::error::{CliResult, Failure, invalid_file, read_error, usage_error};
+use crate::support::files::companion_path;
 use crate::support::labels::abbreviate_list;
 use crate::support::ledger::require_definition;
 use crate::support::output::Output;
 use crate::support::source::open_source;
 use crate::support::submit_all::submit_all;
-use import::import_roll;
+pub(crate) use import::import_roll;
 use lookup::{ask_nodes, find_voter};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +26,7 @@ use std::sync::Arc;
 use tamga_author::author::RecordBuilder;
 use tamga_author::registry::ImportedRoll;
 use tamga_author::streams::FileReader;
+use tamga_author::table::MAPPING_FILE;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 use tamga_platform::disk::Disk;
@@ -36,7 +38,11 @@ const BUFFER_BYTES: usize = 1 << 18;
 
 pub fn run(arguments: &RollCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match arguments {
-        RollCommand::Import(arguments) => import_roll(arguments, &**disk, output),
+        RollCommand::Import(arguments) => {
+            let saved = companion_path(&arguments.out, MAPPING_FILE);
+            let table = arguments.input.prepare(&arguments.table, Some(saved), &**disk)?;
+            import_roll(arguments, table, &**disk, output)
+        }
         RollCommand::Submit(arguments) => submit_roll(arguments, disk, output),
         RollCommand::Amend(arguments) => amend::run(arguments, disk, output),
         RollCommand::Show { roll } => show_roll(roll, output.language(), &**disk, output),

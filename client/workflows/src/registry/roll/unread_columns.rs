@@ -9,6 +9,7 @@ use crate::support::error::{CliResult, Failure, usage_error, write_error};
 use crate::support::files::{companion_path, read_text};
 use std::io::ErrorKind;
 use std::path::Path;
+use tamga_author::table::TableInput;
 use tamga_platform::disk::Disk;
 use tamga_tables::read::{Omissions, UnreadColumn, listed, places_of, vocabulary};
 
@@ -24,14 +25,16 @@ fn read_unread_columns(roll: &Path, disk: &dyn Disk) -> Result<Vec<String>, Fail
 /// Returns the unconfirmed columns of this kind, including those of the tables that this import continues.
 pub(super) fn collect_unread_columns(
     omitted: &Omissions,
+    input: &TableInput,
     arguments: &RollImportArgs,
     disk: &dyn Disk,
 ) -> Result<Vec<String>, Failure> {
     let earlier = arguments.earlier.as_ref().map(|roll| read_unread_columns(roll, disk)).transpose()?;
     let mut labels = earlier.unwrap_or_default();
     let may_list_changes = |one: &&UnreadColumn| one.has_few_values || one.looks_important(vocabulary::CHANGE_WORDS);
-    let open =
-        omitted.columns.iter().filter(may_list_changes).filter(|one| !one.is_among(&arguments.input.ignore_column));
+    // A saved choice was made for another table, so it confirms nothing here.
+    let chosen: Vec<String> = input.columns.iter().map(|choice| choice.column.clone()).collect();
+    let open = omitted.columns.iter().filter(may_list_changes).filter(|one| !one.is_among(&chosen));
     labels.extend(open.map(|column| column.label()));
     labels.sort_unstable();
     labels.dedup();

@@ -37,6 +37,8 @@ pub const SCANNER_POSITION: &[&str] = &["c", "p", "т", "позиция", "pos",
 /// Words used in generic headings such as "votes". A generic heading spans all count columns and does not name a ballot
 /// position.
 pub const ALL_COUNTS: &[&str] = &["голос*", "добуш*", "votes", "counts", "by", "ballot", "position"];
+/// The words for a scanner's batch of ballots.
+pub const BATCH: &[&str] = &["batch", "партия", "партии", "пакет*", "топтом*"];
 pub const YES: &[&str] = &["yes", "for", "да", "за", "ооба", "макул"];
 pub const NO: &[&str] = &["no", "against", "нет", "против", "жок", "каршы"];
 /// Words that say that a column counts votes, but not whose.
@@ -103,7 +105,8 @@ pub fn is_share(heading: &str) -> bool {
 }
 
 /// Returns whether a heading is only a unit, such as "votes" or "%", which needs the name above it.
-pub(super) fn is_unit(heading: &str) -> bool {
+#[must_use]
+pub fn is_unit(heading: &str) -> bool {
     let words = words(heading);
     (!words.is_empty() || heading.contains('%'))
         && !heading.contains(char::is_numeric)

@@ -109,7 +109,7 @@ pub(crate) struct TableLayoutArgs {
     #[arg(long, value_name = "CODE|FILE", requires = "mapping")]
     pub(crate) form: Option<String>,
     /// The file that maps columns to lines of the form (docs/guides/check-protocols.md).
-    #[arg(long, value_name = "FILE", requires = "form", conflicts_with_all = ["column", "skip_rows", "columns_file"])]
+    #[arg(long, value_name = "FILE", requires = "form")]
     pub(crate) mapping: Option<PathBuf>,
     /// The heading or number of the column that names the station. Default: recognised by its heading.
     #[arg(long, value_name = "COLUMN", conflicts_with = "mapping")]

@@ -10,8 +10,7 @@ use std::io::BufReader;
 use std::path::{Path, PathBuf};
 use tamga_analysis::{AnalysisError, Dataset, TableDataset, TurnoutLines};
 use tamga_client::election::FormFile;
-use tamga_client::protocols::{Mapping, ProtocolTable, read};
-use tamga_client::streams::FileReader;
+use tamga_client::protocols::{Mapping, ProtocolTable, read_corrected};
 use tamga_platform::disk::Disk;
 use tamga_tables::read::station_key;
 use tamga_workflows::table::{AnalysedTable, ColumnChoice, MAPPING_FILE, Role, RowProblem, TableReading, WantedVotes};
@@ -46,7 +45,7 @@ impl<'a> TableReader<'a> {
         let mut given = None;
         if let (Some(form), Some(mapping)) = (&layout.form, &layout.mapping) {
             let form = read_form(disk, form)?;
-            let mapping = read_mapping(disk, mapping, &form)?.with_sheet(layout.reading.input.sheet.as_deref());
+            let mapping = read_mapping(disk, mapping, &form)?;
             given = Some((form, mapping));
         }
         Ok(Self {
@@ -63,15 +62,22 @@ impl<'a> TableReader<'a> {
 
     fn read(&self, source: &TableSource<'_>, wanted: WantedVotes<'_>) -> Result<(FormFile, ProtocolTable), Failure> {
         let Some((form, mapping)) = self.given.clone() else { return self.recognise(source, wanted) };
-        let mapping = mapping.with_sheet(source.sheet);
         let path = source.path;
-        let file = FileReader::open(self.disk, path).map_err(|error| read_error(path, error))?;
-        let bytes = file.len_bytes().map_err(|error| read_error(path, error))?;
-        let bar = self.output.progress("reading");
-        let file = BufReader::with_capacity(BUFFER_BYTES, file);
-        let table = read(file, &form, &mapping, |done, _| advance(&bar, done, bytes));
-        bar.finish_and_clear();
-        Ok((form, table.map_err(|error| invalid_file(path, error))?))
+        let mut file = self.layout.reading.prepare(path, None, self.disk)?;
+        file.input.sheet = source.sheet.map(str::to_owned).or(file.input.sheet);
+        if matches!(wanted, WantedVotes::Like(_)) {
+            file.input.skipped_rows.clear();
+        }
+        let table = file.stream(self.disk, self.output, |reader, input| {
+            let bytes = reader.len_bytes().map_err(|error| read_error(path, error))?;
+            let bar = self.output.progress("reading");
+            let reader = BufReader::with_capacity(BUFFER_BYTES, reader);
+            let table = read_corrected(reader, input, &form, &mapping, |done, _| advance(&bar, done, bytes));
+            bar.finish_and_clear();
+            table.map_err(|error| invalid_file(path, error))
+        })?;
+        file.save(self.disk, self.output)?;
+        Ok((form, table))
     }
 
     /// Recognises a table's columns, and tells the user which were taken for what.

@@ -2,10 +2,11 @@
 
 use super::service_args::RegistryPackArgs;
 use super::{NAME, read_station_card};
-use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error};
 use crate::support::files::write_file;
 use crate::support::keys::load_record_key;
 use crate::support::output::Output;
+use crate::support::table_file::TableFile;
 use serde::Serialize;
 use std::io::BufReader;
 use std::path::Path;
@@ -13,10 +14,8 @@ use std::sync::Arc;
 use tamga_client::election::import::{OmittedView, format_skipped_totals};
 use tamga_client::registry::RollFile;
 use tamga_client::station::{OfflineVoterList, SkippedNames, VoterListError, VoterListFile};
-use tamga_client::streams::FileReader;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_tables::read::Format;
 use tamga_words::say;
 use tamga_workflows::registry::tag_key::load_tag_keys;
 
@@ -55,19 +54,27 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
     let tags = load_tag_keys(&**disk, keys, output)?;
     let key =
         arguments.key.as_ref().map(|path| load_record_key(disk, path, &arguments.passphrase, output)).transpose()?;
-    let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
-    let voters = RollFile::with_columns(BufReader::new(file), arguments.input.format(), arguments.input.columns());
-    let voters = voters.ignoring_columns(arguments.input.ignore_column.clone());
-    let list = OfflineVoterList::import(voters, &tags, card.station, &OsEntropy);
-    let (mut list, omitted) = list.map_err(|error| invalid_file(table, error))?;
+    let mut voters = arguments.input.prepare(table, None, &**disk)?;
+    let (mut list, omitted) = voters.stream(&**disk, output, |reader, input| {
+        let rows = RollFile::with_input(BufReader::new(reader), input);
+        OfflineVoterList::import(rows, &tags, card.station, &OsEntropy).map_err(|error| invalid_file(table, error))
+    })?;
+    voters.save(&**disk, output)?;
     let totals = format_skipped_totals(&omitted.totals, output.language());
     report_skipped(table, &(totals + &OmittedView::from(omitted).text(output.language())), output);
     let mut names = 0;
     if let Some(table) = &arguments.names {
-        let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
-        let format = Format { sheet: arguments.names_sheet.clone(), ..Format::default() };
-        let (named, skipped) =
-            list.import_names(BufReader::new(file), &format).map_err(|error| invalid_names(table, error))?;
+        let mut file = TableFile::new(table, voters.saved, &**disk)?;
+        file.option_prefix = Some("names-");
+        file.input.sheet.clone_from(&arguments.names_sheet);
+        file.input.columns.clone_from(&arguments.names_column);
+        if *table == voters.path && file.input.sheet == voters.input.sheet {
+            file.input.skipped_rows = voters.input.skipped_rows;
+        }
+        let (named, skipped) = file.stream(&**disk, output, |reader, input| {
+            list.import_names(BufReader::new(reader), input).map_err(|error| invalid_names(table, error))
+        })?;
+        file.save(&**disk, output)?;
         report_skipped_names(table, &skipped, output);
         names = named;
     }

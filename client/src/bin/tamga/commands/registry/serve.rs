@@ -3,10 +3,11 @@
 use super::offline_list::report_skipped_names;
 use super::service_args::RegistryServeArgs;
 use super::{NAME, read_station_card};
-use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::follow::{follow_sources, open_sources, verify_any_source};
 use crate::support::output::{Output, advance};
 use crate::support::source::{open_each_source, open_source};
+use crate::support::table_args::TableArgs;
 use serde::Serialize;
 use std::io::BufReader;
 use std::net::SocketAddr;
@@ -16,7 +17,6 @@ use std::thread;
 use std::time::Duration;
 use tamga_client::registry::{AttestationSigner, LedgerRegistry};
 use tamga_client::source::{HttpSource, Source};
-use tamga_client::streams::FileReader;
 use tamga_client::verify::VerifiedSource;
 use tamga_commission::service::RegistryPin;
 use tamga_keys::{KeyFile, Purpose, check_mode};
@@ -25,7 +25,6 @@ use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::process::stop_requested;
 use tamga_registry::{ClockCheck, RegistryServer, TlsIdentity, VoterDirectory};
-use tamga_tables::read::Format;
 use tamga_words::say;
 use tamga_workflows::registry::roll::read_roll_for_ledger;
 use tamga_workflows::registry::tag_key::{check_fingerprint, load_tag_keys, require_encrypted};
@@ -81,7 +80,7 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
         .with_signatures_required(arguments.require_signatures)
         .with_requests_per_minute(arguments.requests_per_minute);
     if let Some(table) = &arguments.voters {
-        server = server.with_directory(load_directory(table, arguments.sheet.clone(), &registry, &**disk, output)?);
+        server = server.with_directory(load_directory(table, &arguments.reading, &registry, &**disk, output)?);
     }
     sources.extend(others.iter().cloned());
     let server = server.with_clock_check(watch_clock(&sources));
@@ -192,19 +191,21 @@ fn load_registry(
 /// Reads the table of voters, and warns if the stations' offline voter lists would be incomplete.
 fn load_directory(
     table: &Path,
-    sheet: Option<String>,
+    reading: &TableArgs,
     registry: &LedgerRegistry,
     disk: &dyn Disk,
     output: &Output,
 ) -> Result<VoterDirectory, Failure> {
-    let file = FileReader::open(disk, table).map_err(|error| read_error(table, error))?;
+    let mut file = reading.prepare(table, None, disk)?;
     let on_roll = registry.summary().voters;
-    let bar = output.progress("reading voters");
-    let progress = |done| advance(&bar, done, on_roll);
-    let format = Format { sheet, ..Format::default() };
-    let directory = VoterDirectory::import(BufReader::new(file), &format, registry, registry.tag_keys(), progress);
-    bar.finish_and_clear();
-    let (directory, skipped) = directory.map_err(|error| invalid_file(table, error))?;
+    let (directory, skipped) = file.stream(disk, output, |reader, input| {
+        let bar = output.progress("reading voters");
+        let progress = |done| advance(&bar, done, on_roll);
+        let directory = VoterDirectory::import(BufReader::new(reader), input, registry, registry.tag_keys(), progress);
+        bar.finish_and_clear();
+        directory.map_err(|error| invalid_file(table, error))
+    })?;
+    file.save(disk, output)?;
     report_skipped_names(table, &skipped, output);
     let path = table.display();
     let missing = on_roll.saturating_sub(directory.voters());

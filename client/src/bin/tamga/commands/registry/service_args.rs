@@ -1,12 +1,14 @@
 //! Arguments of `tamga registry`.
 
 use crate::support::args::PassphraseArgs;
+use crate::support::table_args::TableArgs;
 use clap::{Args, Subcommand};
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
 use tamga_client::station::connection::DEFAULT_REQUESTS_PER_MINUTE;
 use tamga_workflows::registry::args::{RegistryTagKeyArgs, TagKeyArgs, VoterTableArgs};
+use tamga_workflows::table::ColumnChoice;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RegistryCommand {
@@ -36,6 +38,9 @@ pub(crate) struct RegistryPackArgs {
     /// The sheet that has the names.
     #[arg(long, value_name = "NAME", requires = "names")]
     pub(crate) names_sheet: Option<String>,
+    /// Say what a column of the table of names holds, such as name=Voter or ignore=Parent. May be repeated.
+    #[arg(long, value_name = "ROLE=COLUMN", requires = "names")]
+    pub(crate) names_column: Vec<ColumnChoice>,
     /// The registry's record.key, which signs the offline voter list. Omit it for older stations, which need an
     /// unsigned list.
     #[arg(long, value_name = "FILE")]
@@ -72,9 +77,8 @@ pub(crate) struct RegistryServeArgs {
     /// offline voter lists and check the surnames of voters from other stations.
     #[arg(long, value_name = "TABLE")]
     pub(crate) voters: Option<PathBuf>,
-    /// The sheet to read, if several contain data.
-    #[arg(long, value_name = "NAME", requires = "voters")]
-    pub(crate) sheet: Option<String>,
+    #[command(flatten)]
+    pub(crate) reading: TableArgs,
     /// The location of the server's TLS key. Created if missing.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,

@@ -48,7 +48,7 @@ pub(crate) struct ProtocolsCheckArgs {
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     #[command(flatten)]
-    pub(crate) input: InputSheetArgs,
+    pub(crate) reading: TableArgs,
     /// Also write every finding to this file: .csv for programs, .xlsx for spreadsheets.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,

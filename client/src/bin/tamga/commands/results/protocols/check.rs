@@ -15,7 +15,7 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_client::election::{FormFile, shipped_forms};
 use tamga_client::protocols::{
-    Broken, CheckError, CheckReport, Notice, RelationReport, RowFault, TableFinding, check, draft_of,
+    Broken, CheckError, CheckReport, Notice, RelationReport, RowFault, TableFinding, check_corrected, draft_of,
 };
 use tamga_client::report::no_formula;
 use tamga_client::streams::{FileReader, StagedFile};
@@ -257,10 +257,10 @@ fn csv_row(form: &FormFile, finding: &TableFinding) -> Vec<String> {
 
 pub(super) fn check_table(arguments: &ProtocolsCheckArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let form = read_form(&**disk, &arguments.form)?;
-    let mapping = read_mapping(&**disk, &arguments.mapping, &form)?.with_sheet(arguments.input.sheet.as_deref());
+    let mapping = read_mapping(&**disk, &arguments.mapping, &form)?;
     let unread = |error: io::Error| read_error(&arguments.file, error);
-    let table = FileReader::open(&**disk, &arguments.file).map_err(unread)?;
-    let bytes = table.len_bytes().map_err(unread)?;
+    let bytes = FileReader::open(&**disk, &arguments.file).and_then(|file| file.len_bytes()).map_err(unread)?;
+    let mut table = arguments.reading.prepare(&arguments.file, None, &**disk)?;
     let path = arguments.out.as_deref();
     let out = FindingsFile::create(path, &**disk, output.language());
     let out =
@@ -277,16 +277,20 @@ pub(super) fn check_table(arguments: &ProtocolsCheckArgs, disk: &Arc<dyn Disk>, 
         last_malformed: None,
         malformed_and_broken: 0,
     };
-    let bar = output.progress("checking protocols");
-    let table = io::BufReader::with_capacity(BUFFER_BYTES, table);
-    let report = check(table, &form, &mapping, |finding| findings.take(finding), |done, _| advance(&bar, done, bytes));
-    bar.finish_and_clear();
-    let report = report.map_err(|error| match error {
-        CheckError::Columns(problems) => {
-            usage_error!("cli.mapping_mismatch", "the mapping does not match the table\n{problems}", problems)
-        }
-        other => library_error(other),
+    let report = table.stream(&**disk, output, |reader, input| {
+        let bar = output.progress("checking protocols");
+        let reader = io::BufReader::with_capacity(BUFFER_BYTES, reader);
+        let progress = |done, _| advance(&bar, done, bytes);
+        let report = check_corrected(reader, input, &form, &mapping, |finding| findings.take(finding), progress);
+        bar.finish_and_clear();
+        report.map_err(|error| match error {
+            CheckError::Columns(problems) => {
+                usage_error!("cli.mapping_mismatch", "the mapping does not match the table\n{problems}", problems)
+            }
+            other => library_error(other),
+        })
     })?;
+    table.save(&**disk, output)?;
     std::mem::replace(&mut findings.out, FindingsFile::Nowhere).finish(path, disk)?;
     let clean = report.is_clean();
     let content = build_output(arguments, &form, report, findings);
