@@ -177,6 +177,14 @@ await phone.route("**/*", (route) => {
 await phone.press("#code", "Enter");
 await phone.waitForSelector("#own #verify-result[data-verdict]");
 
+// Once a recount's order is cancelled, the earlier printout is in force again.
+for (const [expected, code] of Object.entries(JSON.parse(readFileSync(join(mirrors, "recount/codes.json"), "utf8")))) {
+  const reader = await openPage({ viewport: PHONE });
+  await reader.goto(`${origin}/recount/en/paper/1/#${code}`);
+  const state = await reader.getAttribute("#printed-status[data-state]", "data-state");
+  expect(state === expected, `a printout is ${expected}, not ${state}`);
+}
+
 // Without scripts, a reader goes from the home page to a candidate, and sorts their stations.
 const plain = await openPage({ viewport: PHONE, javaScriptEnabled: false });
 await plain.goto(`${origin}/president/en/`);

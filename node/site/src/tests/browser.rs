@@ -8,17 +8,18 @@ use std::sync::Arc;
 
 use tamga_ledger::codec;
 use tamga_ledger::definition::{Base, EmbargoRule, Territory, VisitorCounts, Visitors, part_digest};
+use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::judge::IntegrationOutcome;
 use tamga_ledger::kinds::{
-    Basis, Body as _, Candidate, Constituency, Counters, DefinitionPart, Election, GRANTS_MAX, HolderClass,
-    KeyRegistration, Kind, OfficialHour, Phase, Stage, Station, Title,
+    ActEffect, Basis, Body as _, Candidate, Constituency, Counters, DefinitionPart, Election, GRANTS_MAX, HolderClass,
+    Issuer, KeyRegistration, Kind, OfficialHour, Phase, ProtocolBasis, Stage, Station, Title,
 };
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Submission, authenticate};
 use tamga_test_election::counted::opening;
 use tamga_test_election::tools;
-use tamga_test_election::version_4::{Plan4, members};
+use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4};
 use tamga_test_election::{World, bodies, device_key, id, member_key, registry_key, sign_genesis, tag, unit, voter};
 
 use super::build_site;
@@ -215,6 +216,31 @@ fn first_round_with_a_scanner_mismatch() -> version_4::Election {
     election
 }
 
+/// Writes a mirror in which a recount's order is cancelled, with the QR codes of the protocol and of the recount.
+fn write_cancelled_recount(folder: &Path) {
+    let read_last_code = |world: &World| {
+        let entry = Entry::from_bytes(&world.leaves.last().unwrap().entry).unwrap();
+        let Payload::Full(signed) = entry.payload else { panic!("the protocol was rejected") };
+        crate::printed::encode_protocol(&signed, 1, None).concat()
+    };
+    let mut plan = version_4::presidential_plan();
+    plan.founding.rules = 6;
+    let mut election = version_4::presidential_evening(plan);
+    version_4::count(&mut election, 1, [9, 8, 2, 0, 1]);
+    let world = &mut election.world;
+    let first = read_last_code(world);
+    let order = legal_act("1", Issuer::Court, ActEffect::Recount);
+    assert!(world.by_organisations(&[1], Scope::Station(1), &order).is_accepted());
+    let mut protocol = protocol_4(1, &[8, 9, 2, 0, 1], &[]);
+    protocol.basis = ProtocolBasis::Recount as u8;
+    assert!(world.file_protocol(1, &protocol).is_accepted());
+    let codes = serde_json::json!({ "inForce": first, "setAside": read_last_code(world) });
+    let cancellation = legal_act("2", Issuer::Appeal, ActEffect::Cancel { act: world.state.acts()[0].id });
+    assert!(world.by_organisations(&[1], Scope::Election, &cancellation).is_accepted());
+    write_mirror(folder, election.site());
+    std::fs::write(folder.join("codes.json"), codes.to_string()).unwrap();
+}
+
 /// Runs a paper audit, in which the first audit board finds that one vote was counted for the wrong candidate.
 fn audit_ballots(world: &mut World) {
     plan_audit(world);
@@ -237,6 +263,7 @@ fn pages_are_accessible_and_add_up_in_a_browser() {
     let mirrors = out.join("site/mirrors");
     let _ = std::fs::remove_dir_all(&mirrors);
     write_presidential_mirrors(&mirrors);
+    write_cancelled_recount(&mirrors.join("recount"));
     write_mirror(&mirrors.join("runoff"), first_round_with_a_scanner_mismatch().site());
     write_mirror(&mirrors.join("parliament-counting"), parliamentary_evening().site());
     write_mirror(&mirrors.join("parliament"), counted_parliament().site());
