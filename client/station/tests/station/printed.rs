@@ -43,10 +43,14 @@ fn read_courier_file(town: &Town, desk: &Desk) -> (Vec<Record>, usize) {
 }
 
 async fn attach_scan(browser: &Browser, is_own_sheet: bool) -> String {
+    attach_pdf(browser, "the signed protocol", is_own_sheet).await
+}
+
+async fn attach_pdf(browser: &Browser, text: &str, is_own_sheet: bool) -> String {
     let form = browser.get(SCAN).await;
     let part =
         |name: &str, value: &str| format!("--b\r\nContent-Disposition: form-data; name={name}\r\n\r\n{value}\r\n");
-    let mut body = part("\"pages\"; filename=\"scan.pdf\"", &tamga_pictures::samples::pdf("the signed protocol"));
+    let mut body = part("\"pages\"; filename=\"scan.pdf\"", &tamga_pictures::samples::pdf(text));
     body += &part("\"protocol\"", field_value(&form, "protocol"));
     body += &part("\"member\"", "1");
     body += &part(if is_own_sheet { "\"own-sheet\"" } else { "\"passphrase\"" }, "");
@@ -83,6 +87,18 @@ async fn version_4_protocol_cannot_be_corrected_before_it_is_sent() {
     browser.protocol(FIGURES).await;
     browser.post(PROTOCOL, "step=correct&reason=2").await;
     assert!(desk.day().count.unwrap().is_signed());
+}
+
+#[tokio::test]
+async fn largest_scan_that_a_station_accepts_travels_in_the_courier_file() {
+    let (town, desk, browser, _folder) = closed_station(5).await;
+    browser.protocol(FIGURES).await;
+    let filling = "x".repeat(tamga_ledger::documents::FILE_BYTES_MAX);
+    assert!(!attach_pdf(&browser, &filling, true).await.contains("The scan is saved"));
+    assert!(attach_pdf(&browser, &filling[1_000..], true).await.contains("The scan is saved"));
+    town.cut(true);
+    set_time(&town, EMBARGO_MS + 60_000);
+    assert_eq!(read_courier_file(&town, &desk).1, 1);
 }
 
 #[tokio::test]
