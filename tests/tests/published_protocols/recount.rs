@@ -66,7 +66,7 @@ async fn confirmed_recount_settles_a_dispute_until_its_order_is_cancelled() {
     computer.publish(0, &build_table(200), "--count scanner").await;
     computer.publish(0, &build_table(300), "--count hand").await;
     site.wait_for_result("disputed", 500).await;
-    site.wait_for_page("", "Misalova wins the election (disputed result)</h1>").await;
+    site.wait_for_page("", "Misalova wins according to the protocols (disputed result)</h1>").await;
 
     let order = format!("record draft act recount demo --station 1 --number 1 {ACT} --out order.cbor");
     computer.run(0, &format!("{order} --submit-with {KEY}")).await;
@@ -114,12 +114,12 @@ async fn repeat_in_the_console(computer: &mut Computer, site: &PublicSite) {
     site.wait_for_result("disputed", 401).await;
 
     console.wait_for_page("/en/stations/1", ">201<").await;
-    let preview = sign_act(&console, "confirm", &[("number", "5"), ("place", "1-1"), ("with", "university")], 2).await;
+    let preview = sign_act(&console, "confirm", &[("number", "5"), ("place", "1"), ("with", "university")], 2).await;
     assert!(preview.contains(">201<") && !preview.contains("Voters admitted"), "{preview}");
     site.wait_for_result("settled", 401).await;
 
     let order = computer.run(0, "results demo").await["results"]["acts"][3]["id"].take();
     let preview = sign_act(&console, "cancel", &[("number", "6"), ("act", order.as_str().unwrap())], 1).await;
-    assert!(preview.contains(RESTORES), "{preview}");
+    assert!(preview.contains(RESTORES) && preview.contains(">300<") && !preview.contains("stay the same"), "{preview}");
     site.wait_for_result("disputed", 500).await;
 }

@@ -6,7 +6,7 @@ use super::super::steps::seal_title;
 use super::page::Page;
 use super::{cases, delegation, documents, key_forms, paper_audit};
 use crate::service::fingerprint;
-use crate::warnings::{confirmation_notice, late_recount_warning, registration_warnings, restored_protocol_warning};
+use crate::warnings::{confirmation_notice, late_recount_warning, registration_warnings};
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::{Draft, rotation_word};
@@ -219,8 +219,6 @@ pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
     let language = page.language;
     let issuer =
         Issuer::from_number(act.issuer).map_or(language.say("unknown issuer"), |one| issuer_word(one, language));
-    let state = page.state();
-    let restored = state.election().and_then(|one| restored_protocol_warning(one, state.acts(), &act.effect, language));
     html! {
         dl {
             dt { (language.say("Act")) }
@@ -241,7 +239,6 @@ pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
             @if act.effective_ms != 0 { dt { (language.say("Takes effect")) } dd { (page.time(act.effective_ms)) } }
             dt { (language.say("Document")) } dd { (documents::render_link(page, &act.document)) }
         }
-        @if let Some(warning) = restored { p.notice id="restored-protocol" { (warning) } }
         @if is_late_recount(page, act) { p.notice.bad id="late-recount" { (late_recount_warning(language)) } }
         @if let (ActEffect::Confirm { protocol }, Scope::Unit(unit)) = (&act.effect, scope) {
             p.notice id="attestation" { (confirmation_notice(language)) }

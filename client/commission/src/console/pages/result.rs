@@ -3,6 +3,7 @@
 use super::super::names;
 use super::page::Page;
 use super::{accounts, places};
+use crate::warnings::restored_protocol_warning;
 use maud::{Markup, html};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -10,7 +11,7 @@ use tamga_author::author::Draft;
 use tamga_labels::assessment::{EvidenceSummary, terms};
 use tamga_labels::ballot::{self, BallotKind};
 use tamga_ledger::assessment::{Step, assess_under};
-use tamga_ledger::kinds::{ActEffect, Constituency, Kind, LegalAct, Stage};
+use tamga_ledger::kinds::{ActEffect, Basis, Constituency, Kind, LegalAct, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Legal, RecordedAct};
 use tamga_ledger::tally::{CertainResult, Outcome, Remedy, Shares};
@@ -77,11 +78,15 @@ pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
     if proposed.is_empty() || !state.is_defined() {
         return html! {};
     }
+    let recounted: BTreeSet<UnitId> = proposed.iter().flat_map(|one| list_recounted_units(page, one)).collect();
+    if !recounted.is_empty() {
+        return render_recounted(page, &proposed, &recounted);
+    }
     let effective_ms = proposed.iter().map(|one| one.act.effective_ms).fold(page.now_ms, u64::max);
     let (before, evidence_before) = assess_results(page, &state.legal_at(effective_ms));
     let (after, evidence_after) = assess_results(page, &state.legal_with(&proposed, effective_ms));
     let changed: Vec<_> = before.iter().zip(&after).filter(|(before, after)| before != after).collect();
-    let note = proposed.iter().find_map(|one| match original_effect(page, &one.act) {
+    let note = proposed.iter().find_map(|one| match original_act(page, one).act.effect {
         ActEffect::RaiseCapacity { .. } => Some(
             language
                 .say("A change of a unit's limit may unblock or block its protocol. That effect is not shown here."),
@@ -104,13 +109,48 @@ pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
     }
 }
 
-/// Returns the effect of an act or, if it cancels or suspends another, of the first act in that chain.
-fn original_effect<'a>(page: &'a Page, act: &'a LegalAct) -> &'a ActEffect {
-    let mut effect = &act.effect;
-    while let Some(earlier) = effect.about().and_then(|id| page.state().act(id)) {
-        effect = &earlier.act.effect;
+/// Returns an act or, if it cancels or suspends another, the first act in that chain.
+fn original_act<'a>(page: &'a Page, mut act: &'a RecordedAct) -> &'a RecordedAct {
+    while let Some(earlier) = act.act.effect.about().and_then(|id| page.state().act(id)) {
+        act = earlier;
     }
-    effect
+    act
+}
+
+/// Lists the units whose recount `act` may set aside or put back in force.
+fn list_recounted_units(page: &Page, act: &RecordedAct) -> Vec<UnitId> {
+    let state = page.state();
+    let order = original_act(page, act);
+    if order.act.effect != ActEffect::Recount || !state.election().is_some_and(|one| one.names_recount_orders()) {
+        return Vec::new();
+    }
+    let is_recounted = |unit: &UnitId| {
+        let in_force = state.unit(*unit).and_then(|recorded| recorded.protocol(Basis::Hand));
+        state.set_aside_recounts(*unit).into_iter().chain(in_force).any(|protocol| protocol.leaf > order.leaf)
+    };
+    state.units_of(order.scope).into_iter().filter(is_recounted).collect()
+}
+
+/// Shows the protocols of recounted units. The result after the act cannot be shown, because only recording the act
+/// exchanges those protocols.
+fn render_recounted(page: &Page, proposed: &[RecordedAct], units: &BTreeSet<UnitId>) -> Markup {
+    const SHOWN_MAX: usize = 10;
+    let language = page.language;
+    let state = page.state();
+    let warn =
+        |one: &RecordedAct| restored_protocol_warning(state.election()?, state.acts(), &one.act.effect, language);
+    html! {
+        section id="effect" {
+            h2 { (language.say("Effect on the result")) }
+            @if let Some(warning) = proposed.iter().find_map(warn) { p.notice { (warning) } }
+            p { (language.say("This act may change which protocol is in force. Compare the counts below.")) }
+            @for unit in units.iter().take(SHOWN_MAX).filter_map(|unit| page.view.assessment().unit(*unit)) {
+                h3 { (names::place(page.definition(), Scope::Unit(unit.unit), language)) }
+                (accounts::render_unit(page, unit))
+            }
+            @if units.len() > SHOWN_MAX { p { (say!(language, "and {count} more", count = units.len() - SHOWN_MAX)) } }
+        }
+    }
 }
 
 /// Renders a bar that is filled to `hundredths` of a per cent. The figure must also appear as text beside it.
