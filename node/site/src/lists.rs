@@ -89,9 +89,24 @@ pub(super) fn irregularities(scene: Scene) -> Response {
     PageContent::new("irregularities", title, main).json("/api/v1/irregularities").answer(&scene)
 }
 
+/// Lists each unit whose machine and hand counts differ, with the ballots concerned and what has resolved that.
+fn list_differences(scene: &Scene) -> Vec<(UnitId, u64, Option<String>)> {
+    let supplement = &scene.supplement;
+    if !supplement.contests.is_empty() {
+        let assessed = supplement.machine_differences().into_iter();
+        return assessed.map(|one| (one.unit, one.ballots, one.describe_resolution(scene.lang.language()))).collect();
+    }
+    // A snapshot from an earlier release has both counts, but no assessment.
+    let units = scene.view().units.iter();
+    let compared = units.filter_map(|unit| Some((unit.unit, supplement.ballots_counted_differently(unit)?, None)));
+    let mut rows: Vec<_> = compared.filter(|(_, ballots, _)| *ballots > 0).collect();
+    rows.sort_by_key(|(_, ballots, _)| std::cmp::Reverse(*ballots));
+    rows
+}
+
 /// Renders the units whose machine and hand counts differ, largest difference first.
 fn differences(scene: &Scene) -> Markup {
-    let rows = scene.supplement.machine_differences();
+    let rows = list_differences(scene);
     html! {
         @if !rows.is_empty() {
             table #differences {
@@ -103,17 +118,16 @@ fn differences(scene: &Scene) -> Markup {
                     }
                 }
                 tbody {
-                    @for row in rows.iter().take(DIFFERENCES_MAX) {
-                        @let unit = row.unit;
+                    @for (unit, ballots, resolution) in rows.iter().take(DIFFERENCES_MAX) {
                         tr {
                             th scope="row" {
                                 a href=(scene.link(&format!("stations/{}", unit.station))) {
                                     (find::station(scene, unit.station))
                                 }
                                 @if unit.is_mobile() { ", " (scene.lang.unit(unit.unit)) }
-                                @if let Some(how) = row.describe_resolution(scene.lang.language()) { " (" (how) ")" }
+                                @if let Some(how) = resolution { " (" (how) ")" }
                             }
-                            td.n { (scene.lang.number(row.ballots)) }
+                            td.n { (scene.lang.number(*ballots)) }
                         }
                     }
                 }
