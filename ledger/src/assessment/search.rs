@@ -19,7 +19,10 @@ pub(super) fn names_anything(result: &CertainResult) -> bool {
 
 /// Returns whether `other` names everything that `result` does.
 pub(super) fn supports(other: &CertainResult, result: &CertainResult) -> bool {
-    let has_outcome = other.outcome == result.outcome && other.winners() == result.winners();
+    // A place in the second round stays empty if nobody else has a vote, and other figures may fill it.
+    let has_outcome = other.outcome == result.outcome
+        && other.winners() == result.winners()
+        && other.advancing.len() == result.advancing.len();
     (has_outcome || !result.is_decided())
         && (other.second_round || !result.second_round)
         && find_unseated(other, result).is_empty()

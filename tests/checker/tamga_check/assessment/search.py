@@ -26,6 +26,7 @@ def names_anything(outcome: Outcome) -> bool:
 def supports(other: Outcome, outcome: Outcome) -> bool:
     """Whether `other` names everything that `outcome` does."""
     is_same = (other.name, other.winners, other.seats) == (outcome.name, outcome.winners, outcome.seats)
+    is_same = is_same and len(other.advancing) == len(outcome.advancing)
     return (
         (is_same or not is_decided(outcome))
         and other.second_round_is_certain >= outcome.second_round_is_certain
