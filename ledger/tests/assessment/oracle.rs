@@ -165,3 +165,32 @@ fn early_winner_is_disputed_if_two_rivals_can_only_overtake_together() {
         assert_eq!((contest(&world).result.elected.len(), standing(&world)), (1, expected));
     }
 }
+
+#[test]
+fn majority_is_disputed_if_a_disqualified_candidates_votes_may_have_been_valid() {
+    for (moved, expected) in [(10, Standing::Disputed), (9, Standing::Settled)] {
+        let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100); 2]);
+        plan.extra.counting_rules = vec![define_rule("majority")];
+        plan.settings().publishes_every_station = true;
+        let mut world = plan.found();
+        accepted(enact(&mut world, &[1], Scope::Constituency(1), ActEffect::Strike { position: 3 }));
+        for station in [1, 2] {
+            accepted(world.publish(station, &[30, 20, 20, 0, 0]));
+        }
+        // The winner has 60 of 100 valid votes. Only both copies together can raise those to 120.
+        kit::doubts::file_copy(&mut world, 1, &[30, 20 + moved, 20 - moved, 0, 0]);
+        kit::doubts::file_copy(&mut world, 2, &[30, 20, 20 - moved, moved, 0]);
+        assert_eq!((contest(&world).result.winners(), standing(&world)), (Some(vec![1]), expected));
+    }
+}
+
+#[test]
+fn second_round_is_disputed_if_a_copy_fills_its_empty_place() {
+    let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100)]);
+    plan.extra.counting_rules = vec![define_rule("majority")];
+    let mut world = plan.found();
+    accepted(world.publish(1, &[30, 0, 0, 50, 0]));
+    assert_eq!((contest(&world).result.advancing.len(), standing(&world)), (1, Standing::Settled));
+    kit::doubts::file_copy(&mut world, 1, &[30, 0, 10, 40, 0]);
+    assert_eq!(standing(&world), Standing::Disputed);
+}

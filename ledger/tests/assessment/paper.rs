@@ -1,6 +1,7 @@
 //! When the audit boards' counts dispute or refute a result, and what answers them.
 
 use super::*;
+use crate::rules_v4::certain::with_opened_total;
 use crate::rules_v5::pile_counts::{FIRST_BOARD, METHOD, SECOND_BOARD, figures, start};
 use AccountStatus::{Agrees, Answered, Differs};
 use tamga_ledger::ids::RecordId;
@@ -94,4 +95,18 @@ fn ballots_under_broken_seals_may_be_marked_in_any_way() {
     report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));
     report(&mut world, FIRST_BOARD, 1, AuditCount { condition: 3, ..figures(plan, &[]) });
     assert_eq!((standing(&world), disputed(&world)[0].1), (Standing::Disputed, 50));
+}
+
+#[test]
+fn hidden_pile_supports_a_refutation_only_if_it_matches() {
+    for (mismatches, expected) in [(vec![], Standing::Refuted), (vec![1], Standing::Disputed)] {
+        let mut world = with_opened_total();
+        let plan = start(&mut world, &[1], None);
+        // Candidate 2 keeps her seat only if station 3's hidden pile has a vote for her.
+        let counts = [(1, figures(plan, &[20, 0, 10, 0, 0])), (3, AuditCount { mismatches, ..figures(plan, &[]) })];
+        for (station, count) in counts {
+            accepted(world.by_organisations(&[3, 4], Scope::Unit(unit(station)), &count));
+        }
+        assert_eq!(standing(&world), expected);
+    }
 }

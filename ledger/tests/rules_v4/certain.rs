@@ -291,7 +291,7 @@ fn territories_add_up_shown_counts_only() {
 
 /// Returns a world in which station 3 has 20 visitors' votes for candidate 3 in the opened total of constituency 1.
 /// Without them, candidate 1 has the men's seat.
-fn with_opened_total() -> World {
+pub(crate) fn with_opened_total() -> World {
     let mut world = World::open_4(&Plan4::new(), &[1, 2, 3, 4]);
     world.admit(1, 1, 0..30);
     world.admit(3, 2, 0..20);
