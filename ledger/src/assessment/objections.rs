@@ -104,11 +104,11 @@ fn has_usual_signers(subject: Subject<'_>, protocol: &ProtocolInForce) -> bool {
     let carried = state.definition().carried_keys().filter(|carried| !carried.revoked.is_empty());
     carried.is_none_or(|carried| {
         let [(mut members, seats), of_box] = find_seats(state, unit);
-        // A box may enrol members of its own in any round.
-        if is_majority(state, &of_box, &protocol.signers) {
-            return true;
-        }
         members.retain(|(_, entry)| carried.keys.binary_search_by_key(&entry.key, |one| one.key).is_ok());
+        // A box may enrol members of its own in any round, as long as its room could have declared it unused.
+        if is_majority(state, &of_box, &protocol.signers) {
+            return !state.has_rules_5() || 2 * members.len() > seats;
+        }
         if state.has_rules_5() { is_majority(state, &(members, seats), &protocol.signers) } else { !members.is_empty() }
     })
 }

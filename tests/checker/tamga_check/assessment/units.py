@@ -98,11 +98,13 @@ class AssessedUnit(Subject):
         groups = list_seats(state, self.unit)
         if state.rules < 5 and not any(set(members) >= set(signers) for members, _ in groups):
             return True
-        if not state.definition.revoked_keys or is_majority(state, *groups[1], signers):
+        if not state.definition.revoked_keys:
             return False
         members, seats = groups[0]
         carried_keys = {key for key, *_ in state.definition.carried_keys}
         carried = [member for member in members if state.keys[member].key in carried_keys]
+        if is_majority(state, *groups[1], signers):
+            return state.rules >= 5 and 2 * len(carried) <= seats
         return not (is_majority(state, carried, seats, signers) if state.rules >= 5 else carried)
 
     def _add_board(self, audit: PaperAudit, count: AuditCount) -> None:
