@@ -17,7 +17,7 @@ pub const SMALL_LISTS: &str = "small-lists";
 
 /// Returns the most acts that a ledger holds. The same limit applies to cases.
 pub(super) fn acts_max() -> usize {
-    if planted::is(SMALL_LISTS) { 128 } else { ACTS_MAX }
+    if planted::is(SMALL_LISTS) { 256 } else { ACTS_MAX }
 }
 
 /// Returns the most countersignatures that a unit holds.

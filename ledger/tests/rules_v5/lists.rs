@@ -45,7 +45,7 @@ fn quorum_can_record_a_courts_decision_however_many_acts_the_commission_has_file
         // These acts never take effect.
         let filler = LegalAct { effective_ms: world.time_ms * 2, ..annulment };
         fill(&mut world, Scope::Station(4), &record_key(1), &filler);
-        assert_eq!(world.state.acts().len(), 96, "three quarters of the small list");
+        assert_eq!(world.state.acts().len(), 192, "three quarters of the small list");
         assert_eq!(enact(&mut world, &QUORUM, Scope::Election, ActEffect::Cancel { act }), clean());
     }
     planted::choose_for_thread(Vec::new());

@@ -288,7 +288,7 @@ impl Generator<'_> {
             let record = self.misuse(unit);
             let follow_up = self.exploit(&record, unit);
             for record in std::iter::once(record).chain(follow_up) {
-                let times = if self.random.chance(15) { self.random.pick(&[9, 130]) } else { 1 };
+                let times = if self.random.chance(15) { self.random.pick(&[9, 260]) } else { 1 };
                 records.push(Move::Misuse { record, times });
             }
         }

@@ -53,6 +53,15 @@ fn version_6_keeps_every_invariant_in_300_seeds() {
     check_300_seeds(6);
 }
 
+/// These seeds have an empty place in a second round, a box beside vacated seats, and a nearly full list of acts.
+#[test]
+fn version_6_keeps_every_invariant_in_rare_stories() {
+    for seed in [6_259, 8_340, 12_004] {
+        let symptoms: Vec<_> = play_seed(&Rules::new(6), seed).0.iter().map(|violation| violation.symptom).collect();
+        assert_eq!(symptoms, [], "seed {seed}");
+    }
+}
+
 fn check_300_seeds(version: u32) {
     let occurred = play_seeds(&Rules::new(version), 300, &[]).0;
     // The invariants would also hold if no story ever reached an outcome.
