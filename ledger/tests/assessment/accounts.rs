@@ -4,9 +4,12 @@ use super::*;
 use AccountStatus::{Agrees, Answered, Differs, InForce, NotCompared};
 use kit::doubts::file_copy;
 use kit::mobile_box::{self, BOX, box_members, opening_report};
-use kit::version_4::{members, transcribed};
+use kit::version_4::{member_kinds, members, transcribed};
 use tamga_ledger::audit::Auditor;
-use tamga_ledger::kinds::{IdentificationVoid, Phase, Protocol, ProtocolBasis, Setup, UnitSetup};
+use tamga_ledger::definition::StationLimits;
+use tamga_ledger::kinds::{
+    HolderClass, IdentificationVoid, KeyRegistration, Phase, Protocol, ProtocolBasis, Setup, UnitSetup,
+};
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{Effect, Remedy, certain_results};
 use tamga_ledger::trust::Trust;
@@ -196,6 +199,23 @@ fn box_that_was_declared_unused_is_disputed_unless_its_station_opened_it() {
         (1..=2).for_each(|station| file(&mut world, station, [3, 0, 9, 0, 0]));
         accepted(world.file_protocol_by(BOX, &box_members(), &protocol_4(1, &[18, 0, 0, 0, 0], &[])));
         assert_eq!(standing(&world), expected);
+    }
+}
+
+#[test]
+fn three_of_five_members_answer_their_declaration_that_a_box_is_unused() {
+    for (openers, is_objected) in [(2, true), (3, false)] {
+        let mut plan = mobile_box::plan(5);
+        plan.extra.station_limits = vec![StationLimits::new(0, 5, 1, 0)];
+        let mut world = World::open_4(&plan, &[1]);
+        let keys = [1, 2, 3].map(|seat| kit::member_key(1, seat));
+        let grants = vec![world.grant(&keys[2], HolderClass::Member, Scope::Station(1), &member_kinds())];
+        accepted(world.by_organisations(&[1, 2], Scope::Election, &KeyRegistration { grants }));
+        accepted(world.record(Scope::Unit(BOX), &keys.each_ref(), &UnitSetup { setup: Setup::Unused as u8 }));
+        world.enrol_box();
+        accepted(world.record(Scope::Unit(BOX), &keys.each_ref()[..openers], &opening_report()));
+        let accounts = assess_unit(&world.state, &world.state.legal(), BOX).accounts;
+        assert_eq!(accounts.iter().any(|account| account.source == Source::UnusedBox), is_objected);
     }
 }
 

@@ -170,6 +170,7 @@ fn early_winner_is_disputed_if_two_rivals_can_only_overtake_together() {
 fn majority_is_disputed_if_a_disqualified_candidates_votes_may_have_been_valid() {
     for (moved, expected) in [(10, Standing::Disputed), (9, Standing::Settled)] {
         let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100); 2]);
+        plan.extra.presentation = None;
         plan.extra.counting_rules = vec![define_rule("majority")];
         plan.settings().publishes_every_station = true;
         let mut world = plan.found();
@@ -187,6 +188,7 @@ fn majority_is_disputed_if_a_disqualified_candidates_votes_may_have_been_valid()
 #[test]
 fn second_round_is_disputed_if_a_copy_fills_its_empty_place() {
     let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100)]);
+    plan.extra.presentation = None;
     plan.extra.counting_rules = vec![define_rule("majority")];
     let mut world = plan.found();
     accepted(world.publish(1, &[30, 0, 0, 50, 0]));

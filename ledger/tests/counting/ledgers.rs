@@ -153,6 +153,13 @@ fn rule_that_elects_no_candidate_gives_totals_but_no_plurality_winner() {
 }
 
 #[test]
+fn rule_fits_a_ballot_up_to_its_last_seat_and_option() {
+    for rule in ["reserved-seats women=10", "referendum proposal=3"] {
+        assert!(check_rules(publish(rule, 0).state.definition()).is_ok(), "{rule}");
+    }
+}
+
+#[test]
 fn steps_give_every_figure_needed_to_repeat_the_calculation() {
     let lists = describe(&publish(&format!("{HARE} regional-threshold=0.5% cap=6"), 4));
     let dhondt = describe(&publish("closed-lists method=dhondt", 4));
