@@ -56,7 +56,7 @@ fn version_6_keeps_every_invariant_in_300_seeds() {
 /// These seeds have an empty place in a second round, a box beside vacated seats, and a nearly full list of acts.
 #[test]
 fn version_6_keeps_every_invariant_in_rare_stories() {
-    for seed in [6_259, 8_340, 12_004] {
+    for seed in [6_259, 8_340, 12_004, 19_758] {
         let symptoms: Vec<_> = play_seed(&Rules::new(6), seed).0.iter().map(|violation| violation.symptom).collect();
         assert_eq!(symptoms, [], "seed {seed}");
     }
