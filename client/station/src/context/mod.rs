@@ -246,8 +246,8 @@ impl UnitContext {
         self.storage.annex()
     }
 
-    pub(crate) fn scanner_columns_path(&self) -> PathBuf {
-        self.storage.scanner_columns_path()
+    pub(crate) fn locate_scanner_columns(&self) -> (Arc<dyn Disk>, PathBuf) {
+        self.storage.locate_scanner_columns()
     }
 
     pub(crate) fn scanner_count(&self) -> ScannerCount {

@@ -231,8 +231,8 @@ fn read_typed(site: &PageState, form: &mut FormData, language: Language) -> Opti
 
 /// Parses the uploaded file of scanner counts, and adds up the counts of all its ballot batches.
 fn read_file(site: &PageState, form: &mut FormData, language: Language) -> Option<CountsByConstituency> {
-    let saved = site.desk().context().scanner_columns_path();
-    let input = FILE.read(form, &*site.plan.disk, &saved, language)?;
+    let (disk, saved) = site.desk().context().locate_scanner_columns();
+    let input = FILE.read(form, &*disk, &saved, language)?;
     let batches = match import_counts(&input.bytes, &input, site.desk().definition()) {
         Ok(batches) if batches.is_empty() => Err(language.say("The file has no counts.").to_owned()),
         Ok(batches) => Ok(batches),
@@ -245,7 +245,7 @@ fn read_file(site: &PageState, form: &mut FormData, language: Language) -> Optio
     if is_check(form) {
         return None;
     }
-    FILE.finish(form, &input, &*site.plan.disk, &saved, language)?;
+    FILE.finish(form, &input, &*disk, &saved, language)?;
     site.notices().scanner_reading = Some(input.reading());
     let mut totals = CountsByConstituency::new();
     for (constituency, counts) in batches.into_values().flatten() {

@@ -77,9 +77,9 @@ impl Storage {
         self.annex.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the file that keeps the corrected columns of the scanner's table. It holds no counts.
-    pub(crate) fn scanner_columns_path(&self) -> PathBuf {
-        self.files.folder.join("scanner-columns.toml")
+    /// Returns the disk and the path of the scanner table's corrected columns. That file holds no counts.
+    pub(crate) fn locate_scanner_columns(&self) -> (Arc<dyn Disk>, PathBuf) {
+        (Arc::clone(&self.files.disk), self.files.folder.join("scanner-columns.toml"))
     }
 
     pub(crate) const fn files(&self) -> &Files {
