@@ -167,13 +167,15 @@ async fn show_result(
         JobKind::Office => language.say("Take part in running an election"),
         JobKind::Practice => language.say("Try a practice election"),
     };
-    let main = match job.result() {
+    // Read the result once, or a job that ends meanwhile leaves a progress page that never reloads.
+    let result = job.result();
+    let main = match result {
         Some(result) => render_result(language, title, index, job.kind, result),
         None => html! { h1 { (title) } (render_progress(language, &job)) },
     };
     let mut response = layout(language, &format!("/result/{index}"), title).render(&main);
     // A server that is still running after ten seconds has started successfully.
-    if job.result().is_none() && (!job.kind.is_server() || job.elapsed().as_secs() < 10) {
+    if result.is_none() && (!job.kind.is_server() || job.elapsed().as_secs() < 10) {
         response.headers_mut().insert(REFRESH, HeaderValue::from_static("1"));
     }
     response
