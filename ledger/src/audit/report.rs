@@ -2,7 +2,7 @@
 
 use super::{Check, Class, FINDINGS_MAX, Finding, NotProven};
 use crate::state::State;
-use crate::tally::statements::StatementStatus::{Revised, Unconfirmed};
+use crate::tally::statements::StatementStatus::{Consistent, Revised, Unconfirmed};
 use crate::tree::TreeHead;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -178,7 +178,10 @@ fn not_proven(progress: &Progress, state: &State) -> Vec<NotProven> {
         (progress.resumed_from > 0, NotProven::EarlierRun),
         (progress.confirmed < state.size().get(), NotProven::Unpublished),
         (!state.steps_back().is_empty(), NotProven::TimeSetBack),
-        (state.stated_outcomes().iter().any(|one| matches!(one.status, Revised | Unconfirmed)), NotProven::Outcomes),
+        (
+            state.stated_outcomes().iter().any(|one| matches!(one.status, Revised | Unconfirmed | Consistent)),
+            NotProven::Outcomes,
+        ),
     ];
     // From version 4 of the rules, a total only contains proven cells.
     let always = always.into_iter().filter(|what| *what != NotProven::ClosedCells || !state.has_rules_4());

@@ -52,8 +52,8 @@ pub struct SummaryTable {
     /// The value of every line of the results form, in the form's order.
     #[n(3)]
     pub lines: Vec<LineValue>,
-    /// The constituency's vote counts by ballot position, summed over the protocols. Empty in an election-wide table,
-    /// or if no counts are shown.
+    /// The constituency's vote counts by ballot position, summed over the protocols. Since rules version 6, they may
+    /// also include the opened total of hidden cells. Empty in an election-wide table, or if no counts are shown.
     #[n(4)]
     pub counts: Vec<u64>,
     /// Members who recorded a dissenting opinion.

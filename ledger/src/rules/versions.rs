@@ -6,7 +6,7 @@
 //! | 3 | quotas for each author; own ballots stay in or out of an opened total | [`State::has_rules_3`] |
 //! | 4 | proven cells, holders, capacities, territories and the paper audit | [`State::has_rules_4`] |
 //! | 5 | the [`Guard`]s below that start at version 5 | [`State::enforces`] |
-//! | 6 | stated outcomes, ledgers of protocols, counting rules, more guards | [`State::has_rules_6`] |
+//! | 6 | stated outcomes, ledgers of protocols, counting rules, further sums, guards | [`State::has_rules_6`] |
 //!
 //! The election simulator (`simulations/elections`) turns each guard off in turn, and must then find a failure. A guard
 //! can only be turned off in a build with the feature `planted-bugs`.

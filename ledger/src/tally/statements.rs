@@ -39,6 +39,9 @@ pub enum StatementStatus {
     /// recorded a court's contrary decision, or lots were drawn although no seat was tied.
     #[n(4)]
     Unconfirmed,
+    /// A quorum recorded a court's declaration for undecided seats, and nothing on the ledger speaks against it.
+    #[n(5)]
+    Consistent,
 }
 
 /// An accepted record that states an outcome.
@@ -106,7 +109,7 @@ impl State {
         match checked.status {
             StatementStatus::False | StatementStatus::Revised => Some(RefusalKind::OutcomeFalse),
             StatementStatus::UnknownRevision => Some(RefusalKind::RevisionUnknown),
-            StatementStatus::True | StatementStatus::Unconfirmed => {
+            StatementStatus::True | StatementStatus::Unconfirmed | StatementStatus::Consistent => {
                 (frozen?.contests.len() < planned.len()).then_some(RefusalKind::AuditExists)
             }
         }
@@ -217,10 +220,17 @@ impl State {
         };
         // Anyone can write that a court decided, so the commission's word alone is not enough.
         let is_by_court = act.issuer >= Issuer::Court as u8 && self.check_quorum(record).is_ok();
+        let is_consistent = || match &act.effect {
+            ActEffect::Elect { positions } => {
+                certain_result_by(self, constituency, &legal, named).is_consistent_with(&self.definition, positions)
+            }
+            _ => false,
+        };
         Some(match holds(named) {
             Some(true) if named == Revision::CURRENT || holds(Revision::CURRENT) == Some(true) => StatementStatus::True,
             Some(true) => StatementStatus::Revised,
             Some(false) if !is_by_court => StatementStatus::False,
+            Some(false) if is_consistent() => StatementStatus::Consistent,
             Some(false) | None => StatementStatus::Unconfirmed,
         })
     }

@@ -19,7 +19,7 @@
 //! | `day/version2/` | the same for version 2 of the rules: `version2.json`, `majority.json`, `definitions.json`; for version 3: `version3.json` |
 //! | `day/version4/` | `version4.json`: a day under version 4, with cell proofs and releases |
 //! | `day/version5` | version 5: `version5.json`, a paper audit; `version5-day.json`, a whole day; `parallel.json` |
-//! | `day/version6` | version 6: `version6.json`, `version6-parallel.json`, `recounts.json`, `partners.json` and `protocols.json` |
+//! | `day/version6` | version 6: `version6.json`, `version6-parallel.json`, `recounts.json`, `sums.json`, `partners.json` and `protocols.json` |
 //! | `notes` | `checkpoints.json`: keys, policies, notes, cosignatures, receipts, histories, bundles |
 //! | `messages` | `messages.json`: what nodes and authors send each other |
 //! | `evidence` | `evidence.json`: what convicts somebody, and what proves nothing |
@@ -152,6 +152,7 @@ fn committed_version_5_ledgers_match_the_generated_ones() {
 fn committed_version_6_ledgers_match_the_generated_ones() {
     compare("version6-parallel.json", &Day::parallel_count_6().vectors());
     compare("recounts.json", &Day::recounts().vectors());
+    compare("sums.json", &Day::further_sums().vectors());
     compare("partners.json", &Day::partners().vectors());
     compare("version6.json", &Day::version_6().vectors());
 }

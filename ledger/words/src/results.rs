@@ -77,6 +77,7 @@ pub fn remedy(slug: &str, language: Language) -> &str {
         "recount" => language.say("The unit files the protocol of the recount."),
         "cell-proof" => language.say("The unit files a new proof of its hidden counts."),
         "release" => language.say("The holders open the total."),
+        "order" => language.say("A court can order the holders to open a further sum. A quorum records that order."),
         "act" => language.say("No count can resolve this. The commission or a court decides by an act."),
         "confirmation" => {
             language.say("The unit corrects its protocol, or two organisations check the paper and confirm it.")

@@ -449,7 +449,7 @@ fn custody(body: &Custody) -> Value {
 
 fn legal_act(act: &LegalAct) -> Value {
     let detail = match &act.effect {
-        ActEffect::Annul | ActEffect::Recount => json!({}),
+        ActEffect::Annul | ActEffect::Recount | ActEffect::OpenSum => json!({}),
         ActEffect::Cancel { act } | ActEffect::Suspend { act } => json!({ "act": act }),
         ActEffect::Strike { position } | ActEffect::Withdraw { position } => json!({ "position": position }),
         ActEffect::Lot { order } => json!({ "order": order }),

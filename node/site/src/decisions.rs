@@ -354,6 +354,7 @@ pub(super) fn effect(scene: &Scene, effect: &str) -> &'static str {
         "succeed" => scene.say("Seat reassigned"),
         "raise-capacity" => scene.say("Limit on ballots raised"),
         "confirm" => scene.say("Protocol confirmed"),
+        "open-sum" => scene.say("Further sum ordered"),
         _ => scene.t(words::KIND_OTHER),
     }
 }

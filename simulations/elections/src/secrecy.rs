@@ -2,7 +2,7 @@
 //!
 //! Ballots that are always counted together form one unknown, and every published count is a sum of unknowns. A set of
 //! unknowns is exposed if some combination of the sums involves nothing else. That is the case exactly if the sums lose
-//! rank when those unknowns are struck out.
+//! rank when those unknowns are struck out. A sum that a court orders may isolate a station, but never a few ballots.
 
 use crate::invariants::Symptom;
 use crate::scenario::CELL_MIN;
@@ -30,41 +30,61 @@ pub(crate) struct Unknown {
     pub(crate) is_hidden: bool,
 }
 
-/// The sums that are public, by the index of their constituency.
+/// Sums, by the index of their constituency.
+type Sums = BTreeMap<usize, BTreeSet<Vec<Unknown>>>;
+
+/// The sums that are public.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct PublicSums(BTreeMap<usize, BTreeSet<Vec<Unknown>>>);
+pub(crate) struct PublicSums {
+    all: Sums,
+    without_order: Sums,
+}
 
 impl PublicSums {
     pub(crate) fn add(&mut self, cell: usize, mut sum: Vec<Unknown>) {
         sum.retain(|unknown| unknown.ballots > 0);
-        self.0.entry(cell).or_default().insert(sum);
+        self.without_order.entry(cell).or_default().insert(sum.clone());
+        self.add_ordered(cell, sum);
+    }
+
+    pub(crate) fn add_ordered(&mut self, cell: usize, mut sum: Vec<Unknown>) {
+        sum.retain(|unknown| unknown.ballots > 0);
+        self.all.entry(cell).or_default().insert(sum);
     }
 
     /// Returns what the sums expose, with a description.
     pub(crate) fn find_exposures(&self) -> Vec<(Symptom, String)> {
         let mut found = Vec::new();
-        for sums in self.0.values() {
-            let unknowns: Vec<Unknown> = sums.iter().flatten().copied().sorted().dedup().collect();
-            let rank_without = |struck: &[&Unknown]| {
-                let kept = || unknowns.iter().filter(|unknown| !struck.contains(unknown));
-                rank(sums.iter().map(|sum| kept().map(|unknown| sum.contains(unknown).into()).collect()).collect())
-            };
-            let is_exposed = |group: &Vec<&Unknown>| {
-                let unprotected: Vec<&Unknown> =
-                    group.iter().copied().filter(|unknown| !unknown.is_protected).collect();
-                unprotected.len() < group.len() && rank_without(group) < rank_without(&unprotected)
-            };
+        for sums in self.all.values() {
+            let unknowns = list_unknowns(sums);
             let small = || unknowns.iter().filter(|unknown| unknown.ballots < CELL_MIN);
             let groups = (1..CELL_MIN as usize).flat_map(|size| small().combinations(size));
             let mut groups = groups.filter(|group| group.iter().map(|unknown| unknown.ballots).sum::<u64>() < CELL_MIN);
-            found.extend(groups.find(is_exposed).map(|group| (Symptom::FewBallotsExposed, describe(&group))));
-
+            let exposed = groups.find(|group| is_exposed(sums, &unknowns, group));
+            found.extend(exposed.map(|group| (Symptom::FewBallotsExposed, describe(&group))));
+        }
+        for sums in self.without_order.values() {
+            let unknowns = list_unknowns(sums);
             let hidden = unknowns.iter().filter(|unknown| unknown.is_hidden).chunk_by(|unknown| unknown.unit.station);
             let mut stations = hidden.into_iter().map(|(_, group)| group.collect::<Vec<_>>());
-            found.extend(stations.find(is_exposed).map(|group| (Symptom::HiddenCellExposed, describe(&group))));
+            let exposed = stations.find(|group| is_exposed(sums, &unknowns, group));
+            found.extend(exposed.map(|group| (Symptom::HiddenCellExposed, describe(&group))));
         }
         found
     }
+}
+
+fn list_unknowns(sums: &BTreeSet<Vec<Unknown>>) -> Vec<Unknown> {
+    sums.iter().flatten().copied().sorted().dedup().collect()
+}
+
+fn is_exposed(sums: &BTreeSet<Vec<Unknown>>, unknowns: &[Unknown], group: &[&Unknown]) -> bool {
+    let rank_without = |struck: &[&Unknown]| {
+        let kept = || unknowns.iter().filter(|unknown| !struck.contains(unknown));
+        rank(sums.iter().map(|sum| kept().map(|unknown| sum.contains(unknown).into()).collect()).collect())
+    };
+    let unprotected: Vec<&Unknown> = group.iter().copied().filter(|unknown| !unknown.is_protected).collect();
+    unprotected.len() < group.len() && rank_without(group) < rank_without(&unprotected)
 }
 
 fn describe(group: &[&Unknown]) -> String {

@@ -4,13 +4,15 @@ use crate::invariants::Symptom;
 use crate::search::{Coverage, Rules, play_seed};
 
 /// The bugs that are planted in the rules and the tally, each with the newest rules version in which it does harm.
-pub const BUGS: [(&str, u32); 13] = [
+pub const BUGS: [(&str, u32); 16] = [
     ("annulled-cell-stays", 6),
     ("annulment-spares-box", 6),
     ("confirmation-survives", 6),
     ("corrected-cell-unnoticed", 6),
     ("correction-released-alone", 6),
+    ("gained-ballots-untested", 6),
     ("half-is-a-majority", 6),
+    ("known-cells-conceal", 6),
     ("lead-equal-to-bound", 6),
     ("no-total-ever-opens", 6),
     ("older-printout-wins", 6),
@@ -19,6 +21,7 @@ pub const BUGS: [(&str, u32); 13] = [
     // Since version 6, a replacement must name the recount order, which gives it the highest rank.
     ("rank-ignored", 5),
     ("recount-order-ignored", 6),
+    ("remainder-untested", 6),
 ];
 
 /// Returns the first of `seeds` that fails with the bug and passes without it, together with its symptom.
@@ -50,6 +53,7 @@ const EVENTS: &[(u32, &str, &[&str])] = &[
     (5, "remedy", &["reached the lawful outcome", "undecided to keep hidden cells secret"]),
     (5, "settled", &["three seats"]),
     (6, "settled", &["second round", "station without a roll"]),
+    (6, "opened totals", &["ordered", "ordered third"]),
     (6, "recounts", &["set aside or reinstated"]),
 ];
 

@@ -97,6 +97,8 @@ pub(crate) enum Decision {
         order: Order,
     },
     Extend(u32),
+    /// Orders a further sum of this constituency's hidden cells.
+    OpenSum(u32),
     /// Cancels a recorded act, counted back from the latest, which is 0.
     Cancel(usize),
     Suspend(usize),
@@ -278,6 +280,7 @@ fn describe_act(decision: Decision, delay_days: u64) -> String {
         }
         Decision::Lot { constituency, order } => format!("records the lot {order:?} in constituency {constituency}"),
         Decision::Extend(station) => format!("extends voting at station {station}"),
+        Decision::OpenSum(constituency) => format!("orders a further sum in constituency {constituency}"),
         Decision::Cancel(back) => format!("cancels act {} from the end", back + 1),
         Decision::Suspend(back) => format!("suspends act {} from the end", back + 1),
     };

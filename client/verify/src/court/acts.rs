@@ -94,5 +94,6 @@ fn describe_effect(
             }
         }
         ActEffect::Confirm { protocol } => say!(language, "confirms protocol {protocol}", protocol),
+        ActEffect::OpenSum => language.say("orders a further sum of hidden ballots").to_owned(),
     }
 }

@@ -32,6 +32,7 @@ pub fn effect_word(effect: &str, language: Language) -> &str {
         "succeed" => language.say("transfers a seat"),
         "raise-capacity" => language.say("raises the limit on ballots"),
         "confirm" => language.say("confirms a protocol"),
+        "open-sum" => language.say("orders a further sum of hidden ballots"),
         other => other,
     }
 }

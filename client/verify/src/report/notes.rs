@@ -120,6 +120,11 @@ fn describe_statement(statement: &CheckedStatement, language: Language) -> Optio
             "The calculation does not confirm the declaration, succession or lot in entry {leaf}.",
             leaf
         )),
+        StatementStatus::Consistent => Some(say!(
+            language,
+            "The court's declaration in entry {leaf} is consistent with the ledger, which leaves a seat undecided.",
+            leaf
+        )),
         StatementStatus::True | StatementStatus::False | StatementStatus::UnknownRevision => None,
     }
 }

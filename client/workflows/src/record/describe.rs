@@ -72,6 +72,7 @@ fn describe_act(scope: Scope, act: &LegalAct, wording: TextOptions) -> String {
                 say!(language, "confirms that protocol {protocol} of {place} agrees with the paper", protocol, place);
             format!("{effect}\n  {}", confirmation_notice(language))
         }
+        ActEffect::OpenSum => format!("{place}: {}", language.say("orders a further sum of hidden ballots")),
     };
     let issuer = Issuer::from_number(act.issuer);
     let issuer = issuer.map_or(language.say("unknown issuer"), |issuer| issuer_word(issuer, language));

@@ -11,10 +11,12 @@
 //! | `proofs` | the CellProof record, and which cells are proven |
 //! | `complaints` | the ShareComplaint record |
 //! | `sets` | which cells a release may cover |
+//! | `ordered` | which cells a further sum may cover, on a recorded order |
 //! | `releases` | the Release record: propose, approve, sum |
 
 pub(super) mod complaints;
 pub(super) mod holders;
+mod ordered;
 pub(super) mod proofs;
 pub(super) mod releases;
 mod sets;

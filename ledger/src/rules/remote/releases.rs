@@ -86,6 +86,9 @@ pub struct Proposal {
     /// ([`State::repaired_release_set`]).
     #[n(5)]
     pub is_repair: bool,
+    /// The leaf of the act that orders this further sum, if it needs one.
+    #[n(6)]
+    pub order: Option<u64>,
 }
 
 /// A set of hidden cells that enough holders have approved. They may now publish the sums of their shares.
@@ -115,6 +118,9 @@ pub struct TotalRelease {
     /// Each holder's accepted sum of shares, by holder number.
     #[n(6)]
     sums: BTreeMap<u8, SummedShare>,
+    /// The leaf of the act that ordered this further sum, if it needed one.
+    #[n(7)]
+    pub order: Option<u64>,
 }
 
 impl TotalRelease {
@@ -153,15 +159,14 @@ impl ReleaseHistory {
         self.pending.retain(|proposal| proposal.set.cell(unit).is_none_or(|cell| cell.proof_leaf != proof_leaf));
     }
 
-    fn add_proposal(&mut self, holder: u8, set: ReleaseSet, digest: Digest, leaf: u64, is_repair: bool) {
+    fn add_proposal(&mut self, holder: u8, new: Proposal) {
         for proposal in &mut self.pending {
             proposal.proposers.remove(&holder);
         }
-        if let Some(same) = self.pending.iter_mut().find(|proposal| proposal.digest == digest) {
+        if let Some(same) = self.pending.iter_mut().find(|proposal| proposal.digest == new.digest) {
             same.proposers.insert(holder);
         } else {
-            let proposers = BTreeSet::from([holder]);
-            self.pending.push(Proposal { set, digest, leaf, proposers, approvals: BTreeSet::new(), is_repair });
+            self.pending.push(new);
         }
         self.pending.retain(|proposal| !proposal.proposers.is_empty());
     }
@@ -169,11 +174,10 @@ impl ReleaseHistory {
     /// Records a holder's approval of a proposed release. If the number of approvals reaches the threshold, clears all
     /// pending proposals and returns the approved one.
     fn add_approval(&mut self, holder: u8, digest: Digest, threshold: u8) -> Option<Proposal> {
-        if let Some(release) = self.release_mut(digest) {
-            release.approvals.insert(holder);
+        let Some(proposal) = self.pending.iter_mut().find(|proposal| proposal.digest == digest) else {
+            self.release_mut(digest)?.approvals.insert(holder);
             return None;
-        }
-        let proposal = self.pending.iter_mut().find(|proposal| proposal.digest == digest)?;
+        };
         proposal.approvals.insert(holder);
         if proposal.approvals.len() < usize::from(threshold) {
             return None;
@@ -181,8 +185,9 @@ impl ReleaseHistory {
         std::mem::take(&mut self.pending).into_iter().find(|proposal| proposal.digest == digest)
     }
 
+    /// Returns the latest release with this digest. A further sum repeats an earlier set if it reinstates a station.
     fn release_mut(&mut self, digest: Digest) -> Option<&mut TotalRelease> {
-        self.releases.iter_mut().find(|release| release.digest == digest)
+        self.releases.iter_mut().rfind(|release| release.digest == digest)
     }
 }
 
@@ -224,7 +229,7 @@ impl State {
     }
 
     fn find_release(&self, item: &ReleaseItem) -> Option<&TotalRelease> {
-        self.total_releases(item.constituency).iter().find(|release| Some(release.digest) == item.set.0)
+        self.total_releases(item.constituency).iter().rfind(|release| Some(release.digest) == item.set.0)
     }
 }
 
@@ -268,18 +273,20 @@ fn decide_proposals(state: &State, items: &[ReleaseItem], holder: u8, time_ms: u
     let legal = state.legal_at(time_ms);
     let mut frozen = Vec::with_capacity(items.len());
     for item in items {
-        let set = state.next_release_set(item.constituency, &legal)?;
+        let (set, order) = state.next_release(item.constituency, &legal)?;
         let digest = set.digest(&state.election_id());
         let is_repeated = |proposal: &Proposal| proposal.digest == digest && proposal.proposers.contains(&holder);
         if state.proposals(item.constituency).iter().any(is_repeated) {
             return Err(Refusal::ReleaseStepRepeated.into());
         }
-        frozen.push((set, digest, state.repaired_release_set(item.constituency).is_some()));
+        let is_repair = state.repaired_release_set(item.constituency).is_some();
+        let proposers = BTreeSet::from([holder]);
+        frozen.push(Proposal { set, digest, leaf: 0, proposers, approvals: BTreeSet::new(), is_repair, order });
     }
     accept(Vec::new(), move |state, leaf| {
-        for (set, digest, is_repair) in frozen {
-            if let Some(total) = state.total_mut(set.constituency) {
-                total.add_proposal(holder, set, digest, leaf, is_repair);
+        for proposal in frozen {
+            if let Some(total) = state.total_mut(proposal.set.constituency) {
+                total.add_proposal(holder, Proposal { leaf, ..proposal });
             }
         }
     })
@@ -313,7 +320,8 @@ fn decide_approvals(state: &State, items: &[ReleaseItem], signer: ReleaseSigner)
 
 fn approve(state: &mut State, constituency: u32, digest: Digest, signer: ReleaseSigner, leaf: u64) {
     let Some(total) = state.total_mut(constituency) else { return };
-    let Some(Proposal { set, approvals, is_repair, .. }) = total.add_approval(signer.holder, digest, signer.threshold)
+    let Some(Proposal { set, approvals, is_repair, order, .. }) =
+        total.add_approval(signer.holder, digest, signer.threshold)
     else {
         return;
     };
@@ -334,6 +342,7 @@ fn approve(state: &mut State, constituency: u32, digest: Digest, signer: Release
             opened: None,
             sharing,
             sums: BTreeMap::new(),
+            order,
         });
     }
 }

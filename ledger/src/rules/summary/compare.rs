@@ -225,14 +225,28 @@ fn compare(sources: &Sources<'_>, area: Area, table: &SummaryTable, legal: &Lega
             check.lines.push((line.code.clone(), line.value, due));
         }
     }
-    let counts = (1..).zip(table.counts.iter().zip(counts)).filter(|(_, (stated, due))| **stated != *due);
-    check.counts = counts.map(|(position, (stated, due))| (position, *stated, due)).collect();
+    check.counts = list_differences(&table.counts, counts.iter().copied());
+    // An opened total is public, so a table that adds it reveals nothing.
+    if let Area::Constituency(number) = area
+        && let Some((_, total)) = state.opened_total(number).filter(|_| state.has_rules_6())
+    {
+        let sums = counts.iter().zip(&total.counts).map(|(shown, remote)| shown.saturating_add(*remote));
+        let with_total = list_differences(&table.counts, sums);
+        if with_total.len() < check.counts.len() {
+            check.counts = with_total;
+        }
+    }
     let due = sources.due.iter().filter(|(_, location)| area.includes(state.definition(), *location));
     let left_out: Vec<UnitId> = due.map(|(id, _)| *id).filter(|id| !covered.contains(id)).collect();
     // The table's figures might still include the ballots of a unit that it omits (since rules version 3).
     check.hides |= state.has_rules_3() && left_out.iter().any(|id| !shows_counts(state, *id));
     check.uncovered = left_out.into_iter().filter(|id| !legal.is_annulled(*id)).collect();
     check
+}
+
+fn list_differences(stated: &[u64], due: impl Iterator<Item = u64>) -> Vec<(usize, u64, u64)> {
+    let differing = (1..).zip(stated.iter().zip(due)).filter(|(_, (stated, due))| **stated != *due);
+    differing.map(|(position, (stated, due))| (position, *stated, due)).collect()
 }
 
 fn has_same_form(lines: &[LineValue], table: &SummaryTable) -> bool {

@@ -44,6 +44,7 @@ pub(crate) use what_if::certainly_succeeds;
 pub(super) use what_if::find_flips;
 
 use super::{BasisResult, Coverage, ElectedCandidate, Revision, Seats, SecondRound, Shares};
+use crate::definition::Definition;
 use crate::kinds::Constituency;
 use crate::state::{Legal, State};
 use calculation::Calculation;
@@ -215,6 +216,33 @@ impl CertainResult {
             (Outcome::Rejected, _) => Some(Vec::new()),
             _ => None,
         }
+    }
+
+    /// Returns whether seats are undecided, and nothing in this result speaks against `positions` as the winners. A
+    /// court that has counted the uncertain ballots in private declares such a list. Returns `false` where a majority
+    /// or a counting rule decides.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_consistent_with(&self, definition: &Definition, positions: &[u32]) -> bool {
+        let Some(constituency) = definition.constituency(self.constituency) else { return false };
+        if self.outcome != Outcome::Undecided || self.calculation.is_some() || definition.needs_majority() {
+            return false;
+        }
+        let quota = definition.seat_rule().map_or(0, |rule| rule.same_sex_max) as usize;
+        let candidates = || constituency.candidates.iter().zip(&self.counts);
+        let declared = || candidates().filter(|(one, _)| positions.contains(&one.position));
+        let count_sex = |sex: u8| declared().filter(|(one, _)| one.sex == sex).count();
+        let is_certain = |position: u32| self.elected.iter().any(|one| one.position == position);
+        let may_win = |position: u32| is_certain(position) || self.contenders.contains(&position);
+        let has_free_seat = positions.len() < constituency.seats as usize;
+        let votes_to_win = declared().map(|(_, votes)| votes.saturating_add(self.bound.total())).min().unwrap_or(0);
+        let is_passed_over = candidates().any(|(one, votes)| {
+            let has_room = quota == 0 || count_sex(one.sex) < quota;
+            let must_win = is_certain(one.position) || (has_room && (has_free_seat || *votes > votes_to_win));
+            may_win(one.position) && must_win && !positions.contains(&one.position)
+        });
+        !is_passed_over
+            && declared().all(|(one, _)| may_win(one.position) && (quota == 0 || count_sex(one.sex) <= quota))
     }
 
     /// Returns the final or provisional seats of lists. Returns `None` under other rules, while the polls are open, and

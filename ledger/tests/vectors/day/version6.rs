@@ -4,6 +4,7 @@
 
 mod protocols;
 mod recounts;
+mod sums;
 
 use super::version5::{FIRST_BOARD, METHOD, QUORUM, STATION_1, delegation, found, vote};
 use super::{Day, Due, clean, flagged, refused};

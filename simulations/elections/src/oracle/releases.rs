@@ -43,6 +43,54 @@ pub(crate) fn differ_safely(first: &Total, second: &Total) -> bool {
     is_safe(subtract(first, second)) && is_safe(subtract(second, first))
 }
 
+/// Describes a difference from an `earlier` total that a further sum must not have. It compares two totals at a time,
+/// and leaves longer combinations to the secrecy invariant.
+pub(crate) fn find_unsafe_change(earlier: &[Total], total: &Total, known: &BTreeSet<UnitId>) -> Option<String> {
+    let nothing = Total::new();
+    let latest = earlier.last().unwrap_or(&nothing);
+    for other in earlier.iter().chain([&nothing]) {
+        for (one, another) in [(total, other), (other, total)] {
+            let size = |unit: &UnitId| another.get(unit).map_or(0, |(ballots, _)| *ballots);
+            let gained = one.iter().map(|(unit, (ballots, _))| (unit, ballots.saturating_sub(size(unit))));
+            let changed = one.iter().filter(|(unit, cell)| another.get(unit) != Some(cell));
+            for group in [gained.collect_vec(), changed.map(|(unit, (ballots, _))| (unit, *ballots)).collect()] {
+                let all: u64 = group.iter().map(|(_, ballots)| ballots).sum();
+                let secret: u64 = group.iter().filter(|(unit, _)| !known.contains(unit)).map(|one| one.1).sum();
+                // Cells may have become known since an older total was opened.
+                if (1..CELL_MIN).contains(&all) || (other == latest && (1..CELL_MIN).contains(&secret)) {
+                    return Some(format!("isolates {all} ballots, of which {secret} are secret"));
+                }
+            }
+        }
+    }
+    None
+}
+
+/// Returns whether an order must lead to a further sum. It must if enough secret ballots stay in the total, and enough
+/// ballots of one kind are late, annulled or corrected for the first time. The `shown` units' ballots do not count.
+pub(crate) fn is_further_sum_due(
+    released: &[Total],
+    current: &Total,
+    known: &BTreeSet<UnitId>,
+    shown: &BTreeSet<UnitId>,
+) -> bool {
+    let mut stable = released.first().cloned().unwrap_or_default();
+    stable.retain(|unit, cell| released.iter().all(|total| total.get(unit) == Some(cell)));
+    let select = |is_selected: &dyn Fn(&UnitId, &(u64, [u8; 32])) -> bool| -> Total {
+        stable.iter().filter(|(unit, cell)| is_selected(unit, cell)).map(|(unit, cell)| (*unit, *cell)).collect()
+    };
+    let has_enough = |cells: &Total, are_known: bool| {
+        let counted = cells.iter().filter(|(unit, _)| known.contains(unit) == are_known && !shown.contains(unit));
+        counted.map(|(_, (ballots, _))| ballots).sum::<u64>() >= CELL_MIN
+    };
+    let kept = select(&|unit, cell| current.get(unit) == Some(cell));
+    let corrected = select(&|unit, cell| current.get(unit).is_some_and(|new| new.0 == cell.0 && new != cell));
+    let late = released.iter().fold(current.clone(), |late, total| subtract(&late, total));
+    let changes = [late, subtract(&stable, current), corrected];
+    (released.is_empty() || has_enough(&kept, false))
+        && changes.iter().any(|cells| has_enough(cells, false) || has_enough(cells, true))
+}
+
 /// Returns the ballots in those cells of `total` that `other` lacks, or has in another version.
 pub(crate) fn count_unmatched(total: &Total, other: &Total) -> u64 {
     total.iter().filter(|(unit, cell)| other.get(unit) != Some(cell)).map(|(_, (ballots, _))| ballots).sum()

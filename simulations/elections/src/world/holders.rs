@@ -2,13 +2,16 @@
 
 use super::World;
 use crate::invariants::Symptom;
-use crate::oracle::releases::{Total, differ_safely};
+use crate::oracle::releases::{Total, differ_safely, find_unsafe_change};
 use crate::scenario::Party;
 use crate::secrecy::Pile;
+use crate::story::Decision;
+use std::collections::BTreeSet;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::{Basis, Release, ReleaseItem, ReleaseStep};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::ReleaseSet;
+use tamga_ledger::tally::{Outcome, certain_results};
 use tamga_test_election::remote::{holder_key, proposal};
 
 impl World<'_> {
@@ -24,9 +27,12 @@ impl World<'_> {
         for constituency in 1..=self.scenario.constituencies() {
             holders.iter().for_each(|holder| self.send_sum(*holder, constituency, false));
             let legal = self.state().legal_at(self.ledger.time_ms);
-            let Ok(set) = self.state().next_release_set(constituency, &legal) else { continue };
+            let Ok((set, order)) = self.state().next_release(constituency, &legal) else { continue };
             let is_first = self.state().total_releases(constituency).is_empty();
-            let is_refused = is_first && self.state().is_narrowed_by_annulments(&set, &legal);
+            let is_refused = match order {
+                Some(_) => !self.list_open_seats().contains(&constituency),
+                None => is_first && self.state().is_narrowed_by_annulments(&set, &legal),
+            };
             if is_refused || (heeds_warnings && self.has_concerns(constituency)) {
                 continue;
             }
@@ -35,6 +41,40 @@ impl World<'_> {
             holders.iter().for_each(|holder| self.approve(*holder, constituency, digest));
             holders.iter().for_each(|holder| self.send_sum(*holder, constituency, false));
         }
+    }
+
+    /// Has a court order a further sum wherever a seat is undecided, and the holders carry it out.
+    pub(crate) fn order_further_sums(&mut self, absent: u8) {
+        if self.state().rules() < 6 || self.state().may_release(self.ledger.time_ms).is_err() {
+            return;
+        }
+        let constituencies = self.list_open_seats();
+        for constituency in &constituencies {
+            self.decide_lawfully(Decision::OpenSum(*constituency), 0, true);
+        }
+        if !constituencies.is_empty() {
+            self.release(absent, true);
+        }
+    }
+
+    fn list_open_seats(&self) -> Vec<u32> {
+        let mut results = certain_results(self.state());
+        results.retain(|result| matches!(result.outcome, Outcome::Undecided | Outcome::MayFail));
+        results.iter().map(|result| result.constituency).collect()
+    }
+
+    /// Returns the units whose counts for this cell somebody outside the station may know, and those that showed them.
+    pub(crate) fn list_known_units(&self, cell: usize) -> (BTreeSet<UnitId>, BTreeSet<UnitId>) {
+        let mut known = BTreeSet::new();
+        let mut shown = BTreeSet::new();
+        for (unit, truth) in &self.units {
+            let is_shown = (truth.has_shown_scanner || truth.versions.iter().any(|version| version.is_shown))
+                && self.scenario.shown_cell(unit.station) == Some(cell);
+            let is_transcribed = truth.versions.iter().any(|version| version.author.transcribes());
+            known.extend((is_shown || is_transcribed || truth.has_complaint[cell]).then_some(*unit));
+            shown.extend(is_shown.then_some(*unit));
+        }
+        (known, shown)
     }
 
     /// Returns whether the holders' tool warns of outstanding units, or of annulments above a tenth of the ballots.
@@ -118,9 +158,19 @@ impl World<'_> {
             };
             sum.extend(piles.into_iter().map(|pile| self.unknown(released.unit, cell, pile)));
         }
-        self.public_sums.add(cell, sum);
         let total = list_cells(set);
         let is_cheated = self.units.values().any(|truth| truth.has_complaint[cell]);
+        if self.state().total_releases(set.constituency).last().is_some_and(|release| release.order.is_some()) {
+            self.public_sums.add_ordered(cell, sum);
+            let (known, _) = self.list_known_units(cell);
+            if let Some(group) = find_unsafe_change(&self.opened[cell], &total, &known).filter(|_| !is_cheated) {
+                self.violate(Symptom::FewBallotsExposed, format!("a further sum {group}"));
+            }
+            self.coverage.count("opened totals", if self.opened[cell].len() < 2 { "ordered" } else { "ordered third" });
+            self.opened[cell].push(total);
+            return;
+        }
+        self.public_sums.add(cell, sum);
         if !is_cheated && self.opened[cell].iter().any(|earlier| !differ_safely(earlier, &total)) {
             self.violate(Symptom::HiddenCellExposed, "two totals differ in too few cells".to_owned());
         }

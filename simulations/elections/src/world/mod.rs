@@ -128,7 +128,13 @@ impl World<'_> {
             Move::WaitForEvening => self.wait_until(kit::EMBARGO_MS),
             Move::WaitDays(days) => self.wait_until(self.ledger.time_ms + days * DAY_MS),
             Move::EndVoting => self.end_voting(),
-            Move::Release { absent, is_forced } => self.release(*absent, *is_forced),
+            Move::Release { absent, is_forced } => {
+                let is_later = self.opened.iter().any(|totals| !totals.is_empty());
+                self.release(*absent, *is_forced);
+                if is_later {
+                    self.order_further_sums(*absent);
+                }
+            }
             Move::PlanAudit(constituency) => self.plan_audit(*constituency, None, false),
             Move::PlanBettingAudit { constituency, method, covers_all } => {
                 self.plan_audit(*constituency, Some(*method), *covers_all)

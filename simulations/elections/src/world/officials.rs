@@ -49,6 +49,7 @@ impl World<'_> {
             Decision::Extend(station) => {
                 (Scope::Station(station), ActEffect::Extend { until_ms: kit::EMBARGO_MS + HOUR_MS })
             }
+            Decision::OpenSum(constituency) => (Scope::Constituency(constituency), ActEffect::OpenSum),
             Decision::Cancel(back) | Decision::Suspend(back) => {
                 sets_aside = self.acts.len().checked_sub(back + 1);
                 let Some(index) = sets_aside else { return Verdict::Refused(Refusal::ActUnknown) };

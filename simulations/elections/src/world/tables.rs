@@ -27,7 +27,11 @@ impl World<'_> {
             let sum = if filed.is_shown { &mut shown } else { &mut hidden };
             *sum = add(*sum, filed.figures.cells[cell]);
         }
-        let mut stated = if table == Table::WithHiddenCounts { add(shown, hidden) } else { shown };
+        // Since version 6, a table may also include the opened total.
+        let opened = self.opened[cell].last().filter(|_| self.state().rules() >= 6).into_iter().flatten();
+        let with_total =
+            opened.fold(shown, |sum, (unit, (_, commitment))| add(sum, self.units[unit].committed[commitment].0));
+        let mut stated = if table == Table::WithHiddenCounts { add(shown, hidden) } else { with_total };
         stated[0] += u64::from(table == Table::Mistyped);
         let Protocol { form, form_version, lines, counts, .. } =
             counted::protocol(lines, &self.scenario.list_counts(&stated));
@@ -41,7 +45,7 @@ impl World<'_> {
             return;
         }
         let detail = format!("a table with {stated:?} for protocols with {shown:?} is {verdict}");
-        match (stated == shown, is_withheld, is_flagged) {
+        match (stated == shown || stated == with_total, is_withheld, is_flagged) {
             (true, false, false) => self.coverage.count("summary tables", "true"),
             (true, ..) => self.violate(Symptom::FalseAlarm, detail),
             (_, true, _) => self.coverage.count("summary tables", "withheld"),

@@ -3,6 +3,7 @@
 //! Candidate 3 has always won, and the false figures favour candidate 1. Records are judged without a node's admission
 //! checks, as a dishonest node would have it. Where a version's verdicts let them in, the result must be disputed.
 
+mod further_sums;
 mod keys;
 mod recounts;
 mod small_box;

@@ -8,6 +8,7 @@ from ..rules import legal
 from ..rules.base import Refused, need
 from . import choices
 from .capacity import CONFIRM, RAISE_CAPACITY
+from .ordered import OPEN_SUM
 from .outcomes import find_outcome, is_certain_successor
 from .recounts import restore_protocols
 from .results import count_constituency
@@ -33,9 +34,12 @@ def judge_act(state: State, record: Record, time: int) -> Decision:
             need(scope[0] == 3, 106)
             protocol = state.get_hand_protocol(unit_of(scope))
             need(protocol is not None and protocol["id"] == effect[1][0], 107)
+        elif action == OPEN_SUM:
+            need(scope[0] == 1 and state.constituency(scope[1]) is not None, 106)
         else:
             legal.check_effect(state, effect, scope)
         need(effective_ms == 0 or not must_apply_at_once(state, record), 107)
+        need(find_origin(state, record)["body"][4][0] != OPEN_SUM or state.has_quorum(record), 200)
 
     flags, record_act = legal.judge_act(state, record, time, check_effect, find_effect_flags)
 

@@ -35,9 +35,9 @@ def judge_release(state: State, record: Record, time: int) -> Decision:
             changes.append(change)
             if released is not None:
                 repairs += released.is_repair
-                second_releases += not released.is_repair and len(total.releases) == 1
+                second_releases += not released.is_repair and bool(total.releases)
         else:
-            release = require_proposal(total.releases, digest)
+            release = require_proposal(reversed(total.releases), digest)
             positions = state.count_positions(constituency)
             changes.append(check_sum(total, release, holder, summed, positions, context.threshold))
 
@@ -57,21 +57,21 @@ def require_proposal(proposals: Iterable[Proposal], digest: bytes) -> Proposal:
 
 def check_proposal(state: State, constituency: int, holder: int, time: int) -> Change:
     total = state.remote_totals[constituency]
-    cells = find_next_set(state, constituency, time)
+    cells, order = find_next_set(state, constituency, time)
     digest = digest_set(state, constituency, cells)
     need(holder not in total.pending or total.pending[holder].digest != digest, 253)
     is_repair = find_repaired_set(state, constituency) is not None
 
     def change() -> None:
         same_set = (proposal for proposal in total.pending.values() if proposal.digest == digest)
-        total.pending[holder] = next(same_set, Proposal(digest, cells, is_repair=is_repair))
+        total.pending[holder] = next(same_set, Proposal(digest, cells, is_repair=is_repair, order=order))
 
     return change
 
 
 def check_approval(total: RemoteTotal, holder: int, digest: bytes, threshold: int) -> tuple[Change, Proposal | None]:
     """Also returns the proposal, if this approval turns it into a release."""
-    proposal = require_proposal([*total.releases, *total.pending.values()], digest)
+    proposal = require_proposal([*total.pending.values(), *reversed(total.releases)], digest)
     need(holder not in proposal.approvals, 253)
     releases = len(proposal.approvals) + 1 == threshold
 

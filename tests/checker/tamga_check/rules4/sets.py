@@ -3,9 +3,10 @@
 from .. import cbor
 from ..crypto import b3
 from ..hidden.context import UnitId
-from ..rules.base import need
+from ..rules.base import Refused, need
 from ..rules.legal import annulled_units
 from .capacity import awaits_confirmation, get_unblocked_protocol
+from .ordered import KNOWN, SECRET, SHOWN, History, find_unused_order
 from .proofs import list_proofs
 from .state import CellSet, SetCell, State
 
@@ -25,9 +26,14 @@ def digest_set(state: State, constituency: int, cells: CellSet) -> bytes:
 
 def is_known(state: State, unit: UnitId, constituency: int) -> bool:
     """Whether the cell's counts may be known outside its station."""
+    return classify(state, unit, constituency) != SECRET
+
+
+def classify(state: State, unit: UnitId, constituency: int) -> int:
     facts = state.facts[unit]
-    shown = facts.has_shown_counts and state.home(unit[0]) == constituency
-    return facts.was_transcribed or shown or is_disputed(state, unit, constituency)
+    if facts.has_shown_counts and state.home(unit[0]) == constituency:
+        return SHOWN
+    return KNOWN if facts.was_transcribed or is_disputed(state, unit, constituency) else SECRET
 
 
 def is_disputed(state: State, unit: UnitId, constituency: int) -> bool:
@@ -64,11 +70,27 @@ def list_countable(state: State, constituency: int, released: CellSet, time: int
     return countable
 
 
-def find_next_set(state: State, constituency: int, time: int) -> CellSet:
-    """Returns the next set, or rejects with code 250 or 249 if there is none."""
+def find_next_set(state: State, constituency: int, time: int) -> tuple[CellSet, int | None]:
+    """Returns the next set and the order that it uses, or rejects with code 250 or 249 if there is none."""
+    releases = state.remote_totals[constituency].releases
     repaired = find_repaired_set(state, constituency)
     if repaired is not None:
-        return repaired
+        return repaired, releases[-1].order
+    try:
+        return find_ordinary_set(state, constituency, time), None
+    except Refused:
+        order = find_unused_order(state, constituency, time)
+        if order is None:
+            raise
+    history = build_history(state, constituency, [release.cells for release in releases])
+    return history.choose_set(list_countable(state, constituency, history.latest, time)), order
+
+
+def build_history(state: State, constituency: int, earlier: list[CellSet]) -> History:
+    return History(state, earlier, lambda unit: classify(state, unit, constituency))
+
+
+def find_ordinary_set(state: State, constituency: int, time: int) -> CellSet:
     releases = state.remote_totals[constituency].releases
     need(len(releases) < 2, 250)
     first = releases[0].cells if releases else {}
@@ -109,9 +131,15 @@ def find_repaired_set(state: State, constituency: int) -> CellSet | None:
             cells[unit] = released
         elif not newest.has_complaint and get_hidden_cell(state, unit, constituency) == released[:2]:
             cells[unit] = released._replace(proof_leaf=newest.leaf, sharing=proven.sharing)
-    is_safe = all(differs_safely(state, constituency, first.cells, cells) for first in releases[:-1])
-    is_large = is_releasable(state, constituency, cells)
-    return cells if cells != releases[-1].cells and is_safe and is_large else None
+    earlier = [release.cells for release in releases[:-1]]
+    if releases[-1].order is None:
+        is_large = is_releasable(state, constituency, cells)
+        is_safe = is_large and all(differs_safely(state, constituency, first, cells) for first in earlier)
+    else:
+        history = build_history(state, constituency, earlier)
+        is_same_sum = cells.keys() == releases[-1].cells.keys()
+        is_safe = is_same_sum or (bool(history.list_batches(cells)) and history.allows(cells))
+    return cells if cells != releases[-1].cells and is_safe else None
 
 
 def differs_safely(state: State, constituency: int, first: CellSet, second: CellSet) -> bool:

@@ -207,6 +207,8 @@ class Proposal:
     sums: dict[int, bytes] = field(default_factory=dict)
     counts: list[int] | None = None
     is_repair: bool = False
+    # The leaf of the act that orders this further sum.
+    order: int | None = None
 
 
 @dataclass

@@ -115,6 +115,11 @@ def judge_table(state: State, record: Record, time: int) -> Decision:
     sums = Sources(state, time).add_up(sources, area, codes)
     wrong_lines = {code for code, value in lines if value != sums.lines[code]}
     wrong_counts = sum(count != sums.counts[position] for position, count in enumerate(counts))
+    if area.territory is None and area.constituency and state.rules >= 6:
+        releases = state.remote_totals[area.constituency].releases
+        remote = next((one.counts for one in reversed(releases) if one.counts is not None), [0] * len(counts))
+        with_total = sum(count != sums.counts[position] + remote[position] for position, count in enumerate(counts))
+        wrong_counts = min(wrong_counts, with_total)
     left_out = {unit for unit in area.list_units(state) - sums.covered if is_due_by_hand(state, unit)}
     if wrong_counts or any(line[2] == 1 and line[0] in wrong_lines for line in form[2]):
         need(not embargoed, 170)

@@ -199,7 +199,7 @@ fn describe_effect(page: &Page, scope: Scope, effect: &ActEffect) -> Option<Stri
     let constituency = if let Scope::Constituency(number) = scope { number } else { 0 };
     let name = |position: &u32| names::candidate(definition, constituency, *position, language);
     Some(match effect {
-        ActEffect::Annul | ActEffect::Recount | ActEffect::Confirm { .. } => return None,
+        ActEffect::Annul | ActEffect::Recount | ActEffect::Confirm { .. } | ActEffect::OpenSum => return None,
         ActEffect::Cancel { act } | ActEffect::Suspend { act } => {
             page.state().act(act).map_or_else(|| act.to_string(), |earlier| names::act(definition, earlier, language))
         }

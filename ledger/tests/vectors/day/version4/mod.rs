@@ -75,7 +75,7 @@ impl Day {
         self.record(what, scope, &keys.iter().collect::<Vec<_>>(), body, due)
     }
 
-    fn holder<B: Body>(&mut self, what: &str, number: u8, body: &B, due: &Due) -> u64 {
+    pub(super) fn holder<B: Body>(&mut self, what: &str, number: u8, body: &B, due: &Due) -> u64 {
         self.record(what, Scope::Election, &[&holder_key(number)], body, due)
     }
 
