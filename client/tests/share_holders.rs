@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{AuthorError, DraftSet, RecordBuilder, SignedSet, embargo_end_ms};
 use tamga_client::counting::{CountsByConstituency, Opening, ShareRecipients, UnitSeed, hide_cells};
-use tamga_client::holder::{Concern, Holder, HolderKeys, Round, ShareHolderError, TotalStage};
+use tamga_client::holder::{Concern, Holder, HolderKeys, Round, ShareHolderError, TotalStage, list_short_units};
 use tamga_keys::{Key, Passphrase, Passphrases, destroy_share_key};
 use tamga_ledger::definition::EmbargoRule;
 use tamga_ledger::hidden::{CellOpening, forge};
@@ -51,7 +51,12 @@ struct TestElection {
 impl TestElection {
     /// Returns an election whose stations have closed. The voting is not sealed yet.
     fn closed() -> Self {
+        Self::closed_under(4)
+    }
+
+    fn closed_under(rules: u32) -> Self {
         let mut plan = Plan4::new();
+        plan.founding.rules = rules;
         plan.founding.stations = STATIONS.map(|station| (station, 0, 1)).chain([(HOME, 0, 2)]).collect();
         let world = World::enrolled_4(&plan);
         let scribe = RecordBuilder::new(world.state.election_id(), Arc::new(SeededEntropy::new(1)));
@@ -120,6 +125,14 @@ impl TestElection {
 
     fn count(&mut self, station: u32) {
         let openings = self.file_protocol(station);
+        self.prove(station, &openings);
+    }
+
+    fn count_as(&mut self, station: u32, counts: [u64; 5]) {
+        let (cells, openings) = self.hide(station, &[(2, counts.to_vec())].into());
+        let protocol = Protocol { cells, ..protocol_4(station, &[], &[]) };
+        assert!(self.world.file_protocol(station, &protocol).is_accepted());
+        self.scribe.resume(id(&members(station)[0]), self.world.sequence);
         self.prove(station, &openings);
     }
 
@@ -337,6 +350,39 @@ fn missing_protocols_and_a_second_release_need_the_operators_confirmation() {
 }
 
 #[test]
+fn holders_open_an_ordered_sum_only_if_a_seat_depends_on_it() {
+    for (early, is_decisive) in [([2, 1, 1, 0, 0], true), ([3, 1, 0, 0, 0], false)] {
+        let mut election = TestElection::closed_under(6);
+        assert!(election.world.seal_voting_4().is_accepted());
+        (1..=4).for_each(|station| election.count_as(station, early));
+        election.take_turns(&[1, 1, 2, 1, 2]);
+        (5..=6).for_each(|station| election.count_as(station, [0, 0, 5, 0, 0]));
+        election.annul(7);
+        election.annul(HOME);
+        assert_eq!(stages(&election.plan(1, true).0)[1], TotalStage::Opened);
+        let act = legal_act("sum", Issuer::Court, ActEffect::OpenSum);
+        assert_eq!(election.world.by_organisations(&[2, 3, 4], Scope::Constituency(2), &act), CLEAN);
+
+        let (round, asked) = election.plan(1, false);
+        if is_decisive {
+            assert!(matches!(asked.last(), Some(Concern::FurtherSum { added, .. }) if *added == units(5..=6)));
+            election.take_turns(&[1, 1, 2, 1, 2]);
+            assert_eq!(election.opened(), Some(vec![8, 4, 14, 0, 0]));
+        } else {
+            assert_eq!(stages(&round)[1], TotalStage::NotDecisive);
+        }
+    }
+}
+
+#[test]
+fn unit_with_a_blank_pile_is_listed_as_short() {
+    let mut election = TestElection::counted(1..=1);
+    election.count_as(2, [2, 0, 0, 0, 0]);
+    assert!(election.world.file_protocol(3, &protocol_4(3, &[], &[(1, [0; 5]), (2, [0; 5])])).is_accepted());
+    assert_eq!(list_short_units(&election.world.state, &election.world.state.legal()), [unit(3)]);
+}
+
+#[test]
 fn annulments_that_remove_more_than_a_tenth_need_the_operator() {
     let mut election = TestElection::counted(STATIONS);
     election.annul(7);
@@ -361,13 +407,7 @@ fn units_that_are_annulled_before_they_file_are_measured_by_their_voters() {
 fn a_holder_refuses_a_release_that_annulments_have_narrowed_to_two_stations() {
     let mut election = TestElection::counted(std::iter::empty());
     // With the allowance of two ballots, two stations reach the minimum of ten.
-    for station in 1..=2 {
-        let (cells, openings) = election.hide(station, &[(2, vec![3, 2, 0, 0, 0])].into());
-        let protocol = Protocol { cells, ..protocol_4(station, &[], &[]) };
-        assert!(election.world.file_protocol(station, &protocol).is_accepted());
-        election.scribe.resume(id(&members(station)[0]), election.world.sequence);
-        election.prove(station, &openings);
-    }
+    (1..=2).for_each(|station| election.count_as(station, [3, 2, 0, 0, 0]));
     assert_eq!(stages(&election.plan(1, true).0)[1], TotalStage::Submitting, "nothing is annulled yet");
     (3..=7).for_each(|station| election.annul(station));
     let (round, _) = election.plan(1, true);

@@ -120,11 +120,12 @@ async function playHolder() {
 }
 
 async function playDistrict() {
-  step("the district dismisses the complaint, and signs its table");
+  step("the district dismisses the complaint, and signs its table once the total is open");
   const { page } = await awaitTurn("district", "DistrictCases");
   await shows(page, "[data-open] a");
   const path = (await page.getAttribute("[data-open] a", "href")) ?? "";
   await signWithHttp(page, path.replace("/ru", ""), { step: "4", act: "", text: "Не подтвердилось." }, "1002", { passphrase });
+  await playHolder();
   await awaitHub(".turn[data-step=DistrictTable]");
   await navigate(page, "/tables");
   await review(page, "[data-territory='3'] button");
@@ -185,7 +186,6 @@ async function playFirstRound() {
   await inspectHub("trouble");
   await killAndResume();
   await playStationCount();
-  await playHolder();
   await playDistrict();
   await playAuditBoard();
   await playObservers();

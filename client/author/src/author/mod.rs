@@ -16,6 +16,7 @@
 //! | `governance` | Governance |
 //! | `legal` | LegalAct, Case |
 //! | `paper_audit` | AuditPlan, AuditSeed, AuditCount |
+//! | `releases` | whether a total still waits for its holders |
 //! | `seal` | Seal, and the checks for its missing prerequisites |
 //! | `time` | parsing and formatting of times for users |
 //!
@@ -37,6 +38,7 @@ mod legal;
 mod paper_audit;
 mod proofs;
 mod protocol;
+mod releases;
 mod roll;
 mod seal;
 mod set;
@@ -54,6 +56,8 @@ pub use genesis::{GenesisDraft, GenesisPlan, NEW_ELECTIONS_RULES, standby_cosign
 pub use governance::{node_add, node_remove, node_rotate_keys, node_set_role, organisation_keys, policy_text, release};
 pub use keys::{Grant, GrantFault, check_grant, kinds_of, place_fits, with_version_4_kinds};
 pub use protocol::{BrokenRelation, check_protocol, lines_of, swapped_lines};
+pub(crate) use releases::has_open_seat;
+pub use releases::is_release_due;
 pub use roll::RollChange;
 pub use seal::{
     Lack, admitted_root, archive_seal, lacking, results_seal, roll_seal, voting_seal, voting_seal_of_units,

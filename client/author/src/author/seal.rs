@@ -2,6 +2,7 @@
 
 use super::RecordBuilder;
 use super::error::AuthorError;
+use super::releases::is_release_due;
 use ed25519_dalek::SigningKey;
 use serde::Serialize;
 use tamga_ledger::ids::{Digest, Maybe, RollLeaf};
@@ -258,7 +259,7 @@ fn unreleased_totals(state: &State, now_ms: u64) -> Vec<u32> {
     let legal = state.legal_at(now_ms);
     let is_unreleased = |constituency: &u32| {
         state.total_releases(*constituency).last().is_some_and(|release| release.opened.is_none())
-            || state.next_release_set(*constituency, &legal).is_ok()
+            || is_release_due(state, *constituency, &legal)
     };
     state.definition().constituencies().iter().map(|known| known.number).filter(is_unreleased).collect()
 }

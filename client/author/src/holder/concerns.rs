@@ -1,7 +1,7 @@
 //! The circumstances in which a holder asks its operator before it agrees to a release.
 //!
-//! The rules allow all of them. But a total can be released only twice, and the commission can influence which cells it
-//! covers, so a person has to judge whether the time and the set are right.
+//! The rules allow all of them. But a total can be released only twice without an order, and the commission can
+//! influence which cells it covers, so a person has to judge whether the time and the set are right.
 
 use serde::Serialize;
 use tamga_ledger::kinds::{ActEffect, Basis};
@@ -11,6 +11,9 @@ use tamga_ledger::state::{Legal, State, in_force};
 
 /// The operator must confirm a release if annulments remove more than 1/N of the hidden ballots, where N is this value.
 const ANNULLED_FRACTION: u64 = 10;
+
+/// A unit's hidden cells may lack this many ballots without a warning, because voters take ballots away.
+const CARRIED_AWAY_MAX: u64 = 2;
 
 /// A risk, such as missing protocols, that the holder's operator must acknowledge before a total is released.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -61,6 +64,20 @@ pub enum Concern {
         /// them out may reveal their counts.
         removed: Vec<UnitId>,
     },
+    /// An act orders a further sum. Its difference from an earlier total may be a single station's counts.
+    #[non_exhaustive]
+    FurtherSum {
+        /// The constituency that the order names.
+        constituency: u32,
+        /// The leaf index of the order.
+        order: u64,
+        /// The units whose hidden cells enter the total.
+        added: Vec<UnitId>,
+        /// The units whose hidden cells leave the total.
+        removed: Vec<UnitId>,
+        /// The units whose hidden cells are replaced.
+        corrected: Vec<UnitId>,
+    },
 }
 
 /// Returns a concern listing the units whose protocol, recount or cell proof is still outstanding, or `None` if there
@@ -77,6 +94,21 @@ pub(super) fn outstanding(state: &State, legal: &Legal) -> Option<Concern> {
     let proofs = select(&|unit| !state.unproven_cells(unit).is_empty());
     let is_empty = protocols.is_empty() && recounts.is_empty() && proofs.is_empty();
     (!is_empty).then_some(Concern::Outstanding { protocols, recounts, proofs })
+}
+
+/// Returns the unconfirmed units whose hidden cells have clearly fewer ballots than they admitted voters, as when a
+/// pile was left blank. Ballots that are found after the release may never enter the total.
+#[doc(hidden)]
+#[must_use]
+pub fn list_short_units(state: &State, legal: &Legal) -> Vec<UnitId> {
+    let is_short = |unit: &UnitId| {
+        let protocol = state.unit(*unit).and_then(|recorded| recorded.protocol(Basis::Hand));
+        let missing = protocol.into_iter().flat_map(|protocol| &protocol.cells).map(|(constituency, (ballots, _))| {
+            state.admitted_voters(*unit, *constituency).unwrap_or(0).saturating_sub(u64::from(*ballots))
+        });
+        missing.sum::<u64>() > CARRIED_AWAY_MAX && !legal.is_annulled(*unit) && !state.is_confirmed(*unit)
+    };
+    state.units().keys().copied().filter(is_short).collect()
 }
 
 /// Returns a warning if annulled units hold more than a tenth of the constituency's hidden ballots. The operator must
@@ -109,18 +141,27 @@ fn hidden_voters(state: &State, unit: UnitId, constituency: u32) -> Option<u64> 
 
 /// Describes how `next` differs from the `first` release of its constituency.
 pub(super) fn second_release(state: &State, first: &ReleaseSet, next: &ReleaseSet, now_ms: u64) -> Concern {
-    let only_in = |set: &ReleaseSet, other: &ReleaseSet| -> Vec<UnitId> {
-        set.cells.iter().map(|cell| cell.unit).filter(|unit| other.cell(*unit).is_none()).collect()
-    };
-    let is_corrected = |new: &&ReleasedCell| first.cell(new.unit).is_some_and(|old| old.commitment != new.commitment);
-    let removed = only_in(first, next);
-    Concern::SecondRelease {
-        constituency: next.constituency,
-        added: only_in(next, first),
-        corrected: next.cells.iter().filter(is_corrected).map(|cell| cell.unit).collect(),
-        acts: annulling_acts(state, &removed, now_ms),
-        removed,
-    }
+    let [added, removed, corrected] = list_changes(Some(first), next);
+    let acts = annulling_acts(state, &removed, now_ms);
+    Concern::SecondRelease { constituency: next.constituency, added, removed, corrected, acts }
+}
+
+/// Describes how the ordered set `next` differs from the total in force.
+pub(super) fn further_sum(state: &State, next: &ReleaseSet, order: u64) -> Concern {
+    let constituency = next.constituency;
+    let [added, removed, corrected] = list_changes(state.opened_total(constituency).map(|(set, _)| set), next);
+    Concern::FurtherSum { constituency, order, added, removed, corrected }
+}
+
+/// Returns the units that `next` adds, removes and corrects.
+fn list_changes(earlier: Option<&ReleaseSet>, next: &ReleaseSet) -> [Vec<UnitId>; 3] {
+    let find_earlier = |cell: &ReleasedCell| earlier?.cell(cell.unit);
+    let added = next.cells.iter().filter(|cell| find_earlier(cell).is_none());
+    let removed = earlier.into_iter().flat_map(|set| &set.cells).filter(|cell| next.cell(cell.unit).is_none());
+    let corrected =
+        next.cells.iter().filter(|new| find_earlier(new).is_some_and(|old| old.commitment != new.commitment));
+    let unit = |cell: &ReleasedCell| cell.unit;
+    [added.map(unit).collect(), removed.map(unit).collect(), corrected.map(unit).collect()]
 }
 
 /// If the set `next` would replace an unopened release of hidden cells, returns a concern that describes the change.

@@ -23,7 +23,7 @@ mod keys;
 mod release;
 mod shares;
 
-pub use concerns::Concern;
+pub use concerns::{Concern, list_short_units};
 pub use keys::HolderKeys;
 pub use release::{Round, TotalStage, TotalStatus};
 pub use shares::{ShareFault, WantedProof, read_proofs};

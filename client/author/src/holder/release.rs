@@ -4,7 +4,7 @@
 
 use super::concerns::{self, Concern};
 use super::{Holder, ShareHolderError};
-use crate::author::RecordBuilder;
+use crate::author::{RecordBuilder, has_open_seat};
 use serde::Serialize;
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::{Release, ReleaseItem, ReleaseStep};
@@ -45,7 +45,7 @@ impl Round {
     #[must_use]
     pub fn is_complete(&self) -> bool {
         self.totals.iter().all(|total| match total.stage {
-            TotalStage::Opened => true,
+            TotalStage::Opened | TotalStage::NotDecisive => true,
             TotalStage::NothingHidden | TotalStage::TooSmall => self.outstanding.is_none(),
             _ => false,
         })
@@ -96,6 +96,8 @@ pub enum TotalStage {
     Opened,
     /// Annulments have left fewer than three stations in the first release, so this holder refuses to open it.
     Narrowed,
+    /// An act orders a further sum, but no seat depends on it, so this holder refuses to open it.
+    NotDecisive,
 }
 
 /// A planned step towards opening a total. The operator must confirm all of the step's warnings before it is taken.
@@ -168,13 +170,13 @@ impl Holder {
         let latest = state.total_releases(constituency).last();
         if let Some(release) = latest.filter(|release| release.opened.is_none() && !release.has_sum_of(number)) {
             let is_approved = release.approvals.contains(&number);
-            let step = self.check_step(context, ReleaseStep::Sum, release.set.clone(), is_approved);
+            let step = self.check_step(context, ReleaseStep::Sum, release.set.clone(), release.order, is_approved);
             // A holder that was given an invalid share cannot sum, but can help to repair the release.
             if step.is_ok() || state.repaired_release_set(constituency).is_none() {
                 return step;
             }
         }
-        let set = state.next_release_set(constituency, &context.legal).map_err(|_| match latest {
+        let (set, order) = state.next_release(constituency, &context.legal).map_err(|_| match latest {
             Some(release) if release.opened.is_some() => TotalStage::Opened,
             Some(_) => TotalStage::AwaitingSums,
             None if has_hidden_ballots(context, constituency) => TotalStage::TooSmall,
@@ -183,8 +185,8 @@ impl Holder {
         // Only a set that this holder has derived from its own audit is ever approved.
         match state.proposals(constituency).iter().find(|proposal| proposal.set == set) {
             Some(proposal) if proposal.approvals.contains(&number) => Err(TotalStage::AwaitingApprovals),
-            Some(_) => self.check_step(context, ReleaseStep::Approve, set, false),
-            None => self.check_step(context, ReleaseStep::Propose, set, false),
+            Some(_) => self.check_step(context, ReleaseStep::Approve, set, order, false),
+            None => self.check_step(context, ReleaseStep::Propose, set, order, false),
         }
     }
 
@@ -195,11 +197,19 @@ impl Holder {
         context: &RoundContext<'_>,
         step: ReleaseStep,
         set: ReleaseSet,
+        order: Option<u64>,
         is_approved: bool,
     ) -> Result<PlannedStep, TotalStage> {
         let RoundContext { state, now_ms, .. } = *context;
-        state.check_against_journal(self.journal.sets(), &set).map_err(|_| TotalStage::JournalConflict)?;
-        let is_first = state.opened_total(set.constituency).is_none();
+        let checked = match order {
+            Some(_) if !is_approved && !has_open_seat(state, set.constituency, &context.legal) => {
+                return Err(TotalStage::NotDecisive);
+            }
+            Some(_) => state.check_ordered_against_journal(self.journal.sets(), &set),
+            None => state.check_against_journal(self.journal.sets(), &set),
+        };
+        checked.map_err(|_| TotalStage::JournalConflict)?;
+        let is_first = order.is_none() && state.opened_total(set.constituency).is_none();
         if is_first && state.is_narrowed_by_annulments(&set, &context.legal) {
             return Err(TotalStage::Narrowed);
         }
@@ -215,7 +225,8 @@ impl Holder {
             concerns.extend(context.outstanding.clone());
             concerns.extend(concerns::annulments(state, &context.legal, set.constituency, now_ms));
             let second_release = || first.map(|first| concerns::second_release(state, first, &set, now_ms));
-            concerns.extend(concerns::repair(state, &set).or_else(second_release));
+            let further_sum = || order.map(|order| concerns::further_sum(state, &set, order));
+            concerns.extend(concerns::repair(state, &set).or_else(further_sum).or_else(second_release));
         }
         Ok(PlannedStep { step, set, concerns })
     }

@@ -30,6 +30,10 @@ enum HolderStage {
     /// The totals could be opened, but protocols or recounts are still outstanding.
     Early,
     Ready,
+    /// The totals can be opened, but complaints are undecided or hidden cells lack ballots.
+    Contested,
+    /// An act orders a further sum, and a seat depends on it.
+    Ordered,
     /// The worker needs an answer to the question in [`View::notes`].
     Confirm,
     Done,

@@ -22,7 +22,9 @@ async fn submit(State(state): State<PageState>, PageLanguage(language): PageLang
     let order = match (form.text("order"), view.stage) {
         ("unlock", HolderStage::Locked) => Order::Unlock(Passphrase::new(form.get("passphrase").unwrap_or_default())),
         ("test", HolderStage::Test) => Order::Test,
-        ("release", HolderStage::Ready | HolderStage::Early) => Order::Release,
+        ("release", HolderStage::Ready | HolderStage::Ordered | HolderStage::Early | HolderStage::Contested) => {
+            Order::Release
+        }
         ("confirm", HolderStage::Confirm) if form.text("question") == identify(&view.notes) => Order::Answer(true),
         ("decline", HolderStage::Confirm) => Order::Answer(false),
         ("destroy", HolderStage::Destroy) if form.has("certain") => Order::Destroy,
@@ -47,9 +49,9 @@ impl HolderStage {
         match self {
             Self::Working => "working",
             Self::Locked => "locked",
-            Self::Unnamed | Self::Waiting | Self::Early => "waiting",
+            Self::Unnamed | Self::Waiting | Self::Early | Self::Contested => "waiting",
             Self::Test => "test",
-            Self::Ready => "ready",
+            Self::Ready | Self::Ordered => "ready",
             Self::Confirm => "confirm",
             Self::Done => "done",
             Self::Destroy => "destroy",
@@ -85,6 +87,14 @@ impl HolderStage {
                 language.say("Wait for the remaining protocols"),
                 language.say("A total can be released only twice. Open it now only if the holders have agreed to."),
             ),
+            Self::Contested => (
+                language.say("Wait for complaints and corrections"),
+                language.say("Later changes may never enter the total. If waiting takes too long, open it anyway."),
+            ),
+            Self::Ordered => (
+                language.say("Open the further sum"),
+                language.say("A quorum has recorded an order to open it, and a seat is undecided without it."),
+            ),
             Self::Ready => (
                 language.say("Open the totals now"),
                 language.say("Only sums are published. Nobody sees the counts of a single station."),
@@ -108,7 +118,8 @@ async fn show(State(state): State<PageState>, PageLanguage(language): PageLangua
     let (heading, explanation) = view.stage.describe(language);
     let is_due = match view.stage {
         HolderStage::Locked => view.is_unlock_due,
-        stage => matches!(stage, HolderStage::Test | HolderStage::Ready | HolderStage::Confirm | HolderStage::Destroy),
+        HolderStage::Ready | HolderStage::Ordered => true,
+        stage => matches!(stage, HolderStage::Test | HolderStage::Confirm | HolderStage::Destroy),
     };
     let is_done = matches!(view.stage, HolderStage::Done | HolderStage::Destroyed);
     // A locked page must not change while its passphrase is being typed.
@@ -156,8 +167,8 @@ fn render_buttons(view: &View, language: Language) -> Markup {
                 (button("unlock", language.say("Unlock"), false))
             }
             HolderStage::Test => (button("test", language.say("Take the key test"), false)),
-            HolderStage::Ready => (button("release", language.say("Open the totals"), false)),
-            HolderStage::Early => (button("release", language.say("Open the totals"), true)),
+            HolderStage::Ready | HolderStage::Ordered => (button("release", language.say("Open the totals"), false)),
+            HolderStage::Early | HolderStage::Contested => (button("release", language.say("Open the totals"), true)),
             HolderStage::Confirm => {
                 input type="hidden" name="question" value=(identify(&view.notes));
                 (button("decline", language.say("Not now"), true))

@@ -6,16 +6,16 @@ use std::cell::Cell;
 use std::sync::mpsc::Receiver;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tamga_author::author::{Lack, lacking};
+use tamga_author::author::{Lack, is_release_due, lacking};
 use tamga_author::drafting::describe_prerequisite;
-use tamga_author::holder::HolderKeys;
+use tamga_author::holder::{HolderKeys, list_short_units};
 use tamga_keys::{Passphrases, SHARE_KEY_FILE, destroy_share_key};
 use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::state::State;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
-use tamga_words::Language;
+use tamga_words::{Language, say};
 use tamga_workflows::holders::args::HolderArgs;
 use tamga_workflows::holders::audit::HolderAudit;
 use tamga_workflows::holders::release::{Question, describe_round, run_rounds};
@@ -23,6 +23,7 @@ use tamga_workflows::holders::session::HolderSession;
 use tamga_workflows::holders::shares::ShareReport;
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{CliResult, Failure, library_error};
+use tamga_workflows::support::labels::abbreviate_list;
 use tamga_workflows::support::ledger::read_accepted_records;
 use tamga_workflows::support::output::Output;
 use tamga_workflows::support::source::open_source_without_waiting;
@@ -220,12 +221,22 @@ fn find_stage(state: &State, number: u8) -> (HolderStage, Translations) {
     let legal = state.legal_at(now_ms);
     let constituencies = || state.definition().constituencies().iter().map(|constituency| constituency.number);
     let unopened = |constituency| state.total_releases(constituency).last().filter(|release| release.opened.is_none());
-    let can_start = |constituency| state.next_release_set(constituency, &legal).is_ok();
+    let can_start = |constituency| is_release_due(state, constituency, &legal);
     let is_awaited = constituencies().any(|constituency| {
         unopened(constituency).is_some() || (can_start(constituency) && !state.proposals(constituency).is_empty())
     });
-    let mut outstanding = lacking(Stage::Results, state, now_ms);
-    outstanding.retain(|lack| matches!(lack, Lack::Protocols { .. } | Lack::Recounts { .. }));
+    let is_ordered = |constituency| match unopened(constituency) {
+        Some(release) => release.order.is_some(),
+        None => can_start(constituency) && matches!(state.next_release(constituency, &legal), Ok((_, Some(_)))),
+    };
+    let lacks = lacking(Stage::Results, state, now_ms);
+    let (mut outstanding, mut cases): (Vec<Lack>, Vec<Lack>) =
+        lacks.into_iter().partition(|lack| matches!(lack, Lack::Protocols { .. } | Lack::Recounts { .. }));
+    cases.retain(|lack| matches!(lack, Lack::Cases { .. }));
+    let short_units = list_short_units(state, &legal);
+    // Each holder decides whether to wait, until enough of them have approved a release.
+    let is_contested =
+        !(cases.is_empty() && short_units.is_empty()) && constituencies().all(|one| unopened(one).is_none());
     let stage = if state.seal(Stage::Archive).is_some() {
         HolderStage::Destroy
     } else if state.untested_holders().contains(&number) && state.seal(Stage::Roll).is_none() {
@@ -233,8 +244,11 @@ fn find_stage(state: &State, number: u8) -> (HolderStage, Translations) {
     } else if state.may_release(now_ms).is_err() {
         outstanding.clear();
         if state.seal(Stage::Results).is_some() { HolderStage::Done } else { HolderStage::Waiting }
+    } else if constituencies().any(is_ordered) {
+        HolderStage::Ordered
     } else {
         match (is_awaited, constituencies().any(can_start), outstanding.is_empty()) {
+            (true, ..) | (false, true, true) if is_contested => HolderStage::Contested,
             (true, ..) | (false, true, true) => HolderStage::Ready,
             (false, true, false) => HolderStage::Early,
             (false, false, true) => HolderStage::Done,
@@ -254,8 +268,15 @@ fn find_stage(state: &State, number: u8) -> (HolderStage, Translations) {
              its ballots as uncounted.",
         );
         let lacks = outstanding.iter().filter(|_| !matches!(stage, HolderStage::Test | HolderStage::Destroy));
-        let notes = lacks.map(|lack| describe_prerequisite(lack, language));
-        notes.chain(is_too_small.then(|| too_small.to_owned())).collect::<Vec<_>>().join("\n")
+        let mut notes: Vec<String> = lacks.map(|lack| describe_prerequisite(lack, language)).collect();
+        if matches!(stage, HolderStage::Early | HolderStage::Contested) {
+            notes.extend(cases.iter().map(|lack| describe_prerequisite(lack, language)));
+            let units = abbreviate_list(&short_units);
+            let note = say!(language, "units with fewer hidden ballots than admitted voters: {units}", units);
+            notes.extend((!short_units.is_empty()).then_some(note));
+        }
+        notes.extend(is_too_small.then(|| too_small.to_owned()));
+        notes.join("\n")
     };
     (stage, Translations::new(describe))
 }

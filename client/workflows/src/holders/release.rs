@@ -101,7 +101,11 @@ pub fn run_rounds(
     let mut confirm = |concerns: &[Concern]| {
         ask(&|language| Question {
             notes: concerns.iter().map(|one| describe_concern(one, TextOptions { language, ..wording })).collect(),
-            effect: language.say("A total can be released at most twice, and later changes may never be counted"),
+            effect: if concerns.iter().any(|one| matches!(one, Concern::FurtherSum { .. })) {
+                language.say("Anyone can subtract two totals, which may give the hidden counts of a single station")
+            } else {
+                language.say("A total can be released at most twice, and later changes may never be counted")
+            },
         })
     };
     loop {
@@ -303,6 +307,20 @@ fn describe_concern(concern: &Concern, wording: TextOptions) -> String {
             },
             &[(language.say("units removed"), join_all(removed))],
         ),
+        Concern::FurtherSum { constituency, order, added, removed, corrected, .. } => {
+            let heading = say!(language, "The act in entry {order} orders a further sum.", order);
+            with_lists(
+                match wording.omits(*constituency) {
+                    true => heading,
+                    false => format!("{} {constituency}. {heading}", language.say("Constituency")),
+                },
+                &[
+                    (language.say("units added"), join_all(added)),
+                    (language.say("units removed"), join_all(removed)),
+                    (language.say("units corrected"), join_all(corrected)),
+                ],
+            )
+        }
         other => format!("{other:?}"),
     }
 }
@@ -324,6 +342,7 @@ fn describe_total(total: &TotalStatus, is_single_office: bool, language: Languag
             TotalStage::Narrowed => {
                 language.say("REFUSED: annulments leave fewer than three stations, so the total could reveal votes")
             }
+            TotalStage::NotDecisive => language.say("the ordered sum stays closed, because no seat depends on it"),
             _ => language.say("waiting for the other holders"),
         }
         .to_owned(),

@@ -182,6 +182,9 @@ pub enum ActKind {
         #[arg(long, value_name = "RECORD")]
         protocol: Option<RecordId>,
     },
+    /// Order the holders to open a further sum of a constituency's late, annulled and corrected hidden ballots. A
+    /// quorum of organisations signs (rules version 6).
+    OpenSum,
 }
 
 #[derive(Debug, Args)]

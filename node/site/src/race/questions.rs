@@ -3,7 +3,7 @@
 use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::record::UnitId;
-use tamga_ledger::tally::Seats;
+use tamga_ledger::tally::{Reason, Seats};
 use tamga_words::say;
 
 use super::{Outlook, Race};
@@ -25,6 +25,18 @@ pub(crate) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     if !row.standing.annulled_units.is_empty() {
         let places = stations(&row.standing.annulled_units);
         statements.push(say!(scene, "Votes from annulled stations are not counted: {places}", places));
+    }
+    let mut causes = race.certain.into_iter().flat_map(|result| &result.bound.causes);
+    if let Some(cause) = causes.find(|cause| cause.reason == Reason::AnnulledInTotal) {
+        let ballots = lang.number(cause.ballots);
+        statements.push(say!(scene, "Ballots of annulled stations that are still in the total: {ballots}", ballots));
+    }
+    if let Some((declared, result)) = row.standing.declared.as_ref().zip(race.certain)
+        && result.is_consistent_with(&scene.definition, &declared.positions)
+    {
+        let what = scene.say("declared elected by the act in entry");
+        let names = race.names(scene, declared.positions.iter().copied());
+        statements.push(format!("{what} {}: {names} ({})", declared.leaf, scene.say("consistent with the ledger")));
     }
     let recounts = row.recounts();
     if !recounts.is_empty() {

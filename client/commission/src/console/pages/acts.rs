@@ -32,6 +32,7 @@ enum ActKind {
     Extend,
     RaiseCapacity,
     Confirm,
+    OpenSum,
     Strike,
     Withdraw,
     Lot,
@@ -42,7 +43,7 @@ enum ActKind {
 }
 
 /// Lists the kinds of legal act as (kind, last segment of its web form's URL, translated title).
-const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 13] {
+const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 14] {
     [
         (ActKind::Annul, "annul", language.say("Annul a vote")),
         (ActKind::Recount, "recount", language.say("Order a recount")),
@@ -50,6 +51,7 @@ const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 13
         (ActKind::Extend, "extend", language.say("Extend the voting")),
         (ActKind::RaiseCapacity, "raise-capacity", language.say("Raise a unit's limit on ballots")),
         (ActKind::Confirm, "confirm", language.say("Confirm a protocol")),
+        (ActKind::OpenSum, "open-sum", language.say("Order a further sum")),
         (ActKind::Strike, "strike", language.say("Disqualify a candidate")),
         (ActKind::Withdraw, "withdraw", language.say("Record a candidate's withdrawal")),
         (ActKind::Lot, "lot", language.say("Record a drawing of lots")),
@@ -66,7 +68,11 @@ impl ActKind {
     }
 
     const fn cosigners(self) -> Cosigners {
-        if matches!(self, Self::RaiseCapacity | Self::Confirm) { Cosigners::Required } else { Cosigners::OnlyForQuorum }
+        match self {
+            Self::RaiseCapacity | Self::Confirm => Cosigners::Required,
+            Self::OpenSum => Cosigners::Quorum,
+            _ => Cosigners::OnlyForQuorum,
+        }
     }
 
     /// Returns the scopes that the user can choose for this kind of act. The list is empty if the act concerns
@@ -76,6 +82,7 @@ impl ActKind {
             Self::Annul => fields::station_places(page).into_iter().chain(fields::constituency_places(page)).collect(),
             Self::Recount | Self::Extend => fields::station_places(page),
             Self::RaiseCapacity => page.definition().units().map(Scope::Unit).collect(),
+            Self::OpenSum => fields::constituency_places(page).collect(),
             Self::Confirm => {
                 let units = page.definition().units();
                 units.filter(|unit| unconfirmed_protocol(page, *unit).is_some()).map(Scope::Unit).collect()
@@ -93,6 +100,7 @@ impl ActKind {
     fn is_offered(self, page: &Page) -> bool {
         match self {
             Self::Confirm => page.state().rules() >= 5,
+            Self::OpenSum => page.state().rules() >= 6 && page.state().holders().is_some(),
             Self::AuditRecounts => !paper_audit::list_recounts(page).is_empty(),
             _ => true,
         }
@@ -324,6 +332,7 @@ fn read_effect(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope
         }
         ActKind::Annul => ActEffect::Annul,
         ActKind::Recount => ActEffect::Recount,
+        ActKind::OpenSum => ActEffect::OpenSum,
         ActKind::Cancel | ActKind::Suspend | ActKind::AuditRecounts => return None,
     };
     Some((scope, effect))
@@ -436,5 +445,16 @@ mod tests {
         assert!(render_form(&page, "confirm", &form).status().is_success());
         let (earlier, _folder) = open_page(&counted(4, &[9, 3, 0, 0, 0]));
         assert!(render_form(&earlier, "confirm", &form).status().is_client_error());
+    }
+
+    #[test]
+    fn order_for_a_further_sum_names_a_constituency_and_needs_version_6() {
+        let (page, _folder) = open_page(&counted(6, &[19, 7, 0, 0, 0]));
+        let mut form: FormData = [("place".to_owned(), "c1".to_owned())].into_iter().collect();
+        let expected = (Scope::Constituency(1), ActEffect::OpenSum);
+        assert_eq!(read_effect(&page, ActKind::OpenSum, &mut form), Some(expected));
+        assert!(render_form(&page, "open-sum", &form).status().is_success());
+        let (earlier, _folder) = open_page(&counted(5, &[19, 7, 0, 0, 0]));
+        assert!(render_form(&earlier, "open-sum", &form).status().is_client_error());
     }
 }

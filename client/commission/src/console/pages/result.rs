@@ -94,6 +94,10 @@ pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
         ActEffect::Confirm { .. } => {
             Some(language.say("A confirmation may decide whether a protocol counts. That effect is not shown here."))
         }
+        ActEffect::OpenSum => Some(language.say(
+            "The result changes when the holders open the sum. They do so only if a seat is undecided, and enough \
+             ballots have changed.",
+        )),
         _ => None,
     });
     html! {

@@ -60,6 +60,10 @@ fn build_effect(
         ActKind::Strike { position } => ActEffect::Strike { position: find(position)? },
         ActKind::Withdraw { position } => ActEffect::Withdraw { position: find(position)? },
         ActKind::Recount => ActEffect::Recount,
+        ActKind::OpenSum if opened.trust.election().rules_version < 6 => {
+            return Err(usage_error!("cli.sum_needs_rules_6", "a further sum needs version 6 of the rules"));
+        }
+        ActKind::OpenSum => ActEffect::OpenSum,
         ActKind::Lot { order } => ActEffect::Lot { order: order.iter().map(find).collect::<Result<_, _>>()? },
         ActKind::Extend { until } => ActEffect::Extend { until_ms: resolve_extension(*until, scope, opened)? },
         ActKind::Elect { positions } => {
@@ -108,7 +112,14 @@ pub(crate) fn draft_act(
         require_second_signer(&opened, &signers)?;
     }
     let is_commission = *by == commission || (needs_two && commission.iter().all(|name| by.contains(name)));
-    if !is_commission && !opened.trust.policy().satisfied_by_organisations(by.iter().map(String::as_str)) {
+    let is_quorum = opened.trust.policy().satisfied_by_organisations(by.iter().map(String::as_str));
+    if matches!(effect, ActKind::OpenSum) && !is_quorum {
+        return Err(usage_error!(
+            "cli.sum_signers",
+            "a quorum of organisations must sign the order for a further sum: add more signers with --by"
+        ));
+    }
+    if !is_commission && !is_quorum {
         return Err(usage_error!(
             "cli.act_signers",
             "an act must be signed by the commission alone or by a quorum of organisations: add more signers with --by"

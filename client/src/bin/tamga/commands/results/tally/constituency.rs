@@ -212,7 +212,13 @@ fn format_seat_holders(
         join_list(positions.iter().map(|position| definition.ballot_number(row.constituency, *position)))
     };
     if let Some(declared) = &row.standing.declared {
-        let fits = if declared.as_computed { language.say("as computed") } else { language.say("NOT as computed") };
+        let fits = if declared.as_computed {
+            language.say("as computed")
+        } else if !certain.advisory && certain.is_consistent_with(definition, &declared.positions) {
+            language.say("consistent with the ledger")
+        } else {
+            language.say("NOT as computed")
+        };
         let what = language.say("declared elected by the act in entry");
         let _ = writeln!(text, "  {what} {}: {} ({fits})", declared.leaf, numbers(&declared.positions));
     }

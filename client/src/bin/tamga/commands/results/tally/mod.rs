@@ -29,7 +29,7 @@ use tamga_labels::places::{unit_code, unit_codes};
 use tamga_labels::{ballot, counting, publication};
 use tamga_ledger::definition::{Definition, StationLabel};
 use tamga_ledger::record::UnitId;
-use tamga_ledger::tally::{Coverage, Shares};
+use tamga_ledger::tally::{CertainResult, Coverage, Reason, Shares};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
@@ -251,7 +251,7 @@ fn format_results(
         format_coverage(tally.hand_protocols),
         format_missing_units(definition, &results.without_hand_protocol, "\n  ", language),
     );
-    text += &format_legal(results, surviving_copies, definition, language);
+    text += &format_legal(results, &certain.constituencies, surviving_copies, definition, language);
     for (row, view) in tally.constituencies.iter().zip(&results.constituencies) {
         let number = row.constituency;
         if let Some((known, certain)) = definition.constituency(number).zip(certain.constituency(number)) {
@@ -308,6 +308,7 @@ fn format_turnout(results: &ResultsView, language: Language) -> String {
 /// Formats the legal acts, and anything pending that could still change the results.
 fn format_legal(
     results: &ResultsView,
+    certain: &[CertainResult],
     survivors: &[SurvivingCopy],
     definition: &Definition,
     language: Language,
@@ -333,7 +334,11 @@ fn format_legal(
         let _ = writeln!(text, "{}", describe_surviving_copy(survivor, language));
     }
     if !tally.annulled.is_empty() {
-        let what = language.say("Annulled units, excluded from all totals");
+        let mut causes = certain.iter().flat_map(|result| &result.bound.causes);
+        let what = match causes.any(|cause| cause.reason == Reason::AnnulledInTotal) {
+            true => language.say("Annulled units, some of whose hidden ballots are still in the opened totals"),
+            false => language.say("Annulled units, excluded from all totals"),
+        };
         let _ = writeln!(text, "{what}: {}", unit_codes(definition, &tally.annulled).join(", "));
     }
     if !tally.awaiting_recount.is_empty() {
