@@ -1,4 +1,4 @@
-//! Three cores in one process: what they promise, and that it holds across restarts and lost quorums.
+//! Cores and whole nodes in one process: what they promise, and that it holds across restarts and lost quorums.
 
 // The futures of whole nodes are nested deeply.
 #![recursion_limit = "256"]
@@ -18,6 +18,8 @@ mod device;
 mod disk_space;
 mod health;
 mod malicious;
+#[path = "../node.rs"]
+mod node;
 mod patience;
 mod pipelining;
 mod restart;

@@ -4,9 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "a test")]
 #![allow(deprecated, reason = "older programs still read tables with `Table::records`")]
 
-#[path = "read/formats.rs"]
 mod formats;
-#[path = "read/import.rs"]
 mod import;
 
 use proptest::prelude::*;
