@@ -7,6 +7,7 @@ use tamga_author::author::AuthorError;
 use tamga_device::DeviceError;
 use tamga_message::{Message, ToMessage};
 use tamga_tables::read::TableError;
+use tamga_verify::stored::StoredError;
 use tamga_verify::verify::VerifyError;
 
 /// The reason a step stopped. Where the user has to decide something, the message names the option.
@@ -113,4 +114,4 @@ macro_rules! convert_from {
     )*};
 }
 
-convert_from!(AuthorError, DeviceError, TableError, VerifyError);
+convert_from!(AuthorError, DeviceError, StoredError, TableError, VerifyError);

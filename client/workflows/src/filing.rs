@@ -14,7 +14,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_author::author::{Draft, DraftSet, RecordBuilder, SET_BYTES_MAX, SignedSet};
+use tamga_author::author::{Draft, DraftSet, RecordBuilder, SignedSet};
 use tamga_author::drafting::{PreviewRequest, preview_draft};
 use tamga_device::{DeviceClient, DeviceError, SubmitOutcome};
 use tamga_ledger::ids::{PublicKey, RecordId};
@@ -29,6 +29,7 @@ use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::Entropy;
 use tamga_verify::source::Source;
+use tamga_verify::stored::{StoredError, StoredFile};
 use tamga_verify::verify::{AuditCache, VerifiedSource, audit_with_cache};
 use tamga_words::Language;
 use tokio::runtime::Handle;
@@ -128,15 +129,9 @@ impl<'a> FilingSession<'a> {
     pub fn open(access: LedgerAccess<'a>, folder: &Path, progress: Progress<'_>) -> Result<Self, WorkflowError> {
         let lock = lock_folder(&*access.disk, folder)?;
         let mut session = Self { access, folder: folder.to_owned(), state: State::empty(), last: None, _lock: lock };
-        let path = folder.join(JOURNAL_FILE);
-        match session.access.disk.read(&path, SET_BYTES_MAX as u64) {
-            Ok(bytes) => {
-                let round = SignedSet::from_bytes(&bytes).and_then(Result::ok);
-                // A rejected row is drafted again from the table, and reported then.
-                session.send(&round.ok_or(WorkflowError::DamagedJournal { path })?)?;
-            }
-            Err(error) if error.kind() == ErrorKind::NotFound => {}
-            Err(error) => return Err(WorkflowError::from_file(&path, error)),
+        if let Some(round) = session.read_journal()? {
+            // A rejected row is drafted again from the table, and reported then.
+            session.send(&round)?;
         }
         session.catch_up(progress)?;
         Ok(session)
@@ -153,12 +148,21 @@ impl<'a> FilingSession<'a> {
 
     /// Keeps a mapping for the next import.
     pub fn save_mapping(&self, mapping: &Mapping) -> Result<(), WorkflowError> {
-        self.save(MAPPING_FILE, mapping.to_toml().as_bytes())
+        mapping.save(&*self.access.disk, &self.folder.join(MAPPING_FILE))?;
+        Ok(())
     }
 
-    pub(crate) fn save(&self, name: &str, bytes: &[u8]) -> Result<(), WorkflowError> {
-        let path = self.folder.join(name);
-        self.access.disk.replace(&path, bytes).map_err(|error| WorkflowError::from_file(&path, error))
+    fn journal(&self) -> StoredFile<'_> {
+        StoredFile::new(&*self.access.disk, self.folder.join(JOURNAL_FILE))
+    }
+
+    /// Returns the round that an interrupted session was sending. Without the checksum, a flipped bit would pass for a
+    /// record that the nodes reject.
+    fn read_journal(&self) -> Result<Option<SignedSet>, WorkflowError> {
+        self.journal().read_checksummed(|bytes| SignedSet::from_bytes(bytes)?.ok()).map_err(|error| match error {
+            StoredError::Damaged { path } => WorkflowError::DamagedJournal { path },
+            other => other.into(),
+        })
     }
 
     /// Numbers, signs and submits drafts that do not depend on each other, and audits the checkpoint that covers them.
@@ -193,7 +197,7 @@ impl<'a> FilingSession<'a> {
             let set = DraftSet::new(numbered.collect::<Result<_, _>>()?)?;
             let shares = set.sign_with(signer)?;
             let signed = set.merge(&[shares])?;
-            self.save(JOURNAL_FILE, &signed.to_bytes())?;
+            self.journal().write_checksummed(signed.to_bytes())?;
             outcomes.extend(self.send(&signed)?);
             progress(outcomes.len() as u64, drafts.len() as u64);
         }
@@ -251,8 +255,10 @@ impl<'a> FilingSession<'a> {
         self.state = audited.state;
         self.last = None;
         let path = self.folder.join(JOURNAL_FILE);
-        let has_journal = disk.list(&self.folder).is_ok_and(|names| names.iter().any(|name| name == JOURNAL_FILE));
-        if has_journal { disk.remove(&path).map_err(|error| WorkflowError::from_file(&path, error)) } else { Ok(()) }
+        match disk.remove(&path) {
+            Err(error) if error.kind() != ErrorKind::NotFound => Err(WorkflowError::from_file(&path, error)),
+            _ => Ok(()),
+        }
     }
 
     fn wait_for_publication(&self) -> Result<VerifiedSource<'a>, WorkflowError> {

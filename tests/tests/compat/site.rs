@@ -23,10 +23,16 @@ pub(super) struct Site {
     folder: TempDir,
     pub(super) facts: Value,
     host: &'static str,
-    _ports_lock: TcpListener,
+    _ports_lock: Option<TcpListener>,
 }
 
 impl Site {
+    /// Creates an empty folder, for programs that choose their own ports.
+    pub(super) fn new() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        Self { programs: Vec::new(), folder, facts: Value::Null, host: "127.0.0.1", _ports_lock: None }
+    }
+
     /// Unpacks the folder `name`. Its files name the loopback address `host`, which no other test may use.
     pub(super) async fn unpack(name: &str, host: &'static str) -> Self {
         // The stored addresses are fixed, so any other test of this folder must finish first.
@@ -41,7 +47,7 @@ impl Site {
         let folder = tempfile::tempdir().unwrap();
         unpack(&folders().join(name), folder.path());
         let facts = serde_json::from_slice(&fs::read(folders().join(name).join("facts.json")).unwrap()).unwrap();
-        Self { programs: Vec::new(), folder, facts, host, _ports_lock: ports_lock }
+        Self { programs: Vec::new(), folder, facts, host, _ports_lock: Some(ports_lock) }
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {

@@ -5,6 +5,7 @@
 //!
 //! JSON often still parses after a bit has flipped, so a JSON file holds its checksum in its last line. That line
 //! consists of spaces and tabs, which earlier versions and other JSON readers ignore. A file without it is accepted.
+//! Any other format whose readers ignore trailing bytes can end with the same checksum.
 
 mod synced_length;
 
@@ -106,7 +107,12 @@ impl<'a> StoredFile<'a> {
     }
 
     pub fn read_json<T: DeserializeOwned>(&self) -> Result<Option<T>, StoredError> {
-        self.read_with(|bytes| serde_json::from_slice(strip_checksum(&bytes)?).ok())
+        self.read_checksummed(|json| serde_json::from_slice(json).ok())
+    }
+
+    /// Like [`read_with`](Self::read_with), for a file that may end with a checksum.
+    pub fn read_checksummed<T>(&self, decode: impl FnOnce(&[u8]) -> Option<T>) -> Result<Option<T>, StoredError> {
+        self.read_with(|bytes| decode(strip_checksum(&bytes)?))
     }
 
     /// Replaces the file atomically and durably, and creates its folder if that is missing.
@@ -123,6 +129,11 @@ impl<'a> StoredFile<'a> {
     pub fn write_json(&self, value: &impl Serialize) -> Result<(), StoredError> {
         let mut bytes = serde_json::to_vec(value).map_err(|error| self.write_failure(error.into()))?;
         bytes.push(b'\n');
+        self.write_checksummed(bytes)
+    }
+
+    /// Like [`write`](Self::write), but appends a checksum.
+    pub fn write_checksummed(&self, mut bytes: Vec<u8>) -> Result<(), StoredError> {
         bytes.extend(compute_checksum(&bytes));
         self.write(&bytes)
     }
@@ -131,9 +142,7 @@ impl<'a> StoredFile<'a> {
     /// copy's path, after which the file may be replaced, or `None` if there is no file.
     pub fn keep_damaged(&self) -> Result<Option<PathBuf>, StoredError> {
         let Some(bytes) = Self::new(self.disk, &self.path).read()? else { return Ok(None) };
-        for number in 1..=COPIES_MAX {
-            let suffix = if number == 1 { ".damaged".to_owned() } else { format!(".{number}.damaged") };
-            let copy = self.companion(&suffix);
+        for copy in self.damaged_copies() {
             match copy.read()? {
                 Some(earlier) if earlier != bytes => continue,
                 Some(_) => {}
@@ -142,6 +151,25 @@ impl<'a> StoredFile<'a> {
             return Ok(Some(copy.path));
         }
         Err(self.damage())
+    }
+
+    /// Like [`keep_damaged`](Self::keep_damaged), but renames the file, which may therefore be large or unreadable.
+    /// The caller syncs the folder.
+    pub(crate) fn set_aside(&self) -> Result<(), StoredError> {
+        let folder = self.path.parent().unwrap_or_else(|| Path::new("."));
+        let names = list_folder(self.disk, folder)?;
+        let exists = |file: &Self| names.iter().any(|name| file.path.ends_with(name));
+        if !exists(self) {
+            return Ok(());
+        }
+        let free = self.damaged_copies().find(|copy| !exists(copy)).ok_or_else(|| self.damage())?;
+        self.disk.rename(&self.path, &free.path).map_err(|error| free.write_failure(error))
+    }
+
+    /// Iterates over the files that may hold this file's damaged versions.
+    fn damaged_copies(&self) -> impl Iterator<Item = Self> {
+        let numbered = (2..=COPIES_MAX).map(move |number| self.companion(&format!(".{number}.damaged")));
+        std::iter::once(self.companion(".damaged")).chain(numbered)
     }
 
     /// Returns the error for contents that fail the caller's own checks.
@@ -173,16 +201,16 @@ fn is_absence(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
 }
 
-fn compute_checksum(json: &[u8]) -> [u8; CHECKSUM_BITS] {
-    let digest = blake3::hash(json);
+fn compute_checksum(content: &[u8]) -> [u8; CHECKSUM_BITS] {
+    let digest = blake3::hash(content);
     std::array::from_fn(|bit| if (digest.as_bytes()[bit / 8] >> (bit % 8)) & 1 == 1 { b'\t' } else { b' ' })
 }
 
-/// Returns the JSON before the checksum, or `None` if the two do not match.
+/// Returns the content before the checksum, or `None` if the two do not match.
 fn strip_checksum(bytes: &[u8]) -> Option<&[u8]> {
     match bytes.split_last_chunk::<CHECKSUM_BITS>() {
-        Some((json, stated)) if stated.iter().all(|byte| matches!(byte, b' ' | b'\t')) => {
-            (*stated == compute_checksum(json)).then_some(json)
+        Some((content, stated)) if stated.iter().all(|byte| matches!(byte, b' ' | b'\t')) => {
+            (*stated == compute_checksum(content)).then_some(content)
         }
         _ => Some(bytes),
     }

@@ -59,9 +59,11 @@ pub(super) struct DamagedFile {
 impl DamagedFile {
     /// Returns whether the file is still as it was damaged, or has been set aside.
     pub(super) fn is_kept(&self) -> bool {
-        let Some(bytes) = &self.bytes else { return self.path.is_symlink() };
-        let holds_them = |suffix| fs::read(format!("{}{suffix}", self.path.display())).is_ok_and(|now| now == *bytes);
-        holds_them("") || holds_them(".damaged")
+        let holds_damage = |path: &Path| match &self.bytes {
+            Some(bytes) => fs::read(path).is_ok_and(|now| now == *bytes),
+            None => path.is_symlink(),
+        };
+        holds_damage(&self.path) || holds_damage(Path::new(&format!("{}.damaged", self.path.display())))
     }
 }
 

@@ -5,6 +5,7 @@
 //! files and positions.
 
 mod files;
+mod importer;
 mod roles;
 mod run;
 
@@ -56,11 +57,19 @@ struct Campaign {
 }
 
 impl Campaign {
-    async fn run(cases_per_role: usize) {
+    fn new(cases_per_role: usize) -> Self {
         let seed = std::env::var("TAMGA_DAMAGE_SEED").map_or(1, |seed| seed.parse().unwrap());
-        let mut campaign = Self { seed, cases_per_role, failures: Vec::new() };
+        Self { seed, cases_per_role, failures: Vec::new() }
+    }
+
+    async fn run(cases_per_role: usize) {
+        let mut campaign = Self::new(cases_per_role);
         roles::check_all(&mut campaign).await;
-        assert!(campaign.failures.is_empty(), "seed {seed}:\n{}", campaign.failures.join("\n"));
+        campaign.assert_passed();
+    }
+
+    fn assert_passed(&self) {
+        assert!(self.failures.is_empty(), "seed {}:\n{}", self.seed, self.failures.join("\n"));
     }
 
     async fn check(&mut self, site: &Site, role: &Role<'_>) {

@@ -10,7 +10,8 @@
 //!       after a crash before that, the old `audit` names the other head, whose prefix of the journal is intact
 //! ```
 //!
-//! Any mismatch (checksum, version or election) is reported and causes a full audit.
+//! Any mismatch (checksum, version or election) is reported and causes a full audit. If the files may be damaged, they
+//! are first renamed to `NAME.damaged`, because they show which entries an earlier run read.
 //!
 //! A checksum detects damage, and an *authenticated* cache ([`AuditCache::sealed`]) also detects tampering. The first
 //! line of `audit` is then a keyed digest of its content. That content includes the head's digest, and the head
@@ -18,6 +19,7 @@
 
 use super::cache_error::CacheError;
 use super::{ReadPosition, Scratch};
+use crate::stored::StoredFile;
 use crate::verify::error::VerifyError;
 use crate::verify::open::VerifiedSource;
 use serde::{Deserialize, Serialize};
@@ -228,6 +230,15 @@ impl AuditCache {
     pub(super) fn scratch(&self) -> io::Result<Scratch> {
         self.disk.create_dir_all(&self.folder)?;
         Ok(Scratch::new(Arc::clone(&self.disk), &self.folder))
+    }
+
+    /// Renames the saved state's files, so that the next save does not overwrite them. `audit` goes last: after a
+    /// crash, the next run finds the cache damaged again and renames the rest.
+    pub(super) fn set_aside(&self) -> io::Result<()> {
+        for name in ["journal", HeadSlot::A.name(), HeadSlot::B.name(), "audit"] {
+            StoredFile::new(&*self.disk, self.folder.join(name)).set_aside()?;
+        }
+        self.disk.sync_dir(&self.folder)
     }
 
     /// Makes the next save rewrite the cache's `journal` file from the start.

@@ -34,6 +34,11 @@ impl CacheError {
         Self::Damaged(error.to_string())
     }
 
+    /// Returns whether the cache's files may have been damaged or altered, as opposed to being out of date.
+    pub(super) const fn is_damage(&self) -> bool {
+        matches!(self, Self::Changed | Self::Contradictory | Self::Damaged(_))
+    }
+
     pub(super) fn write_failed(error: impl Display) -> Self {
         Self::Unwritten(error.to_string())
     }

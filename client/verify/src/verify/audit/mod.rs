@@ -140,8 +140,15 @@ fn resume(
     progress: &mut (impl FnMut(u64, u64) + Send),
 ) -> Result<AuditOutcome, VerifyError> {
     let mut unused = None;
+    let mut may_save = true;
     let start = match cache.load(ledger) {
         Ok(start) => start,
+        Err(why) if why.is_damage() => {
+            let renamed = cache.set_aside();
+            may_save = renamed.is_ok();
+            unused = Some(renamed.map_or_else(CacheError::write_failed, |()| why));
+            None
+        }
         Err(why) => {
             unused = Some(why);
             None
@@ -173,7 +180,8 @@ fn resume(
     if let Err(error) = cache.remember(ledger) {
         unused = Some(CacheError::write_failed(error));
     }
-    let mut audited = walk(ledger, auditor, position, CacheUse { cache: Some(cache), known: None }, progress)?;
+    let cache_use = CacheUse { cache: may_save.then_some(cache), known: None };
+    let mut audited = walk(ledger, auditor, position, cache_use, progress)?;
     audited.memory_unused = audited.memory_unused.or(unused.map(|why| why.to_string()));
     Ok(audited)
 }
