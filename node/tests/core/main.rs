@@ -16,6 +16,7 @@ mod crash_points;
 mod crash_saved;
 mod device;
 mod disk_space;
+mod erase;
 mod health;
 mod malicious;
 #[path = "../node.rs"]
