@@ -2,7 +2,7 @@
 
 use crate::rehearsal::Rehearsal;
 use crate::station::{ClosingRecords, Sums};
-use crate::world::{STATIONS, Voter, unit};
+use crate::world::{CONSTITUENCIES, STATIONS, Voter, unit};
 use std::sync::Arc;
 use tamga_client::author::{admitted_root, voting_seal};
 use tamga_ledger::ids::{Digest, Maybe};
@@ -79,8 +79,8 @@ pub async fn vote(rehearsal: &Rehearsal) -> AfterVoting {
 pub async fn count(rehearsal: &Rehearsal, voted: AfterVoting, one_missing: bool) -> Day {
     let AfterVoting { identifications, voters, second_attempt } = voted;
     let world = Arc::clone(&rehearsal.world);
-    let mut sums = Sums::default();
-    let closings: Vec<ClosingRecords> = STATIONS.iter().map(|(station, _)| world.close(*station, &mut sums)).collect();
+    let sums = Sums::new(CONSTITUENCIES);
+    let closings: Vec<ClosingRecords> = STATIONS.iter().map(|(station, _)| world.close(*station, &sums)).collect();
     for closing in &closings {
         rehearsal.accepted(&closing.batch).await;
         rehearsal.accepted(&closing.report).await;

@@ -1,12 +1,12 @@
 //! One station: the voters it admitted, the ballots in its boxes, and the records that its scanner and members sign
 //! when it closes.
 
-use crate::world::{CELL_PAPERS_MIN, POSITIONS, Voter, World, constituency_of, unit};
+use crate::world::{CELL_PAPERS_MIN, CONSTITUENCIES, POSITIONS, Voter, World, constituency_of, unit};
 use ed25519_dalek::SigningKey;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use tamga_client::author::{close_phase, lines_of};
-use tamga_client::counting::{Aggregator, BatchBuilder, CountsByConstituency, commit_cells};
+use tamga_client::counting::{BatchBuilder, CountsByConstituency, commit_cells};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::{Maybe, Nonce};
@@ -15,6 +15,7 @@ use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_simulations::definition::{FORM, FORM_VERSION, form};
 use tamga_simulations::keys::AuthorKeys;
+pub use tamga_simulations::world::Sums;
 
 /// A simulated station: its identification device, ballot boxes and vote counts.
 #[derive(Debug)]
@@ -31,16 +32,6 @@ struct Boxes {
     pending: CountsByConstituency,
     counted: CountsByConstituency,
     counters: Counters,
-}
-
-/// The commission's nationwide sums of the machine and hand counts, by constituency.
-#[derive(Debug)]
-pub struct Sums([Vec<Aggregator>; 2]);
-
-impl Default for Sums {
-    fn default() -> Self {
-        Self(Basis::ALL.map(|basis| (1..=2).map(|number| Aggregator::new(basis, number)).collect()))
-    }
 }
 
 impl Desk {
@@ -101,7 +92,7 @@ impl World {
     /// # Panics
     /// If it is closed twice.
     #[must_use]
-    pub fn close(&self, station: u32, sums: &mut Sums) -> ClosingRecords {
+    pub fn close(&self, station: u32, sums: &Sums) -> ClosingRecords {
         let desk = self.desk(station);
         let mut boxes = desk.boxes.lock().unwrap_or_else(PoisonError::into_inner);
         let counted = std::mem::take(&mut boxes.pending);
@@ -147,7 +138,7 @@ impl World {
         self.record_builder.protocol(&members, unit(station), &form(), &protocol, Some(entry.record_id())).unwrap()
     }
 
-    fn hand_cells(&self, desk: &Desk, boxes: &Boxes, own_shown: bool, sums: &mut Sums) -> Vec<Cell> {
+    fn hand_cells(&self, desk: &Desk, boxes: &Boxes, own_shown: bool, sums: &Sums) -> Vec<Cell> {
         let shown = desk.home.filter(|_| own_shown);
         let mut counts = boxes.counted.clone();
         if let Some(home) = shown {
@@ -156,10 +147,8 @@ impl World {
         let seed = self.keys.unit_seed(desk.station);
         let (cells, openings) = commit_cells(&seed, 1, &self.definition, &counts, shown).unwrap();
         for opening in &openings {
-            let place = opening.constituency as usize - 1;
-            sums.0[Basis::Hand as usize][place].add(opening).unwrap();
-            let machine = boxes.builder.opening(opening.constituency).unwrap();
-            sums.0[Basis::Machine as usize][place].add(&machine).unwrap();
+            sums.add(opening).unwrap();
+            sums.add(&boxes.builder.opening(opening.constituency).unwrap()).unwrap();
         }
         cells
     }
@@ -171,7 +160,8 @@ impl World {
     /// If no station was closed.
     #[must_use]
     pub fn remote_openings(&self, sums: &Sums) -> Vec<Submission> {
-        let openings = sums.0.iter().flatten().map(|sum| sum.opening().unwrap());
+        let open = |basis| (1..=CONSTITUENCIES).map(move |number| sums.opening(basis, number).unwrap());
+        let openings = Basis::ALL.into_iter().flat_map(open);
         let shown = openings.filter(|opening| !(1..u64::from(CELL_PAPERS_MIN)).contains(&opening.papers()));
         shown.map(|opening| self.record_builder.remote_opening(&self.commission, &opening).unwrap()).collect()
     }

@@ -1,7 +1,8 @@
 //! A small rehearsal election and all parties outside its cluster: organisations, registry, stations and voters.
 //!
 //! Unlike in `tests/election`, the keys are stored in files and the polling hours are today's, because real programs
-//! read them. The keys, the cluster and the protocol form come from the simulated election day (`tamga-simulations`).
+//! read them. The founding, the keys, the cluster, the protocol form and the commission's sums are the demo's
+//! (`simulations/day`). This module only adds voters whom a test names one by one, where the demo draws a population.
 //!
 //! There are two constituencies, each with three candidates for two seats. Stations 1 and 2 belong to the first, and 3
 //! and 4 to the second. Station 5 has no constituency and serves only remote voters.
@@ -11,7 +12,7 @@ use ed25519_dalek::SigningKey;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{
-    DefinitionPlan, GenesisDraft, GenesisPlan, IdentificationFacts, Mode, RecordBuilder, open_phase, roll_seal,
+    DefinitionPlan, GenesisPlan, IdentificationFacts, Mode, RecordBuilder, open_phase, roll_seal,
 };
 use tamga_client::registry::{PersonalNumber, Registry, TagKeys};
 use tamga_ledger::definition::Definition;
@@ -25,16 +26,17 @@ use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::TreeHead;
 use tamga_ledger::trust::Trust;
-use tamga_node::provision;
 use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::{Entropy, OsEntropy};
-use tamga_simulations::cluster::FoundedElection;
+use tamga_simulations::blueprint::Blueprint;
+use tamga_simulations::cluster::{FoundedElection, found_with_organisations};
 use tamga_simulations::definition::form;
 use tamga_simulations::keys::{AuthorKeys, MEMBER_QUORUM};
 
 /// The test stations, as (station number, constituency number). The constituency is 0 if the station has none.
 pub const STATIONS: [(u32, u32); 5] = [(1, 1), (2, 1), (3, 2), (4, 2), (5, 0)];
+/// The number of constituencies.
+pub const CONSTITUENCIES: u32 = 2;
 /// The number of ballot positions: the candidates, "against all" and invalid.
 pub const POSITIONS: usize = 5;
 /// The secrecy threshold: counts may be published only for groups of at least this many ballots.
@@ -125,24 +127,9 @@ impl World {
     pub fn found(plan: Plan, folder: &Path) -> (Self, FoundedElection) {
         let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
         let now_ms = SystemClock.now_ms();
-        let (parts, definition) = definition_plan(now_ms).into_parts().unwrap();
-        let mut nodes = Vec::new();
-        let mut organisations = Vec::new();
-        let mut listed = Vec::new();
-        for id in 1..=plan.nodes {
-            let name = format!("org-{id}");
-            let organisation = provision::generate_organisation(&*entropy, &name, title(&name));
-            organisation.write(&OsDisk, &folder.join("organisations").join(&name)).unwrap();
-            let node = provision::generate_node(&*entropy, id, &format!("{name}/node-{id}")).unwrap();
-            listed.push(organisation.organisation(vec![node.public.clone()]));
-            organisations.push(organisation);
-            nodes.push(node);
-        }
-        let draft = GenesisDraft::under(plan.rules, genesis_plan(&plan, now_ms, listed), &parts, &*entropy).unwrap();
-        let shares: Vec<_> = organisations.iter().map(|one| draft.share(&one.record).unwrap()).collect();
-        let genesis = draft.merge(&shares).unwrap();
-        let trust = Trust::from_submission(genesis.clone(), None).unwrap();
-        let founded = FoundedElection { trust, genesis, parts, definition, nodes, organisations };
+        let blueprint = Blueprint::new(plan.rules, definition_plan(now_ms), genesis_plan(&plan, now_ms)).unwrap();
+        let names = (1..=plan.nodes).map(|id| format!("org-{id}")).map(|name| (name.clone(), title(&name)));
+        let founded = found_with_organisations(blueprint, names, folder, &entropy).unwrap();
         (Self::new(plan, &founded, &entropy), founded)
     }
 
@@ -323,14 +310,14 @@ fn definition_plan(now_ms: u64) -> DefinitionPlan {
         units: vec![1],
     };
     DefinitionPlan {
-        constituencies: (1..=2).map(constituency).collect(),
+        constituencies: (1..=CONSTITUENCIES).map(constituency).collect(),
         stations: STATIONS.map(station).into(),
         forms: vec![form()],
         seat_rule: SeatRule { same_sex_max: 1, ballot_design: Digest([1; 32]) },
     }
 }
 
-fn genesis_plan(plan: &Plan, now_ms: u64, organisations: Vec<tamga_ledger::kinds::Organisation>) -> GenesisPlan {
+fn genesis_plan(plan: &Plan, now_ms: u64) -> GenesisPlan {
     let hour = |(label, at_ms): (&str, u64)| OfficialHour { label: label.to_owned(), at_ms };
     let decree = b"a decree for tests";
     GenesisPlan {
@@ -343,7 +330,7 @@ fn genesis_plan(plan: &Plan, now_ms: u64, organisations: Vec<tamga_ledger::kinds
             blake3: Digest(*blake3::hash(decree).as_bytes()),
             sha256: Digest(<sha2::Sha256 as sha2::Digest>::digest(decree).into()),
         },
-        organisations,
+        organisations: Vec::new(),
         quorum: None,
         cluster_epoch: 1,
         embargo_ms: if plan.embargoed { now_ms + HOUR_MS } else { now_ms - HOUR_MS },

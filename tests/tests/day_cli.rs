@@ -18,7 +18,7 @@ use tamga_tests::page::Reader;
 use tamga_tests::program::{ProgramOutput, run, tamga};
 use tamga_tests::station::Sums;
 use tamga_tests::wait::until;
-use tamga_tests::world::Voter;
+use tamga_tests::world::{CONSTITUENCIES, Voter};
 use tamga_tests::{Plan, Rehearsal, http};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -346,12 +346,12 @@ async fn stages_sealed(desk: &Desk<'_>) {
     let world = &desk.rehearsal.world;
     let early = seal(desk, "results", &[]).await.ended_with(2).json();
     assert!(early["error"].as_str().unwrap().contains("the seal of the voting comes first"), "{early:#}");
-    let mut sums = Sums::default();
+    let sums = Sums::new(CONSTITUENCIES);
     for station in 1..=5 {
         let open = seal(desk, "voting", &[]).await.ended_with(2).json();
         let units = (station..=5).map(|station| format!("{station}/1")).collect::<Vec<_>>().join(", ");
         assert!(open["error"].as_str().unwrap().contains(&format!("not closed: {units}")), "{open:#}");
-        let judged = desk.rehearsal.accepted(&world.close(station, &mut sums).report).await;
+        let judged = desk.rehearsal.accepted(&world.close(station, &sums).report).await;
         desk.rehearsal.published(1, judged.leaf.get() + 1).await;
     }
     let drafted = seal(desk, "voting", &[]).await.ended_with(0).json();
@@ -647,9 +647,9 @@ async fn commission_runs_election_day_with_the_commands_in_the_manual() {
     reader.follow(PAGE, "The count").await;
     let closed = reader.follow(PAGE, "Close the polls").await;
     assert!(closed.iter().all(|ran| !ran.out.contains("flag") && !ran.err.contains("flag")), "{closed:#?}");
-    let mut sums = Sums::default();
+    let sums = Sums::new(CONSTITUENCIES);
     for station in 2..=5 {
-        let closing = world.close(station, &mut sums);
+        let closing = world.close(station, &sums);
         rehearsal.accepted(&closing.batch).await;
         rehearsal.accepted(&closing.report).await;
     }

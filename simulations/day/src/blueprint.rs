@@ -48,6 +48,16 @@ pub struct Blueprint {
 }
 
 impl Blueprint {
+    /// Returns the blueprint of an election that is not shipped.
+    ///
+    /// # Errors
+    /// [`AuthorError`] if the ledger would reject the definition.
+    #[doc(hidden)]
+    pub fn new(rules: u32, plan: DefinitionPlan, genesis: GenesisPlan) -> Result<Self, AuthorError> {
+        let (parts, definition) = plan.into_parts()?;
+        Ok(Self { rules, parts, definition, genesis })
+    }
+
     /// Returns the parliamentary election of 2025 under rules version 3, 4 or 5.
     ///
     /// # Errors

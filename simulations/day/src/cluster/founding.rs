@@ -96,14 +96,31 @@ pub fn found_election(
     folder: &Path,
     entropy: &Arc<dyn Entropy>,
 ) -> Result<FoundedElection, FoundingError> {
+    let organisations = ORGANISATIONS
+        .into_iter()
+        .take(nodes as usize)
+        .map(|(name, ky, ru, en)| (name.to_owned(), Title { ky: ky.to_owned(), ru: ru.to_owned(), en: en.to_owned() }));
+    found_with_organisations(blueprint, organisations, folder, entropy)
+}
+
+/// Like [`found_election`], for the organisations with these names and titles. The first is the commission.
+///
+/// # Errors
+/// Same as [`found_election`].
+#[doc(hidden)]
+pub fn found_with_organisations(
+    blueprint: Blueprint,
+    names: impl IntoIterator<Item = (String, Title)>,
+    folder: &Path,
+    entropy: &Arc<dyn Entropy>,
+) -> Result<FoundedElection, FoundingError> {
     let Blueprint { rules, parts, definition, genesis } = blueprint;
     let mut generated = Vec::new();
     let mut organisations = Vec::new();
     let mut listed = Vec::new();
-    for (id, (name, ky, ru, en)) in (1..=nodes).zip(ORGANISATIONS) {
-        let title = Title { ky: ky.to_owned(), ru: ru.to_owned(), en: en.to_owned() };
-        let organisation = provision::generate_organisation(&**entropy, name, title);
-        organisation.write(&OsDisk, &folder.join("organisations").join(name))?;
+    for (id, (name, title)) in (1..).zip(names) {
+        let organisation = provision::generate_organisation(&**entropy, &name, title);
+        organisation.write(&OsDisk, &folder.join("organisations").join(&name))?;
         let node = provision::generate_node(&**entropy, id, &format!("{name}/node-{id}"))?;
         listed.push(organisation.organisation(vec![node.public.clone()]));
         organisations.push(organisation);

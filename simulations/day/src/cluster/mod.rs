@@ -17,7 +17,7 @@ pub mod probe;
 mod process;
 
 pub use binary::{BinaryError, node_binary, program};
-pub use founding::{FoundedElection, FoundingError, found, found_election};
+pub use founding::{FoundedElection, FoundingError, found, found_election, found_with_organisations};
 pub use ground::{Ground, Loopback};
 pub use process::NodeProcess;
 #[doc(hidden)]
