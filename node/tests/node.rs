@@ -170,7 +170,8 @@ async fn request(address: SocketAddr, builder: http::request::Builder) -> Answer
 
 #[tokio::test(flavor = "multi_thread")]
 async fn one_node_publishes_and_answers_every_route() {
-    let cluster = Cluster::new(1);
+    // Under rules version 1, the ledger holds only its genesis record.
+    let cluster = Cluster::under_rules(1, 1);
     let node = start(&cluster, 1).await;
     let checkpoint = node.published(1).await;
     let size = checkpoint["size"].as_u64().unwrap();
@@ -402,10 +403,12 @@ async fn grpc_health_of_a_node_without_a_quorum_offers_reading_only() {
 #[tokio::test(flavor = "multi_thread")]
 async fn three_nodes_cosign_stop_and_come_back() {
     let cluster = Cluster::new(3);
+    // The genesis record, and each node's statement of its program.
+    let size = 4;
     let nodes = start_all(&cluster).await;
     let mut roots = Vec::new();
     for node in &nodes {
-        let checkpoint = node.published(1).await;
+        let checkpoint = node.published(size).await;
         assert_eq!(checkpoint["organisations"].as_array().unwrap().len(), 3);
         roots.push((checkpoint["sha256"].clone(), checkpoint["blake3"].clone()));
     }
@@ -415,7 +418,7 @@ async fn three_nodes_cosign_stop_and_come_back() {
     }
     let nodes = start_all(&cluster).await;
     for node in &nodes {
-        assert_eq!(node.published(1).await["sha256"], roots[0].0);
+        assert_eq!(node.published(size).await["sha256"], roots[0].0);
     }
     for node in nodes {
         node.stop().await;
@@ -509,7 +512,8 @@ impl BlockingExecutor for PausablePool {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_that_resets_its_request_leaves_no_waiter_behind() {
-    let cluster = Cluster::new(1);
+    // Under rules version 1, the node waits for no record of its own.
+    let cluster = Cluster::under_rules(1, 1);
     let held = Arc::new(PausablePool::default());
     let node =
         RunningNode::start_with(cluster.config(1), NodeDeps { blocking: Arc::clone(&held) as _, ..deps() }).await;

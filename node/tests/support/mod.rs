@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Decree, Election, Organisation, Title};
+use tamga_ledger::judge::RULES_VERSION;
+use tamga_ledger::kinds::{Election, Organisation};
 use tamga_ledger::trust::Trust;
 use tamga_node::config::{Config, CoreTuning, Peer};
 use tamga_node::provision::{
@@ -13,6 +13,7 @@ use tamga_node::provision::{
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_platform::port::ReservedPort;
+use tamga_test_election::{ElectionSettings, founding, title};
 
 /// An election of `n` organisations with one node each, on disk.
 pub(crate) struct Cluster {
@@ -22,13 +23,10 @@ pub(crate) struct Cluster {
     peer_ports: Vec<ReservedPort>,
 }
 
-fn title(en: &str) -> Title {
-    Title { ky: en.to_owned(), ru: en.to_owned(), en: en.to_owned() }
-}
-
 impl Cluster {
+    /// Creates an election under the newest rules, under which each node records its program after the genesis record.
     pub(crate) fn new(n: u32) -> Self {
-        Self::under_rules(1, n)
+        Self::under_rules(RULES_VERSION, n)
     }
 
     /// Creates an election under the given rules version.
@@ -45,7 +43,7 @@ impl Cluster {
             registered.push(organisation.organisation(vec![node.public]));
             organisations.push(organisation);
         }
-        let election = Election { rules_version: version, ..election(registered) };
+        let election = election(version, registered);
         let (genesis, _) = sign_genesis(&entropy, &election, &organisations).unwrap();
         let path = folder.path().join("genesis.cbor");
         write_genesis(&OsDisk, &path, &genesis).unwrap();
@@ -84,29 +82,8 @@ impl Cluster {
     }
 }
 
-fn election(organisations: Vec<Organisation>) -> Election {
-    Election {
-        real: 0,
-        title: title("Rehearsal"),
-        origin_prefix: "rehearsal.tamga.example".to_owned(),
-        decree: Decree {
-            number: "1".to_owned(),
-            date: "2025-01-01".to_owned(),
-            blake3: Digest([1; 32]),
-            sha256: Digest([2; 32]),
-        },
-        rules_version: 1,
-        parts: vec![Digest([3; 32])],
-        trust_policy: trust_policy(&organisations).unwrap(),
-        organisations,
-        cluster_epoch: 1,
-        embargo_ms: 0,
-        official_hours: Vec::new(),
-        checkpoint_interval_ms: 200,
-        cell_papers_min: 10,
-        attestation_validity_ms: 600_000,
-        member_quorum: 1,
-        offline_identifications_max: 100,
-        retention_months: 12,
-    }
+/// Returns the in-memory test election, with these organisations' keys.
+fn election(rules: u32, organisations: Vec<Organisation>) -> Election {
+    let settings = ElectionSettings { rules, checkpoint_interval_ms: 200, ..founding(organisations.len() as u32) };
+    Election { trust_policy: trust_policy(&organisations).unwrap(), organisations, ..settings.election() }
 }
