@@ -59,7 +59,7 @@ async fn nodes(world: &World, behaviours: [NodeBehaviour; 3]) -> [MockNode; 3] {
 
 #[tokio::test]
 async fn submission_gets_a_promise_and_verdict_from_the_first_node() {
-    let world = World::prepared();
+    let world = World::newest();
     let [a, b, c] = nodes(&world, [NodeBehaviour::Honest, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a, &b, &c], Transport::Plaintext);
     let record = records(&world, 1).remove(0);
@@ -71,7 +71,7 @@ async fn submission_gets_a_promise_and_verdict_from_the_first_node() {
 
 #[tokio::test]
 async fn unreliable_answer_makes_the_client_send_the_same_record_to_the_next_node() {
-    let world = World::prepared();
+    let world = World::newest();
     for bad in [
         NodeBehaviour::SignsWithAnotherKey,
         NodeBehaviour::SpeaksForAnotherNode,
@@ -96,7 +96,7 @@ async fn unreliable_answer_makes_the_client_send_the_same_record_to_the_next_nod
 
 #[tokio::test]
 async fn submission_fails_over_when_a_node_is_unreachable() {
-    let world = World::prepared();
+    let world = World::newest();
     let [a, b, _] = nodes(&world, [NodeBehaviour::Honest, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a, &b], Transport::Plaintext);
     drop(a);
@@ -107,7 +107,7 @@ async fn submission_fails_over_when_a_node_is_unreachable() {
 
 #[tokio::test]
 async fn refusal_is_final_but_unknown_key_refusal_must_come_from_all_nodes() {
-    let world = World::prepared();
+    let world = World::newest();
     let [a, b, c] =
         nodes(&world, [NodeBehaviour::Refuses("embargo"), NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a, &b, &c], Transport::Plaintext);
@@ -123,7 +123,7 @@ async fn refusal_is_final_but_unknown_key_refusal_must_come_from_all_nodes() {
 
 #[tokio::test]
 async fn submit_for_verdict_waits_while_the_verdict_is_pending() {
-    let world = World::prepared();
+    let world = World::newest();
     let [a, ..] = nodes(&world, [NodeBehaviour::Pending, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a], Transport::Plaintext);
     let record = records(&world, 1).remove(0);
@@ -133,7 +133,7 @@ async fn submit_for_verdict_waits_while_the_verdict_is_pending() {
 
 #[tokio::test]
 async fn deadline_error_lists_the_failure_of_each_node() {
-    let world = World::prepared();
+    let world = World::newest();
     let [a, b, c] = nodes(&world, [NodeBehaviour::Fails, NodeBehaviour::Busy, NodeBehaviour::Hangs]).await;
     let client = client(&world.trust, &[&a, &b, &c], Transport::Plaintext);
     let error = timeout(Duration::from_secs(8), client.submit(&records(&world, 1)[0])).await.unwrap().unwrap_err();
@@ -146,7 +146,7 @@ async fn deadline_error_lists_the_failure_of_each_node() {
 
 #[tokio::test]
 async fn records_in_flight_survive_broken_streams() {
-    let world = World::prepared();
+    let world = World::newest();
     let [a, b, c] =
         nodes(&world, [NodeBehaviour::Drops(70), NodeBehaviour::OftenBusy, NodeBehaviour::Drops(150)]).await;
     let client = client(&world.trust, &[&a, &b, &c], Transport::Plaintext);
@@ -173,7 +173,7 @@ async fn records_in_flight_survive_broken_streams() {
 
 #[tokio::test]
 async fn stream_times_out_when_no_node_accepts_the_record() {
-    let world = World::prepared();
+    let world = World::newest();
     let [a, b, _] = nodes(&world, [NodeBehaviour::Hangs, NodeBehaviour::Busy, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a, &b], Transport::Plaintext);
     let stream = client.stream(1);
@@ -183,7 +183,7 @@ async fn stream_times_out_when_no_node_accepts_the_record() {
 
 #[tokio::test]
 async fn receipt_is_accepted_only_for_the_requested_record() {
-    let mut world = World::prepared().opened();
+    let mut world = World::newest().opened();
     phase_filler(&mut world, 20);
     let [a, b, _] = nodes(&world, [NodeBehaviour::Honest, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a, &b], Transport::Plaintext);
@@ -239,7 +239,7 @@ impl PublicKeyDerOf for rcgen::KeyPair {
 
 #[tokio::test]
 async fn tls_connects_only_to_the_pinned_key() {
-    let world = World::prepared();
+    let world = World::newest();
     let (tls, trust, election) = pinned();
     let node = MockNode::start_tls(1, election, tls).await;
     let record = records(&world, 1).remove(0);
@@ -255,7 +255,7 @@ async fn tls_connects_only_to_the_pinned_key() {
 
 #[test]
 fn endpoints_are_checked_when_they_are_configured() {
-    let world = World::prepared();
+    let world = World::newest();
     let trust = Arc::new(world.trust);
     let make = |endpoints: &[NodeEndpoint]| {
         DeviceClient::new(Arc::clone(&trust), endpoints, OPTIONS, Arc::new(TcpDial), Arc::new(SeededEntropy::new(1)))
@@ -273,7 +273,7 @@ fn endpoints_are_checked_when_they_are_configured() {
 
 #[tokio::test]
 async fn device_keeps_a_record_across_restarts_until_it_has_the_receipt() {
-    let mut world = World::prepared().opened();
+    let mut world = World::newest().opened();
     let record = records(&world, 1).remove(0);
     let id = record.signed.id();
     world.accept(record.clone());
@@ -305,7 +305,7 @@ async fn device_keeps_a_record_across_restarts_until_it_has_the_receipt() {
 
 #[tokio::test]
 async fn records_spooled_offline_arrive_in_order_and_refusals_are_reported() {
-    let world = World::prepared();
+    let world = World::newest();
     let kept = records(&world, 3);
     let ids: Vec<_> = kept.iter().map(|record| record.signed.id()).collect();
     let [a, b, _] = nodes(&world, [NodeBehaviour::Hangs, NodeBehaviour::Fails, NodeBehaviour::Honest]).await;

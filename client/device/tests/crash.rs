@@ -79,7 +79,7 @@ fn each_record_arrives_once_after_a_power_cut_when_nodes_serve_single_receipts()
 fn cut_at_each_step(old: bool) {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let _inside = runtime.enter();
-    let mut world = World::prepared().opened();
+    let mut world = World::newest().opened();
     let author = public_key(&key("device 1")).id();
     let records = ["10000000000001", "10000000000002", "10000000000003"].map(|number| world.identify(1, number));
     let first = world.ids.len() as u64;
@@ -130,7 +130,7 @@ fn cut_at_each_step(old: bool) {
 /// Promises are stored on disk, so records that nodes accepted before a restart are not submitted again.
 #[tokio::test]
 async fn a_device_that_restarts_resubmits_only_records_without_a_receipt() {
-    let mut world = World::prepared().opened();
+    let mut world = World::newest().opened();
     let records = ["10000000000001", "10000000000002", "10000000000003"].map(|number| world.identify(1, number));
     let first = world.ids.len() as u64;
     let ids = records.clone().map(|record| world.accept(record));

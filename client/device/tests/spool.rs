@@ -34,7 +34,7 @@ fn overwrite(disk: &MemDisk, bytes: &[u8]) {
 
 #[test]
 fn only_a_cell_proof_may_be_large_and_it_survives_a_power_cut() {
-    let world = World::prepared();
+    let world = World::newest();
     let disk = MemDisk::default();
     let mut large = records(&world, 1).remove(0);
     large.confidential = vec![7; SHARES_BYTES_MAX];
@@ -48,7 +48,7 @@ fn only_a_cell_proof_may_be_large_and_it_survives_a_power_cut() {
 
 #[test]
 fn spooled_records_survive_a_power_cut() {
-    let world = World::prepared();
+    let world = World::newest();
     let disk = MemDisk::default();
     let records = records(&world, 5);
     let mut spool = open(&disk, world.scribe.election());
@@ -64,7 +64,7 @@ fn spooled_records_survive_a_power_cut() {
 
 #[test]
 fn settled_and_withdrawn_records_do_not_return_to_the_spool() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let disk = MemDisk::default();
     world.seal_roll();
     world.open_all();
@@ -89,7 +89,7 @@ fn settled_and_withdrawn_records_do_not_return_to_the_spool() {
 
 #[test]
 fn torn_last_append_is_truncated_at_any_offset() {
-    let world = World::prepared();
+    let world = World::newest();
     let disk = MemDisk::default();
     let records = records(&world, 2);
     let mut spool = open(&disk, world.scribe.election());
@@ -111,7 +111,7 @@ fn torn_last_append_is_truncated_at_any_offset() {
 
 #[test]
 fn corruption_before_the_end_is_reported_and_nothing_is_truncated() {
-    let world = World::prepared();
+    let world = World::newest();
     let disk = MemDisk::default();
     let mut spool = open(&disk, world.scribe.election());
     for record in records(&world, 3) {
@@ -130,7 +130,7 @@ fn corruption_before_the_end_is_reported_and_nothing_is_truncated() {
 
 #[test]
 fn another_elections_spool_and_foreign_files_are_refused() {
-    let world = World::prepared();
+    let world = World::newest();
     let disk = MemDisk::default();
     drop(open(&disk, world.scribe.election()));
     let other = Spool::open(Arc::new(disk.clone()), Path::new(PATH), ElectionId([1; 32]));
@@ -142,7 +142,7 @@ fn another_elections_spool_and_foreign_files_are_refused() {
 
 #[test]
 fn spool_stays_small_over_a_long_day() {
-    let world = World::prepared();
+    let world = World::newest();
     let disk = MemDisk::default();
     let mut spool = open(&disk, world.scribe.election());
     let last = records(&world, 1).remove(0);
@@ -165,7 +165,7 @@ fn spool_stays_small_over_a_long_day() {
 
 #[test]
 fn spool_refuses_records_after_a_failed_write() {
-    let world = World::prepared();
+    let world = World::newest();
     let disk = MemDisk::default();
     let mut spool = open(&disk, world.scribe.election());
     let records = records(&world, 2);

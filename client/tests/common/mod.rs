@@ -1,7 +1,8 @@
 //! A tiny election, built by the client's record builders and judged by the ledger's real rules.
 //!
 //! `tests/election` builds its records by hand, so that the ledger's tests need no client. Here, the builders
-//! themselves are under test.
+//! themselves are under test. [`World::newest`] has the newest rules, and can be played up to the count. The other
+//! constructors default to version 1, in which the commission opens the totals.
 //!
 //! Constituency 1 has stations 1 and 4, and constituency 2 has station 2. Station 3 is only for remote voting. Cells of
 //! two ballots may be shown.
@@ -14,17 +15,19 @@ pub mod pages;
 
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{
     DefinitionPlan, GenesisDraft, GenesisPlan, Grant, IdentificationFacts, Mode, RecordBuilder, close_phase, lines_of,
     open_phase, phase, results_seal, roll_seal, voting_seal,
 };
 use tamga_client::counting::{Aggregator, BatchBuilder, CountsByConstituency, Opening, UnitSeed, commit_cells};
+use tamga_client::holder::{Holder, HolderKeys};
 use tamga_client::registry::{
     CommissionKey, FileRegistry, PersonalNumber, Registry, RegistryAdapter as _, RegistryKey, TagKeys,
 };
 use tamga_ledger::ids::{Digest, Maybe, Nonce, RecordId, RollLeaf};
-use tamga_ledger::judge::IntegrationOutcome;
+use tamga_ledger::judge::{IntegrationOutcome, RULES_VERSION};
 use tamga_ledger::kinds::{
     Attestation, AttestedVoter, Basis, Candidate, Constituency, Counters, Decree, DefinitionPart, Form, FormLine,
     HolderClass, KeyGrant, MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, Protocol, SeatRule, Station,
@@ -35,6 +38,7 @@ use tamga_ledger::state::State;
 use tamga_ledger::submission::{Submission, authenticate};
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_test_election::audited::sign_checkpoint;
 pub use tamga_test_election::unit;
@@ -186,7 +190,14 @@ pub struct World {
 }
 
 impl World {
-    /// Creates a world with its genesis record, definition, keys and roll.
+    /// Creates a world under the newest rules, with its genesis record, definition, keys, roll and holders.
+    pub fn newest() -> Self {
+        let mut world = Self::founded(0, Setting { rules: RULES_VERSION, ..Setting::default() });
+        world.appoint_holders();
+        world
+    }
+
+    /// Creates a world under rules version 1, with its genesis record, definition, keys and roll.
     pub fn prepared() -> Self {
         Self::with_voters(0)
     }
@@ -259,6 +270,20 @@ impl World {
         };
         for registration in registrations.unwrap() {
             self.accept(registration);
+        }
+    }
+
+    /// Names one holder for each organisation and submits their key tests, which the Roll seal needs since version 4.
+    pub fn appoint_holders(&mut self) {
+        let entropy = SeededEntropy::new(9);
+        let keys = ORGANISATIONS.map(|_| HolderKeys::generate(&entropy));
+        let cards = keys.iter().zip(ORGANISATIONS).map(|(keys, name)| keys.card(self.scribe.election(), name).unwrap());
+        let signers = ORGANISATIONS.map(|name| key(&format!("{name}/record")));
+        let draft = self.scribe.draft_holders(&signers.each_ref().map(public_key), 2, &cards.collect::<Vec<_>>());
+        self.accept(draft.unwrap().sign(&signers.each_ref()).unwrap());
+        for keys in keys {
+            let holder = Holder::open(keys, &self.state, Arc::new(MemDisk::default()), Path::new("/holder")).unwrap();
+            self.accept(holder.key_test(&self.scribe, &self.state).unwrap());
         }
     }
 

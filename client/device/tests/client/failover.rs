@@ -89,7 +89,7 @@ impl Cluster {
 
 #[tokio::test(start_paused = true)]
 async fn verdict_arrives_within_ten_seconds_whichever_nodes_are_faulty() {
-    let world = World::prepared();
+    let world = World::newest();
     let [first, second] = records(&world, 2).try_into().unwrap();
     for letters in CLUSTERS {
         for (outage, options) in
@@ -107,7 +107,7 @@ async fn verdict_arrives_within_ten_seconds_whichever_nodes_are_faulty() {
 
 #[tokio::test(start_paused = true)]
 async fn plain_submissions_and_streams_also_fail_over_to_get_a_verdict() {
-    let world = World::prepared();
+    let world = World::newest();
     let [first, second] = records(&world, 2).try_into().unwrap();
     for letters in CLUSTERS {
         let cluster = Cluster::start(&world.trust, letters, LEADER_CHANGE, DeviceOptions::default());
@@ -121,7 +121,7 @@ async fn plain_submissions_and_streams_also_fail_over_to_get_a_verdict() {
 
 #[tokio::test(start_paused = true)]
 async fn stream_switches_away_from_nodes_that_return_no_verdicts() {
-    let world = World::prepared();
+    let world = World::newest();
     let cluster = Cluster::start(&world.trust, "CSH", Duration::ZERO, DeviceOptions::default());
     let stream = cluster.client.stream(0);
     let mut sent = Vec::new();
@@ -133,7 +133,7 @@ async fn stream_switches_away_from_nodes_that_return_no_verdicts() {
 
 #[tokio::test(start_paused = true)]
 async fn a_slow_cluster_is_not_flooded() {
-    let world = World::prepared();
+    let world = World::newest();
     let record = records(&world, 1).remove(0);
     // Polling a single node would cost one request every two seconds.
     for (seconds, requests_max) in [(1, 1), (3, 2), (5, 3), (7, 4), (9, 8), (29, 20)] {
@@ -148,7 +148,7 @@ async fn a_slow_cluster_is_not_flooded() {
 
 #[tokio::test(start_paused = true)]
 async fn without_a_majority_the_promise_is_kept_and_no_node_becomes_preferred() {
-    let world = World::prepared();
+    let world = World::newest();
     let [first, second, third] = records(&world, 3).try_into().unwrap();
     let cluster = Cluster::start(&world.trust, "FCC", Duration::ZERO, PATIENCE);
     let disk = MemDisk::default();
@@ -168,7 +168,7 @@ async fn without_a_majority_the_promise_is_kept_and_no_node_becomes_preferred() 
 
 #[tokio::test(start_paused = true)]
 async fn a_refusal_does_not_override_another_nodes_promise() {
-    let world = World::prepared();
+    let world = World::newest();
     let record = records(&world, 1).remove(0);
     for code in ["embargo", "unknown-key"] {
         let cluster = Cluster::start(&world.trust, "CHH", Duration::ZERO, PATIENCE);
@@ -180,7 +180,7 @@ async fn a_refusal_does_not_override_another_nodes_promise() {
 
 #[tokio::test(start_paused = true)]
 async fn backlog_is_sent_in_order_within_ten_seconds() {
-    let world = World::prepared();
+    let world = World::newest();
     let backlog = records(&world, 6);
     let cluster = Cluster::start(&world.trust, "CSUUUCH", LEADER_CHANGE, PATIENCE);
     let (device, _) =
@@ -193,7 +193,7 @@ async fn backlog_is_sent_in_order_within_ten_seconds() {
 
 #[tokio::test(start_paused = true)]
 async fn receipts_arrive_within_ten_seconds_whichever_nodes_are_faulty() {
-    let world = World::prepared();
+    let world = World::newest();
     let id = world.ids[1];
     let receipt = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS)).receipt(1).to_bytes();
     let wait = Duration::from_secs(30);
@@ -212,7 +212,7 @@ async fn receipts_arrive_within_ten_seconds_whichever_nodes_are_faulty() {
 
 #[tokio::test(start_paused = true)]
 async fn inquiry_survives_a_leader_change_whichever_nodes_are_faulty() {
-    let world = World::prepared();
+    let world = World::newest();
     let trust = world.trust.clone();
     let now_ms = world.time_ms;
     let world = Arc::new(Mutex::new(world));

@@ -5,7 +5,7 @@ use tamga_ledger::kinds::{Governance, RemovalReason};
 
 #[tokio::test]
 async fn records_that_a_recovery_moved_or_lost_are_submitted_again_and_get_receipts() {
-    let world = World::prepared().opened();
+    let world = World::newest().opened();
     let sent = records(&world, 3);
     let ids: Vec<_> = sent.iter().map(|record| record.signed.id()).collect();
     let [node, ..] = nodes(&world, [NodeBehaviour::Honest, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
@@ -36,7 +36,7 @@ async fn records_that_a_recovery_moved_or_lost_are_submitted_again_and_get_recei
 
 #[tokio::test]
 async fn removed_node_is_skipped_unless_no_other_is_left() {
-    let world = World::prepared();
+    let world = World::newest();
     let [first, second, _] = nodes(&world, [NodeBehaviour::Honest, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let mut registry = world.trust.registry().clone();
     assert!(registry.apply(&Governance::NodeRemove { node: 1, reason: RemovalReason::Lost as u8 }, 5));

@@ -52,7 +52,7 @@ async fn fetch(behaviours: [Behaviour; 3]) -> FetchedShares {
             tonic::transport::Server::builder().serve_with_incoming(service, TcpListenerStream::new(listener)),
         );
     }
-    let trust = Arc::new(World::prepared().trust);
+    let trust = Arc::new(World::newest().trust);
     let entropy = Arc::new(SeededEntropy::new(3));
     let client = DeviceClient::new(trust, &endpoints, DeviceOptions::default(), Arc::new(TcpDial), entropy).unwrap();
     let want = |record| WantedShare::new(id(record), digest_ciphertext(&ciphertext(record)));

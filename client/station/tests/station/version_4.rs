@@ -2,13 +2,10 @@
 
 use super::town::{Town, ask, report};
 use super::{Browser, FIGURES, PROTOCOL, pages, signatures};
-use crate::common::{
-    CLOSES_MS, EMBARGO_MS, OPENS_MS, ORGANISATIONS, ROLL, Setting, World, definition, genesis_plan, key, unit,
-};
+use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, ROLL, Setting, World, definition, genesis_plan, key, unit};
 use std::path::Path;
 use std::time::Duration;
 use tamga_client::author::open_phase;
-use tamga_client::holder::HolderKeys;
 use tamga_client::station::{Desk, DeskAnswer, Field, Figures, ProofStatus};
 use tamga_ledger::definition::{EmbargoRule, ExtraParts, LegalChoices, StationLimits, VisitorCounts, Visitors};
 use tamga_ledger::entry::Entry;
@@ -17,8 +14,7 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::{Signer, public_key};
 use tamga_ledger::state::State;
 use tamga_ledger::verdict::{FlagCode, Verdict};
-use tamga_platform::disk::{Disk as _, MemDisk};
-use tamga_platform::entropy::SeededEntropy;
+use tamga_platform::disk::Disk as _;
 
 const BOX: UnitId = UnitId { station: 1, unit: 2 };
 pub(crate) const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
@@ -46,27 +42,13 @@ pub(crate) fn world(rules: u32, has_scanner: bool, choices: LegalChoices, limits
     let (mut parts, _) = plan.into_parts().unwrap();
     parts.extend(extra.to_parts(parts.len() as u32));
     let mut world = World::from_parts(genesis_plan(), ROLL, 0, setting, &parts);
-    appoint_holders(&mut world);
+    world.appoint_holders();
     // Members may only sign the counts of a scanner that has no key of its own.
     let commission = key("cec/record");
     let scanner = [public_key(&key("scanner 1")).id()];
     let draft = world.scribe.revoke_keys(&[public_key(&commission)], &scanner, RotationReason::Compromised);
     assert!(world.submit(draft.unwrap().sign(&[&commission]).unwrap()).is_accepted());
     world
-}
-
-fn appoint_holders(world: &mut World) {
-    let entropy = SeededEntropy::new(9);
-    let keys = ORGANISATIONS.map(|_| HolderKeys::generate(&entropy));
-    let cards = keys.iter().zip(ORGANISATIONS).map(|(keys, name)| keys.card(world.scribe.election(), name).unwrap());
-    let signers = ORGANISATIONS.map(|name| key(&format!("{name}/record")));
-    let draft = world.scribe.draft_holders(&signers.each_ref().map(public_key), 2, &cards.collect::<Vec<_>>());
-    world.accept(draft.unwrap().sign(&signers.each_ref()).unwrap());
-    for keys in keys {
-        let disk = std::sync::Arc::new(MemDisk::default());
-        let holder = tamga_client::holder::Holder::open(keys, &world.state, disk, Path::new("/holder")).unwrap();
-        world.accept(holder.key_test(&world.scribe, &world.state).unwrap());
-    }
 }
 
 pub(crate) fn set_time(town: &Town, time_ms: u64) {
