@@ -212,7 +212,7 @@ async fn publish_act(rehearsal: &Rehearsal, document: &Document) -> RecordId {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn queued_pages_stay_on_the_device_until_a_majority_has_them() {
-    let mut rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let pages = [1, 2, 3].map(|shade| photograph(b"", shade));
     let document = Document::from_pages(&pages.each_ref().map(|page| NewPage::main(page))).unwrap();
     let record = publish_act(&rehearsal, &document).await;
@@ -242,7 +242,7 @@ async fn queued_pages_stay_on_the_device_until_a_majority_has_them() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn uploads_and_downloads_wait_for_the_rate_limit_of_the_only_reachable_node() {
-    let mut rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let scan = photograph(b"", 1);
     let document = Document::from_file(&scan).unwrap();
     let record = publish_act(&rehearsal, &document).await;

@@ -93,7 +93,7 @@ impl Shell {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn policy_and_keys_change_during_voting_and_everything_verifies_offline() {
-    let mut rehearsal = Rehearsal::open(Plan { voters: VOTERS, ..Plan::version_3(3) }).await;
+    let mut rehearsal = Rehearsal::open(Plan { voters: VOTERS, ..Plan::with_nodes(3) }).await;
     rehearsal.keep_addresses();
     let shell = Shell { genesis: rehearsal.world.trust.election_id().to_string() };
     let url = |rehearsal: &Rehearsal, node: u32| format!("http://{}", rehearsal.public(node));

@@ -153,7 +153,7 @@ async fn admitted(rehearsal: &Rehearsal, client: &DeviceClient, voter: Voter) ->
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn organisation_replaces_its_node_without_downtime() {
-    let mut rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     rehearsal.keep_addresses();
 
     // The new node starts before anybody has decided on it, and knows the address of one node only. It is not let in.
@@ -225,7 +225,7 @@ async fn organisation_replaces_its_node_without_downtime() {
 /// with a new id replaces it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_whose_disk_is_lost_never_comes_back_under_its_id_and_is_replaced() {
-    let mut rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let load = Load::begin(&rehearsal);
     load.more(SOME).await;
     let data = rehearsal.data(OLD);
@@ -274,7 +274,7 @@ async fn a_node_whose_disk_is_lost_never_comes_back_under_its_id_and_is_replaced
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_was_added_is_repaired_from_the_others() {
     const ADDED: u32 = 5;
-    let mut rehearsal = Rehearsal::open(Plan::version_3(4)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(4)).await;
     let node = generate_node(&OsEntropy, ADDED, "org-4/node-5").unwrap();
     let folder = rehearsal.folder().to_owned();
     let repair = async |json: bool| {
