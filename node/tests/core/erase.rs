@@ -1,4 +1,4 @@
-//! What `tamga-node erase` tells the operator about folders that it cannot read.
+//! Tests that `tamga-node erase` warns of folders that it cannot read.
 
 use std::fs;
 use std::os::unix::fs::symlink;
