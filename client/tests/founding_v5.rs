@@ -68,6 +68,42 @@ fn a_station_overrides_the_usual_limits_and_founders_read_both() {
 }
 
 #[test]
+fn a_real_election_is_not_founded_until_its_placeholders_are_filled() {
+    let desk = Desk::new();
+    assert_prints(&desk.tamga(&["election", "copy", "kg-2025-parliament-v6", "--out", "e"]), 0, &[]);
+    let text = real(&shipped_text("kg-2025-parliament-v6"));
+    desk.write("e/election.toml", &text);
+    let words = ["the decree is a placeholder", "the candidates are placeholders", "--members", "Errors: 8"];
+    assert_prints(&desk.ceremony("draft", &["--election", "e"]), 1, &words);
+
+    desk.write("e/election.toml", &text.replace(r#""origin", "day", "decree", "ballot_design", "#, ""));
+    let ballot = |number| format!("{number};Асанов А;м;3;1\n{number};Бекова Б;ж;3;2\n{number};Исаков И;м;3;3\n");
+    desk.write("c.csv", &format!("Округ;ФИО;Пол;Мандаты;Очередность регистрации\n{}{}", ballot(1), ballot(2)));
+    desk.write("s.csv", "УИК;Округ\n1;1\n2;2\n");
+    let members = "УИК;ФИО;Должность\n1;Үлгүев А;\n1;Үлгүев Б;\n1;Үлгүев В;\n1;Үлгүев Г;\n2;Мисалов А;\n2;Мисалов Б;\n";
+    let import = ["election", "import", "e", "--candidates", "c.csv", "--stations", "s.csv", "--members", "m.csv"];
+    desk.write("m.csv", members);
+    assert_prints(&desk.tamga(&import), 2, &["fewer than the quorum of 3: 2."]);
+    desk.write("m.csv", &format!("{members}2;Мисалов В;\n"));
+    assert_prints(&desk.tamga(&import), 0, &["Appointed members: 7; seats per station: from 3 to 4"]);
+    let plan = read_folder(&desk, "e");
+    let limits = [StationLimits::new(0, 4, 1, 3_000), StationLimits::new(2, 3, 1, 3_000)];
+    assert_eq!(plan.definition().station_limits(), limits);
+    assert_eq!(plan.definition().constituencies()[0].title.en, "Constituency No 1");
+    assert_prints(&desk.tamga(&import[..7]), 1, &["commissions are placeholders", "Errors: 1"]);
+
+    desk.write("p/election.toml", &shipped_text(SMALL));
+    desk.tamga(&["election", "import", "p", "--candidates", "c.csv"]);
+    assert!(!std::fs::read_to_string(desk.path("p/constituencies.toml")).unwrap().contains("Kyrgyz Republic"));
+    let older = real(&shipped_text("example-small"));
+    let title = older.lines().skip_while(|line| *line != "[[constituency]]").find(|line| line.starts_with("title"));
+    let inherited = r#"title = { ky = "Кыргызстан", ru = "Кыргызстан", en = "Kyrgyz Republic" }"#;
+    desk.write("old/election.toml", &older.replace(title.unwrap(), inherited));
+    assert_prints(&desk.tamga(&["election", "check", "old"]), 0, &[]);
+    assert_prints(&desk.ceremony("draft", &["--election", "old"]), 2, &["constituency 1 is one of several"]);
+}
+
+#[test]
 fn a_file_without_limits_is_still_founded_under_version_5() {
     let desk = Desk::new();
     desk.write("e/election.toml", &shipped_text("example-small-v4").replace("version = 4\n", "version = 5\n"));

@@ -65,6 +65,11 @@ impl TableField {
         self.lock().iter().find(|(digest, _)| digest == wanted).map(|(_, input)| input.clone())
     }
 
+    /// Returns whether the form has a table, for a field that may be left empty.
+    pub fn has_file(&self, form: &FormData) -> bool {
+        form.file(self.name).is_some() || self.find_kept(form).is_some()
+    }
+
     /// Returns the file that was just chosen, or else the one that the form was sent with earlier.
     pub fn read_file(&self, form: &mut FormData) -> Option<TableInput> {
         let Some(bytes) = form.file(self.name) else { return self.find_kept(form) };

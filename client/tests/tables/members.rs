@@ -232,6 +232,7 @@ fn namesakes_are_accepted_with_a_warning_and_a_repeated_row_is_an_error() {
 fn all_errors_of_a_national_table_are_reported_in_one_run() {
     let current = Appointments {
         quorums: (1..=2_900).map(|station| (station, 3)).collect(),
+        seats: (1..=2_900).map(|station| (station, 10)).collect(),
         stations: (1..=2_900).map(|station| (station, Vec::new())).collect(),
     };
     let mut table = format!("{HEADING}\n");

@@ -59,7 +59,7 @@ const PRINTED_BY: &[(&str, &[&str])] = &[
     ("author/src/election/import/", &["election import"]),
     ("author/src/registry/", &["roll import", "registry pack"]),
     ("commission/src/console/", &["commission"]),
-    ("commission/src/service/member_table", &["enrolment import"]),
+    ("author/src/table/members/", &["enrolment import"]),
     ("verify/src/verify/file.rs", &["verify"]),
     (
         "ledger/tables/src/read/",

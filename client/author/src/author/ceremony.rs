@@ -22,7 +22,7 @@ pub use weaknesses::describe_weaknesses;
 use super::definition;
 use super::error::AuthorError;
 use super::genesis::{GenesisDraft, GenesisPlan, NEW_ELECTIONS_RULES, policy_text};
-use crate::election::GenesisValues;
+use crate::election::{GenesisValues, is_whole_country};
 use serde::Serialize;
 use tamga_keys::{OrganisationCard, grouped};
 use tamga_ledger::definition::{
@@ -93,6 +93,7 @@ pub fn assemble_under(
     let definition = definition_of(parts)?;
     check(rules_version, plan.embargo_ms, &definition)?;
     check_rules_4(rules_version, plan.real, plan.organisations.len(), parts)?;
+    check_titles(plan.real, &definition)?;
     Ok(GenesisDraft::under(rules_version, plan, parts, entropy)?)
 }
 
@@ -120,6 +121,15 @@ fn check(rules_version: u32, embargo_ms: u64, definition: &Definition) -> Result
         }),
         _ => Ok(()),
     }
+}
+
+/// Rejects a real election in which one of several constituencies is called after the whole country. An unofficial
+/// count, a ledger of protocols and a second round take their titles from elsewhere, and are not checked.
+fn check_titles(is_real: bool, definition: &Definition) -> Result<(), CeremonyError> {
+    let constituencies = definition.constituencies();
+    let is_checked = is_real && constituencies.len() > 1 && definition.has_roll() && !definition.is_second_round();
+    let inherited = constituencies.iter().find(|one| is_checked && is_whole_country(&one.title));
+    inherited.map_or(Ok(()), |one| Err(CeremonyError::PlaceholderTitle(one.number)))
 }
 
 /// Rejects a definition that uses features of a later rules version than the draft has. Also checks that a real
@@ -212,6 +222,7 @@ pub fn review(
     let definition = definition_of(parts)?;
     check(election.rules_version, election.embargo_ms, &definition)?;
     check_rules_4(election.rules_version, election.real != 0, election.organisations.len(), parts)?;
+    check_titles(election.real != 0, &definition)?;
     let quorum = quorum_of(election).ok_or(CeremonyError::OtherPolicy)?;
     let id = draft.election_id().to_string();
     let fingerprint = |organisation: &Organisation| {

@@ -9,6 +9,7 @@ use super::law::{Circumstances, Law};
 use super::limits::StatedLimits;
 use super::lists::WithLocation;
 use super::parallel::ParallelSection;
+use super::placeholders::check_placeholders;
 use super::shipped::shipped_form;
 use super::sources::{DefinitionSource, read_text};
 use crate::author::NEW_ELECTIONS_RULES;
@@ -68,6 +69,7 @@ impl MainFile {
         let rehearsal = rehearsal.map(|flag| flag.value);
         // Only a commission must state every seat and legal choice.
         let is_real = rehearsal == Some(false) && !file.has("parallel");
+        check_placeholders(file, is_real);
         let is_protocols_only = file.has("protocols");
         let section_rules = file
             .section_due("rules")

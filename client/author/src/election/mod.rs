@@ -14,6 +14,7 @@
 //! | `law`, `law_values` | the legal choices of rules version 4, and their spelling |
 //! | `extras` | territories, units without a scanner, and the order of registration |
 //! | `limits` | the stations' seats, desks and ceilings of rules version 5 |
+//! | `placeholders` | the examples that a real election must replace |
 //! | `parallel` | the settings of an unofficial parallel count |
 //! | `version_4` | assembles those into definition parts; warnings about legal choices |
 //! | `version_6`, `version_6_description` | ledgers of protocols, counting rules, labels and links |
@@ -54,6 +55,7 @@ mod lists;
 mod main_file;
 mod numbers;
 mod parallel;
+mod placeholders;
 mod plan;
 mod second_round;
 mod shipped;
@@ -74,6 +76,9 @@ pub use hours::PollingHours;
 pub use instant::offset_minutes as parse_utc_offset;
 pub use law_description::{describe_choices, describe_extras};
 pub use lists::{NotOnBallot, STATIONS_MAX};
+#[doc(hidden)]
+pub use placeholders::Placeholder;
+pub(crate) use placeholders::is_whole_country;
 pub use plan::ElectionPlan;
 #[doc(hidden)]
 pub use second_round::write::{quoted as format_toml_text, title as format_toml_title};

@@ -18,6 +18,7 @@
 //! | `headings`, `ballots` | recognise columns by their headings, and match them with an election's ballots |
 //! | `votes`, `totals` | test the reading against the sums of each row and of each column |
 //! | `analysis`, `official`, `people` | the importers of tables to analyse, of official figures, and of people |
+//! | `members` | the importer of stations' appointed members, for the definition's seats and for enrolment |
 
 mod analysis;
 mod ballots;
@@ -26,6 +27,7 @@ mod grid;
 mod headings;
 mod input;
 mod mapping;
+pub mod members;
 mod notice;
 mod official;
 pub mod people;

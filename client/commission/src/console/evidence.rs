@@ -177,6 +177,6 @@ pub(super) fn import_appointments(console: &Console, table: MemberTable) -> Resu
         Err(StoredError::Damaged { .. }) => MemberTable::default(),
         read => read?.unwrap_or_default(),
     };
-    merged.0.extend(table.0);
+    merged.merge(table);
     locate(console, APPOINTMENTS_FILE).write_json(&merged)
 }

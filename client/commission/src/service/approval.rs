@@ -3,7 +3,7 @@
 //! This runs at the commission, and trusts nothing that the service sent. A request is approved only if its own content
 //! hashes to a form code that somebody has typed, so the signed paper vouches for every name and key in it.
 
-use super::member_table::Appointee;
+use super::Appointee;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::with_version_4_kinds;
@@ -14,7 +14,6 @@ use tamga_ledger::kinds::{
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::enrolment::{EnrolmentRequest, FormCode, RequestedMember, fingerprint};
 use tamga_tables::read::same;
-use tamga_words::{Language, say};
 
 /// A computer's enrolment request, with at least one key that is not in the ledger yet.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -112,22 +111,10 @@ impl PendingRequest {
         self.replaces_machine() || !self.old_members.is_empty()
     }
 
-    /// Returns a warning if the request has more members than the station has seats.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn seat_warning(&self, language: Language) -> Option<String> {
-        let seats = self.seats? as usize;
-        let surplus = self.request.members.len().saturating_sub(seats);
-        (surplus > 0).then(|| {
-            say!(
-                language,
-                "Unit {unit}: member keys beyond its seats ({seats}): {surplus}. They will be reported, and will not \
-                 count towards a majority.",
-                unit = self.request.unit(),
-                seats,
-                surplus
-            )
-        })
+    /// Returns whether the request adds a member's key that would hold no seat.
+    fn exceeds_seats(&self) -> bool {
+        self.seats.is_some_and(|seats| self.request.members.len() > seats as usize)
+            && self.split_new_keys().1.iter().any(|grant| grant.class == HolderClass::Member as u8)
     }
 
     /// Splits the new keys into replacements for old keys and plain additions.
@@ -169,6 +156,8 @@ pub enum ApprovalProblem {
     TooManyKeys { line: usize, station: u32 },
     #[error("line {line}: the request of station {station} has an invalid key")]
     InvalidKey { line: usize, station: u32 },
+    #[error("line {line}: station {station} asks for more keys than it has seats")]
+    BeyondSeats { line: usize, station: u32 },
 }
 
 /// The result of approving enrolment requests: the records that register their keys, and any problems.
@@ -230,6 +219,8 @@ fn check(
         Err(ApprovalProblem::AlreadyQueued { line, station })
     } else if request.members.len() > pending.appointed.len() {
         Err(ApprovalProblem::TooManyKeys { line, station })
+    } else if pending.exceeds_seats() {
+        Err(ApprovalProblem::BeyondSeats { line, station })
     } else if !request.is_valid_except(election, &pending.registered) {
         // One invalid proof would make the ledger reject the other stations in the same record.
         Err(ApprovalProblem::InvalidKey { line, station })

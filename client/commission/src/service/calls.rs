@@ -3,7 +3,7 @@
 //! Every call is `POST /v1/commission` with a bearer token and a [`CommissionCall`] in JSON.
 
 use super::access::Party;
-use super::member_table::{Appointee, MemberTable};
+use super::{Appointee, MemberTable};
 use serde::{Deserialize, Serialize};
 use tamga_ledger::ids::Digest;
 use tamga_station::enrolment::{EnrolmentRequest, Heartbeat, HexBytes, SignedMessage};

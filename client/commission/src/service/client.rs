@@ -4,8 +4,8 @@ use super::access::{AccessFile, Party};
 use super::approval::PendingRequest;
 use super::calls::{Board, COMMISSION_PATH, CommissionCall};
 use super::mailbox::LETTER_BYTES_MAX;
-use super::member_table::{Appointee, Appointments, MemberTable};
 use super::sheets::Sheet;
+use super::{Appointee, Appointments, MemberTable};
 use serde::de::DeserializeOwned;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 use tamga_station::enrolment::{

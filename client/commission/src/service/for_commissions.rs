@@ -5,19 +5,21 @@ use super::approval::PendingRequest;
 use super::calls::{Board, CommissionCall, EnrolmentState, StationStatus};
 use super::for_stations::WAITING_MAX;
 use super::key_index::{KeyIndex, KeyStatus};
-use super::member_table::{Appointments, MemberTable};
 use super::server::{EnrolmentService, encode_result};
 use super::sheets::Sheet;
 use super::store::{Computer, StationFile, Store, UNKNOWN_GENERATION};
+use super::{Appointee, Appointments, MemberTable};
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::time::Duration;
+use tamga_author::table::people::PHONE_BYTES_MAX;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::StationCard;
 use tamga_station::enrolment::{
-    AnswerFile, EnrolmentRequest, HexBytes, Rejection, Role, SignedMessage, member_scope, registry_client,
+    AnswerFile, EnrolmentRequest, HexBytes, MEMBERS_MAX, Rejection, Role, Seat, SignedMessage, member_scope,
+    registry_client,
 };
 use tokio::time::timeout;
 
@@ -90,6 +92,12 @@ impl StationFile {
 
 pub(super) fn member_status(key: &PublicKey, unit: UnitId, keys: &KeyIndex) -> KeyStatus {
     keys.status(key, HolderClass::Member, member_scope(unit))
+}
+
+/// Returns whether members that were received over the network are within the limits that a table's import enforces.
+fn is_within_limits(members: &[Appointee]) -> bool {
+    let is_valid = |person: &Appointee| Seat::is_valid_name(&person.name) && person.phone.len() <= PHONE_BYTES_MAX;
+    members.len() <= MEMBERS_MAX && members.iter().all(is_valid)
 }
 
 const fn polling_room(station: u32) -> UnitId {
@@ -184,13 +192,17 @@ impl EnrolmentService {
         let with_members = |station: u32| (station, store.members().members_of(station).to_vec());
         let stations: BTreeMap<u32, _> = self.stations_of(party).into_iter().map(with_members).collect();
         let with_quorum = |station: &u32| (*station, self.definition.protocol_quorum(&self.genesis, *station));
-        Appointments { quorums: stations.keys().map(with_quorum).collect(), stations }
+        let seats = stations.keys().filter_map(|station| Some((*station, self.seats_of(*station)?))).collect();
+        Appointments { quorums: stations.keys().map(with_quorum).collect(), seats, stations }
     }
 
     fn import_members(&self, party: &Party, table: MemberTable) -> Result<(), Rejection> {
-        table.0.keys().try_for_each(|station| self.check_station(party, *station))?;
-        if !table.is_within_limits() {
-            return Err(Rejection::RequestInvalid);
+        for (station, members) in table.by_station() {
+            self.check_station(party, *station)?;
+            if !is_within_limits(members) {
+                return Err(Rejection::RequestInvalid);
+            }
+            self.check_seats(*station, members.len())?;
         }
         self.store.lock().import_members(table)
     }
@@ -262,8 +274,7 @@ impl EnrolmentService {
                     registered: device.into_iter().chain(members).collect(),
                     old_device,
                     old_members,
-                    seats: (self.genesis.rules_version >= 5)
-                        .then(|| self.definition.limits_of(&self.genesis, station).seats),
+                    seats: self.seats_of(station),
                 });
             }
         }

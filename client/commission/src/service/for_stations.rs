@@ -91,6 +91,18 @@ impl EnrolmentService {
         desks_max(&self.genesis, &self.definition, unit)
     }
 
+    /// Returns the number of a station's seats, or `None` before rules version 5.
+    pub(super) fn seats_of(&self, station: u32) -> Option<u32> {
+        (self.genesis.rules_version >= 5).then(|| self.definition.limits_of(&self.genesis, station).seats)
+    }
+
+    /// Checks that each of a station's members would hold a seat. Otherwise the ledger would give the seats out by key
+    /// id, and could reject a protocol that a majority of the members has signed.
+    pub(super) fn check_seats(&self, station: u32, members: usize) -> Result<(), Rejection> {
+        let exceeded = self.seats_of(station).filter(|seats| members > *seats as usize);
+        exceeded.map_or(Ok(()), |seats| Err(Rejection::BeyondSeats { station, seats }))
+    }
+
     fn welcome(&self, unit: UnitId, code_proof: &Digest) -> Result<Welcome, Rejection> {
         let store = self.store.lock();
         let file = store.station(unit.station);
@@ -102,6 +114,10 @@ impl EnrolmentService {
             return Err(Rejection::CodeUsed);
         }
         let members = store.members().members_of(unit.station).iter();
+        // An earlier release may have stored too many members. Stop them before they create keys.
+        if self.definition.carried_keys().is_none() {
+            self.check_seats(unit.station, members.len())?;
+        }
         let seats = members.map(|member| Seat { name: member.name.clone(), role: member.role }).collect();
         drop(store);
         Ok(Welcome { election: self.election.clone(), seats })
@@ -138,7 +154,7 @@ impl EnrolmentService {
         self.check_unit(unit, store).map(|()| generation)
     }
 
-    /// Checks a request's proofs of possession, and that it has enough members to sign a hand protocol.
+    /// Checks a request's proofs of possession, and that its members fit the seats and can sign a hand protocol.
     fn check_keys(&self, request: &EnrolmentRequest) -> Result<(), Rejection> {
         let status = |key: &PublicKey| member_status(key, request.unit(), &self.keys.read());
         let members = request.members.iter().map(|member| member.key);
@@ -152,6 +168,10 @@ impl EnrolmentService {
         // The members' keys are all at the first desk.
         if request.card.desk() > 1 {
             return if request.members.is_empty() { Ok(()) } else { Err(Rejection::RequestInvalid) };
+        }
+        // An enrolled computer must still be able to replace its keys. Its approval rejects any further ones.
+        if device_status(request, &self.keys.read()) != KeyStatus::Valid {
+            self.check_seats(request.unit().station, request.members.len())?;
         }
         // A computer whose carried keys cannot open the desk must not spend the code, which it needs for new keys.
         // Later revisions come from an open desk, whose members may be replacing revoked keys one at a time.

@@ -12,7 +12,6 @@
 //!
 //! | module | purpose |
 //! |---|---|
-//! | `member_table` | reads the table of appointed members |
 //! | `sheets` | the printed sheet of each station |
 //! | `approval` | turns confirmed requests into record bodies |
 //! | `calls` | a commission's calls and their results |
@@ -37,7 +36,6 @@ mod for_commissions;
 mod for_stations;
 mod key_index;
 mod mailbox;
-mod member_table;
 mod neighbours;
 mod server;
 mod sheets;
@@ -50,13 +48,16 @@ pub use approval::{Approval, ApprovalProblem, PendingRequest, RequestRow, approv
 pub use calls::{Board, Contact, EnrolmentState, StationStatus};
 pub use client::ServiceClient;
 pub use mailbox::LETTER_BYTES_MAX;
-pub use member_table::{Appointee, MemberTable, TABLE_BYTES_MAX, TableProblem};
-#[doc(hidden)]
-pub use member_table::{Appointments, MemberImport, MemberWarning};
 #[doc(hidden)]
 pub use neighbours::link_rounds;
 pub use server::{EnrolmentService, ServicePlan};
 pub use sheets::{SHEET_CSS, Sheet, render_sheets, render_sheets_page};
+#[doc(inline)]
+pub use tamga_author::table::members::{Appointee, MemberTable, TABLE_BYTES_MAX};
+#[doc(hidden)]
+pub use tamga_author::table::members::{Appointments, MemberImport, MemberWarning};
+#[doc(inline)]
+pub use tamga_author::table::people::TableProblem;
 pub use tamga_station::enrolment::{
     Addresses, DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, REQUEST_BYTES_MAX, RegistryPin, Rejection, Role,
     fingerprint,

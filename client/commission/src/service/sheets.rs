@@ -1,6 +1,6 @@
 //! The sheet that each station receives. It has everything that is typed in order to enrol, and no phone numbers.
 
-use super::member_table::Appointee;
+use super::Appointee;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::{Deserialize, Serialize};
 use tamga_keys::grouped;

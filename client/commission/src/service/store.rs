@@ -13,9 +13,9 @@
 //! A station's file may also be missing or out of date, after a restore from a backup. The service cannot tell, so it
 //! asks the ledger whether a code is spent, and salts every reissued code so that none is issued twice.
 
+use super::MemberTable;
 use super::access::Party;
 use super::calls::Contact;
-use super::member_table::MemberTable;
 use crate::health::{DamagedFile, WatchedFolder};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -175,7 +175,7 @@ impl Store {
 
     pub(super) fn import_members(&mut self, table: MemberTable) -> Result<(), Rejection> {
         let mut merged = self.members.clone();
-        merged.0.extend(table.0);
+        merged.merge(table);
         self.save(&self.folder.path.join(MEMBERS_FILE), &merged)?;
         self.members = merged;
         Ok(())

@@ -507,15 +507,33 @@ fn table_is_read_in_common_formats_or_rejected_with_the_faulty_row() {
 }
 
 #[tokio::test]
-async fn a_request_needs_a_majority_of_the_seats_and_is_marked_if_it_exceeds_them() {
+async fn a_request_needs_a_majority_of_the_seats_and_nobody_is_appointed_or_enrolled_beyond_them() {
     use tamga_ledger::definition::StationLimits;
     let mut plan = Plan4::new();
     plan.founding.rules = 5;
-    plan.extra.station_limits = vec![StationLimits::new(0, 7, 1, 0), StationLimits::new(2, 2, 1, 0)];
-    let country = Country::from_plan(plan).await;
+    plan.extra.station_limits = vec![StationLimits::new(0, 7, 1, 0), StationLimits::new(4, 2, 1, 0)];
+    let mut country = Country::from_plan(plan).await;
     let too_few = country.computer(unit(1), 1).await;
     assert_rejected(country.enrol(&too_few).await, &Rejection::NoQuorum { quorum: 4 });
-    country.enrol(&country.computer(unit(2), 2).await).await.unwrap();
-    let warning = country.central().requests().await.unwrap()[0].seat_warning(tamga_words::Language::En);
-    assert!(warning.unwrap().contains("beyond its seats (2): 1"));
+
+    let beyond = Rejection::BeyondSeats { station: 4, seats: 2 };
+    assert_rejected(country.central().import_members(&table(&[4])).await, &beyond);
+    let current = country.central().appointments().await.unwrap();
+    let rows = format!("station,name,role\n4,{},\n4,{},\n4,{},\n", NAMES[0], NAMES[1], NAMES[2]);
+    let problems = MemberTable::import(&tamga_author::table::TableInput::new(rows), current.as_ref()).unwrap_err();
+    assert!(matches!(problems[..], [TableProblem::BeyondSeats { line: 4, station: 4, seats: 2 }]), "{problems:?}");
+
+    // An earlier release accepted this table.
+    country.running.service.store.lock().import_members(table(&[4])).unwrap();
+    let mut computer = country.computer(unit(4), 2).await;
+    assert_rejected(country.connect(&computer).hello(unit(4), &computer.code).await, &beyond);
+    assert_rejected(country.enrol(&computer).await, &beyond);
+    let third = computer.members.pop().unwrap();
+    country.enrol(&computer).await.unwrap();
+    country.register(&computer).await;
+    computer.members.push(third);
+    computer.revision += 1;
+    country.enrol(&computer).await.unwrap();
+    let problems = country.review(&computer.form_code()).await.problems;
+    assert_eq!(problems, [ApprovalProblem::BeyondSeats { line: 1, station: 4 }]);
 }

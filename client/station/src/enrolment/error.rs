@@ -77,6 +77,14 @@ pub enum Rejection {
     /// The service could not write to its folder.
     #[error("the enrolment service cannot write to its disk")]
     StorageFailed,
+    /// The table of members, or a request, has more members than the station has seats.
+    #[error("station {station} has more members than seats ({seats}); the commission must decide who holds the seats")]
+    BeyondSeats {
+        /// The station's number.
+        station: u32,
+        /// The number of seats in the election's definition.
+        seats: u32,
+    },
 }
 
 /// The reason a step of enrolment failed.

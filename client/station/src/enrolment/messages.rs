@@ -14,7 +14,9 @@ use std::time::Duration;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey, Signature};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
-use tamga_words::Language;
+
+#[doc(inline)]
+pub use tamga_author::table::members::Role;
 
 /// The path to which stations send their calls.
 pub const STATION_PATH: &str = "/v1/station";
@@ -55,35 +57,6 @@ pub struct Seat {
     pub name: String,
     /// The member's role.
     pub role: Role,
-}
-
-/// A member's role in a station's commission.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Role {
-    /// The chair of the station's commission.
-    Chair,
-    /// The deputy chair.
-    Deputy,
-    /// The secretary.
-    Secretary,
-    /// An ordinary member of the precinct commission.
-    Member,
-}
-
-impl Role {
-    pub(super) const ALL: [Self; 4] = [Self::Chair, Self::Deputy, Self::Secretary, Self::Member];
-
-    /// Returns the role's name.
-    #[must_use]
-    pub const fn title(self, language: Language) -> &'static str {
-        match self {
-            Self::Chair => language.say("Chair"),
-            Self::Deputy => language.say("Deputy chair"),
-            Self::Secretary => language.say("Secretary"),
-            Self::Member => language.say("Commission member"),
-        }
-    }
 }
 
 /// The message that a station's computer periodically sends to the enrolment service.

@@ -13,8 +13,9 @@ use tamga_ledger::kinds::{HolderClass, KeyGrant};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign;
 
-/// The maximum number of members per station. It is low enough for all of a station's keys to fit in one record.
-pub const MEMBERS_MAX: usize = 32;
+#[doc(inline)]
+pub use tamga_author::table::members::MEMBERS_MAX;
+
 /// The maximum length of a member's name.
 pub const NAME_BYTES_MAX: usize = 200;
 /// The maximum size of a station's call to the enrolment service, and of an enrolment request file.

@@ -2,6 +2,7 @@
 
 mod replacement;
 
+pub use crate::prepare::election::import::DefinitionTables;
 pub use replacement::Replacement;
 
 use crate::holders::args::{HolderArgs, HolderRequestArgs, HoldersDraftArgs};
@@ -115,9 +116,9 @@ impl<'a> Tasks<'a> {
         ceremony::run(&CeremonyArgs { folder: PathBuf::new(), step: Some(step) }, &self.disk, self.output)
     }
 
-    /// Imports the tables of candidates and of stations into the definition with this `main` file.
-    pub fn import_lists(&self, main: &Path, tables: [TableFile; 2]) -> CliResult {
-        election::import::import_lists(main.to_owned(), tables.map(Some), None, &[], &self.disk, self.output)
+    /// Imports the tables into the definition with this `main` file.
+    pub fn import_lists(&self, main: &Path, tables: DefinitionTables) -> CliResult {
+        election::import::import_lists(main.to_owned(), tables, &[], &self.disk, self.output)
     }
 
     pub fn show_definition(&self, definition: &Path) -> CliResult {

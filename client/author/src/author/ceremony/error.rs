@@ -83,6 +83,12 @@ pub enum CeremonyError {
     /// The program runs in practice mode, and the election is real.
     #[error("DO NOT SIGN: a practice election's keys cannot found a real election")]
     Practice,
+    /// One of a real election's several constituencies has kept the title of a presidential election's only one.
+    #[error(
+        "DO NOT SIGN: constituency {0} is one of several, but has the placeholder title “Kyrgyz Republic”: give it its \
+         own title in the definition"
+    )]
+    PlaceholderTitle(u32),
 }
 
 impl CeremonyError {

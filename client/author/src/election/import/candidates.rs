@@ -1,6 +1,7 @@
 //! Converts a table of candidates into a definition's constituencies.
 
 use super::{ImportError, ImportTarget, RowFault, RowFaults, import_rows, matches_phrase, number_in};
+use crate::election::is_whole_country;
 use crate::election::lists::has_lost_letters;
 use crate::election::second_round::write::{quoted, title as format_title};
 use crate::table::is_against_all;
@@ -145,7 +146,7 @@ pub fn read_candidates_for(
     let plan = ImportPlan::new(columns, ROWS_MAX)
         .confirming(&is_important, ignored)
         .filling_down(CONSTITUENCY, &needs_constituency);
-    import_rows(table, &plan, |table, faults| Ok(convert_candidates(table, known, seats, is_single, faults)))
+    import_rows(table, &plan, |table, faults| Ok(convert_candidates(table, known, seats, is_single, target, faults)))
 }
 
 /// Converts the rows to a definition's file. If `is_single`, a row without a constituency belongs to constituency 1.
@@ -154,6 +155,7 @@ fn convert_candidates(
     known: &BTreeMap<u32, (u32, Title)>,
     seats: Option<u32>,
     is_single: bool,
+    target: &ImportTarget,
     faults: &mut RowFaults,
 ) -> Ballots {
     let records = &table.records;
@@ -196,6 +198,8 @@ fn convert_candidates(
         from_above: table.omitted.filled_down.clone(),
         file: String::from("# From a table: `tamga election import` writes this file anew.\n"),
     };
+    let has_several = all.len() > 1;
+    let is_kept = |title: &&Title| !(target.has_example_titles || (has_several && is_whole_country(title)));
     for (number, mut constituency) in all {
         let known = known.get(&number);
         let seats = constituency.seats.or(seats).or(known.map(|(seats, _)| *seats));
@@ -203,8 +207,8 @@ fn convert_candidates(
             faults.add(constituency.line, RowFault::Seats { constituency: number });
             continue;
         };
-        let title = match (constituency.title.as_str(), known) {
-            ("", Some((_, title))) => title.clone(),
+        let title = match (constituency.title.as_str(), known.map(|(_, title)| title).filter(is_kept)) {
+            ("", Some(title)) => title.clone(),
             ("", None) => Title {
                 ky: format!("№ {number} шайлоо округу"),
                 ru: format!("Избирательный округ № {number}"),

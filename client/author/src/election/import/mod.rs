@@ -10,6 +10,7 @@
 mod candidates;
 mod folder;
 mod hidden_counts;
+mod limits;
 mod omitted;
 mod protocols;
 mod scans;
@@ -23,6 +24,8 @@ pub use candidates::{parse_is_woman, parse_status};
 pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
 #[doc(hidden)]
 pub use hidden_counts::{HiddenCounts, find_missing_ballots, find_other_ballots_line};
+#[doc(hidden)]
+pub use limits::{LimitsAbroad, has_own_seats, read_members, set_seats};
 #[doc(hidden)]
 pub use omitted::{OmittedView, format_skipped_totals, list_rows};
 pub(crate) use protocols::list_line_headings;

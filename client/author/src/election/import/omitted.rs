@@ -85,7 +85,7 @@ pub fn list_rows(rows: &[u64]) -> String {
 }
 
 /// Formats ascending row numbers as ranges, such as `3-9, 11-14`.
-fn list_ranges(rows: &[u64]) -> String {
+pub(super) fn list_ranges(rows: &[u64]) -> String {
     abbreviate(rows.chunk_by(|one, next| one + 1 == *next).map(|group| match group {
         [first, .., last] => format!("{first}-{last}"),
         alone => list_rows(alone),

@@ -2,6 +2,7 @@
 
 use super::ImportError;
 use super::folder::{DefinitionFiles, known_constituencies};
+use crate::election::Placeholder;
 use std::io::Read;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Title;
@@ -15,6 +16,8 @@ pub struct ImportTarget {
     /// Whether the ballots state no sex, as for lists and answers.
     pub(super) lacks_sex: bool,
     pub(super) has_one_constituency: bool,
+    /// Whether the constituencies' titles are examples, which an import must not keep.
+    pub(super) has_example_titles: bool,
     /// The territories that the definition already has. An import keeps their translations and their positions on the
     /// results map.
     pub(super) territories: Vec<Territory>,
@@ -32,6 +35,7 @@ impl ImportTarget {
             has_rules_4: version.is_some_and(|version| version >= 4),
             lacks_sex: tables.iter().find_map(|table| table.get("ballot")?.get("sex")?.as_bool()) == Some(false),
             has_one_constituency: known_constituencies(files).into_keys().eq([1]),
+            has_example_titles: tables.iter().any(|table| Placeholder::ConstituencyTitles.is_listed_in(table)),
             territories: territories.filter_map(read_territory).collect(),
         }
     }

@@ -55,4 +55,14 @@ pub enum TableProblem {
     SeveralPeople { line: u64, text: String },
     #[error("row {line}: {fault}")]
     Letters { line: u64, fault: RowFault },
+    #[error(
+        "row {line}: station {station} has more members than seats ({seats}). The seats were fixed when the election \
+         was founded, so list only the members who will hold keys"
+    )]
+    BeyondSeats { line: u64, station: u32, seats: u32 },
+    #[error(
+        "these stations have no members, or fewer than the quorum of {quorum}: {stations}. The table must list the \
+         members of every station"
+    )]
+    Understaffed { stations: String, quorum: u32 },
 }

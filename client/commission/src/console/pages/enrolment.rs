@@ -317,7 +317,6 @@ fn render_request(page: &Page, request: &PendingRequest) -> Markup {
             } @else if request.is_replacement() {
                 p.waits { (language.say("Approving this request revokes a member's current key.")) }
             }
-            @if let Some(warning) = request.seat_warning(language) { p.waits { (warning) } }
             table.wide {
                 thead {
                     tr {

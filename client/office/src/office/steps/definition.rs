@@ -1,25 +1,30 @@
-//! The commission defines the election from a form and two tables, or its second round from the first round's ledger.
+//! The commission defines the election from a form and its tables, or its second round from the first round's ledger.
 
 use super::super::party::Item;
 use super::super::write;
 use super::round::{Round, clear, read, read_text, render_output};
+use super::template::{
+    DEFAULT_RULES_VERSION, PARLIAMENT, PRESIDENT, Template, complete_rules, find_version, has_one_round,
+};
 use super::{Card, Status, Step};
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use tamga_author::author::iso_date;
-use tamga_author::election::{ElectionPlan, shipped_election};
+use tamga_author::election::ElectionPlan;
+use tamga_author::election::import::{LimitsAbroad, TERRITORIES_FILE};
 use tamga_import_page::{TableField, is_check, render_check_button};
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_station::enrolment::HexBytes;
 use tamga_web::{FormData, FormField};
+use tamga_words::Language;
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::definition::{MAIN_FILE, read_plan_file};
 use tamga_workflows::support::error::{CliResult, Failure, invalid_file, library_error, read_error};
 use tamga_workflows::support::table_file::TableFile;
 use tamga_workflows::table::TableInput;
-use tamga_workflows::tasks::DecreeFile;
+use tamga_workflows::tasks::{DecreeFile, DefinitionTables};
 
 pub(super) static DEFINE: Step =
     Step { id: "define", title: |language| language.say("Define the election"), show, take };
@@ -28,26 +33,22 @@ pub(super) static SUBMIT: Step =
 
 static CANDIDATES: TableField = TableField::new("candidates");
 static STATIONS: TableField = TableField::new("stations");
+static MEMBERS: TableField = TableField::new("members");
 static DECREE: TableField = TableField::new("decree");
 static PROTOCOL_FORM: TableField = TableField::new("form");
 
-/// The built-in definition whose rules and legal choices the form starts with.
-const TEMPLATE: &str = "kg-2027-president-v5";
 const FORM_FILE: &str = "protocol-form.toml";
 const FILES_MAX: usize = 64;
 /// The time between two official announcements of turnout.
 const ANNOUNCE_EVERY_MINUTES: usize = 120;
+/// The desks and the ceiling on voters that the form suggests for a station abroad.
+const ABROAD_DESKS: u32 = 4;
+const ABROAD_VOTERS_MAX: u32 = 12_000;
 
-fn template_files() -> &'static [(&'static str, &'static [u8])] {
-    shipped_election(TEMPLATE).map_or(&[], |shipped| shipped.files)
-}
-
-/// Returns the template's rules and legal choices, and the placeholder constituency that the import replaces.
-fn split_template() -> (&'static str, &'static str) {
-    let main = template_files().iter().find(|(name, _)| *name == MAIN_FILE);
-    let text = main.and_then(|(_, bytes)| std::str::from_utf8(bytes).ok()).unwrap_or_default();
-    let text = &text[text.find("[rules]").unwrap_or(0)..];
-    text.split_at(text.find("[[constituency]]").unwrap_or(text.len()))
+/// Returns whether the first round's definition is in the ledger, and requires a majority.
+pub(super) fn may_have_second_round(first: &Round<'_>) -> bool {
+    let main = first.path("founding").join("election").join(MAIN_FILE);
+    first.of_commission(Item::Submitted).is_some() && !has_one_round(&read_text(&main))
 }
 
 fn show(round: &Round<'_>, form: &FormData) -> Card {
@@ -94,17 +95,42 @@ fn show(round: &Round<'_>, form: &FormData) -> Card {
 fn render_contest(round: &Round<'_>, form: &FormData) -> Markup {
     let language = round.language;
     let field = |control, name, label| round.field(DEFINE.id, control, name, label, form);
+    let choice = |name: &str, label: &str, options: [(&str, &str); 2]| {
+        let options = options.map(|(value, title)| (value.to_owned(), title.to_owned()));
+        FormField::radios(name, label, options.into()).id(&[DEFINE.id, name].join("-")).state(form)
+    };
+    let kinds = [
+        (PRESIDENT.id, language.say("Election of the President")),
+        (PARLIAMENT.id, language.say("Election of deputies")),
+    ];
+    let versions = [
+        (DEFAULT_RULES_VERSION, language.say("Version 5: released")),
+        ("6", language.say("Version 6: handles recounts better, but may still change")),
+    ];
+    let members = field(FormField::file, "members", language.say("Table of appointed members"))
+        .hint(language.say("Each station gets a seat for each of its members. Their names are not published."));
     html! {
+        (choice("election", language.say("Kind of election"), kinds).value(PRESIDENT.id))
+        (choice("version", language.say("Version of the ledger's rules"), versions).value(DEFAULT_RULES_VERSION))
         div.fields {
-            (field(FormField::text, "ky", language.say("Title in Kyrgyz")).value("Президентти шайлоо"))
-            (field(FormField::text, "ru", language.say("Title in Russian")).value("Выборы Президента"))
-            (field(FormField::text, "en", language.say("Title in English")).value("Election of the President"))
+            (field(FormField::text, "ky", language.say("Title in Kyrgyz")))
+            (field(FormField::text, "ru", language.say("Title in Russian")))
+            (field(FormField::text, "en", language.say("Title in English")))
         }
+        p.hint { (language.say("Leave the titles empty to use the usual ones.")) }
         (field(FormField::text, "origin", language.say("The ledger's name"))
             .hint(language.say("A name under your own domain, such as president-2027.example.org.")))
         (CANDIDATES.render(field(FormField::file, "candidates", language.say("Table of candidates")), form, language))
         (STATIONS.render(field(FormField::file, "stations", language.say("Table of stations")), form, language))
-        (field(FormField::number, "seats", language.say("Seats in a station's commission")))
+        (MEMBERS.render(members, form, language))
+        (field(FormField::number, "seats", language.say("Seats in a station's commission"))
+            .hint(language.say("Only without that table, if every station has the same number of members.")))
+        div.fields {
+            (field(FormField::number, "abroad-desks", language.say("Most desks at a station abroad"))
+                .value(ABROAD_DESKS))
+            (field(FormField::number, "abroad-voters", language.say("Most voters expected at a station abroad"))
+                .value(ABROAD_VOTERS_MAX))
+        }
     }
 }
 
@@ -118,7 +144,10 @@ fn render_advanced(round: &Round<'_>, form: &FormData) -> Markup {
         details {
             summary { (language.say("Protocol form, rules and legal choices")) }
             (PROTOCOL_FORM.render_file(field(FormField::file, "form", language.say("Protocol form")), form, language))
-            (field(FormField::textarea, "rules", language.say("Rules and legal choices")).value(split_template().0))
+            (field(FormField::textarea, PRESIDENT.rules_field, language.say("Rules and legal choices: president"))
+                .value(PRESIDENT.format_rules()))
+            (field(FormField::textarea, PARLIAMENT.rules_field, language.say("Rules and legal choices: deputies"))
+                .value(PARLIAMENT.format_rules()))
             (field(FormField::text, "prepared", language.say("Or the folder of a complete definition on this machine")))
         }
     }
@@ -177,64 +206,95 @@ fn read_minutes(round: &Round<'_>, form: &mut FormData, name: &str) -> Option<us
     minutes
 }
 
+/// Reads a number that may be left out.
+fn read_optional(form: &mut FormData, name: &str, language: Language) -> Option<u32> {
+    if form.text(name).is_empty() { None } else { form.number(name, language) }
+}
+
+/// Returns the typed rules and legal choices, with the chosen version and the seats of every station.
+fn read_rules(form: &mut FormData, template: &Template, has_members: bool, language: Language) -> Option<String> {
+    let seats = read_optional(form, "seats", language);
+    if seats.is_some() == has_members {
+        form.reject("seats", language.say("Give either the table of appointed members or this number."));
+        // Otherwise a kept table could never be exchanged for the number.
+        MEMBERS.forget(form);
+    }
+    let rules = match form.text(template.rules_field) {
+        "" => template.format_rules(),
+        typed => typed.to_owned(),
+    };
+    let stated = find_version(&rules);
+    if !form.has("version") {
+        form.set("version", stated.as_deref().unwrap_or(DEFAULT_RULES_VERSION));
+    } else if stated.is_some_and(|stated| stated != form.text("version")) {
+        form.reject("version", language.say("The rules below state another version. Delete that line."));
+    }
+    Some(complete_rules(&rules, form.number("version", language)?, seats))
+}
+
+/// Formats the settings above `[rules]`. `hours` are in minutes after midnight.
+fn format_head(form: &FormData, template: &Template, hours: (usize, usize), forms: &str, decree: &str) -> String {
+    let (opens, closes) = hours;
+    let quote = |text: &str| toml::Value::from(text).to_string();
+    let time = |minutes: usize| quote(&format!("{:02}:{:02}", minutes / 60, minutes % 60));
+    let announcements: Vec<String> =
+        (opens..closes).step_by(ANNOUNCE_EVERY_MINUTES).skip(1).chain([closes]).map(time).collect();
+    let titles = ["ky", "ru", "en"].into_iter().zip(template.titles).map(|(code, usual)| {
+        format!("{code} = {}", quote(Some(form.text(code)).filter(|typed| !typed.is_empty()).unwrap_or(usual)))
+    });
+    let lines = [
+        format!("include = [{}]\nforms = [{}]", quote(TERRITORIES_FILE), quote(forms)),
+        format!("rehearsal = false\norigin = {}", quote(form.text("origin"))),
+        format!("title = {{ {} }}", titles.collect::<Vec<_>>().join(", ")),
+        format!("day = {}\nutc_offset = \"+06:00\"", form.text("day")),
+        format!("opens = {}\ncloses = {}", time(opens), time(closes)),
+        format!("official_hours = [{}]\n{}\n", announcements.join(", "), format_provisional_embargo(form)),
+        format!("[decree]\nnumber = {}\ndate = {}", quote(form.text("number")), quote(form.text("date"))),
+        format!("file = {}\n\n", quote(decree)),
+    ];
+    lines.join("\n")
+}
+
+/// The embargo ends when the last station closes, which is only known once the stations are imported.
+fn format_provisional_embargo(form: &FormData) -> String {
+    format!("embargo = {}T23:59:00-12:00", form.text("day"))
+}
+
 fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> CliResult {
-    require(round, form, &["ky", "ru", "en", "origin", "number", "rules"], &[]);
+    require(round, form, &["origin", "number"], &[]);
     let language = round.language;
+    let template = if form.text("election") == PARLIAMENT.id { &PARLIAMENT } else { &PRESIDENT };
     let candidates = CANDIDATES.read(form, &OsDisk, &locate_columns(round, "candidates"), language);
     let stations = STATIONS.read(form, &OsDisk, &locate_columns(round, "stations"), language);
+    let has_members = MEMBERS.has_file(form);
+    let members = has_members.then(|| MEMBERS.read(form, &OsDisk, &locate_columns(round, "members"), language));
     let protocol_form = PROTOCOL_FORM.read_file(form);
     let act = DECREE.read_file(form).unwrap_or_default().bytes;
     if act.is_empty() {
         form.reject("decree", language.say("Choose a file."));
     }
-    let seats = form.number("seats", round.language);
+    let rules = read_rules(form, template, has_members, language);
+    let abroad = LimitsAbroad {
+        desks: read_optional(form, "abroad-desks", language),
+        voters_max: read_optional(form, "abroad-voters", language),
+    };
     let hours = read_minutes(round, form, "opens").zip(read_minutes(round, form, "closes"));
-    let Some((seats, (opens, closes))) = seats.zip(hours).filter(|_| !form.has_errors()) else { return Ok(()) };
-    let Some((candidates, stations)) = candidates.zip(stations) else { return Ok(()) };
-    for (name, bytes) in template_files() {
-        write(&folder.join(name), bytes)?;
-    }
+    let Some((rules, hours)) = rules.zip(hours).filter(|_| !form.has_errors()) else { return Ok(()) };
+    // The imported regions keep the translations and map tiles of the built-in ones.
+    write(&folder.join(TERRITORIES_FILE), PRESIDENT.read_file(TERRITORIES_FILE))?;
     let decree = name_decree(&act);
     write(&folder.join(decree), act)?;
     let protocol_form = protocol_form.map(|file| write(&folder.join(FORM_FILE), file.bytes)).transpose()?;
-    let quote = |text: &str| toml::Value::from(text).to_string();
-    let time = |minutes: usize| quote(&format!("{:02}:{:02}", minutes / 60, minutes % 60));
-    let announcements: Vec<String> =
-        (opens..closes).step_by(ANNOUNCE_EVERY_MINUTES).skip(1).chain([closes]).map(time).collect();
-    let day = form.text("day");
-    // The embargo ends when the last station closes, which is only known once the stations are imported.
-    let provisional = format!("embargo = {day}T23:59:00-12:00");
-    let mut lines = vec![
-        r#"include = ["territories.toml", "stations.toml"]"#.to_owned(),
-        format!("forms = [{}]", quote(protocol_form.map_or("kg-president-rehearsal", |()| FORM_FILE))),
-        format!("rehearsal = false\norigin = {}", quote(form.text("origin"))),
-        format!(
-            "title = {{ ky = {}, ru = {}, en = {} }}",
-            quote(form.text("ky")),
-            quote(form.text("ru")),
-            quote(form.text("en"))
-        ),
-        format!("day = {day}\nutc_offset = \"+06:00\"\nopens = {}\ncloses = {}", time(opens), time(closes)),
-        format!("official_hours = [{}]\n{provisional}\n", announcements.join(", ")),
-        format!(
-            "[decree]\nnumber = {}\ndate = {}\nfile = {}\n",
-            quote(form.text("number")),
-            quote(form.text("date")),
-            quote(decree)
-        ),
-    ];
-    let with_seats =
-        |line: &str| if line.starts_with("seats =") { format!("seats = {seats}") } else { line.to_owned() };
-    lines.extend(form.text("rules").lines().map(with_seats).chain([String::new(), split_template().1.to_owned()]));
+    let head = format_head(form, template, hours, protocol_form.map_or(template.protocol_form, |()| FORM_FILE), decree);
     let main = folder.join(MAIN_FILE);
-    write(&main, lines.join("\n"))?;
-    import_tables(round, form, &main, [candidates, stations])?;
+    write(&main, [head, rules, template.format_constituency()].concat())?;
+    import_tables(round, form, &main, [candidates, stations, members.flatten()], template, abroad)?;
     if form.has_errors() {
         return Ok(());
     }
     let ends = BishkekTime::new(read_plan(folder)?.definition().last_closing_ms());
     let embargo = format!("embargo = {}T{}+06:00", ends.date(), ends.hour_minute_second());
-    write(&main, read_text(&main).replacen(&provisional, &embargo, 1))
+    write(&main, read_text(&main).replacen(&format_provisional_embargo(form), &embargo, 1))
 }
 
 /// Returns the file that keeps a table's corrected columns. It lies outside the definition, which gets published.
@@ -242,15 +302,29 @@ fn locate_columns(round: &Round<'_>, table: &str) -> PathBuf {
     round.office.folder.join([table, "columns.toml"].join("-"))
 }
 
-/// Imports the candidates and the stations. Rejects the form if a table raises a question, or was only to be checked.
-fn import_tables(round: &Round<'_>, form: &mut FormData, main: &Path, inputs: [TableInput; 2]) -> CliResult {
+/// Imports the candidates, the stations and any members. Rejects the form if a table raises a question, or was only to
+/// be checked.
+fn import_tables(
+    round: &Round<'_>,
+    form: &mut FormData,
+    main: &Path,
+    inputs: [Option<TableInput>; 3],
+    template: &Template,
+    abroad: LimitsAbroad,
+) -> CliResult {
     let language = round.language;
-    let tables = [
+    let fields = [
         (&CANDIDATES, "candidates", language.say("Table of candidates"), &inputs[0]),
         (&STATIONS, "stations", language.say("Table of stations"), &inputs[1]),
+        (&MEMBERS, "members", language.say("Table of appointed members"), &inputs[2]),
     ];
-    let files = tables.map(|(_, _, label, input)| TableFile::from_upload(label, input.clone()));
+    let [candidates, stations, members] =
+        fields.map(|(_, _, label, input)| input.clone().map(|input| TableFile::from_upload(label, input)));
+    let constituency_seats = Some(template.constituency_seats);
+    let files = DefinitionTables { lists: [candidates, stations], members, constituency_seats, abroad };
     let imported = round.run(form, |tasks| tasks.import_lists(main, files));
+    let tables: Vec<_> =
+        fields.into_iter().filter_map(|(field, name, _, input)| Some((field, name, input.as_ref()?))).collect();
     if imported.is_err() || is_check(form) {
         // The fields show the columns.
         lock(&round.remarks).notices.clear();
@@ -265,7 +339,7 @@ fn import_tables(round: &Round<'_>, form: &mut FormData, main: &Path, inputs: [T
         return Ok(());
     }
     lock(&round.remarks).notices.push(report);
-    for (field, name, _, input) in tables {
+    for (field, name, input) in tables {
         field.finish(form, input, &OsDisk, &locate_columns(round, name), language);
     }
     Ok(())
@@ -340,6 +414,59 @@ fn submit(round: &Round<'_>, form: &mut FormData) -> CliResult {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use tamga_ledger::definition::StationLimits;
+    use tamga_workflows::support::output::Output;
+    use tamga_workflows::tasks::Tasks;
+
+    /// Writes a parliament's main file as the form does, and imports three stations with these numbers of members.
+    fn define_parliament(folder: &Path, version: &str, sizes: [usize; 3]) -> Option<ElectionPlan> {
+        let mut form = FormData::default();
+        let fields = [("origin", "kenesh.example"), ("day", "2027-11-28"), ("number", "1"), ("date", "2027-09-30")];
+        fields.into_iter().chain([("version", version)]).for_each(|(name, text)| form.set(name, text));
+        let rules = read_rules(&mut form, &PARLIAMENT, true, Language::En)?;
+        let head = format_head(&form, &PARLIAMENT, (480, 1_200), PARLIAMENT.protocol_form, "decree");
+        let territories = PRESIDENT.read_file(TERRITORIES_FILE);
+        for (name, text) in [(MAIN_FILE, head + &rules), (TERRITORIES_FILE, territories), ("decree", "Act".into())] {
+            write(&folder.join(name), text).ok()?;
+        }
+        let candidates = "Округ;ФИО;Пол;Очередность регистрации\n1;Асанов А;м;1\n1;Бекова Б;ж;2\n1;Исаков И;м;3\n\
+                          2;Саматов С;м;1\n2;Осмонова О;ж;2\n2;Жумабаев Ж;м;3\n";
+        let stations = "УИК;Округ;Область;ТИК;Вид;Часовой пояс\n1;1;Город Бишкек;Ленинская;;\n\
+                        2;2;Ошская область;Алайская;;\n3;;;;за рубежом;+03:00\n";
+        let rows =
+            (1..).zip(sizes).flat_map(|(station, size)| (0..size).map(move |seat| format!("{station};Үлгүев {seat};")));
+        let members = ["УИК;ФИО;Должность".to_owned()].into_iter().chain(rows).collect::<Vec<_>>().join("\n");
+        let table = |text: &str| Some(TableFile::from_upload("table", TableInput::new(text)));
+        let tables = DefinitionTables {
+            lists: [table(candidates), table(stations)],
+            members: table(&members),
+            constituency_seats: Some(PARLIAMENT.constituency_seats),
+            abroad: LimitsAbroad { desks: Some(4), voters_max: Some(9_000) },
+        };
+        Tasks::new(None, "", &Output::silent()).import_lists(&folder.join(MAIN_FILE), tables).ok()?;
+        read_plan(folder).ok()
+    }
+
+    #[test]
+    fn a_parliament_takes_its_seats_from_the_appointments_and_has_no_second_round() {
+        let folder = tempfile::tempdir().unwrap();
+        for version in [5, 6] {
+            let plan = define_parliament(folder.path(), &version.to_string(), [11, 7, 11]).unwrap();
+            let definition = plan.definition();
+            assert_eq!(plan.rules_version(), version);
+            let limits = [(0, 11, 1, 3_000), (2, 7, 1, 3_000), (3, 11, 4, 9_000)];
+            let limits =
+                limits.map(|(station, seats, desks, voters)| StationLimits::new(station, seats, desks, voters));
+            assert_eq!(definition.station_limits(), limits);
+            let first = &definition.constituencies()[0];
+            assert_eq!((first.title.en.as_str(), first.seats), ("Constituency No 1", 3));
+            assert_eq!(definition.territories().len(), 5);
+        }
+        assert!(!String::from_utf8(pack(folder.path()).ok().unwrap()).unwrap().contains(&hex::encode("Үлгүев")));
+        assert!(has_one_round(&read_text(&folder.path().join(MAIN_FILE))));
+        assert!(!has_one_round(&PRESIDENT.format_rules()));
+        assert!(define_parliament(folder.path(), "5", [11, 0, 11]).is_none());
+    }
 
     #[test]
     fn a_packed_definition_has_no_keys_and_cannot_write_outside_its_folder() {

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `round` | none: it has one round's files, commands and form fields |
 //! | `definition` | the commission defines the election, or its second round |
+//! | `template` | none: it has the built-in rules of a presidential and a parliamentary election |
 //! | `founding` | an organisation's keys, key card and signature; the draft and the genesis record |
 //! | `server` | a node; on the commission's server also the invitations and the enrolment service |
 //! | `registry` | the roll, and the registry service |
@@ -17,6 +18,7 @@ mod registry;
 mod replacement;
 mod round;
 mod server;
+mod template;
 
 pub(super) use common::refresh_pins;
 pub(super) use server::{change_invitations, render_invitations};
@@ -127,7 +129,7 @@ fn list_steps(round: &Round<'_>) -> Vec<&'static Step> {
     let mut steps: Vec<&Step> = steps.iter().filter(|(_, applies)| *applies).map(|(step, _)| *step).collect();
     // Until the commission defines a second round, there is nothing else to show of it.
     if !is_first && round.of_commission(Item::Definition).is_none() {
-        let may_define = round.first().of_commission(Item::Submitted).is_some();
+        let may_define = is_commission && definition::may_have_second_round(&round.first());
         steps.retain(|step| step.id == definition::DEFINE.id && may_define);
     }
     steps

@@ -2,6 +2,7 @@
 
 use crate::support::args::{SourceArgs, SubmitAllArgs};
 use crate::support::table_args::ListTablesArgs;
+use crate::table::ColumnChoice;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_author::author::iso_date;
@@ -104,6 +105,16 @@ pub struct ElectionImportArgs {
     /// Переносных ящиков.
     #[arg(long, value_name = "FILE")]
     pub stations: Option<PathBuf>,
+    /// Appointed members, one per row, as for `tamga enrolment import`. Each station gets a seat for each of its
+    /// members. No name is written.
+    #[arg(long, value_name = "FILE", requires = "stations")]
+    pub members: Option<PathBuf>,
+    /// The sheet that has the members.
+    #[arg(long, value_name = "NAME", requires = "members")]
+    pub members_sheet: Option<String>,
+    /// Say what a column of the table of members holds, such as role=Post. May be repeated.
+    #[arg(long, value_name = "ROLE=COLUMN", requires = "members")]
+    pub members_column: Vec<ColumnChoice>,
     /// Seats per constituency, if the table does not give them.
     #[arg(long, value_name = "NUMBER", requires = "candidates")]
     pub seats: Option<u32>,

@@ -1,9 +1,9 @@
-//! `tamga election import`: imports candidates and stations from spreadsheets into a definition's files.
+//! `tamga election import`: imports candidates, stations and their seats from spreadsheets into a definition's files.
 
 use super::NAME;
 use super::args::ElectionImportArgs;
 use crate::support::definition::{MAIN_FILE, read_plan_file};
-use crate::support::error::{CliResult, Failure, invalid_file, usage_error};
+use crate::support::error::{CliResult, Failure, invalid_file, join_errors, usage_error};
 use crate::support::files::{read_text, write_file};
 use crate::support::import_report::report_import_error;
 use crate::support::output::Output;
@@ -14,14 +14,41 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::document::{DOCUMENT_BYTES_MAX, Problems};
+use tamga_author::election::Placeholder;
 use tamga_author::election::import::{
-    Ballots, CONSTITUENCIES_FILE, DefinitionFiles, ImportTarget, OmittedView, STATIONS_FILE, StationList,
-    TERRITORIES_FILE, TerritoryImport, format_skipped_totals, includes, known_constituencies, read_candidates_for,
-    read_stations_for, with_list,
+    Ballots, CONSTITUENCIES_FILE, DefinitionFiles, ImportTarget, LimitsAbroad, OmittedView, STATIONS_FILE, StationList,
+    TERRITORIES_FILE, TerritoryImport, format_skipped_totals, has_own_seats, includes, known_constituencies,
+    read_candidates_for, read_members, read_stations_for, set_seats, with_list,
 };
 use tamga_platform::disk::Disk;
+use tamga_tables::read::find_named_columns;
 use tamga_verify::verify::FailureKind;
 use tamga_words::{Language, say};
+
+/// The most errors in a table of members that are listed.
+const MEMBER_ERRORS_MAX: usize = 100;
+
+/// The tables to import into a definition, and the values that they do not state.
+#[derive(Default)]
+pub struct DefinitionTables {
+    /// The tables of candidates and of stations.
+    pub lists: [Option<TableFile>; 2],
+    /// The table of appointed members, which gives the imported stations their seats.
+    pub members: Option<TableFile>,
+    /// The seats of a constituency for which the table of candidates has none.
+    pub constituency_seats: Option<u32>,
+    pub abroad: LimitsAbroad,
+}
+
+/// The seats that the stations got from the table of members.
+#[derive(Serialize)]
+struct ImportedSeats {
+    members: usize,
+    seats_min: usize,
+    seats_max: usize,
+    /// The table's warnings and omissions.
+    remarks: Vec<String>,
+}
 
 /// An imported list of candidates or stations, with the table's rows and columns that were skipped.
 #[derive(Serialize)]
@@ -43,6 +70,8 @@ struct ElectionImportOutput {
     stations: Option<ImportedList<StationList>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     territories: Option<TerritoryImport>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seats: Option<ImportedSeats>,
     #[serde(flatten)]
     problems: Problems,
 }
@@ -57,16 +86,23 @@ pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: 
     let given = &arguments.definition;
     let path = if given.is_dir() { given.join(MAIN_FILE) } else { given.clone() };
     let paths = [arguments.candidates.as_deref(), arguments.stations.as_deref()];
-    let tables = arguments.tables.read(paths, path.parent().unwrap_or_else(|| Path::new("")), &**disk)?;
-    import_lists(path, tables, arguments.seats, &arguments.tables.ignore_column, disk, output)
+    let folder = path.parent().unwrap_or_else(|| Path::new(""));
+    let lists = arguments.tables.read(paths, folder, &**disk)?;
+    let mut members = None;
+    if let Some(table) = &arguments.members {
+        let file = members.insert(TableFile::read(table, Some(folder.join("members-columns.toml")), &**disk)?);
+        file.option_prefix = Some("members-");
+        file.input.sheet.clone_from(&arguments.members_sheet);
+        file.input.columns.clone_from(&arguments.members_column);
+    }
+    let tables = DefinitionTables { lists, members, constituency_seats: arguments.seats, ..Default::default() };
+    import_lists(path, tables, &arguments.tables.ignore_column, disk, output)
 }
 
-/// Imports the tables of candidates and of stations into the definition whose main file is at `path`. `confirmed` names
-/// unread columns of either table.
+/// Imports the tables into the definition whose main file is at `path`. `confirmed` names unread columns of any table.
 pub(crate) fn import_lists(
     path: PathBuf,
-    mut tables: [Option<TableFile>; 2],
-    seats: Option<u32>,
+    DefinitionTables { lists: mut tables, mut members, constituency_seats: seats, abroad }: DefinitionTables,
     confirmed: &[String],
     disk: &Arc<dyn Disk>,
     output: &Output,
@@ -85,10 +121,14 @@ pub(crate) fn import_lists(
         candidates: None,
         stations: None,
         territories: None,
+        seats: None,
         problems: Problems::default(),
     };
     let put = |files: &mut DefinitionFiles, list, file, text| {
         with_list(files, &main, (list, file, text)).map_err(|error| invalid_file(&path, error.to_string()))
+    };
+    let mark = |files: &mut DefinitionFiles, placeholder: Placeholder, is_listed| {
+        placeholder.set_listed(files, &main, is_listed).map_err(|error| invalid_file(&path, error.to_string()))
     };
     if let Some(table) = &mut tables[0] {
         let known = known_constituencies(&before);
@@ -97,6 +137,8 @@ pub(crate) fn import_lists(
             table.import(output, |input| read_candidates_for(input.open()?, &known, seats, confirmed, &target));
         let (list, omitted) = result.map_err(|error| report_import_error(NAME, &table.path, error, output))?;
         put(&mut files, "constituency", CONSTITUENCIES_FILE, list.file.clone())?;
+        mark(&mut files, Placeholder::Candidates, false)?;
+        mark(&mut files, Placeholder::ConstituencyTitles, false)?;
         imported.candidates =
             Some(ImportedList { list, omitted: omitted.into(), columns: table.input.reading().columns });
     }
@@ -106,6 +148,12 @@ pub(crate) fn import_lists(
         let (list, territories, omitted) =
             result.map_err(|error| report_import_error(NAME, &table.path, error, output))?;
         put(&mut files, "stations", STATIONS_FILE, list.file.clone())?;
+        abroad.apply(&mut files).map_err(|error| invalid_file(&path, error.to_string()))?;
+        mark(&mut files, Placeholder::Stations, false)?;
+        // The stations' own seats have been discarded with them.
+        if has_own_seats(&before) {
+            mark(&mut files, Placeholder::Seats, true)?;
+        }
         if let Some(territories) = &territories {
             put(&mut files, "territory", TERRITORIES_FILE, territories.file.clone())?;
         }
@@ -113,18 +161,47 @@ pub(crate) fn import_lists(
         imported.stations =
             Some(ImportedList { list, omitted: omitted.into(), columns: table.input.reading().columns });
     }
+    if let Some(table) = &mut members {
+        // A column that is ignored in another table must not hide that a member has left.
+        let is_foreign = |name: &str| {
+            tables.iter().flatten().any(|other| !find_named_columns(&other.input.list_keys(), name).is_empty())
+        };
+        let ignored: Vec<String> = confirmed.iter().filter(|name| !is_foreign(name)).cloned().collect();
+        table.input = std::mem::take(&mut table.input).ignoring(&ignored);
+        imported.seats = Some(import_seats(table, &mut files, &main, output)?);
+        mark(&mut files, Placeholder::Seats, false)?;
+    }
     for (name, text) in files.iter().filter(|(name, text)| before.get(*name) != Some(*text)) {
         let path = folder.join(name);
         write_file(disk, &path, text.as_bytes())?;
         imported.files.push(path.display().to_string());
     }
-    tables.iter().flatten().try_for_each(|table| table.save(&**disk, output))?;
+    tables.iter().chain([&members]).flatten().try_for_each(|table| table.save(&**disk, output))?;
     if let Err(problems) = read_plan_file(&path, &**disk)? {
         imported.problems = problems;
     }
     let clean = imported.problems.is_empty();
     output.print(NAME, if clean { "written" } else { "faults" }, &imported, || imported.text(output.language()));
     if clean { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
+}
+
+fn import_seats(
+    table: &mut TableFile,
+    files: &mut DefinitionFiles,
+    main: &str,
+    output: &Output,
+) -> Result<ImportedSeats, Failure> {
+    let import = table.import(output, |input| read_members(input, files)).map_err(|problems| {
+        join_errors(problems.iter().take(MEMBER_ERRORS_MAX).map(|problem| invalid_file(&table.path, problem)))
+    })?;
+    set_seats(files, main, &import.table).map_err(|error| invalid_file(Path::new(main), error.to_string()))?;
+    let seats = || import.table.by_station().values().map(Vec::len);
+    Ok(ImportedSeats {
+        members: import.table.members(),
+        seats_min: seats().min().unwrap_or(0),
+        seats_max: seats().max().unwrap_or(0),
+        remarks: import.describe(if output.is_json() { Language::En } else { output.language() }),
+    })
 }
 
 impl ElectionImportOutput {
@@ -184,6 +261,16 @@ impl ElectionImportOutput {
                 );
             }
             None => {}
+        }
+        if let Some(ImportedSeats { members, seats_min, seats_max, remarks }) = &self.seats {
+            let summary = say!(
+                language,
+                "Appointed members: {members}; seats per station: from {seats_min} to {seats_max}",
+                members,
+                seats_min,
+                seats_max
+            );
+            text.extend([&summary].into_iter().chain(remarks).flat_map(|line| [line.as_str(), "\n"]));
         }
         if self.files.is_empty() {
             text += language.say("the definition was already up to date\n");

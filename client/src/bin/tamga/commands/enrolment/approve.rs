@@ -34,10 +34,6 @@ pub(super) fn run(arguments: &EnrolmentApproveArgs, disk: &Arc<dyn Disk>, output
     if !approval.problems.is_empty() {
         return Err(join_errors(approval.problems.into_iter().map(|problem| invalid_file(forms, problem))));
     }
-    let approved = requests.iter().filter(|request| approval.stations.contains(&request.station));
-    for warning in approved.filter_map(|request| request.seat_warning(output.language())) {
-        output.print_notice(&format!("tamga: {warning}"));
-    }
     let keys =
         keys.iter().map(|path| load_record_key(disk, path, passphrase, output)).collect::<Result<Vec<_>, _>>()?;
     let signers: Vec<PublicKey> = keys.iter().map(|key| key.signer().public_key()).collect();

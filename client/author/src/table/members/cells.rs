@@ -1,8 +1,7 @@
 //! Reads a member's station and role.
 
-use super::{Appointee, TableProblem};
-use tamga_author::table::people::{Contact, PersonRow, ROLE, STATION, excerpt, find_station};
-use tamga_station::enrolment::Role;
+use super::{Appointee, Role, TableProblem};
+use crate::table::people::{Contact, PersonRow, ROLE, STATION, excerpt, find_station};
 use tamga_tables::read::{Record, is_one_of, words};
 
 const DEPUTY: &[&str] = &["зам", "замест*", "зампред*", "орун", "орунбасар*", "deputy", "vice"];

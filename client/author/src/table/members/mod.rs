@@ -3,23 +3,51 @@
 mod cells;
 mod stations;
 
-#[doc(inline)]
-pub use tamga_author::table::people::TableProblem;
-
+use super::TableInput;
+use super::people::{PeopleList, TableProblem};
+use crate::election::import::{OmittedView, format_skipped_totals};
 use serde::{Deserialize, Serialize};
 use stations::MembersByStation;
 use std::collections::BTreeMap;
-use tamga_author::election::import::{OmittedView, format_skipped_totals};
-use tamga_author::table::TableInput;
-use tamga_author::table::people::{PHONE_BYTES_MAX, PeopleList};
-use tamga_station::enrolment::{MEMBERS_MAX, Role, Seat};
 use tamga_tables::read::TableError;
 use tamga_words::Language;
 
 /// The maximum size, in bytes, of a file that holds the table of appointed members.
 pub const TABLE_BYTES_MAX: usize = 32 << 20;
+/// The maximum number of members per station. It is low enough for all of a station's keys to fit in one record.
+pub const MEMBERS_MAX: usize = 32;
 /// The maximum number of members in one table. Kyrgyzstan has about 29,000.
 const ROWS_MAX: usize = 60_000;
+
+/// A member's role in a station's commission.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Role {
+    /// The chair of the station's commission.
+    Chair,
+    /// The deputy chair.
+    Deputy,
+    /// The secretary.
+    Secretary,
+    /// An ordinary member of the precinct commission.
+    Member,
+}
+
+impl Role {
+    #[doc(hidden)]
+    pub const ALL: [Self; 4] = [Self::Chair, Self::Deputy, Self::Secretary, Self::Member];
+
+    /// Returns the role's name.
+    #[must_use]
+    pub const fn title(self, language: Language) -> &'static str {
+        match self {
+            Self::Chair => language.say("Chair"),
+            Self::Deputy => language.say("Deputy chair"),
+            Self::Secretary => language.say("Secretary"),
+            Self::Member => language.say("Commission member"),
+        }
+    }
+}
 
 /// A person whom the commission has appointed to a station.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,12 +78,15 @@ pub enum MemberWarning {
     StrayRow { line: u64, station: u32, other: u32 },
 }
 
-/// The facts that the enrolment service knows and against which a new table is checked.
+/// The facts about an election against which a new table is checked.
 #[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Appointments {
     /// The number of members who must sign each station's protocol.
     pub quorums: BTreeMap<u32, u32>,
+    /// Each station's seats. It is empty before rules version 5, and while the seats are yet to be defined.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub seats: BTreeMap<u32, u32>,
     /// Every station for which the commission may appoint members, with those that it has now.
     pub stations: BTreeMap<u32, Vec<Appointee>>,
 }
@@ -79,7 +110,9 @@ impl MemberImport {
         omitted.lines().map(str::to_owned).chain(self.describe_warnings(language)).collect()
     }
 
-    pub(crate) fn describe_warnings(&self, language: Language) -> Vec<String> {
+    /// Returns a line for each warning.
+    #[must_use]
+    pub fn describe_warnings(&self, language: Language) -> Vec<String> {
         let warn =
             |warning| tamga_words::say!(language, "WARNING: {warning}", warning = language.translate_error(warning));
         self.warnings.iter().map(warn).collect()
@@ -88,7 +121,7 @@ impl MemberImport {
 
 /// The appointed members of some stations. Each station lists its chair, deputy and secretary first.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MemberTable(pub(crate) BTreeMap<u32, Vec<Appointee>>);
+pub struct MemberTable(BTreeMap<u32, Vec<Appointee>>);
 
 impl MemberTable {
     /// Reads a CSV file or a workbook.
@@ -133,13 +166,22 @@ impl MemberTable {
     }
 
     /// Returns a station's members, or none if the table has no rows for it.
-    pub(crate) fn members_of(&self, station: u32) -> &[Appointee] {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn members_of(&self, station: u32) -> &[Appointee] {
         self.0.get(&station).map_or(&[], Vec::as_slice)
     }
 
-    /// Whether a table received over the network is within the limits that [`read`](Self::read) enforces.
-    pub(super) fn is_within_limits(&self) -> bool {
-        let is_valid = |person: &Appointee| Seat::is_valid_name(&person.name) && person.phone.len() <= PHONE_BYTES_MAX;
-        self.0.values().all(|members| members.len() <= MEMBERS_MAX && members.iter().all(is_valid))
+    /// Returns the members of each station that has any.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn by_station(&self) -> &BTreeMap<u32, Vec<Appointee>> {
+        &self.0
+    }
+
+    /// Replaces the members of every station that `newer` has.
+    #[doc(hidden)]
+    pub fn merge(&mut self, newer: Self) {
+        self.0.extend(newer.0);
     }
 }

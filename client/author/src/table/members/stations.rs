@@ -1,10 +1,9 @@
 //! Groups the rows of a table of members by station, and compares them with each other and with earlier imports.
 
 use super::cells::MemberRow;
-use super::{Appointee, Appointments, MemberWarning, TableProblem};
+use super::{Appointee, Appointments, MEMBERS_MAX, MemberWarning, Role, TableProblem};
+use crate::table::people::{is_unusual, name_key, short_name_key};
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_author::table::people::{is_unusual, name_key, short_name_key};
-use tamga_station::enrolment::{MEMBERS_MAX, Role};
 
 /// The number of digits in a Kyrgyz phone number, without the country code or the leading zero.
 const PHONE_DIGITS: usize = 9;
@@ -50,6 +49,11 @@ impl MembersByStation {
             } else if is_sole_role && members.iter().any(|other| other.role == person.role) {
                 problems.push((line, TableProblem::RoleTwice { line, station }));
             } else {
+                // Only the first member without a seat is reported, so that a station has one error.
+                let seats = current.and_then(|current| current.seats.get(&station)).copied();
+                if let Some(seats) = seats.filter(|seats| *seats as usize == members.len()) {
+                    problems.push((line, TableProblem::BeyondSeats { line, station, seats }));
+                }
                 if is_unusual(&person.name) {
                     appointed.warnings.push(MemberWarning::UnusualName { line, name: person.name.clone() });
                 }
