@@ -9,12 +9,16 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use common::{ORGANISATIONS, World};
 use mirror::StoreSource;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::OnceLock;
 use tamga_client::source::download;
 use tamga_client::verify::{NoReceipt, ProofBundle, ProofFile, TransitChange, read_proof};
+use tamga_ledger::entry::Entry;
+use tamga_ledger::kinds::Kind;
+use tamga_ledger::submission::record_of;
+use tamga_ledger::summary::paper_code;
 use tamga_platform::disk::OsDisk;
 use tempfile::TempDir;
 
@@ -23,6 +27,8 @@ struct Proofs {
     folder: TempDir,
     election: String,
     record: String,
+    /// The id and the short code of a protocol.
+    protocol: (String, String),
 }
 
 fn proofs() -> &'static Proofs {
@@ -32,8 +38,16 @@ fn proofs() -> &'static Proofs {
         let folder = tempfile::tempdir().unwrap();
         let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
-        let proofs =
-            Proofs { folder, election: world.scribe.election().to_string(), record: world.ids[20].to_string() };
+        let mut entries = world.entries.iter().map(|(entry, _)| Entry::from_bytes(entry).unwrap());
+        let protocol =
+            entries.find(|entry| record_of(entry).is_some_and(|record| record.kind == Kind::Protocol as u16));
+        let protocol = protocol.unwrap().record_id();
+        let proofs = Proofs {
+            folder,
+            election: world.scribe.election().to_string(),
+            record: world.ids[20].to_string(),
+            protocol: (protocol.to_string(), paper_code(&protocol)),
+        };
         let [copy, out, tlog] = ["copy", "bundle", "leaf.tlog-proof"].map(|name| proofs.path(name));
         let (code, printed) =
             tamga(&["prove", &copy, "--leaf", "20", "--out", &out, "--tlog-proof", &tlog], &proofs.election);
@@ -139,8 +153,76 @@ fn verify_recognises_a_genesis_record_and_a_checkpoint_by_content() {
     assert_eq!((code, &printed["election"]), (0, &proofs.election.as_str().into()), "{printed}");
     let copy = proofs.path("copy");
     let note = proofs.path("copy/checkpoint");
-    let (code, printed) = tamga(&["verify", &note, "--source", &copy], &proofs.election);
-    assert_eq!((code, printed["checkpoint"]["organisations_of"].as_u64()), (0, Some(3)), "{printed}");
+    for option in ["--ledger", "--source"] {
+        let (code, printed) = tamga(&["verify", &note, option, &copy], &proofs.election);
+        assert_eq!((code, printed["checkpoint"]["organisations_of"].as_u64()), (0, Some(3)), "{printed}");
+    }
+}
+
+#[test]
+fn inclusion_proof_verifies_only_against_a_signed_checkpoint() {
+    let proofs = proofs();
+    let bundle = ProofBundle::from_bytes(&proofs.bytes("bundle")).unwrap();
+    let head = bundle.verify(&proofs.election.parse().unwrap()).unwrap().checkpoint().checkpoint().head();
+    let honest = json!({
+        "leaf": 20,
+        "size": head.size,
+        "sha256": { "path": bundle.receipt.proof.sha256.path(), "root": head.roots.sha256 },
+        "blake3": { "path": bundle.receipt.proof.blake3.path(), "root": head.roots.blake3 },
+    });
+    let file = proofs.write("inclusion.json", honest.to_string().as_bytes());
+    let (code, printed) = verify(&file);
+    assert_eq!((code, printed["code"].as_str()), (2, Some("no_receipt.unsigned_proof")), "{printed}");
+
+    let arguments = ["verify", file.to_str().unwrap(), "--ledger", &proofs.path("copy")];
+    let (code, printed) = tamga(&arguments, &proofs.election);
+    assert_eq!((code, &printed["record"]), (0, &proofs.record.as_str().into()), "{printed}");
+    let other_hash = json!("07".repeat(32));
+    for (field, value, expected) in [
+        ("/leaf", json!(21), 1),
+        ("/sha256/path/0", other_hash.clone(), 1),
+        ("/blake3/path/0", other_hash.clone(), 1),
+        ("/blake3/root", other_hash, 2),
+        ("/size", json!(head.size.get() - 1), 2),
+        ("/size", json!(head.size.get() + 1), 2),
+    ] {
+        let mut altered = honest.clone();
+        *altered.pointer_mut(field).unwrap() = value;
+        std::fs::write(&file, altered.to_string()).unwrap();
+        let (code, printed) = tamga(&arguments, &proofs.election);
+        assert_eq!(code, expected, "{field}: {printed}");
+    }
+}
+
+#[test]
+fn protocol_is_found_by_its_paper_code_or_the_text_of_its_qr_code() {
+    let proofs = proofs();
+    let (id, short) = &proofs.protocol;
+    let [copy, out] = ["copy", "by-code"].map(|name| proofs.path(name));
+    let link = format!("https://example.org/ky/paper/1#TAMGA2:1:{short}:1:1:33369");
+    let saved = proofs.write("scanned.txt", format!("{link}\n").as_bytes());
+    for arguments in [
+        &["prove", &copy, "--record", &short.to_lowercase(), "--out", &out][..],
+        &["verify", short, "--ledger", &copy],
+        &["verify", &link, "--ledger", &copy],
+        &["verify", saved.to_str().unwrap(), "--ledger", &copy],
+    ] {
+        let (code, printed) = tamga(arguments, &proofs.election);
+        assert_eq!((code, printed["record"].as_str()), (0, Some(id.as_str())), "{arguments:?}: {printed}");
+    }
+    let (code, printed) = tamga(&["verify", "00000-00000", "--ledger", &copy], &proofs.election);
+    assert_eq!((code, printed["code"].as_str()), (2, Some("cli.unknown_paper_code")), "{printed}");
+    assert_eq!(verify(&saved).1["code"], "cli.code_needs_ledger");
+}
+
+#[test]
+fn folder_and_scan_are_answered_with_the_command_that_checks_them() {
+    let proofs = proofs();
+    let scan = proofs.write("scan.pdf", b"%PDF-1.7\n");
+    for (path, command) in [(proofs.path("copy").into(), "tamga audit"), (scan, "--ledger")] {
+        let (code, printed) = verify(&path);
+        assert!(code == 2 && printed["message"].as_str().unwrap().contains(command), "{printed}");
+    }
 }
 
 #[test]
@@ -194,6 +276,9 @@ fn proof_reader_reports_transit_changes_and_rejects_truncated_input() {
     assert_eq!(read_proof(&clean).unwrap().1, []);
     assert_eq!(read_proof(&with_returns(&clean)).unwrap().1, [TransitChange::LineEnds]);
     assert_eq!(read_proof(&[b"\xef\xbb\xbf", &clean[..]].concat()).unwrap().1, [TransitChange::Mark]);
+    let response = json!({ "leaf": 20, "cbor": BASE64.encode(&clean) }).to_string();
+    assert_eq!(read_proof(response.as_bytes()).unwrap().1, []);
+    assert_eq!(read_proof(BASE64.encode(&clean).as_bytes()).unwrap().1, [TransitChange::Base64]);
     assert_eq!(read_proof(b""), Err(NoReceipt::Empty));
     for end in 0..clean.len() {
         assert!(read_proof(&clean[..end]).is_err());

@@ -146,7 +146,7 @@ async fn watcher_is_silent_for_honest_nodes_and_convicts_a_quorum_that_forks_the
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     reader.set("TAMGA_GENESIS", &rehearsal.world.trust.election_id().to_string());
     reader.substitute("FILE.evidence", convicting[0].to_str().unwrap());
-    reader.substitute("--source copy", &format!("--source {}", nodes[0]));
+    reader.substitute("--ledger copy", &format!("--ledger {}", nodes[0]));
     reader.follow("docs/guides/verify.md", "Evidence").await;
 
     // A mirror that has shown the newest and then replays an old one.

@@ -8,6 +8,7 @@ pub mod assessment;
 pub mod ballot;
 pub mod causes;
 pub mod counting;
+pub mod paper;
 pub mod parallel;
 pub mod places;
 pub mod publication;

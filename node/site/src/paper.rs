@@ -4,6 +4,7 @@
 use http::header;
 use maud::{Markup, html};
 use tamga_labels::ballot::omits_against_all;
+pub(super) use tamga_labels::paper::code_in;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
@@ -17,43 +18,6 @@ use super::{
     Scene, check, decisions, embargo, find, lists, printed, scans, station, unit_notes, with_security_headers, words,
 };
 use crate::record_index::check_leaf;
-
-/// The number of characters in the short code printed on a protocol, excluding the hyphen.
-const CODE_LEN: usize = 10;
-
-/// Extracts a short code from typed, pasted or scanned text: the code itself, a URL that ends in it, or the text of a
-/// QR code. Look-alike letters, including Cyrillic ones, are normalised.
-pub(super) fn code_in(text: &str) -> Option<String> {
-    let text = text.split_once(printed::PREFIX).and_then(|(_, rest)| rest.split(':').nth(1)).unwrap_or(text);
-    let text = text.rsplit_once("/p/").map_or(text, |(_, code)| code);
-    let text = if text.starts_with("TAMGA1:") { text.rsplit(':').next()? } else { text };
-    let text = text.split(['?', '#', '/']).next()?;
-    let mut code = String::with_capacity(CODE_LEN + 1);
-    for sign in text.chars().filter(|sign| !sign.is_whitespace() && !"-–—.".contains(*sign)) {
-        let sign = match sign.to_uppercase().next()? {
-            'O' | 'О' => '0',
-            'I' | 'L' | 'І' => '1',
-            'А' => 'A',
-            'В' => 'B',
-            'С' => 'C',
-            'Е' => 'E',
-            'Н' => 'H',
-            'К' => 'K',
-            'М' => 'M',
-            'Р' => 'P',
-            'Т' => 'T',
-            'Х' => 'X',
-            'У' => 'Y',
-            sign if sign.is_ascii_alphanumeric() && sign != 'U' => sign,
-            _ => return None,
-        };
-        if code.len() == CODE_LEN / 2 {
-            code.push('-');
-        }
-        code.push(sign);
-    }
-    (code.len() == CODE_LEN + 1).then_some(code)
-}
 
 /// Returns the leaf index of the protocol with this short code.
 pub(super) fn find_leaf(scene: &Scene, code: &str) -> Option<u64> {
@@ -396,25 +360,6 @@ mod tests {
     #[ignore = ".ci/run: needs Node.js"]
     fn a_mirror_compares_typed_figures_in_the_browser() {
         crate::tests::run_script("paper.mjs");
-    }
-
-    #[test]
-    fn a_code_is_read_however_it_was_typed() {
-        let code = Some("P2DJZ-JACR0".to_owned());
-        for text in [
-            "P2DJZ-JACR0",
-            " p2djz jacro ",
-            "Р2DJZ–JАСRО",
-            "https://example.org/p/P2DJZ-JACR0",
-            "https://example.org/ru/p/P2DJZ-JACR0?from=qr",
-            "TAMGA1:FCE0:1/1:AB12:P2DJZ-JACR0",
-            "https://example.org/ky/paper/14#TAMGA2:14:P2DJZ-JACR0:1:1:33369",
-        ] {
-            assert_eq!(code_in(text), code, "{text}");
-        }
-        for text in ["", "37", "Жумабаев", "P2DJZ-JACR", "P2DJZ-JACR00", "P2DJZ-JAC\u{0}0"] {
-            assert_eq!(code_in(text), None, "{text}");
-        }
     }
 
     #[test]

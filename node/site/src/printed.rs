@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use serde_json::{Value, json};
+use tamga_labels::paper::QR_PREFIX;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{Body as _, HolderClass, Kind, Protocol, ProtocolBasis, StationPhase};
@@ -23,8 +24,6 @@ use super::frame::{PageContent, not_found};
 use super::record_index::{Line, check_leaf};
 use super::{Response, Scene, find};
 
-/// The start of a code's text.
-pub(super) const PREFIX: &str = "TAMGA2:";
 /// The most bytes in one code. A presidential protocol with 17 candidates and 11 signatures has about 1,300.
 const PART_BYTES_MAX: usize = 1_500;
 const SCRIPTS: [Asset; 4] = [assets::BLAKE3, assets::FALLBACK, assets::VERIFY, assets::PRINTED];
@@ -37,7 +36,7 @@ pub fn encode_protocol(signed: &SignedRecord, station: u32, home: Option<&str>) 
     let parts = bytes.len().div_ceil(PART_BYTES_MAX);
     let link = home.map(|home| format!("{home}/paper/{station}#")).unwrap_or_default();
     let code = paper_code(&signed.id());
-    let encode = |(part, bytes)| format!("{link}{PREFIX}{station}:{code}:{part}:{parts}:{}", encode_digits(bytes));
+    let encode = |(part, bytes)| format!("{link}{QR_PREFIX}{station}:{code}:{part}:{parts}:{}", encode_digits(bytes));
     (1..).zip(bytes.chunks(bytes.len().div_ceil(parts))).map(encode).collect()
 }
 

@@ -4,6 +4,7 @@
 //! the election.
 
 use super::bundle::{BundleFileError, ProofBundle};
+use super::unsigned::UnsignedProof;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use std::borrow::Cow;
@@ -84,6 +85,14 @@ pub enum NoReceipt {
     /// The file is damaged or of an unknown type.
     #[error("this is not a receipt, or it was damaged: {0}")]
     Other(String),
+    /// The file is a node's inclusion proof, which has neither the entry nor a signed checkpoint.
+    #[error("this inclusion proof has no signatures, so it proves nothing alone: check it with --ledger LEDGER")]
+    UnsignedProof,
+    /// The file is an inclusion proof whose roots the ledger does not have. It is unsigned, so it accuses nobody.
+    #[error(
+        "this inclusion proof does not match the ledger: it is altered, newer than this copy, or of another election"
+    )]
+    OtherTree,
 }
 
 /// A common file type, recognised by its first bytes.
@@ -177,16 +186,17 @@ fn guess_originals(bytes: &[u8]) -> Vec<(Vec<TransitChange>, Vec<u8>)> {
     if let Cow::Owned(unix) = without_returns(rest) {
         found.push(([mark(), vec![TransitChange::LineEnds]].concat(), unix));
     }
-    // A node's JSON response also contains the receipt as base64.
+    // A node's JSON response contains the receipt as base64, so that encoding is not a change.
     let json: Option<serde_json::Value> = rest.starts_with(b"{").then(|| serde_json::from_slice(rest).ok()).flatten();
-    let written = json.as_ref().and_then(|answer| answer.get("cbor")?.as_str()).map_or(rest, str::as_bytes);
+    let field = json.as_ref().and_then(|answer| answer.get("cbor")?.as_str());
+    let written = field.map_or(rest, str::as_bytes);
     let text: Vec<u8> = written.iter().copied().filter(|byte| !byte.is_ascii_whitespace()).collect();
     // Drop an incomplete base64 group at the end of a truncated file.
     let whole = text.get(..text.len() - text.len() % 4).unwrap_or_default();
     if let Ok(decoded) = BASE64.decode(whole)
         && !decoded.is_empty()
     {
-        found.push((vec![TransitChange::Base64], decoded));
+        found.push((if field.is_some() { mark() } else { vec![TransitChange::Base64] }, decoded));
     }
     found
 }
@@ -269,6 +279,9 @@ fn parse_text(text: &str) -> Result<ProofFile, NoReceipt> {
     }
     if UnverifiedCheckpoint::from_bytes(text.as_bytes()).is_ok() {
         return Err(NoReceipt::Checkpoint);
+    }
+    if UnsignedProof::from_json(text.as_bytes()).is_some() {
+        return Err(NoReceipt::UnsignedProof);
     }
     Err(if text.contains('\u{fffd}') { NoReceipt::Replaced } else { NoReceipt::Text })
 }

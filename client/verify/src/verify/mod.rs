@@ -7,6 +7,7 @@
 //! | `prove` | builds and verifies receipts from tiles; finds a record, or an author's last sequence number |
 //! | `bundle` | [`ProofBundle`]: a receipt and the genesis entry in one file, for offline verification |
 //! | `file` | [`read_proof`]: identifies a proof file, or explains why it is not one |
+//! | `unsigned` | checks a node's inclusion proof, which has no signatures, against a ledger |
 //! | `cited` | the checkpoint that results cite after the Archive seal |
 //! | `classify` | whether an error proves that data is false or only that it could not be checked |
 //! | `tiles` | checks that a copy's tiles hash to the published roots |
@@ -32,6 +33,7 @@ mod prove;
 mod results;
 mod rolls;
 mod tiles;
+mod unsigned;
 
 pub use audit::{AuditCache, AuditOutcome, Scratch, audit, audit_as_of, audit_keeping, audit_with_cache};
 pub use bundle::{BUNDLE_BYTES_MAX, BundleFileError, ProofBundle};
@@ -49,6 +51,8 @@ pub use open::{VerifiedSource, trust_of};
 pub use prove::{find_record, last_sequence, prove, prove_entry};
 pub use results::{ActSubject, ActView, ConstituencyView, HourTurnout, ResultsView, results};
 pub use rolls::{RecordedRoll, rolls, rolls_and_seal};
+#[doc(hidden)]
+pub use unsigned::UnsignedProof;
 
 #[doc(hidden)]
 pub use crate::compat::verify::*;

@@ -10,7 +10,7 @@ use tamga_ledger::audit::Check;
 use tamga_ledger::court::CourtError;
 use tamga_ledger::evidence::EvidenceError;
 use tamga_verify::source::{DownloadError, SourceError};
-use tamga_verify::verify::{FailureKind, VerifyError};
+use tamga_verify::verify::{Everyday, FailureKind, NoReceipt, VerifyError};
 
 use tamga_ledger::note::{CheckpointVerifyError, KeyName};
 use tamga_ledger::receipt::ReceiptError;
@@ -276,6 +276,10 @@ fn describe_proof_error(error: &VerifyError, language: Language) -> Option<Strin
                 pinned
             ))
         }
+        VerifyError::NoReceipt(cause @ NoReceipt::Everyday(Everyday::Pdf | Everyday::Picture)) => {
+            let hint = language.say("If it is a scan, look for its record with: tamga verify FILE --ledger LEDGER");
+            Some(format!("{}. {hint}", language.translate_error(&cause)))
+        }
         VerifyError::NoReceipt(cause) => Some(language.translate_error(&cause)),
         other => describe_checkpoint_error(checkpoint_error(other)?, language),
     }
@@ -300,7 +304,7 @@ const fn checkpoint_error(error: &VerifyError) -> Option<&CheckpointVerifyError>
 
 fn describe_checkpoint_error(error: &CheckpointVerifyError, language: Language) -> Option<String> {
     let hint = language.say(
-        "if the organisations have changed who has to sign, their decisions are needed: pass --history or --source",
+        "if the organisations have changed who has to sign, their decisions are needed: pass --history or --ledger",
     );
     Some(match error {
         CheckpointVerifyError::OtherOrigin { found, .. } => describe_other_ledger(found, language),

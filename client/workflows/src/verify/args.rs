@@ -1,5 +1,6 @@
 //! Arguments of the commands that verify a ledger or a file.
 
+use super::lookup::RecordName;
 use crate::support::args::{GenesisArgs, SourceArgs};
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
@@ -47,9 +48,9 @@ pub struct ProveArgs {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub struct ProveTargetArgs {
-    /// The record's id, as printed on the slip.
-    #[arg(long, value_name = "ID")]
-    pub record: Option<RecordId>,
+    /// The record's id, the code on a paper protocol, or the text of its QR code.
+    #[arg(long, value_name = "ID|CODE")]
+    pub record: Option<RecordName>,
     /// The entry number.
     #[arg(long, value_name = "N")]
     pub leaf: Option<u64>,
@@ -57,8 +58,9 @@ pub struct ProveTargetArgs {
 
 #[derive(Debug, Args)]
 pub struct VerifyArgs {
-    /// The file to verify: a receipt, a court bundle, evidence, the genesis record, a checkpoint or a .tlog-proof. Its
-    /// type is detected from its content.
+    /// A receipt, an inclusion proof, a court bundle, evidence, the genesis record, a checkpoint or a scan. The type is
+    /// detected from the content. The code on a paper protocol, or the text of its QR code, also works.
+    #[arg(value_name = "FILE|CODE")]
     pub file: PathBuf,
     #[command(flatten)]
     pub pinned: GenesisArgs,
@@ -72,12 +74,13 @@ pub struct VerifyArgs {
     /// includes neither.
     #[arg(long, value_name = "FILE")]
     pub history: Option<PathBuf>,
-    /// Where to fetch the genesis record and the organisations' decisions, for a receipt that does not include them.
-    #[arg(long, value_name = "URL|DIR")]
+    // The older form of --ledger. It only supplies what the file lacks, and starts no audit or search.
+    #[arg(long, value_name = "LEDGER", hide = true)]
     pub source: Option<String>,
-    /// For a court bundle: also audit this ledger, to report which acts are in force, whether the bundle is complete,
-    /// and whether the station can change the outcome. For a scan or another document: find the record that names it.
-    #[arg(long, value_name = "NAME|URL|DIR")]
+    /// A pinned name, an address or a copy's folder. It supplies the keys and entries that the file lacks, and is
+    /// searched for a scan or another document. For a court bundle it is audited, to report which acts are in force,
+    /// whether the bundle is complete, and whether the station can change the outcome.
+    #[arg(long, value_name = "LEDGER")]
     pub ledger: Option<String>,
     /// A scan or another document, to compare with the records in the receipt or court bundle.
     #[arg(long, value_name = "FILE", conflicts_with = "html")]
@@ -154,7 +157,7 @@ pub struct EvidenceVerifyArgs {
     pub pinned: GenesisArgs,
     /// The folder of a copy of the ledger (tamga download), or a URL. Needed for evidence that does not
     /// embed its entries.
-    #[arg(long, value_name = "URL|DIR")]
+    #[arg(long, value_name = "LEDGER")]
     pub ledger: Option<String>,
 }
 
@@ -188,7 +191,7 @@ pub struct TrustAddArgs {
 #[derive(Debug, Args)]
 pub struct DownloadArgs {
     /// https://host:port or http://host:port of a node or mirror, or the folder of a copy.
-    #[arg(value_name = "URL|DIR")]
+    #[arg(value_name = "LEDGER")]
     pub source: String,
     /// The output folder. An existing copy in it is updated.
     pub folder: PathBuf,

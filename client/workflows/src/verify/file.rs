@@ -1,14 +1,15 @@
 //! `tamga verify`: verifies a file, detecting its type from its content. It may be a receipt, a court bundle, evidence,
-//! the genesis record, a checkpoint, or a proof for other tools. A source is contacted only for data that the file
-//! lacks.
+//! the genesis record, a checkpoint, an inclusion proof or a paper protocol's code. A source is contacted only for data
+//! that the file lacks.
 
 use super::args::VerifyArgs;
 use super::bundle::{load_documents, verify_bundle_with_ledger};
 use super::checkpoint::restore_note;
 use super::document::{ProvenRecords, compare_with_proof, search_ledger};
 use super::evidence::verify_evidence;
+use super::lookup::{RecordName, find_paper_code, prove_named};
 use crate::support::checkpoint_view::CheckpointView;
-use crate::support::error::CliResult;
+use crate::support::error::{CliResult, usage_error};
 use crate::support::files::{companion_path, write_file};
 use crate::support::output::{Output, headline};
 use crate::support::pins::{pinned_name, pinned_wording};
@@ -31,9 +32,11 @@ use tamga_verify::documents::NamingRecord;
 use tamga_verify::report::{render_receipt, text_page};
 use tamga_verify::source::{LedgerFiles, Source, SourceError};
 use tamga_verify::stored::StoredFile;
-use tamga_verify::verify::{FailureKind, NoReceipt, ProofFile, TransitChange, VerifyError, read_proof, trust_of};
+use tamga_verify::verify::{
+    FailureKind, NoReceipt, ProofFile, TransitChange, UnsignedProof, VerifiedSource, VerifyError, read_proof, trust_of,
+};
 use tamga_verify::words::TextOptions;
-use tamga_words::Language;
+use tamga_words::{Language, say};
 
 #[derive(Serialize)]
 struct ReceiptOutput {
@@ -47,7 +50,10 @@ struct ReceiptOutput {
 }
 
 pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let bytes = read_input(&**disk, &arguments.file, COURT_BYTES_MAX)?;
+    let bytes = match read_input(&**disk, &arguments.file, COURT_BYTES_MAX) {
+        Ok(bytes) => bytes,
+        Err(error) => return verify_without_file(error, arguments, disk, output),
+    };
     let is_checkpoint = |note: &Vec<u8>| matches!(read_proof(note), Err(NoReceipt::Checkpoint));
     let bytes = restore_note(&bytes).filter(is_checkpoint).unwrap_or(bytes);
     // PowerShell's `>` saves a proof in text form as UTF-16. `read_proof` undoes and reports the other changes.
@@ -56,20 +62,32 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
     let bytes = decoded.map_or(bytes, |text| text.as_bytes().to_vec());
     let pinned = &arguments.pinned.genesis;
     let proof = read_proof(&bytes);
+    if proof == Err(NoReceipt::Text)
+        && let Some(code) = find_paper_code(&String::from_utf8_lossy(&bytes))
+    {
+        // A link in a file is never followed: it would tell its author who checks the file.
+        return verify_paper_code(code, None, arguments, disk, output);
+    }
+    if let Some(unsigned) = UnsignedProof::from_json(&bytes) {
+        let place = find_ledger(arguments, disk).ok_or(NoReceipt::UnsignedProof)?;
+        let source = open_source(&place, disk)?;
+        let opened = VerifiedSource::open(&*source, pinned)?;
+        return report_receipt(&unsigned.verify(&opened)?, &opened.trust, None, arguments, disk, output);
+    }
     if let (Some(place), Err(NoReceipt::Everyday(_) | NoReceipt::Text)) = (&arguments.ledger, &proof) {
         return search_ledger(place, arguments, disk, output);
     }
     if arguments.document.is_some() {
         // Only receipts and bundles have records. Any other file would verify, and seem to vouch for the document.
         proof.as_ref().map_err(|fault| VerifyError::from(fault.clone()))?;
-    } else if arguments.ledger.is_some() && !matches!(proof, Ok((ProofFile::Court(_), _))) {
-        output.print_notice(output.language().say("--ledger is ignored, because this file is not a court bundle"));
+    } else if arguments.ledger.is_some() && matches!(proof, Ok((ProofFile::Bundle(_), _)) | Err(NoReceipt::Entry)) {
+        output.print_notice(output.language().say("--ledger is ignored, because this file can be verified alone"));
     }
     let (file, changes) = match proof {
         Ok(file) => file,
         Err(NoReceipt::Evidence) => {
             let page = arguments.html.as_deref();
-            return verify_evidence("verify", &bytes, pinned, arguments.source.as_deref(), page, disk, output);
+            return verify_evidence("verify", &bytes, pinned, named_ledger(arguments), page, disk, output);
         }
         Err(NoReceipt::Entry) => return verify_genesis(&bytes, arguments, disk, output),
         Err(NoReceipt::Checkpoint) if has_source(arguments, disk) => {
@@ -103,21 +121,74 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         _ => return Err(VerifyError::NoReceipt(NoReceipt::Text).into()),
     };
     let verified = verified.map_err(|error| downgrade_if_altered(error.into(), &changes))?;
+    let note = (!changes.is_empty()).then(|| describe_repairs(&changes, output.language()));
+    report_receipt(&verified, &trust, note, arguments, disk, output)
+}
+
+/// Handles an argument that is not a readable file: it may be a paper protocol's code, a folder or an address.
+fn verify_without_file(error: SourceError, arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let place = arguments.file.to_string_lossy();
+    let is_folder = arguments.file.is_dir();
+    let link = place.contains("://").then_some(&*place);
+    match find_paper_code(&place).filter(|_| !is_folder) {
+        Some(code) => verify_paper_code(code, link, arguments, disk, output),
+        None if is_folder || link.is_some() => Err(usage_error!(
+            "cli.verify_needs_file",
+            "{place} is not a file. To check a whole ledger, run: tamga audit {place}",
+            place = place.to_string()
+        )),
+        None => Err(error.into()),
+    }
+}
+
+/// Proves that the protocol with this code is recorded. Asks the site of `link` if no ledger is named or pinned.
+fn verify_paper_code(
+    code: String,
+    link: Option<&str>,
+    arguments: &VerifyArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let place = find_ledger(arguments, disk).or_else(|| link.map(str::to_owned));
+    let place = place.ok_or_else(|| {
+        usage_error!("cli.code_needs_ledger", "to look up the protocol with the code {code}, add --ledger LEDGER", code)
+    })?;
+    let source = open_source(&place, disk)?;
+    let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
+    let note = say!(
+        output.language(),
+        "only the code {code} was checked, not the figures on the paper or in its QR code. `tamga unit` shows the \
+         recorded figures and any later version",
+        code
+    );
+    let (_, verified) = prove_named(&opened, &RecordName::PaperCode(code), output)?;
+    report_receipt(&verified, &opened.trust, Some(note), arguments, disk, output)
+}
+
+/// Prints a verified receipt with a closing `note`, or compares it with `--document`.
+fn report_receipt(
+    verified: &VerifiedReceipt,
+    trust: &Trust,
+    note: Option<String>,
+    arguments: &VerifyArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
     if let Some(path) = &arguments.document {
-        let checkpoint = CheckpointView::new(verified.checkpoint(), &trust);
+        let checkpoint = CheckpointView::new(verified.checkpoint(), trust);
         let records = Vec::from_iter(NamingRecord::from_entry(verified.leaf().get(), verified.entry()));
         let proven = ProvenRecords { checkpoint, records, attached: Vec::new() };
         return compare_with_proof(path, proven, arguments, disk, output);
     }
     let wording = pinned_wording(trust.election_id(), &**disk, output.language());
     if let Some(path) = &arguments.html {
-        write_file(disk, path, render_receipt(&verified, &trust, wording.is_single_office).as_bytes())?;
+        write_file(disk, path, render_receipt(verified, trust, wording.is_single_office).as_bytes())?;
     }
-    let content = build_output(&verified, &trust);
+    let content = build_output(verified, trust);
     output.print_verified("verify", &content, || {
-        let mut text = format_receipt(&content, &verified, &trust, wording);
-        if !changes.is_empty() {
-            text += &format!("\n  {}", describe_repairs(&changes, output.language()));
+        let mut text = format_receipt(&content, verified, trust, wording);
+        if let Some(note) = &note {
+            text += &format!("\n  {note}");
         }
         text
     });
@@ -212,7 +283,7 @@ fn downgrade_if_altered(error: VerifyError, changes: &[TransitChange]) -> Verify
 fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Result<Trust, VerifyError> {
     // Avoid the network if files were given or are next to the proof.
     let pinned = || pinned_name(&arguments.pinned.genesis, &**disk).filter(|_| genesis.is_none());
-    let place = arguments.source.clone().or_else(pinned);
+    let place = named_ledger(arguments).map(str::to_owned).or_else(pinned);
     let mut source: Option<Box<dyn Source>> = None;
     let (entry, mut history) = match (&arguments.genesis_file, &place, genesis) {
         (Some(path), ..) => (read_input(&**disk, path, ENTRY_BYTES_MAX)?, None),
@@ -244,9 +315,16 @@ fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Dis
 
 /// Whether the keys needed to verify a checkpoint can be loaded from a source, a genesis file or a pinned election.
 fn has_source(arguments: &VerifyArgs, disk: &Arc<dyn Disk>) -> bool {
-    arguments.source.is_some()
-        || arguments.genesis_file.is_some()
-        || pinned_name(&arguments.pinned.genesis, &**disk).is_some()
+    arguments.genesis_file.is_some() || find_ledger(arguments, disk).is_some()
+}
+
+fn named_ledger(arguments: &VerifyArgs) -> Option<&str> {
+    arguments.source.as_deref().or(arguments.ledger.as_deref())
+}
+
+/// Returns the ledger that the command line names, or else the pinned one.
+fn find_ledger(arguments: &VerifyArgs, disk: &Arc<dyn Disk>) -> Option<String> {
+    named_ledger(arguments).map(str::to_owned).or_else(|| pinned_name(&arguments.pinned.genesis, &**disk))
 }
 
 fn read_input(disk: &dyn Disk, path: &Path, max: usize) -> Result<Vec<u8>, SourceError> {

@@ -8,5 +8,6 @@ mod document;
 pub mod download;
 pub mod evidence;
 pub mod file;
+pub mod lookup;
 pub mod prove;
 pub mod trust;

@@ -1,10 +1,11 @@
 //! `tamga prove` writes a proof that a record is in the published ledger.
 
 use super::args::ProveArgs;
+use super::lookup::prove_named;
 use crate::support::checkpoint_view::CheckpointView;
-use crate::support::error::{CliResult, Failure};
+use crate::support::error::CliResult;
 use crate::support::files::companion_path;
-use crate::support::output::{Output, advance, headline};
+use crate::support::output::{Output, headline};
 use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
@@ -14,7 +15,7 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::Disk;
 use tamga_verify::court::verdict_in_words;
 use tamga_verify::source::{DownloadError, SourceError};
-use tamga_verify::verify::{ProofBundle, VerifiedSource, find_record, prove};
+use tamga_verify::verify::{ProofBundle, VerifiedSource, prove};
 use tamga_words::{Language, say};
 
 #[derive(Serialize)]
@@ -34,8 +35,13 @@ struct ProveOutput<'a> {
 pub fn run(arguments: &ProveArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
-    let leaf = find_leaf(arguments, &opened, output)?;
-    let (receipt, verified) = prove(&opened, leaf)?;
+    let (receipt, verified) = match &arguments.what.record {
+        Some(name) => prove_named(&opened, name, output)?,
+        None => {
+            let leaf = arguments.what.leaf.and_then(|leaf| LeafIndex::new(leaf).ok());
+            prove(&opened, leaf.ok_or_else(|| SourceError::Missing("a leaf with this index".to_owned()))?)?
+        }
+    };
     if let Some(path) = &arguments.tlog_proof {
         write_proof_file(&**disk, path, receipt.to_tlog_proof().as_bytes())?;
         write_proof_file(&**disk, &companion_path(path, "entry"), &receipt.entry)?;
@@ -50,7 +56,7 @@ pub fn run(arguments: &ProveArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
     write_proof_file(&**disk, path, &bytes)?;
     let content = ProveOutput {
         record: verified.record_id(),
-        leaf: leaf.get(),
+        leaf: verified.leaf().get(),
         verdict: verified.entry().verdict.to_string(),
         verdict_text: verdict_in_words(&verified.entry().verdict, output.language()),
         time_ms: verified.entry().time_ms,
@@ -81,19 +87,4 @@ fn format_receipt(content: &ProveOutput<'_>, language: Language) -> String {
 
 fn write_proof_file(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> Result<(), DownloadError> {
     disk.replace(path, bytes).map_err(|error| DownloadError::Disk { path: path.to_owned(), error })
-}
-
-fn find_leaf(arguments: &ProveArgs, opened: &VerifiedSource<'_>, output: &Output) -> Result<LeafIndex, Failure> {
-    match (arguments.what.record, arguments.what.leaf) {
-        (Some(record), _) => {
-            let bar = output.progress("searching bundles");
-            let found = find_record(opened, &record, |done, all| advance(&bar, done, all));
-            bar.finish_and_clear();
-            Ok(found?)
-        }
-        (None, leaf) => {
-            let leaf = leaf.and_then(|leaf| LeafIndex::new(leaf).ok());
-            Ok(leaf.ok_or_else(|| SourceError::Missing("a leaf with this index".to_owned()))?)
-        }
-    }
 }

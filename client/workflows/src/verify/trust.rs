@@ -5,7 +5,7 @@ use crate::support::error::{CliResult, Failure, describe_verify_error, usage_err
 use crate::support::ledger::has_rules_4;
 use crate::support::output::Output;
 use crate::support::pins::{PINS_FILE, Pin, PinnedServer, PinnedTitle, Pins, check_pin_name};
-use crate::support::source::open_source_without_waiting;
+use crate::support::source::{find_ledger_address, open_source_without_waiting};
 use serde::Serialize;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -99,7 +99,7 @@ fn add(arguments: &TrustAddArgs, mut pins: Pins, disk: &Arc<dyn Disk>, output: &
     }
     // Store folders as absolute paths, so that the name works from any directory.
     let absolute = |place: String| match place.contains("://") {
-        true => place,
+        true => find_ledger_address(&place),
         false => std::path::absolute(&place).map_or(place, |path| path.display().to_string()),
     };
     let previous =

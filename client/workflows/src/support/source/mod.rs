@@ -1,11 +1,13 @@
 //! Opens the source of a ledger: a node, a mirror, a folder, or all addresses of a pinned election.
 
 mod fallback;
+mod pasted;
 pub mod waiting;
 
 use super::output::Output;
 use super::pins::resolve_addresses;
 use fallback::FallbackSource;
+pub(crate) use pasted::find_ledger_address;
 use std::ffi::OsStr;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -71,7 +73,7 @@ fn open_address(place: String, disk: &Arc<dyn Disk>) -> Result<Arc<dyn Source>, 
         }
         return Ok(Arc::new(DirectorySource::new(Arc::clone(disk), Path::new(&place))));
     }
-    let source = Arc::new(HttpSource::new(&place)?);
+    let source = Arc::new(HttpSource::new(&find_ledger_address(&place))?);
     SERVERS.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::clone(&source));
     Ok(source)
 }

@@ -1,0 +1,89 @@
+//! Finds a record by what people have: its id, or a paper protocol's short code or QR code.
+
+use crate::support::error::{Failure, usage_error};
+use crate::support::ledger::read_accepted_records;
+use crate::support::output::{Output, advance};
+use std::str::FromStr;
+use tamga_labels::paper::code_in;
+use tamga_ledger::ids::{ParseIdError, RecordId};
+use tamga_ledger::kinds::Kind;
+use tamga_ledger::receipt::{Receipt, VerifiedReceipt};
+use tamga_ledger::summary::paper_code;
+use tamga_ledger::tree::LeafIndex;
+use tamga_verify::verify::{VerifiedSource, VerifyError, find_record, prove};
+
+/// The way in which a user names a record.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum RecordName {
+    Id(RecordId),
+    /// A protocol's short code, in its printed form.
+    PaperCode(String),
+}
+
+impl FromStr for RecordName {
+    type Err = ParseIdError;
+
+    fn from_str(text: &str) -> Result<Self, ParseIdError> {
+        text.parse().map(Self::Id).or_else(|error| code_in(text).map(Self::PaperCode).ok_or(error))
+    }
+}
+
+/// Returns the short code in a text that could also be a file's name or content. `proof.tamga` has ten letters too, so
+/// only a link, the text of a QR code and a code with its hyphen or space count.
+pub(super) fn find_paper_code(text: &str) -> Option<String> {
+    let text = text.trim();
+    let is_scanned = text.contains("://") || text.starts_with("TAMGA");
+    let has_separator = text.chars().nth(5).is_some_and(|sign| !sign.is_alphanumeric());
+    let is_typed = has_separator && !text.contains(['.', '/', '\\']);
+    code_in(text).filter(|_| (is_scanned || is_typed) && !text.contains('\n'))
+}
+
+/// Finds a record in the ledger, and builds and verifies its receipt.
+pub(super) fn prove_named(
+    opened: &VerifiedSource<'_>,
+    name: &RecordName,
+    output: &Output,
+) -> Result<(Receipt, VerifiedReceipt), Failure> {
+    let (asked, leaf) = match name {
+        RecordName::Id(id) => {
+            let bar = output.progress("searching bundles");
+            let found = find_record(opened, id, |done, all| advance(&bar, done, all));
+            bar.finish_and_clear();
+            (*id, found?)
+        }
+        RecordName::PaperCode(code) => find_protocol(opened, code, output)?,
+    };
+    let (receipt, verified) = prove(opened, leaf)?;
+    // The search read unverified entries, and the source may have served others since.
+    match verified.record_id() {
+        found if found == asked => Ok((receipt, verified)),
+        found => Err(VerifyError::OtherRecord { leaf, found, asked }.into()),
+    }
+}
+
+fn find_protocol(opened: &VerifiedSource<'_>, code: &str, output: &Output) -> Result<(RecordId, LeafIndex), Failure> {
+    let protocols = read_accepted_records(opened, Kind::Protocol, output)?;
+    let found = protocols.iter().find(|protocol| paper_code(&protocol.id) == code);
+    found.and_then(|protocol| Some((protocol.id, LeafIndex::new(protocol.leaf).ok()?))).ok_or_else(|| {
+        usage_error!(
+            "cli.unknown_paper_code",
+            "no accepted protocol with the code {code} was found: check the code, or try again once it is published",
+            code
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn name_of_a_missing_file_is_not_taken_for_a_paper_code() {
+        for text in ["proof.tamga", "receipt123", "P2DJZ-JACR0/receipt", "P2DJZ\nJACR0", "https://example.org/en/"] {
+            assert_eq!(find_paper_code(text), None, "{text}");
+        }
+        for text in ["p2djz jacro", "https://example.org/p/P2DJZ-JACR0\n", "TAMGA2:14:P2DJZ-JACR0:1:1:33369"] {
+            assert_eq!(find_paper_code(text).as_deref(), Some("P2DJZ-JACR0"), "{text}");
+        }
+    }
+}
