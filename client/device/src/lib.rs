@@ -1,13 +1,16 @@
 //! The client library for polling devices. It submits records to several nodes, trusts none of them, and keeps each
 //! record on disk until its receipt is verified.
 //!
-//! Start with [`Device`], which combines all the parts. They can also be used separately.
+//! To sign and submit a few records, use `BlockingClient`. This crate re-exports everything else that it takes, and its
+//! `examples` folder has complete programs that submit a record, verify a receipt and audit a copy.
+//!
+//! A device that must survive outages uses [`Device`], which combines all the parts. They can also be used separately.
 //!
 //! ```no_run
 //! use std::{error::Error, path::Path, sync::Arc, time::Duration};
 //! use tamga_device::{Device, DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
-//! use tamga_ledger::{submission::Submission, trust::Trust};
-//! use tamga_platform::{disk::OsDisk, entropy::OsEntropy};
+//! use tamga_device::ledger::{submission::Submission, trust::Trust};
+//! use tamga_device::platform::{disk::OsDisk, entropy::OsEntropy};
 //!
 //! async fn identify_voter(trust: Arc<Trust>, identification: &Submission) -> Result<(), Box<dyn Error>> {
 //!     let node = NodeEndpoint { node: 1, address: "node1.example:8443".to_owned(), transport: Transport::Tls };
@@ -34,6 +37,7 @@
 //!
 //! | module | purpose |
 //! |---|---|
+//! | `blocking` | `BlockingClient`: connects to one node by its address; the default feature of the same name |
 //! | `device` | [`Device`]: combines the client, the spool and the promise book |
 //! | `dial` | opens connections: TCP, or a simulated transport |
 //! | `channel` | the channel to one node: TLS pinned to its key in the genesis record, or plaintext |
@@ -54,10 +58,12 @@
 //! | [`pin`] | TLS pinned to the node key that the organisations registered |
 //! | [`proto`] | the nodes' public gRPC API |
 //!
-//! Records are built by `tamga_client::author`. This crate knows nothing about terminals, and its disk and source of
-//! randomness are injected.
+//! `tamga-author` has builders for the records that need more than a body, such as identifications and protocols. This
+//! crate knows nothing about terminals. Except in `BlockingClient`, its disk and source of randomness are injected.
 
 mod answer;
+#[cfg(feature = "blocking")]
+mod blocking;
 mod channel;
 mod client;
 mod compat;
@@ -82,6 +88,8 @@ mod submit;
 mod verified_heads;
 
 pub use answer::{NodeAnswer, SubmitOutcome};
+#[cfg(feature = "blocking")]
+pub use blocking::{BlockingClient, BlockingError};
 pub use channel::{NodeEndpoint, Transport};
 pub use client::{DeviceClient, DeviceOptions};
 pub use device::{DeliveredRecord, DeliveryError, DeliveryStage, Device, PendingRecord, UsedNumbers};
@@ -93,6 +101,15 @@ pub use receipts::{RECEIPTS_MAX, VerifiedBytes};
 pub use shares::{FetchedShares, WantedShare};
 pub use spool::{SPOOL_BYTES_MAX, Spool, SpoolError, SpoolOpened};
 pub use stream::SubmitStream;
+
+#[cfg(feature = "blocking")]
+pub use tamga_keys as keys;
+pub use tamga_ledger as ledger;
+#[doc(inline)]
+pub use tamga_ledger::documents::digest_file;
+pub use tamga_platform as platform;
+#[doc(no_inline)]
+pub use tamga_verify::{source, verify};
 
 #[doc(hidden)]
 pub use compat::*;
