@@ -1,4 +1,4 @@
-//! Lays out `tamga --help`: three examples, and then the commands grouped by role.
+//! Lays out `tamga --help`: what the program is, its main commands, and the names of the others by role.
 
 use crate::commands::args::Arguments;
 use clap::builder::StyledStr;
@@ -10,6 +10,9 @@ use tamga_words::arguments::language;
 
 /// The column at which help text wraps. It matches the `max_term_width` setting on [`Arguments`].
 const WIDTH_MAX: usize = 100;
+
+/// The commands that are listed with their descriptions.
+const MAIN_COMMANDS: [&str; 7] = ["practice", "start", "trust", "verify", "audit", "results", "bundle"];
 
 /// The program's arguments, with the grouped help screen in place of clap's single list of commands.
 pub(crate) struct WithGroupedHelp(pub(crate) Arguments);
@@ -38,29 +41,14 @@ impl FromArgMatches for WithGroupedHelp {
     }
 }
 
-/// Returns each example's explanation and command line.
-const fn examples(language: Language) -> [(&'static str, &'static str); 3] {
-    [
-        (language.say_as("help", "Look at a sample election, offline"), "tamga election show example-small"),
-        (
-            language.say_as("help", "Audit a ledger, given a node's address and the officially published digest"),
-            "tamga audit URL --genesis DIGEST",
-        ),
-        (language.say_as("help", "Show turnout and results from that ledger"), "tamga results URL --genesis DIGEST"),
-    ]
-}
-
-/// Returns each group's heading and commands, in the order in which they are shown.
+/// Returns the heading and the names of each group of the other commands, in the order in which they are shown.
 const fn groups(language: Language) -> [(&'static str, &'static [&'static str]); 7] {
     [
-        (language.say_as("help", "Work in a browser:"), &["practice", "start", "office", "inbox"]),
-        (
-            language.say_as("help", "Verify an election:"),
-            &["trust", "audit", "paper-audit", "checkpoint", "prove", "bundle", "verify", "evidence"],
-        ),
+        (language.say_as("help", "Work in a browser:"), &["office", "inbox"]),
+        (language.say_as("help", "Verify an election:"), &["prove", "checkpoint", "paper-audit"]),
         (
             language.say_as("help", "Examine the results:"),
-            &["results", "unit", "tables", "anomalies", "custody", "protocols", "analyse", "export"],
+            &["unit", "tables", "anomalies", "custody", "protocols", "analyse", "export"],
         ),
         (language.say_as("help", "Copy and monitor a ledger:"), &["download", "mirror", "watch"]),
         (language.say_as("help", "Prepare an election:"), &["election", "ceremony", "key"]),
@@ -77,15 +65,13 @@ const fn groups(language: Language) -> [(&'static str, &'static [&'static str]);
 fn with_grouped_help(command: clap::Command, language: Language) -> clap::Command {
     let header = *command.get_styles().get_header();
     let heading = |text: &str| format!("{header}{text}{header:#}\n");
-    let mut text = heading(language.say_as("help", "Examples:"));
-    for (explanation, example) in examples(language) {
-        let _ = writeln!(text, "  # {explanation}\n  {example}");
-    }
-    text += "\n{about-with-newline}\n{usage-heading} {usage}\n\n";
+    let mut text = "{about-with-newline}\n{usage-heading} {usage}\n\n".to_owned();
+    text += &heading(language.say_as("help", "Commands:"));
+    let _ = writeln!(text, "{}", list_commands(&command, &MAIN_COMMANDS, language).ansi());
     for (title, names) in groups(language) {
-        text += &heading(title);
-        let _ = writeln!(text, "{}", list_commands(&command, names, language).ansi());
+        let _ = writeln!(text, "{header}{title}{header:#} {}", names.join(", "));
     }
+    text += "\n";
     text += &heading(language.say_as("help", "Options:"));
     text += "{options}\n\n";
     text += language.say_as("help", "Run 'tamga help COMMAND' to learn more about a command.");
@@ -109,7 +95,7 @@ mod tests {
 
     #[test]
     fn every_visible_command_is_in_exactly_one_group_of_at_most_eight() {
-        let mut grouped: Vec<&str> = Vec::new();
+        let mut grouped = MAIN_COMMANDS.to_vec();
         for (title, names) in groups(Language::En) {
             assert!(names.len() <= 8, "{title}");
             grouped.extend(names);
@@ -123,21 +109,14 @@ mod tests {
     }
 
     #[test]
-    fn the_examples_parse() {
-        for (_, example) in examples(Language::En) {
-            let example = example.replace("DIGEST", &"ab".repeat(32));
-            assert!(Arguments::try_parse_from(example.split(' ')).is_ok(), "{example}");
-        }
-    }
-
-    #[test]
-    fn help_starts_with_the_examples_and_lists_each_command_under_its_heading() {
+    fn help_says_what_the_program_is_and_shows_the_main_commands_on_one_screen() {
         for language in Language::ALL {
-            let help = with_grouped_help(Arguments::command(), language).render_help().to_string();
-            assert!(help.starts_with(language.say_as("help", "Examples:")), "{help}");
+            let help = with_grouped_help(Arguments::command(), language).render_long_help().to_string();
+            assert!(help.starts_with("Tamga is "), "{help}");
+            let screen = help.lines().take(24).collect::<Vec<_>>().join("\n");
+            assert!(MAIN_COMMANDS.iter().all(|name| screen.contains(&format!("\n  {name}  "))), "{screen}");
             for (title, names) in groups(language) {
-                let section = help.split("\n\n").find(|section| section.starts_with(title)).unwrap();
-                assert!(names.iter().all(|name| section.contains(&format!("\n  {name}  "))), "{section}");
+                assert!(help.contains(&format!("\n{title} {}\n", names.join(", "))), "{help}");
             }
         }
     }

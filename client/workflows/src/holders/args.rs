@@ -10,7 +10,9 @@ use tamga_ledger::ids::RecordId;
 pub enum HoldersCommand {
     #[command(flatten)]
     Shares(ShareHolderCommand),
+    // The hidden subcommands serve rules versions 1 to 3 (docs/guides/older-versions.md).
     /// Create a holder's key card, with their name and the key that will decrypt the parts.
+    #[command(hide = true)]
     Card {
         /// The holder's name.
         #[arg(long)]
@@ -22,6 +24,7 @@ pub enum HoldersCommand {
         out: PathBuf,
     },
     /// Appoint the three holders, and create a new test message for each of them to decrypt.
+    #[command(hide = true)]
     Drill {
         /// The three holders' key cards.
         #[arg(required = true, num_args = 3, value_name = "CARD")]
@@ -31,6 +34,7 @@ pub enum HoldersCommand {
         out: PathBuf,
     },
     /// Decrypt your test message with the key and the machine that you will use on election night.
+    #[command(hide = true)]
     Answer {
         /// The list of holders.
         holders: PathBuf,
@@ -42,6 +46,7 @@ pub enum HoldersCommand {
     },
     /// Show whose key works and who has not answered. Exit codes: 0 all three keys work, 1 not all do, 2 could not
     /// check.
+    #[command(hide = true)]
     Check {
         /// The list of holders.
         holders: PathBuf,
@@ -49,6 +54,7 @@ pub enum HoldersCommand {
         answers: Vec<PathBuf>,
     },
     /// Check a closed unit's part against the ledger, and encrypt it for the holders. Shows no counts.
+    #[command(hide = true)]
     Seal {
         /// The file written by `tamga record draft batch` or `protocol`.
         part: PathBuf,
@@ -62,6 +68,7 @@ pub enum HoldersCommand {
         out: PathBuf,
     },
     /// Check the holders against the ledger, and set up a station to encrypt its part for them.
+    #[command(hide = true)]
     Install {
         /// The list of holders.
         holders: PathBuf,
@@ -72,6 +79,7 @@ pub enum HoldersCommand {
         folder: PathBuf,
     },
     /// Check with one holder's key that encrypted parts are intact. Reveals no counts and writes nothing.
+    #[command(hide = true)]
     Inspect {
         /// The units' encrypted parts: the secret files that open their cells.
         #[arg(required = true, value_name = "SEALED")]
@@ -81,6 +89,7 @@ pub enum HoldersCommand {
     },
     /// Create the first holder's contribution to decrypting the parts, after the embargo. With this file, the second
     /// holder can read every part.
+    #[command(hide = true)]
     Unlock {
         /// The units' encrypted parts: the secret files that open their cells.
         #[arg(required = true, value_name = "SEALED")]
@@ -92,6 +101,7 @@ pub enum HoldersCommand {
         out: PathBuf,
     },
     /// Decrypt the parts as the second holder. Without --out, only reports whether each can be decrypted.
+    #[command(hide = true)]
     Open {
         /// The units' encrypted parts: the secret files that open their cells.
         #[arg(required = true, value_name = "SEALED")]

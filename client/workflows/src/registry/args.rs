@@ -179,7 +179,7 @@ pub struct RollListedArgs {
     pub location: VoterStationArgs,
     /// https://host:port or http://host:port of a node or mirror, or the folder of a copy, from which to read the list
     /// of nodes.
-    #[arg(value_name = "URL|DIR")]
+    #[arg(value_name = "LEDGER")]
     pub source: String,
     #[command(flatten)]
     pub keys: TagKeyArgs,

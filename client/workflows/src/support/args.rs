@@ -35,7 +35,7 @@ pub struct SourceArgs {
     /// https://host:port or http://host:port of a node or mirror, the folder of a copy, or a pinned election's name;
     /// audit also accepts a court bundle. https://host:port#KEY accepts only a server whose public key has this
     /// SHA-256.
-    #[arg(value_name = "URL|DIR")]
+    #[arg(value_name = "LEDGER")]
     pub source: String,
     #[command(flatten)]
     pub pinned: GenesisArgs,

@@ -29,7 +29,7 @@ use tamga_workflows::verify::args::{
     AuditArgs, BundleArgs, CheckpointArgs, DownloadArgs, EvidenceCommand, ProveArgs, TrustCommand, VerifyArgs,
 };
 
-/// Verify an election ledger against its genesis digest, and write records to it. Trusts no server.
+/// Tamga is a public ledger of an election. This program writes to it and independently verifies it.
 ///
 /// Exit codes: 0 verified or accepted, 1 refuted or rejected, 2 could not check.
 #[derive(Debug, Parser)]
@@ -57,7 +57,7 @@ pub(crate) enum Command {
     /// Export everything about a station, a constituency or selected records as one file for a court, which can be
     /// verified offline.
     Bundle(BundleArgs),
-    /// Verify a file offline: a receipt, a court bundle, evidence, the genesis record or a checkpoint.
+    /// Verify a receipt, a proof, a court bundle, evidence, a scan or a paper protocol's code.
     Verify(VerifyArgs),
     /// Recompute the whole ledger and report any discrepancies.
     Audit(AuditArgs),
@@ -99,8 +99,7 @@ pub(crate) enum Command {
     /// Record a commission's election-day events (an older name for `record`).
     #[command(subcommand, hide = true)]
     Day(DayCommand),
-    /// Open the totals of hidden counts, as a holder (docs/guides/holders.md). `card` and the subcommands listed after
-    /// it are for rules versions 1 to 3.
+    /// Open the totals of hidden counts, as a holder (docs/guides/holders.md).
     #[command(subcommand)]
     Holders(HoldersCommand),
     /// Create keys for people and machines, and request their registration.
@@ -110,7 +109,7 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Trust(TrustCommand),
     /// Inspect evidence files.
-    #[command(subcommand)]
+    #[command(subcommand, hide = true)]
     Evidence(EvidenceCommand),
     /// Publish a commission's protocols from a table, check tables against a form's control relations, or compare
     /// paper copies with the ledger.

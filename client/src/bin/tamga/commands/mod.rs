@@ -5,7 +5,7 @@
 //! | [`start`] | people who do not use a terminal | `start` |
 //! | [`office`] | everybody who sets up an election | `office` |
 //! | [`practice`] | newcomers | `practice` |
-//! | [`verify`] | observers, courts | `trust`, `audit`, `checkpoint`, `prove`, `bundle`, `verify`, `evidence` |
+//! | [`verify`] | observers, courts | `trust`, `audit`, `checkpoint`, `prove`, `bundle`, `verify`, and its older name `evidence` |
 //! | [`results`] | observers, the press | `results`, `unit`, `tables`, `anomalies`, `custody`, `protocols`, `export` |
 //! | [`analyse`] | observers | `analyse` |
 //! | [`inbox`] | observer organisations | `inbox` |

@@ -32,6 +32,16 @@ use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 
 const NAME: &str = "election";
+/// The built-in definitions for rules versions 1 to 4. Every command accepts them, but only `--json` lists them.
+const SUPERSEDED: [&str; 7] = [
+    "kg-2025-11-30",
+    "kg-2027-president",
+    "example-small",
+    "example-small-v4",
+    "example-president",
+    "example-president-small",
+    "example-local",
+];
 
 pub fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match arguments {
@@ -61,7 +71,9 @@ pub fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Output) -
             struct Codes<'a> {
                 elections: &'a [&'a str],
             }
-            output.print(NAME, "shown", &Codes { elections: &codes }, || codes.join("\n"));
+            output.print(NAME, "shown", &Codes { elections: &codes }, || {
+                codes.iter().copied().filter(|code| !SUPERSEDED.contains(code)).collect::<Vec<_>>().join("\n")
+            });
             Ok(())
         }
     }

@@ -56,7 +56,7 @@ pub(crate) struct EnrolmentServeArgs {
     #[command(flatten)]
     pub(crate) nodes: NodeArgs,
     /// Another node or mirror to read as well. May be repeated.
-    #[arg(long, value_name = "URL|DIR")]
+    #[arg(long, value_name = "LEDGER")]
     pub(crate) follow: Vec<String>,
     /// https://host of the public site, for the link on the printed protocol. Browsers must accept its certificate.
     #[arg(long, value_name = "URL")]

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 #[derive(Debug, Args)]
 pub(crate) struct MirrorArgs {
     /// https://host:port or http://host:port of a node or mirror, or the folder of a copy.
-    #[arg(value_name = "URL|DIR")]
+    #[arg(value_name = "LEDGER")]
     pub(crate) source: String,
     /// The folder that a web server publishes.
     #[arg(value_name = "MIRROR")]
@@ -38,7 +38,7 @@ pub(crate) struct MirrorArgs {
 pub(crate) struct WatchArgs {
     /// https://host:port or http://host:port of nodes, mirrors and witnesses that serve the checkpoint, or folders of
     /// copies. List all that you know.
-    #[arg(required = true, value_name = "URL|DIR")]
+    #[arg(required = true, value_name = "LEDGER")]
     pub(crate) sources: Vec<String>,
     #[command(flatten)]
     pub(crate) pinned: GenesisArgs,

@@ -58,10 +58,10 @@ pub(crate) struct RegistryServeArgs {
     pub(crate) roll: PathBuf,
     /// A pinned election's name, the address of a node or mirror, or the folder of a copy. Keys, revocations and roll
     /// amendments are read from it while the server runs.
-    #[arg(value_name = "URL|DIR")]
+    #[arg(value_name = "LEDGER")]
     pub(crate) source: String,
     /// Another node or mirror to read as well. May be repeated.
-    #[arg(long, value_name = "URL|DIR")]
+    #[arg(long, value_name = "LEDGER")]
     pub(crate) follow: Vec<String>,
     #[command(flatten)]
     pub(crate) keys: TagKeyArgs,
