@@ -54,6 +54,15 @@ pub fn tamga_planted() -> PathBuf {
     BINARY.get_or_init(|| cluster::program(ASKER, "tamga-planted", "tamga-planted").unwrap()).clone()
 }
 
+/// Builds an example of `tamga-device`, and returns its path.
+///
+/// # Panics
+/// If it cannot be built.
+#[must_use]
+pub fn device_example(name: &str) -> PathBuf {
+    cluster::program(ASKER, "tamga-device", &format!("examples/{name}")).unwrap()
+}
+
 /// The result of running a program.
 #[derive(Debug)]
 pub struct ProgramOutput {

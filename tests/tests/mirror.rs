@@ -330,7 +330,6 @@ async fn the_manual_leads_a_reader_to_the_same(story: &Story, day: &day::Day) {
     reader.substitute("--every 10", "");
     reader.substitute("/srv/tamga", "published");
     reader.follow("docs/guides/publishing.md", "A static mirror").await;
-    reader.substitute("4711", &day.hand_protocols[0].to_string());
     let steps = reader.steps("docs/reference/api.md", "HTTP and gRPC");
     // `/events` has no end.
     for step in steps.iter().filter(|step| !step.command.contains("/events")) {

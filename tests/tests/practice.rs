@@ -4,8 +4,11 @@
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 use tamga_test_election::tools;
-use tamga_tests::program::{tamga, tamga_node};
+use tamga_tests::page::Reader;
+use tamga_tests::program::{device_example, tamga, tamga_node};
+use tokio::time::{sleep, timeout};
 
 /// Runs a command in `folder`, and returns whether it succeeded and what it printed.
 fn run(folder: &Path, is_practice: bool, line: &str) -> (bool, String) {
@@ -90,6 +93,47 @@ fn local_ledger_is_read_without_the_proxy_from_the_environment() {
     command.env("ALL_PROXY", proxy_url).env_remove("NO_PROXY").env_remove("no_proxy");
     command.env("XDG_CONFIG_HOME", folder.path()).env("XDG_CACHE_HOME", folder.path()).output().unwrap();
     assert_eq!(contacted.try_recv(), Ok("ledger"));
+}
+
+/// Waits until the practice election in `folder` is set up, and returns its genesis digest and the address of its site.
+async fn wait_for_first_round(folder: &Path) -> (String, String) {
+    loop {
+        let saved = std::fs::read(folder.join("practice.json")).unwrap_or_default();
+        let round = &serde_json::from_slice::<serde_json::Value>(&saved).unwrap_or_default()["rounds"][0];
+        if let Some(digest) = round["election"].as_str() {
+            return (digest.to_owned(), format!("http://127.0.0.1:{}", round["ports"][0][1]));
+        }
+        sleep(Duration::from_millis(200)).await;
+    }
+}
+
+#[tokio::test]
+#[ignore = ".ci/run: needs curl"]
+async fn newcomer_checks_a_proof_audits_and_submits_by_following_the_page() {
+    const PAGE: &str = "docs/guides/three-jobs.md";
+    let mut reader = Reader::new();
+    reader.add_program(&tamga_node());
+    for variable in ["XDG_CONFIG_HOME", "XDG_CACHE_HOME"] {
+        reader.set(variable, reader.desk().to_str().unwrap());
+    }
+    for name in ["submit", "verify_receipt", "audit_copy"] {
+        reader.substitute(&format!("cargo run --bin {name} --"), device_example(name).to_str().unwrap());
+    }
+    reader.substitute("--folder", "--no-browser --folder");
+    reader.follow(PAGE, "Start a practice election").await;
+    let folder = reader.desk().join("election");
+    let (digest, site) = timeout(Duration::from_secs(600), wait_for_first_round(&folder)).await.unwrap();
+    reader.substitute("DIGEST", &digest);
+    reader.substitute("URL", &site);
+    // The address as a browser shows it.
+    reader.substitute("DIGEST URL", &format!("{digest} '{site}/en/stations/1002?at=21:00#records'"));
+    reader.follow(PAGE, "Pin it").await;
+    for output in reader.follow(PAGE, "Check a proof").await {
+        assert!(!output.out.contains("altered"), "{output:?}");
+    }
+    reader.follow(PAGE, "Audit the history").await;
+    assert!(std::fs::read_to_string(reader.desk().join("report.html")).unwrap().contains("1002"));
+    reader.follow(PAGE, "Submit a record from Rust").await;
 }
 
 /// Runs one of the browser stories that start a practice election.

@@ -12,10 +12,14 @@ pub(super) const TEST_SELECTION: [&str; 3] =
 const CARGO_VARIABLE_PREFIXES: [&str; 5] =
     ["CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_CRATE_", "CARGO_BIN_", "CARGO_PRIMARY_"];
 
-/// Builds `programs` into `folder`. This takes at most a second if nothing has changed.
+/// Builds `programs` into `folder`. This takes at most a second if nothing has changed. An example is named by its
+/// path in that folder, `examples/NAME`.
 pub(super) fn build(cargo: &Path, folder: &Path, selection: &[&str], programs: &[&str]) -> Result<(), String> {
     let mut command = Command::new(cargo);
-    command.arg("build").args(selection).args(programs.iter().flat_map(|name| ["--bin", name]));
+    command.arg("build").args(selection);
+    for name in programs {
+        command.args(name.strip_prefix("examples/").map_or(["--bin", name], |example| ["--example", example]));
+    }
     command.args(["--manifest-path", concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")]);
     if folder.file_name().is_some_and(|name| name == "release") {
         command.arg("--release");
