@@ -402,13 +402,12 @@ async fn grpc_health_of_a_node_without_a_quorum_offers_reading_only() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn three_nodes_cosign_stop_and_come_back() {
-    let cluster = Cluster::new(3);
-    // The genesis record, and each node's statement of its program.
-    let size = 4;
+    // Under rules version 1, the nodes add no records of their own, so the roots stay the same.
+    let cluster = Cluster::under_rules(1, 3);
     let nodes = start_all(&cluster).await;
     let mut roots = Vec::new();
     for node in &nodes {
-        let checkpoint = node.published(size).await;
+        let checkpoint = node.published(1).await;
         assert_eq!(checkpoint["organisations"].as_array().unwrap().len(), 3);
         roots.push((checkpoint["sha256"].clone(), checkpoint["blake3"].clone()));
     }
@@ -418,7 +417,7 @@ async fn three_nodes_cosign_stop_and_come_back() {
     }
     let nodes = start_all(&cluster).await;
     for node in &nodes {
-        assert_eq!(node.published(size).await["sha256"], roots[0].0);
+        assert_eq!(node.published(1).await["sha256"], roots[0].0);
     }
     for node in nodes {
         node.stop().await;
