@@ -14,6 +14,7 @@ use crate::context::DeskError;
 use crate::storage::Equipment;
 use std::ops::Range;
 use tamga_author::registry::PersonalNumber;
+use tamga_platform::calendar::BishkekTime;
 use zeroize::Zeroizing;
 
 /// The place of the personal number on an ID card, unless the settings name another. It is the start of the first
@@ -42,6 +43,15 @@ pub(crate) struct EnteredNumber {
     pub(crate) number: PersonalNumber,
     /// Whether it comes from a Kyrgyz document whose check digits are correct.
     pub(crate) is_checked: bool,
+    /// The document's last day of validity as `YYYY-MM-DD`, if it was scanned and states one.
+    expiry: Option<String>,
+}
+
+impl EnteredNumber {
+    /// Returns whether the scanned document expired before the day of `now_ms`.
+    pub(crate) fn has_expired(&self, now_ms: u64) -> bool {
+        self.expiry.as_deref().is_some_and(|expiry| expiry < BishkekTime::new(now_ms).date())
+    }
 }
 
 impl Admission {
@@ -80,7 +90,7 @@ fn read_number(input: &str, place: &str) -> Result<EnteredNumber, DeskAnswer> {
     }
     let input = strip_symbology(input.trim());
     if let Ok(number) = PersonalNumber::parse_grouped(input) {
-        return Ok(EnteredNumber { number, is_checked: false });
+        return Ok(EnteredNumber { number, is_checked: false, expiry: None });
     }
     let keys = input.chars().filter(|key| !key.is_whitespace()).flat_map(char::to_uppercase).map(to_latin_key);
     let lines = Zeroizing::new(keys.collect::<String>());
@@ -91,7 +101,7 @@ fn read_number(input: &str, place: &str) -> Result<EnteredNumber, DeskAnswer> {
     let number: PersonalNumber = numbers.next().ok_or(DeskAnswer::NotANumber)?;
     // Two different numbers are two scans that ran together.
     if numbers.all(|other| other == number) {
-        Ok(EnteredNumber { number, is_checked: false })
+        Ok(EnteredNumber { number, is_checked: false, expiry: None })
     } else {
         Err(DeskAnswer::Misread)
     }
@@ -140,7 +150,15 @@ fn read_document(lines: &[u8], place: &str) -> Result<EnteredNumber, DeskAnswer>
     };
     let digits = offsets.ok_or(DeskAnswer::Misread)?.into_iter().map(|offset| char::from(lines[offset]));
     let number = Zeroizing::new(digits.collect::<String>()).parse().map_err(|_| DeskAnswer::NoNumberInDocument)?;
-    Ok(EnteredNumber { number, is_checked: lines[2..5] == *b"KGZ" })
+    let expiry = read_expiry(&lines[if lines.len() == 3 * CARD_LINE { 38..44 } else { 65..71 }]);
+    Ok(EnteredNumber { number, is_checked: lines[2..5] == *b"KGZ", expiry })
+}
+
+/// Converts a date of expiry from `YYMMDD`. A document that never expires has filler characters or zeros instead.
+fn read_expiry(field: &[u8]) -> Option<String> {
+    let date = std::str::from_utf8(field).ok().filter(|date| date.bytes().all(|key| key.is_ascii_digit()))?;
+    let month = date.get(2..4).filter(|month| *month != "00")?;
+    Some(format!("20{}-{month}-{}", date.get(..2)?, date.get(4..)?))
 }
 
 /// Whether the character after the last of `parts` is their check digit (ICAO 9303, part 3, section 4.9).
@@ -194,6 +212,16 @@ mod tests {
         assert_eq!(read("21208197400123 21208197400124"), Err(DeskAnswer::Misread));
         assert_eq!(read(&CARD[..61]), Err(DeskAnswer::Misread));
         assert_eq!(read("212081974001234"), Err(DeskAnswer::NotANumber));
+    }
+
+    #[test]
+    fn document_is_valid_until_the_end_of_its_last_day_in_bishkek() {
+        let midnight_ms = tamga_platform::calendar::parse_utc("2032-04-15T18:00:00Z").unwrap();
+        for (input, expires) in [(CARD, true), (PASSPORT, true), (NUMBER, false)] {
+            let reading = read_number(input, USUAL_NUMBER_PLACE).unwrap();
+            assert_eq!([midnight_ms - 1, midnight_ms].map(|now_ms| reading.has_expired(now_ms)), [false, expires]);
+        }
+        assert_eq!([b"<<<<<<", b"000000"].map(|field| read_expiry(field)), [None, None]);
     }
 
     #[test]

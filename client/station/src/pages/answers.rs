@@ -51,6 +51,9 @@ pub(super) struct LoggedAnswer {
     pub(super) name: Option<String>,
     pub(super) answer: DeskAnswer,
     pub(super) state: BallotState,
+    /// The serial number of an earlier, unconfirmed answer that said to give this voter a ballot. Somebody may have
+    /// done so from another tab, so the page asks before it says so again.
+    pub(super) repeats: Option<u64>,
     subject: Option<AnswerSubject>,
 }
 
@@ -104,9 +107,17 @@ impl AnswerLog {
         self.newest_serial
     }
 
-    fn push(&mut self, new: LoggedAnswer) {
+    /// Notes the clerk's statement that the voter of answer `id` has not received a ballot yet.
+    pub(super) fn allow_repeat(&mut self, id: &str) {
+        self.answers.iter_mut().filter(|logged| logged.id == id).for_each(|logged| logged.repeats = None);
+    }
+
+    fn push(&mut self, mut new: LoggedAnswer) {
         if new.controls_ballot() {
             for older in self.answers.iter_mut().filter(|older| older.subject == new.subject) {
+                if older.state == BallotState::Unconfirmed && older.answer.is_ballot() && new.answer.is_ballot() {
+                    new.repeats = older.repeats.or(Some(older.serial));
+                }
                 older.state = BallotState::Superseded;
             }
         }
@@ -161,6 +172,7 @@ impl PageState {
             name: None,
             answer,
             state: BallotState::Unconfirmed,
+            repeats: None,
             subject: None,
         }
     }

@@ -47,6 +47,7 @@ pub(super) struct PendingVoter {
     mismatches: u8,
     /// Whether this number was typed to confirm another, from which it differs.
     is_correction: bool,
+    has_expired_document: bool,
 }
 
 impl PendingVoter {
@@ -74,8 +75,11 @@ fn find(site: &PageState, form: &FormData) -> Option<PendingVoter> {
 /// Redirects to the page that confirms a typed or scanned number, or to the answer if there is nothing to confirm.
 pub(super) async fn begin(site: &PageState, input: &str, is_correction: bool, language: Language) -> Response {
     let desk = site.desk();
-    let unconfirmed = desk.admission().read_number(input).ok().filter(|reading| {
+    let reading = desk.admission().read_number(input).ok();
+    let has_expired_document = reading.as_ref().is_some_and(|reading| reading.has_expired(desk.now_ms()));
+    let unconfirmed = reading.filter(|reading| {
         !reading.is_checked
+            || has_expired_document
             || !desk.admission().equipment().trusts_documents
             || desk.admission().failed_desk_for(&reading.number).is_some()
     });
@@ -86,7 +90,16 @@ pub(super) async fn begin(site: &PageState, input: &str, is_correction: bool, la
     };
     let id = hex::encode(random_bytes::<8>(desk.context().entropy()));
     let typed_ms = desk.now_ms();
-    let voter = PendingVoter { id, number, typed_ms, step, is_out_of_guesses: false, mismatches: 0, is_correction };
+    let voter = PendingVoter {
+        id,
+        number,
+        typed_ms,
+        step,
+        is_out_of_guesses: false,
+        mismatches: 0,
+        is_correction,
+        has_expired_document,
+    };
     let response = redirect(language, &voter.path());
     let mut pending = pending(site);
     if pending.len() == PENDING_MAX {
@@ -122,6 +135,9 @@ fn render(site: &PageState, voter: &PendingVoter, form: &FormData, language: Lan
             input type="hidden" name="voter" value=(voter.id);
             @if voter.is_correction {
                 (error_notice(language.say("The two numbers differ. The first one has been discarded.")))
+            }
+            @if voter.has_expired_document {
+                (error_notice(language.say("The scanned document has expired. Ask the chair whether it is accepted.")))
             }
             @if let Some(desk) = site.desk().admission().failed_desk_for(&voter.number) {
                 (error_notice(&say!(language, "First check that the voter has not signed the paper list of desk {desk}.", desk)))
@@ -231,9 +247,14 @@ async fn confirm_surname(site: &PageState, voter: &PendingVoter, mut form: FormD
             if let Some(waiting) = pending(site).iter_mut().find(|waiting| waiting.id == voter.id) {
                 waiting.mismatches = voter.mismatches + 1;
             }
-            let text = language.say(
-                "The surname does not match this number, and nobody was admitted. The number is probably mistyped.",
-            );
+            // A register may have surnames in Latin letters, so the registry is asked first.
+            let text = if start.as_str().contains(|letter: char| letter.is_ascii_alphabetic()) {
+                language.say("These are Latin letters, and nobody was admitted. Switch the keyboard to Cyrillic.")
+            } else {
+                language.say(
+                    "The surname does not match this number, and nobody was admitted. The number is probably mistyped.",
+                )
+            };
             // Otherwise pressing Enter again would use up the remaining guesses.
             form.set("letters", "");
             form.reject("letters", text);

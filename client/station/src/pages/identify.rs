@@ -25,6 +25,7 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
         .route("/identify.js", get(|| async { script(include_str!("identify.js")) }))
         .route("/{language}", get(show).post(identify))
         .route("/{language}/kept", post(not_handed_out))
+        .route("/{language}/repeat", post(allow_repeat))
 }
 
 /// Returns the id of the desk's answer that the page shows, or an empty string if it shows none. Defaults to the newest
@@ -98,6 +99,9 @@ fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Mark
 }
 
 fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, language: Language) -> Markup {
+    if let Some(earlier) = logged.repeats.filter(|_| is_current && logged.state == BallotState::Unconfirmed) {
+        return render_repeat_question(logged, earlier, language);
+    }
     let answer = &logged.answer;
     let [headline, reason] = answer.text_for_desk(site.desk().context(), language);
     let names_ballot = headline != language.say("Give a ballot");
@@ -167,6 +171,23 @@ fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, lang
     }
 }
 
+/// Asks whether the voter already has the ballot that the answer with the serial number `earlier` announced.
+fn render_repeat_question(logged: &LoggedAnswer, earlier: u64, language: Language) -> Markup {
+    html! {
+        section.answer.neutral role="status" data-answer=(logged.answer.name()) {
+            (render_label(logged, language))
+            h1 { (language.say("Does this voter already have a ballot?")) }
+            p {
+                (say!(language, "Answer {earlier} already said to give one. If the voter has it, press Enter.", earlier))
+            }
+        }
+        form method="post" action=(url(language, "/repeat")) {
+            input type="hidden" name="answer" value=(logged.id);
+            button.quiet id="repeat" { (language.say("No, the voter has no ballot yet")) }
+        }
+    }
+}
+
 /// Renders a tick or a cross. It is drawn, because a station's computer may have no font with those signs.
 fn render_icon(path: &str) -> Markup {
     html! { svg.icon viewBox="0 0 24 24" aria-hidden="true" { path d=(path) {} } }
@@ -221,6 +242,16 @@ async fn not_handed_out(
     form: FormData,
 ) -> Response {
     record_ballot(&site, language, &answer_id(&site, &form), false).await
+}
+
+async fn allow_repeat(
+    State(site): State<Arc<PageState>>,
+    PageLanguage(language): PageLanguage,
+    form: FormData,
+) -> Response {
+    let id = answer_id(&site, &form);
+    site.answers().allow_repeat(&id);
+    show_answer(language, &id)
 }
 
 async fn record_ballot(site: &PageState, language: Language, id: &str, handed_out: bool) -> Response {

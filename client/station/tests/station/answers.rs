@@ -53,6 +53,21 @@ async fn a_button_applies_to_the_voter_of_its_own_tab_and_only_once() {
 }
 
 #[tokio::test]
+async fn second_tab_asks_before_it_says_to_give_the_same_voter_a_ballot() {
+    const GIVE: &str = "Give a ballot";
+    let (_town, browser, _folder) = open_station().await;
+    assert!(browser.identify(FIRST).await.contains(GIVE));
+    let second_tab = browser.identify(FIRST).await;
+    assert!(second_tab.contains("Answer 1 already said") && !second_tab.contains(GIVE), "{second_tab}");
+    assert!(browser.post("/en/repeat", &answer_field(&second_tab)).await.contains(GIVE));
+
+    let third_tab = browser.identify(FIRST).await;
+    assert!(third_tab.contains("Answer 2 already said"), "{third_tab}");
+    browser.post("/en", &format!("number=&{}", answer_field(&third_tab))).await;
+    assert!(browser.identify(FIRST).await.contains(r#"data-answer="had-ballot""#));
+}
+
+#[tokio::test]
 async fn a_tab_left_open_changes_nothing_after_the_closing() {
     let (_town, browser, _folder) = open_station().await;
     let tab = browser.identify(FIRST).await;

@@ -72,6 +72,7 @@ async fn a_mistyped_number_admits_nobody() {
     for letters in ["", "om", "asa"] {
         let page = confirm(&browser, &page, &format!("letters={letters}&again={VISITOR}")).await;
         assert!(page.contains(r#"id="letters-error""#) && !page.contains("Omurov"), "{page}");
+        assert_eq!(page.contains("Switch the keyboard"), !letters.is_empty(), "{page}");
     }
     assert_eq!(town.admitted(), 0);
     assert!(confirm(&browser, &page, "letters=OMU").await.contains("Ballot of constituency 2"));
