@@ -13,7 +13,9 @@ pub struct Layout {
     path: String,
     title: String,
     place: Option<Markup>,
-    links: Vec<(String, String)>,
+    /// The navigation's paths and titles, each with the number of its group.
+    links: Vec<(String, String, usize)>,
+    groups: usize,
     is_rehearsal: bool,
     stylesheets: Vec<&'static str>,
     footer: Option<Markup>,
@@ -28,6 +30,7 @@ impl Layout {
             title: title.to_owned(),
             place: None,
             links: Vec::new(),
+            groups: 0,
             is_rehearsal: false,
             stylesheets: Vec::new(),
             footer: None,
@@ -42,8 +45,14 @@ impl Layout {
     /// Adds a link to the navigation. The navigation highlights the link whose path is the longest prefix of the
     /// current page's path.
     pub fn link(mut self, path: &str, title: &str) -> Self {
-        self.links.push((path.to_owned(), title.to_owned()));
+        self.links.push((path.to_owned(), title.to_owned(), self.groups));
         self
+    }
+
+    /// Sets the following links apart from the earlier ones.
+    #[doc(hidden)]
+    pub fn start_group(self) -> Self {
+        Self { groups: self.groups + 1, ..self }
     }
 
     /// Sets whether the page warns that the election is a rehearsal.
@@ -89,7 +98,7 @@ impl Layout {
 
     fn render_header(&self) -> Markup {
         let language = self.language;
-        let paths = self.links.iter().map(|(path, _)| path);
+        let paths = self.links.iter().map(|(path, ..)| path);
         let current = paths.filter(|path| self.path.starts_with(*path)).max_by_key(|path| path.len());
         html! {
             header {
@@ -110,10 +119,13 @@ impl Layout {
                 }
                 @if !self.links.is_empty() {
                     nav.pages aria-label=(language.say("Pages")) {
-                        @for (path, title) in &self.links {
-                            a href=(url(language, path)) aria-current=[(Some(path) == current).then_some("page")] {
-                                (title)
-                            }
+                        @for group in self.links.chunk_by(|one, next| one.2 == next.2) {
+                            @let links = html! { @for (path, title, _) in group {
+                                a href=(url(language, path)) aria-current=[(Some(path) == current).then_some("page")] {
+                                    (title)
+                                }
+                            } };
+                            @if self.groups > 0 { div.group { (links) } } @else { (links) }
                         }
                     }
                 }

@@ -16,14 +16,24 @@ use tamga_ledger::verdict::Refusal;
 use tamga_paper_audit::{Decision, words};
 use tamga_words::{Language, say};
 
-/// Lists the reasons to postpone the Results or the Archive seal, apart from the missing records that [`lacking`]
-/// lists. The list is empty for the other stages.
+/// Lists the reasons to postpone a seal, apart from the missing records that [`lacking`] lists.
 #[must_use]
 pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Language) -> Vec<String> {
-    if stage < Stage::Results {
-        return Vec::new();
+    match stage {
+        Stage::Roll => return Vec::new(),
+        Stage::Voting => return describe_unsent_records(state, language).into_iter().collect(),
+        Stage::Results | Stage::Archive => {}
     }
     let mut warnings = Vec::new();
+    let annulled: Vec<u32> = state.legal_at(now_ms).annulled_constituencies.keys().copied().collect();
+    if stage == Stage::Archive && !annulled.is_empty() {
+        warnings.push(say!(
+            language,
+            "Annulled constituencies: {numbers}. If a court reinstates one after this seal, its act cannot be \
+             recorded.",
+            numbers = join(&annulled)
+        ));
+    }
     if let Some(status) = describe_unconfirmed_audit(state, language) {
         warnings.push(say!(language, "The paper audit has not confirmed the outcome: {status}", status));
     }
@@ -46,6 +56,24 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
         warnings.push(warning.to_owned());
     }
     warnings
+}
+
+/// Names the units that were closed in place of their members. Nothing shows that all their records have arrived.
+fn describe_unsent_records(state: &State, language: Language) -> Option<String> {
+    let units: Vec<UnitId> =
+        state.units().keys().copied().filter(|unit| state.closed_by_commission(*unit).is_some()).collect();
+    (!units.is_empty()).then(|| {
+        say!(
+            language,
+            "These units were closed in place of their members, and may have unsent records: {units}. Deliver their \
+             courier files before you seal.",
+            units = join(&units)
+        )
+    })
+}
+
+fn join(items: &[impl ToString]) -> String {
+    items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
 /// Says why the paper audit has not confirmed every constituency's outcome. Returns `None` if it has, and before rules

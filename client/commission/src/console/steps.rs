@@ -4,6 +4,7 @@ use super::board::enrolled_stations;
 use super::names::{self, abbreviate};
 use super::servers::{Health, ServerKind, ServerStatus};
 use crate::warnings::describe_unconfirmed_audit;
+use std::collections::BTreeMap;
 use tamga_author::author::{Lack, lacking};
 use tamga_author::drafting::{check_seal_allowed, describe_prerequisite};
 use tamga_labels::places::{has_codes, unit_codes};
@@ -43,6 +44,51 @@ impl Step {
     fn with_command(self, command: &'static str) -> Self {
         Self { command: Some(command), ..self }
     }
+}
+
+/// A heading under which steps are listed, in the order of the page.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum StepGroup {
+    Due,
+    /// The election can continue without these steps.
+    Optional,
+    Later,
+    Done,
+}
+
+impl StepGroup {
+    pub(super) const fn title(self, language: Language) -> &'static str {
+        match self {
+            Self::Due => language.say_as("steps", "Due now"),
+            Self::Optional => language.say_as("steps", "Optional or skipped"),
+            Self::Later => language.say_as("steps", "Later"),
+            Self::Done => language.say_as("steps", "Done"),
+        }
+    }
+}
+
+/// Returns the position of the first step that the election is waiting for.
+pub(super) fn find_current(steps: &[Step]) -> Option<usize> {
+    steps.iter().position(|step| !step.is_done && !step.is_optional)
+}
+
+/// Groups the steps, each with its position. Open complaints have deadlines, so they are due at any stage.
+pub(super) fn group_steps(steps: &[Step]) -> BTreeMap<StepGroup, Vec<(usize, &Step)>> {
+    let current = find_current(steps).unwrap_or(steps.len());
+    let mut groups = BTreeMap::<StepGroup, Vec<_>>::new();
+    for (index, step) in steps.iter().enumerate() {
+        let group = if step.is_done {
+            StepGroup::Done
+        } else if index == current || (step.id == "cases" && !step.blockers.is_empty() && current < steps.len()) {
+            StepGroup::Due
+        } else if index < current {
+            StepGroup::Optional
+        } else {
+            StepGroup::Later
+        };
+        groups.entry(group).or_default().push((index, step));
+    }
+    groups
 }
 
 pub(super) const fn seal_title(stage: Stage, language: Language) -> &'static str {

@@ -258,6 +258,15 @@ fn each_step_says_what_blocks_it() {
 }
 
 #[test]
+fn the_step_that_is_due_comes_first_and_finished_ones_last() {
+    let world = World::open_4(&Plan4::new(), &[1]);
+    let steps = steps::list_steps(&world.state, world.time_ms, Language::En);
+    let groups = steps::group_steps(&steps);
+    let firsts: Vec<_> = groups.iter().map(|(group, members)| (group.title(Language::En), members[0].1.id)).collect();
+    assert_eq!(firsts, [("Due now", "opening"), ("Later", "closing"), ("Done", "founding")]);
+}
+
+#[test]
 fn the_paper_audit_and_appeals_come_before_the_results_seal() {
     let world = World::defined_4(&Plan4::new());
     let ids: Vec<&str> = steps::list_steps(&world.state, 0, Language::En).iter().map(|step| step.id).collect();

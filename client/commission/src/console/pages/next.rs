@@ -1,7 +1,9 @@
 //! "What is next": the election's steps, the status of the paper audit, and the forms for stage seals.
 
 use super::super::proposal::ask_node;
-use super::super::steps::{add_service_steps, list_steps, seal_blockers, seal_losses, seal_path, seal_title};
+use super::super::steps::{
+    Step, add_service_steps, find_current, group_steps, list_steps, seal_blockers, seal_losses, seal_path, seal_title,
+};
 use super::fields::{Cosigners, read_signers, render_cosigners};
 use super::page::Page;
 use super::{Routes, paper_audit, queue, result};
@@ -13,6 +15,7 @@ use maud::{Markup, html};
 use tamga_author::author::{Draft, sealed_in_words};
 use tamga_author::drafting::draft_stage_seal;
 use tamga_ledger::kinds::Stage;
+use tamga_ledger::state::UnitState;
 use tamga_ledger::verdict::Refusal;
 use tamga_station::pages::kit::{FormData, FormField, notice};
 use tamga_verify::report::surviving_copies;
@@ -33,26 +36,31 @@ fn render(page: &Page) -> Response {
     let mut steps = list_steps(page.state(), page.now_ms, language);
     let servers = page.console.servers.statuses.lock().clone();
     add_service_steps(&mut steps, page.state(), &servers, language);
-    let current = steps.iter().position(|step| !step.is_done && !step.is_optional);
+    let current = find_current(&steps);
     // Stage seals are not a territorial commission's business, and the other forms are only for commissions.
     let may_open = |path: &&str| match *path {
         "" | "/cases" | "/paper-audit" => true,
         path if path.starts_with("/next") || path == "/requests" => page.territory().is_none(),
         _ => page.is_commission(),
     };
+    let render_step = |index: usize, step: &Step| {
+        html! {
+            li id=(format!("step-{}", step.id)) .done[step.is_done] .todo[!step.is_done]
+                aria-current=[(Some(index) == current).then_some("step")] {
+                @match step.path.filter(may_open).filter(|_| !step.is_done) {
+                    Some(path) => { a href=(page.url(path)) { (step.title) } }
+                    None => { (step.title) }
+                }
+                @if let Some(command) = step.command.filter(|_| !step.is_done) { " " code { (command) } }
+                @for blocker in &step.blockers { p.hint { (blocker) } }
+            }
+        }
+    };
     let main = html! {
         div.columns id="next" data-live {
-            ul.checklist { @for (index, step) in steps.iter().enumerate() {
-                li id=(format!("step-{}", step.id)) .done[step.is_done] .todo[!step.is_done]
-                    aria-current=[(Some(index) == current).then_some("step")] {
-                    @match step.path.filter(may_open).filter(|_| !step.is_done) {
-                        Some(path) => { a href=(page.url(path)) { (step.title) } }
-                        None => { (step.title) }
-                    }
-                    @if step.is_done { span.visually-hidden { " (" (language.say("done")) ")" } }
-                    @else if let Some(command) = step.command { " " code { (command) } }
-                    @for blocker in &step.blockers { p.hint { (blocker) } }
-                }
+            div { @for (group, members) in group_steps(&steps) {
+                h2 { (group.title(language)) }
+                ul.checklist { @for (index, step) in members { (render_step(index, step)) } }
             } }
             div { (result::render_current(page)) (paper_audit::render_summary(page)) }
         }
@@ -104,6 +112,10 @@ pub(super) fn render_seal_warnings(page: &Page, stage: Stage) -> Markup {
                     (say!(language, "Voters: {voters}. Stations: {stations}.", voters, stations = rolls().count()))
                 }
             }
+        }
+        @if stage == Stage::Voting && page.definition().has_roll() {
+            @let voters: u64 = page.state().units().values().map(UnitState::identified).sum();
+            p id="voters" { strong { (language.say("Voters admitted")) ": " (voters) } }
         }
         @if !losses.is_empty() {
             div.notice.bad id="losses" {

@@ -172,16 +172,13 @@ impl Page {
             }
             @if let Some(election) = election { " · " (names::title(&election.title, language)) }
         };
-        let mut layout = Layout::new(language, path, title)
+        let layout = Layout::new(language, path, title)
             .place(place)
             .rehearsal(election.is_some_and(|election| election.real != 1))
             .stylesheet("/console.css")
             .stylesheet("/form.css")
             .stylesheet("/signing.css")
             .stylesheet("/sheet.css");
-        for (path, title) in self.navigation() {
-            layout = layout.link(path, &title);
-        }
         let main = html! {
             div id="delay" .screen data-live=(self.url(path)) {
                 (self.render_delay()) (super::overview::render_outages(self))
@@ -194,10 +191,11 @@ impl Page {
             script src="/console.js" defer {}
             script src="/notices.js" defer {}
         };
-        layout.render(&main)
+        self.add_navigation(layout).render(&main)
     }
 
-    fn navigation(&self) -> Vec<(&'static str, String)> {
+    /// Adds the tabs in three groups: what waits for the user, how the election stands, and the forms for records.
+    fn add_navigation(&self, mut layout: Layout) -> Layout {
         let has_roll = self.definition().has_roll();
         let language = self.language;
         let waiting = self.console.queue.lock().distinct_items(|item| item.is_open(self.state())).len();
@@ -205,23 +203,33 @@ impl Page {
         let complaints = notices::with_count(language.say("Complaints"), undecided);
         let is_territorial = self.territory().is_some();
         let is_counting = self.state().rules() >= 4 && self.state().seal(Stage::Voting).is_some();
-        let links = [
+        let to_sign = notices::with_count(language.say("To sign"), waiting);
+        let tasks = vec![
+            ("/next", language.say("What is next"), true),
+            ("/queue", to_sign.as_str(), true),
+            ("/cases", complaints.as_str(), true),
+        ];
+        let progress = vec![
             ("/overview", language.say("Overview"), true),
             ("", language.say("Stations"), true),
+            ("/result", language.say("Result"), self.state().seal(Stage::Voting).is_some() || !has_roll),
+            ("/paper-audit", language.say("Paper audit"), is_counting && has_roll),
+        ];
+        let records = vec![
             ("/import", language.say("Publish protocols"), super::import::is_offered(self)),
-            ("/next", language.say("What is next"), true),
-            ("/enrolment", language.say("Enrolment"), self.is_commission() && has_roll),
-            ("/cases", complaints.as_str(), true),
             ("/acts", language.say("Legal acts"), !is_territorial),
             ("/paper", language.say("Paper protocol"), self.is_central() && self.state().seal(Stage::Roll).is_some()),
             ("/tables", language.say("Summary tables"), self.is_commission() && has_roll),
-            ("/result", language.say("Result"), self.state().seal(Stage::Voting).is_some() || !has_roll),
-            ("/paper-audit", language.say("Paper audit"), is_counting && has_roll),
+            ("/enrolment", language.say("Enrolment"), self.is_commission() && has_roll),
             ("/keys", language.say("Keys"), self.is_commission()),
         ];
-        let shown =
-            links.into_iter().filter(|(.., is_shown)| *is_shown).map(|(path, title, _)| (path, title.to_owned()));
-        shown.chain([("/queue", notices::with_count(language.say("To sign"), waiting))]).collect()
+        for group in [tasks, progress, records] {
+            layout = layout.start_group();
+            for (path, title, _) in group.into_iter().filter(|(.., is_shown)| *is_shown) {
+                layout = layout.link(path, title);
+            }
+        }
+        layout
     }
 
     /// Renders a warning if the page does not reflect the current ledger.

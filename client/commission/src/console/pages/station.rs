@@ -15,7 +15,7 @@ use tamga_author::author::Draft;
 use tamga_labels::assessment::terms;
 use tamga_ledger::kinds::{Basis, ClosureReason, Setup, UnitClosure, UnitSetup};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::state::UnitStatus;
+use tamga_ledger::state::{BlockReason, UnitStatus};
 use tamga_ledger::verdict::Flag;
 use tamga_station::pages::kit::{FormData, FormField};
 use tamga_words::{Language, say};
@@ -167,6 +167,7 @@ fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Markup {
                 (language.say("Enter a paper protocol"))
             }
         }
+        (render_block(page, id))
         (render_flags(page, id, flags))
         @if status == UnitStatus::NotOpened && page.is_commission() && state.rules() >= 4 {
             form method="post" action=(action) {
@@ -187,6 +188,42 @@ fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Markup {
                     (render_cosigners(page, form, Cosigners::OnlyForQuorum))
                     button { (language.say("Review before signing")) }
                 }
+            }
+        }
+    }
+}
+
+/// Explains why a unit's protocol is blocked, and offers a confirmation if that would make it count.
+pub(super) fn render_block(page: &Page, unit: UnitId) -> Markup {
+    let language = page.language;
+    let Some(reason) = page.state().block_reason(unit) else { return html! {} };
+    let text = match reason {
+        BlockReason::AboveCapacity { ballots, capacity, .. } => say!(
+            language,
+            "This protocol is not counted: it has more ballots ({ballots}) than the voters admitted here allow \
+             ({capacity}).",
+            ballots,
+            capacity
+        ),
+        BlockReason::AboveCeiling { voters, ceiling } => say!(
+            language,
+            "This protocol is not counted: more voters were admitted here ({voters}) than the ceiling ({ceiling}).",
+            voters,
+            ceiling
+        ),
+        BlockReason::ImposedKeys => language
+            .say("This protocol is not counted: its majority depends on keys that organisations gave the station.")
+            .to_owned(),
+        _ => language.say("This protocol is not counted: a hard control relation does not hold.").to_owned(),
+    };
+    let can_be_confirmed = page.state().rules() >= 5 && reason != BlockReason::HardRelation;
+    let remedy = if can_be_confirmed { "confirmation" } else { "correction" };
+    let place = super::places::to_query(page, Scope::Unit(unit));
+    html! {
+        p.notice.bad.blocked { (text) " " (tamga_words::results::remedy(remedy, language)) }
+        @if can_be_confirmed && page.territory().is_none() {
+            a.button.quiet href=(page.url(&format!("/acts/new/confirm?place={place}"))) {
+                (language.say("Confirm a protocol"))
             }
         }
     }

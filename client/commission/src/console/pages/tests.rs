@@ -1,12 +1,13 @@
 //! Tests what the pages tell a signer.
 
 use super::super::tests::{open_console, plan_with_seats};
+use super::next::render_seal_warnings;
 use super::page::Page;
 use super::{describe, result};
 use crate::service::Party;
 use tamga_author::drafting::draft_territorial_table;
 use tamga_ledger::definition::Territory;
-use tamga_ledger::kinds::{ActEffect, Basis, Body, HolderClass, Issuer, KeyRegistration, Kind, Stage};
+use tamga_ledger::kinds::{ActEffect, Basis, Body, HolderClass, Issuer, KeyRegistration, Kind, Stage, UnitClosure};
 use tamga_ledger::record::Scope;
 pub(super) use tamga_test_election::doubts::counted;
 use tamga_test_election::version_4::{Plan4, legal_act, member_kinds};
@@ -46,6 +47,38 @@ fn result_page_offers_a_confirmation_and_shows_the_cosigner_its_figures() {
     }
     assert!(world.by_organisations(&[1, 2], Scope::Unit(unit(1)), &act).is_accepted());
     assert!(!render_result(&world).contains("/acts/new/confirm"));
+}
+
+#[test]
+fn station_page_says_why_a_protocol_is_blocked_and_offers_a_confirmation() {
+    let render = |world: &World| super::station::render_block(&open_page(world).0, unit(1)).into_string();
+    assert_eq!(render(&counted(5, &[9, 3, 0, 0, 0])), "");
+    let blocked = render(&counted(5, &[19, 7, 0, 0, 0]));
+    assert!(blocked.contains("more ballots (26)") && blocked.contains("/acts/new/confirm?place=1-1"), "{blocked}");
+}
+
+#[test]
+fn voting_seal_shows_the_voters_and_the_units_that_may_have_unsent_records() {
+    let mut world = World::open_4(&Plan4::new(), &[1, 2]);
+    world.admit(1, 1, 0..3);
+    world.admit(2, 2, 0..4);
+    world.close_4(1, [3, 0]);
+    let render = |world: &World| render_seal_warnings(&open_page(world).0, Stage::Voting).into_string();
+    assert!(render(&world).contains("Voters admitted: 7<") && !render(&world).contains("unsent"));
+    assert!(world.by_organisations(&[1], Scope::Unit(unit(2)), &UnitClosure { reason: 2 }).is_accepted());
+    assert!(render(&world).contains("may have unsent records: 2/1."));
+}
+
+#[test]
+fn archive_seal_warns_of_an_annulled_constituency() {
+    let mut world = counted(5, &[9, 3, 0, 0, 0]);
+    let warns = |world: &World, stage| {
+        render_seal_warnings(&open_page(world).0, stage).into_string().contains("Annulled constituencies: 1.")
+    };
+    assert!(!warns(&world, Stage::Archive));
+    let act = legal_act("1", Issuer::Court, ActEffect::Annul);
+    assert!(world.by_organisations(&[1], Scope::Constituency(1), &act).is_accepted());
+    assert!(warns(&world, Stage::Archive) && !warns(&world, Stage::Results));
 }
 
 #[test]
