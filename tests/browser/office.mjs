@@ -263,7 +263,12 @@ async function enterPaperProtocol(signers) {
     ({ html } = await typist.post("/paper", { ...hidden(html), ...figures, ...typed }));
     reads(html, expected);
   }
-  const signed = await record(signers, "/paper", { ...hidden(html), with: "university", document: file(...BLANK_PDF) });
+  // The station printed no secret sheet, so the commission creates a code. The university types the votes too.
+  ({ html } = await typist.post("/paper", { ...hidden(html), "create-code": "yes" }));
+  const code = hidden(html)["new-code"] ?? "";
+  const pile = votesAt(2).map((votes, index) => `${index + 1}=${votes}`).join(" ");
+  const fields = { ...hidden(html), code, with: "university", document: file(...BLANK_PDF) };
+  const signed = await record(signers, "/paper", fields, () => ({ code, "pile-1": pile }));
   expect(!signed.includes("Асанов"), "the draft shows counts that must be hidden");
 }
 

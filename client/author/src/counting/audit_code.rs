@@ -1,11 +1,12 @@
 //! The code that lets an audit board check a unit's hidden cells against its paper ballots.
 
 use super::batch::UnitSeed;
-use super::cells::{commit_cell, protocol_number};
-use super::{CountingError, CountsByConstituency};
+use super::cells::{commit_cell, hide_unit_cells, protocol_number};
+use super::{CountingError, CountsByConstituency, Opening};
 use tamga_ledger::commitment::{self, BlindingPurpose, Commitment};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::ProtocolBasis;
+use tamga_ledger::kinds::{Cell, ProtocolBasis};
 use tamga_ledger::record::UnitId;
 use zeroize::Zeroizing;
 
@@ -58,6 +59,20 @@ impl AuditCode {
         let purpose = (BlindingPurpose::Protocol, protocol_number(self.unit, ProtocolBasis::Hand, &all));
         let (cell, ..) = commit_cell(&self.seed, purpose, constituency, counts.len(), all.get(&constituency))?;
         Ok(if cell.papers == 0 { commitment::sum(&[]) } else { cell.commitment })
+    }
+
+    /// Builds the same cells as [`hide_cells`](super::hide_cells) does with the seed behind this code.
+    ///
+    /// # Errors
+    /// Same as [`hide_cells`](super::hide_cells).
+    #[doc(hidden)]
+    pub fn hide_cells(
+        &self,
+        definition: &Definition,
+        counts: &CountsByConstituency,
+        shown: Option<u32>,
+    ) -> Result<(Vec<Cell>, Vec<Opening>), CountingError> {
+        hide_unit_cells(&self.seed, self.unit, definition, counts, shown)
     }
 
     fn to_bytes(&self) -> Zeroizing<[u8; SEED_BYTES + CHECK_BYTES]> {

@@ -47,14 +47,24 @@ pub fn hide_cells(
     counts: &CountsByConstituency,
     shown: Option<u32>,
 ) -> Result<(Vec<Cell>, Vec<Opening>), CountingError> {
-    let seed = seed.of_unit(election, unit);
+    hide_unit_cells(&seed.of_unit(election, unit), unit, definition, counts, shown)
+}
+
+/// Like [`hide_cells`], for a seed that has already been derived for this unit and election.
+pub(super) fn hide_unit_cells(
+    seed: &UnitSeed,
+    unit: UnitId,
+    definition: &Definition,
+    counts: &CountsByConstituency,
+    shown: Option<u32>,
+) -> Result<(Vec<Cell>, Vec<Opening>), CountingError> {
     let mut cells = Vec::new();
     let mut openings = Vec::new();
     for constituency in hidden_constituencies(definition, counts, shown)? {
         let own_counts = counts.get(&constituency.number).cloned().unwrap_or_default();
         let own_counts = CountsByConstituency::from([(constituency.number, own_counts)]);
         let number = protocol_number(unit, ProtocolBasis::Hand, &own_counts);
-        let (mut cell, opening) = commit_hand_cell(&seed, number, constituency, counts)?;
+        let (mut cell, opening) = commit_hand_cell(seed, number, constituency, counts)?;
         match cell.papers {
             0 => cell.commitment = commitment::sum(&[]),
             1..=CELL_BALLOTS_MAX => openings.push(opening),

@@ -6,6 +6,8 @@
 //! | `DIGEST.sent` | marks that upload as finished |
 //! | `DIGEST.opened` | the decrypted content of a case's document |
 //! | `DIGEST` | a single file that was fetched or checked here |
+//!
+//! A scan that may show hidden votes is stored encrypted, and is never uploaded. Its content exists only in memory.
 
 use super::Console;
 use super::queue::QueueItem;
@@ -17,7 +19,7 @@ use std::time::Duration;
 use tamga_author::parties::decrypt;
 use tamga_device::documents::{DocumentQueue, QueueLayout};
 use tamga_keys::Key;
-use tamga_ledger::documents::{AccessToken, Document, MediaType, digest_file, named_digest};
+use tamga_ledger::documents::{AccessToken, Document, MediaType, Secrecy, digest_file, named_digest};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
@@ -31,6 +33,15 @@ const UPLOAD_EVERY: Duration = Duration::from_secs(2);
 const RETRY_AFTER: Duration = Duration::from_secs(20);
 /// How long a page waits for the nodes to send a file.
 const FETCH_WITHIN: Duration = Duration::from_secs(20);
+/// How long a decrypted scan stays readable.
+const DECRYPTED_KEPT_MS: u64 = 10 * 60_000;
+
+/// The content of the stored document that a signer decrypted last.
+pub(super) struct DecryptedDocument {
+    digest: Digest,
+    content: Document,
+    since_ms: u64,
+}
 
 /// Reads and decodes a file. If that fails, the folder warns the operator and keeps a copy.
 fn read<T>(
@@ -72,6 +83,20 @@ pub(super) fn save_opened(console: &Console, digest: &Digest, content: &Document
     write(console, digest, ".opened", &content.to_bytes())
 }
 
+/// Returns whether this console has the document in encrypted form.
+pub(super) fn is_encrypted(console: &Console, digest: &Digest) -> bool {
+    matches!(read_packed(console, digest), Ok(Some(document)) if document.is_encrypted())
+}
+
+/// Decrypts a stored document, and keeps its content in memory for a few minutes. Returns whether that succeeded.
+pub(super) fn open_stored(console: &Console, digest: &Digest, key: &Key) -> bool {
+    let (Key::Memory(secret), Ok(Some(stored))) = (key, read_packed(console, digest)) else { return false };
+    let Some(content) = stored.file(digest).and_then(|file| decrypt(file, secret).ok()) else { return false };
+    let since_ms = console.plan.clock.now_ms();
+    *console.signer.decrypted.lock() = Some(DecryptedDocument { digest: *digest, content, since_ms });
+    true
+}
+
 /// Stores a file if it is the document with this digest, with or without its camera data. Returns whether it is.
 pub(super) fn save_if_matching(console: &Console, digest: &Digest, bytes: &[u8]) -> io::Result<bool> {
     match tamga_pictures::prepare_file(bytes).ok().filter(|document| document.digest() == *digest) {
@@ -89,7 +114,9 @@ pub(super) fn list_attached(console: &Console, item: &QueueItem) -> Vec<Document
 /// Returns a document's readable pages. The list is empty if this console lacks it or has not decrypted it.
 pub(super) fn read_pages(console: &Console, digest: &Digest) -> Vec<Vec<u8>> {
     let opened = read(console, digest, ".opened", |packed| Document::from_bytes(&packed).ok()).ok().flatten();
-    match opened.or_else(|| read_packed(console, digest).ok()?) {
+    let decrypted =
+        || Some(console.signer.decrypted.lock().as_ref().filter(|one| one.digest == *digest)?.content.clone());
+    match opened.or_else(decrypted).or_else(|| read_packed(console, digest).ok()?) {
         Some(document) if document.is_encrypted() => Vec::new(),
         Some(document) => {
             document.pages().iter().filter_map(|page| document.file(&page.digest)).map(<[u8]>::to_vec).collect()
@@ -143,12 +170,15 @@ pub(super) async fn open(console: &Console, digest: Digest, scope: Scope, key: &
     content.is_some_and(|content| save_opened(console, &digest, &content).is_ok())
 }
 
-/// Uploads the documents of the queue's records once the ledger has accepted them.
+/// Uploads the documents of the queue's records once the ledger has accepted them. Also forgets a decrypted scan in
+/// time.
 pub(super) async fn keep_uploading(console: &Arc<Console>) -> Infallible {
     // When each item's upload last failed, or `None` once it has succeeded.
     let mut attempts: BTreeMap<Digest, Option<Instant>> = BTreeMap::new();
     loop {
         sleep(UPLOAD_EVERY).await;
+        let now_ms = console.plan.clock.now_ms();
+        console.signer.decrypted.lock().take_if(|one| now_ms.abs_diff(one.since_ms) > DECRYPTED_KEPT_MS);
         let state = Arc::clone(&console.view().state);
         let items = console.queue.lock().items();
         for item in items {
@@ -173,8 +203,12 @@ async fn upload(console: &Arc<Console>, state: &State, item: &QueueItem) -> Resu
         let Some(document) = console.plan.blocking.run(unsent).await.map_err(|error| error.to_message())? else {
             continue;
         };
+        let secrecy = state.document_secrecy(named);
+        if document.is_encrypted() && matches!(secrecy, Secrecy::Unit(_)) {
+            continue;
+        }
         let nodes = console.node_client()?;
-        let uploaded = queue(console).send(&nodes, record, &document, state.document_secrecy(named)).await;
+        let uploaded = queue(console).send(&nodes, record, &document, secrecy).await;
         if let Some(reason) = uploaded.map_err(|error| error.to_message())? {
             return Err(reason.to_message());
         }

@@ -1,5 +1,6 @@
 //! Signing and declining the queue's items with the keys on this computer.
 
+use super::documents::DecryptedDocument;
 use super::history::CaseHistory;
 use super::names::party_of_key;
 use super::proposal::{Proposal, enqueue_proposal};
@@ -40,6 +41,7 @@ pub(super) struct SignerState {
     /// The owners of members' keys, as far as the enrolment service has been asked for them.
     pub(super) owners: Mutex<BTreeMap<PublicKey, Seat>>,
     pub(super) sample_secret: OnceLock<[u8; 32]>,
+    pub(super) decrypted: Mutex<Option<DecryptedDocument>>,
 }
 
 impl SignerState {

@@ -8,7 +8,8 @@ use super::known_lines::{LineQuantity, line_quantity};
 use crate::storage::{Field, Figures};
 use std::collections::BTreeSet;
 use tamga_author::counting::{
-    BatchBuilder, CountingError, CountsByConstituency, Opening, UnitSeed, commit_cells, hide_cells, protocol_number,
+    AuditCode, BatchBuilder, CountingError, CountsByConstituency, Opening, UnitSeed, commit_cells, hide_cells,
+    protocol_number,
 };
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::ElectionId;
@@ -82,6 +83,30 @@ impl<'a> UnitRecords<'a> {
             commit_cells(seed, number, self.definition, &votes.hidden, shown)?
         };
         Ok((sheet.protocol(figures, votes, cells), openings))
+    }
+
+    /// Like [`hand_protocol`](Self::hand_protocol), for a transcription since rules version 4. With the station's own
+    /// audit code, each unchanged pile gets the commitment that the station gave it. A changed pile gets a new blinding
+    /// factor, so its two commitments reveal nothing about the change.
+    ///
+    /// # Errors
+    /// [`CountingError`] if a hidden cell cannot be committed to.
+    pub fn transcribed_protocol(
+        &self,
+        sheet: &Sheet<'_>,
+        figures: &Figures,
+        code: &AuditCode,
+    ) -> Result<(Protocol, Vec<Opening>), CountingError> {
+        let votes = sheet.divide_votes(figures, self.election.cell_papers_min);
+        let shown = votes.shown.as_ref().map(|(constituency, _)| *constituency);
+        let (cells, openings) = code.hide_cells(self.definition, &votes.hidden, shown)?;
+        Ok((Protocol { basis: ProtocolBasis::Transcribed as u8, ..sheet.protocol(figures, votes, cells) }, openings))
+    }
+
+    /// Returns whether a protocol with these figures would hide any ballots.
+    #[must_use]
+    pub fn hides_ballots(&self, sheet: &Sheet<'_>, figures: &Figures) -> bool {
+        !sheet.divide_votes(figures, self.election.cell_papers_min).hidden.is_empty()
     }
 }
 

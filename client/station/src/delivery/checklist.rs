@@ -34,6 +34,8 @@ pub(crate) enum Obstacle {
     /// The scanner's counts were rejected, or were lost with the computer that signed their batch.
     ScannerCountsMissing,
     ScanRejected,
+    /// The ledger rejected the identification of a voter who received a ballot.
+    AdmissionsRejected,
 }
 
 impl Obstacle {
@@ -43,6 +45,7 @@ impl Obstacle {
             Self::ProtocolBlocked => EveningTask::SendProtocol,
             Self::ScannerCountsMissing => EveningTask::SendScannerCounts,
             Self::ScanRejected => EveningTask::SendScan,
+            Self::AdmissionsRejected => EveningTask::DeliverRecords,
         }
     }
 }
@@ -53,6 +56,7 @@ impl Delivery {
             self.context.is_protocol_blocked().then_some(Obstacle::ProtocolBlocked),
             self.lacks_scanner_counts().then_some(Obstacle::ScannerCountsMissing),
             self.current_scan().and_then(|scan| scan.record.rejection).map(|_| Obstacle::ScanRejected),
+            self.context.day().conflicts.iter().any(|one| one.first.is_none()).then_some(Obstacle::AdmissionsRejected),
         ];
         found.into_iter().flatten().collect()
     }

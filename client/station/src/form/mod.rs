@@ -18,7 +18,7 @@ pub use render::{Prefill, render_table};
 use crate::count::Sheet;
 use crate::storage::{Field, Figures};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Constituency, FormLine};
+use tamga_ledger::kinds::{Constituency, FormLine, Protocol};
 use tamga_web::FormData;
 use tamga_words::{Language, say};
 
@@ -65,6 +65,21 @@ impl<'a> ProtocolForm<'a> {
     #[must_use]
     pub const fn new(definition: &'a Definition, sheet: Sheet<'a>, names: FieldNames, language: Language) -> Self {
         Self { definition, sheet, names, known: None, language }
+    }
+
+    /// Creates a form with one pile for each hidden cell of `protocol` that has ballots, which may include the unit's
+    /// own. Returns `None` if the definition lacks the protocol's form or one of those constituencies.
+    #[must_use]
+    pub fn from_hidden_cells(
+        definition: &'a Definition,
+        protocol: &Protocol,
+        names: FieldNames,
+        language: Language,
+    ) -> Option<Self> {
+        let form = definition.form(&protocol.form, protocol.form_version)?;
+        let cells = protocol.cells.iter().filter(|cell| cell.papers > 0);
+        let others = cells.map(|cell| definition.constituency(cell.constituency)).collect::<Option<_>>()?;
+        Some(Self::new(definition, Sheet { form, own: None, others }, names, language))
     }
 
     /// Also checks that the figures account for all the unit's ballots.

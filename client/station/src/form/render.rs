@@ -35,13 +35,45 @@ impl ProtocolForm<'_> {
                     @for (field, label) in &group.fields { (self.render_row(*field, &html! { (label) }, prefill, form)) }
                 }
             }
+            (self.render_piles(self.language.say("Piles of other constituencies"), groups, prefill, form))
+        }
+    }
+
+    /// Renders the inputs of the piles among `groups`, or nothing if there is none.
+    #[must_use]
+    pub fn render_piles(&self, legend: &str, groups: &[FieldGroup], prefill: &Prefill, form: &FormData) -> Markup {
+        html! {
             @if groups.iter().any(|group| group.is_remote) {
                 fieldset {
-                    legend { (self.language.say("Piles of other constituencies")) }
+                    legend { (legend) }
                     p.hint #piles-hint { (pile::explain(self.language)) }
                     @for group in groups {
                         @if let Some(ballot) = self.remote_ballot(group.constituency) {
                             (self.render_pile(group, ballot, prefill, form))
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    /// Renders one table row for each pile: its constituency, its ballots, and its votes as they are typed.
+    pub(crate) fn render_pile_rows(&self, figures: &Figures) -> Markup {
+        let piles = self.vote_groups().into_iter().filter(|group| group.is_remote);
+        let votes = |field: &Field| figures.get(field).copied().map_or(0, u64::from);
+        html! {
+            @for (ballot, group) in self.sheet.others.iter().zip(piles) {
+                @let positions = pile::list_numbers(ballot).into_iter().zip(&group.fields).enumerate();
+                @let marked = positions.filter(|(_, (_, (field, _)))| votes(field) > 0);
+                tr data-pile=(ballot.number) {
+                    td.n { (ballot.number) }
+                    td.n { (group.fields.iter().map(|(field, _)| votes(field)).sum::<u64>()) }
+                    td {
+                        strong { (pile::format(ballot, |field| Some(votes(&field).to_string()))) }
+                        small {
+                            @for (place, (number, (_, label))) in marked {
+                                span { @if place >= ballot.candidates.len() { (number) ". " } (label) } " "
+                            }
                         }
                     }
                 }

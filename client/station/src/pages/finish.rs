@@ -2,8 +2,7 @@
 
 use super::kit::{FormData, PageLanguage, error_notice, redirect, url};
 use super::layout::render_page;
-use super::paper::{in_paper_languages, render_print_button};
-use super::protocol::{render_extended_embargo, render_letterhead};
+use super::protocol::{render_extended_embargo, render_secret_sheet_link};
 use super::{PageState, scanner};
 use crate::context::format_date_time;
 use crate::delivery::{EveningTask, Obstacle};
@@ -19,7 +18,6 @@ use tamga_words::{Language, say};
 pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
         .route("/{language}/finish", get(show))
-        .route("/{language}/finish/audit-code", get(show_audit_code))
         .route("/{language}/finish/part", get(download_part).post(confirm_part))
 }
 
@@ -54,7 +52,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
             (scanner::render_withholding(site, language))
             ul.checklist {
                 @for obstacle in obstacles {
-                    li.todo { strong { (title(obstacle.task(), language)) } br; (explain(obstacle, language)) }
+                    li.todo { strong { (title(obstacle.task(), language)) } br; (explain_obstacle(obstacle, language)) }
                 }
                 (super::scan::render_request(site, language))
                 @for (task, is_done) in tasks {
@@ -89,7 +87,7 @@ const fn title(task: EveningTask, language: Language) -> &'static str {
     }
 }
 
-const fn explain(obstacle: Obstacle, language: Language) -> &'static str {
+pub(super) const fn explain_obstacle(obstacle: Obstacle, language: Language) -> &'static str {
     match obstacle {
         Obstacle::ProtocolBlocked => language
             .say("The protocol is blocked, so its votes are not in the results. The commission must examine it."),
@@ -97,6 +95,9 @@ const fn explain(obstacle: Obstacle, language: Language) -> &'static str {
             language.say("The ledger lacks the scanner's counts. Keep the scanner's report for the commission.")
         }
         Obstacle::ScanRejected => language.say("The scan was not published. Attach it again."),
+        Obstacle::AdmissionsRejected => {
+            language.say("The ledger has rejected voters who got a ballot here. The “Election day” page lists them.")
+        }
     }
 }
 
@@ -159,40 +160,11 @@ fn render_reminders(site: &PageState, language: Language) -> Markup {
             a.button.quiet href=(url(language, "/finish/scan")) { (language.say("Scan of the signed protocol")) }
         }
         (super::courier::render_link(site, language))
-        @if desk.counting().needs_audit_code() {
-            a.button.quiet id="audit-code" href=(url(language, "/finish/audit-code")) {
-                (language.say("Print the audit code, and seal it with the ballots"))
-            }
-        }
+        (render_secret_sheet_link(site, language))
         @if !cases.is_empty() {
             a.button.quiet href=(url(language, "/cases")) { (language.say("Print the cases for the commission")) }
         }
     }
-}
-
-/// Renders the secret audit code on a separate sheet. It cannot be on the protocol, which is displayed in public.
-async fn show_audit_code(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
-    if !site.desk().counting().needs_audit_code() {
-        return StatusCode::NOT_FOUND.into_response();
-    }
-    let main = match site.desk().counting().audit_code() {
-        Err(error) => error_notice(&language.translate_error(&error)),
-        Ok(code) => html! {
-            (render_print_button(language))
-            article.paper.official {
-                (render_letterhead(&site, &in_paper_languages(language, |language| language.say("Audit code")),
-                    language))
-                p.notice.bad {
-                    (in_paper_languages(language, |language| {
-                        language.say("Seal this sheet in the bag with the ballots. Do not copy or photograph it: it \
-                             reveals the hidden counts.")
-                    }))
-                }
-                p.secret { (code.as_str()) }
-            }
-        },
-    };
-    render_page(&site, language, "/finish/audit-code", &main)
 }
 
 /// Serves the unit's part, which is the secret file that opens its hidden cells under rules versions 1 to 3.

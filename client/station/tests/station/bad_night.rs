@@ -7,11 +7,12 @@ use super::version_4::{set_time, state, vote, world};
 use super::version_5::seal_voting;
 use super::{Browser, FIGURES, pages};
 use crate::common::pages::serve_shared;
-use crate::common::{EMBARGO_MS, unit};
+use crate::common::{EMBARGO_MS, key, unit};
 use std::sync::Arc;
 use tamga_client::author::{open_phase, phase};
 use tamga_ledger::definition::LegalChoices;
-use tamga_ledger::kinds::Phase;
+use tamga_ledger::kinds::{Phase, UnitClosure};
+use tamga_ledger::record::Scope;
 use tamga_station::DeskAnswer;
 
 const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003", "10000000000004"];
@@ -95,6 +96,26 @@ async fn station_with_a_blocked_protocol_is_not_told_to_switch_off() {
     wait_for(&browser, "Call the commission").await;
     let page = browser.get("/en/finish").await;
     assert!(page.contains("The protocol is blocked") && !page.contains(SWITCH_OFF), "{page}");
+    assert!(browser.get("/en/protocol").await.contains("The protocol is blocked"));
+}
+
+#[tokio::test]
+async fn station_whose_admissions_come_too_late_is_told_so_at_the_end_of_the_day() {
+    let town = open_town().await;
+    let desk = town.desk();
+    report(&desk, &phase(Phase::OfflineStart)).await;
+    town.cut(true);
+    assert_eq!(ask(&desk, VOTERS[0]).await, OWN);
+    set_time(&town, EMBARGO_MS + 60_000);
+    {
+        let mut world = town.world.lock().unwrap();
+        let closure = world.scribe.write(Scope::Unit(unit(1)), &[&key("cec/record")], &UnitClosure { reason: 2 });
+        assert!(world.submit(closure.unwrap()).is_accepted());
+        seal_voting(&mut world);
+    }
+    town.cut(false);
+    let (host, _folder) = pages(desk).await;
+    wait_for(&Browser::open(&host).await, "The ledger has rejected voters").await;
 }
 
 #[tokio::test]

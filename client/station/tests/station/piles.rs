@@ -2,6 +2,8 @@
 
 use super::printed::closed_station;
 use super::{FIGURES, PROTOCOL};
+use crate::common::unit;
+use tamga_client::counting::AuditCode;
 
 #[tokio::test]
 async fn pile_has_one_input_and_is_never_taken_for_zero_when_blank() {
@@ -26,4 +28,20 @@ async fn pile_has_one_input_and_is_never_taken_for_zero_when_blank() {
         assert_eq!(typed.filter(|(field, _)| field.constituency == 2).map(|(_, one)| one).collect::<Vec<_>>(), votes);
         desk.type_again().unwrap();
     }
+}
+
+#[tokio::test]
+async fn secret_sheet_has_the_votes_and_code_behind_the_signed_commitments() {
+    const SHEET: &str = "/en/finish/audit-code";
+    let (town, desk, browser, _folder) = closed_station(5).await;
+    browser.protocol(FIGURES).await;
+    let sheet = browser.get(SHEET).await;
+    assert!(sheet.contains(r#"data-pile="2"><td class="n">2</td><td class="n">1</td><td><strong>3=1<"#), "{sheet}");
+    let text = sheet.split(r#"class="secret">"#).nth(1).unwrap().split('<').next().unwrap();
+    let code = AuditCode::from_text(text, &town.election, unit(1)).unwrap();
+    let cells = desk.day().count.unwrap().protocol().unwrap().cells;
+    assert_eq!(code.commit(2, &[0, 0, 1, 0, 0]).unwrap(), cells[0].commitment);
+
+    let printout = browser.get("/en/protocol/print").await;
+    assert!(printout.contains(SHEET) && !printout.contains(text) && !printout.contains("data-pile"));
 }

@@ -1,7 +1,11 @@
 //! The documents behind acts and cases: the fields that attach one, showing it, and checking a copy of it.
 
-use super::super::documents::{fetch_public, read_pages, save, save_if_matching, save_opened};
+use super::super::documents::{
+    fetch_public, is_encrypted, open_stored, read_pages, save, save_if_matching, save_opened,
+};
+use super::super::names;
 use super::page::Page;
+use super::queue::unlock;
 use super::{Routes, download};
 use axum::extract::Path;
 use axum::http::header;
@@ -75,7 +79,9 @@ pub(super) fn render_link(page: &Page, digest: &Digest) -> Markup {
     let pages = read_pages(&page.console, digest);
     html! {
         (render_pages(page, digest, &pages))
-        @if pages.is_empty() {
+        @if pages.is_empty() && is_encrypted(&page.console, digest) {
+            p { a href=(page.url(&format!("/documents/{digest}"))) { (page.language.say("Decrypt the document")) } }
+        } @else if pages.is_empty() {
             p.waits { (page.language.say("This computer does not have the document.")) }
             a href=(page.url(&format!("/documents/{digest}"))) { (page.language.say("Fetch it, or check a copy")) }
         }
@@ -102,7 +108,9 @@ fn render_pages(page: &Page, digest: &Digest, pages: &[Vec<u8>]) -> Markup {
 
 async fn show(page: Page, Path((_, digest)): Path<(String, String)>) -> Response {
     let Ok(digest) = digest.parse::<Digest>() else { return page.not_found() };
-    if page.clone().blocking(move |page| read_pages(&page.console, &digest).is_empty()).await {
+    let is_absent =
+        move |page: &Page| read_pages(&page.console, &digest).is_empty() && !is_encrypted(&page.console, &digest);
+    if page.clone().blocking(is_absent).await {
         fetch_public(&page.console, digest).await;
     }
     page.blocking(move |page| render(page, &digest, &FormData::default(), false)).await
@@ -112,6 +120,10 @@ async fn check_copy(page: Page, Path((_, digest)): Path<(String, String)>, mut f
     let Ok(digest) = digest.parse::<Digest>() else { return page.not_found() };
     let check = move |page: &Page| {
         let language = page.language;
+        if form.has("reader") {
+            decrypt(page, &digest, &mut form);
+            return render(page, &digest, &form, false);
+        }
         match save_if_matching(&page.console, &digest, form.file("copy").unwrap_or_default()) {
             Ok(true) => {}
             Ok(false) => form.reject("copy", language.say("This file is not the document that the record names.")),
@@ -122,6 +134,34 @@ async fn check_copy(page: Page, Path((_, digest)): Path<(String, String)>, mut f
     page.blocking(check).await
 }
 
+/// Decrypts a stored document with the key whose passphrase is in the form.
+fn decrypt(page: &Page, digest: &Digest, form: &mut FormData) {
+    let keys = page.console.local_keys();
+    let mut files = keys.iter().enumerate().map(|(index, file)| (format!("passphrase{index}"), file));
+    if let Some((name, file)) = files.find(|(name, _)| form.text("reader") == name)
+        && let Some(key) = unlock(page, file, &name, form)
+        && !open_stored(&page.console, digest, &key)
+    {
+        form.reject(&name, page.language.say("This key cannot decrypt the document."));
+    }
+}
+
+fn render_decryption(page: &Page, path: &str, form: &FormData) -> Markup {
+    let language = page.language;
+    let keys = page.console.local_keys();
+    html! {
+        @for (index, file) in keys.iter().enumerate() {
+            @let name = format!("passphrase{index}");
+            @let owner = names::signer(page.state(), &file.public_key().id(), language);
+            form.sign method="post" action=(page.url(path)) {
+                input type="hidden" name="reader" value=(name);
+                (FormField::password(&name, &say!(language, "Passphrase for {name}", name = owner)).state(form))
+                button { (language.say("Decrypt the document")) }
+            }
+        }
+    }
+}
+
 fn render(page: &Page, digest: &Digest, form: &FormData, is_confirmed: bool) -> Response {
     let language = page.language;
     let path = format!("/documents/{digest}");
@@ -129,7 +169,9 @@ fn render(page: &Page, digest: &Digest, form: &FormData, is_confirmed: bool) -> 
     let main = html! {
         (form.render_errors(language))
         @if is_confirmed { (notice(language.say("This file is the document that the record names."))) }
-        @if pages.is_empty() {
+        @if pages.is_empty() && is_encrypted(&page.console, digest) {
+            (render_decryption(page, &path, form))
+        } @else if pages.is_empty() {
             p.notice.bad { (language.say("No node has sent this document. Ask its author for the file.")) }
         }
         (render_pages(page, digest, &pages))

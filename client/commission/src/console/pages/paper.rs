@@ -1,28 +1,43 @@
 //! Enters a paper protocol, for a station whose computer cannot send it.
 //!
 //! ```text
-//! unit ─► figures ─► the same figures again ─► scan and signers ─► queue
+//! unit ─► figures ─► the same figures again ─► audit code, scan and signers ─► queue
 //! ```
 //!
 //! A figure is accepted only when two typings in a row agree. The earlier typing travels in hidden fields, so the
 //! console stores nothing until the draft is queued.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `audit_code` | the field for the seed of the commitments, and a new code if the station's is lost |
+//! | `scan` | publishes the scan, or encrypts it if it may show hidden votes |
+//! | `second_check` | has the second organisation type the hidden votes, which a draft does not show |
+
+mod audit_code;
+mod scan;
+mod second_check;
+#[cfg(test)]
+mod tests;
+
+pub(super) use second_check::HiddenVotes;
 
 use super::super::names;
 use super::fields::{self, Cosigners, place_value, read_choice};
 use super::page::Page;
-use super::{Routes, documents, tables};
+use super::{Routes, tables};
 use axum::extract::Query;
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use std::collections::BTreeSet;
 use tamga_author::author::{AuthorError, Draft};
-use tamga_author::counting::{Opening, ShareRecipients, UnitSeed};
-use tamga_ledger::ids::Maybe;
+use tamga_author::counting::{Opening, ShareRecipients};
+use tamga_ledger::commitment::commit;
+use tamga_ledger::ids::{Digest, Maybe, RecordId};
 use tamga_ledger::kinds::{Basis, Form, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::remote::CellStatus;
 use tamga_ledger::state::UnitStatus;
-use tamga_platform::entropy::random_bytes;
 use tamga_station::filing::UnitRecords;
 use tamga_station::form::{
     FieldNames, Finding, KnownBallots, Prefill, ProtocolForm, read_added_constituencies, render_table,
@@ -62,7 +77,7 @@ async fn show(page: Page, Query(query): Query<Vec<(String, String)>>) -> Respons
 }
 
 async fn submit(page: Page, form: FormData) -> Response {
-    let mut form = match form.has("agreed") {
+    let mut form = match form.has("agreed") && !form.has(audit_code::CREATE) {
         true => match page.propose(form, |page, form| Sheet::choose(page, form)?.read_drafts(form)).await {
             Ok(queued) => return queued,
             Err(form) => form,
@@ -133,7 +148,8 @@ impl<'a> Sheet<'a> {
             let number = ballot.number;
             let is_typed =
                 (0..ballot.positions()).any(|place| !form.text(&format!("votes-{number}-{place}")).is_empty());
-            if is_typed || form.has(&format!("earlier-votes-{number}-0")) || known.has_scanned(number) {
+            let is_known = known.has_scanned(number) || state.hidden_cell_in_force(unit, number).is_some();
+            if is_typed || is_known || form.has(&format!("earlier-votes-{number}-0")) {
                 piles.push(number);
             }
         }
@@ -169,7 +185,7 @@ impl<'a> Sheet<'a> {
         if self.can_have_piles() && sheet.others.is_empty() && self.has_doubtful_piles(&typed) {
             let text = language.say(
                 "This unit had voters from other constituencies. Add those constituencies, and type their votes from \
-                 the handwritten protocol: the computer's printout leaves them out.",
+                 the secret sheet in the bag, or from the handwritten protocol.",
             );
             form.reject("also", text);
             return false;
@@ -248,6 +264,7 @@ impl<'a> Sheet<'a> {
         let page = self.page;
         let language = page.language;
         let figures = self.read_agreed(form);
+        let hides_ballots = self.records.hides_ballots(self.protocol.sheet(), &figures);
         let content = html! {
             input type="hidden" name="agreed" value="yes";
             @for (field, figure) in &figures {
@@ -262,23 +279,22 @@ impl<'a> Sheet<'a> {
                     @if self.has_doubtful_piles(&figures) {
                         (FormField::checkbox(AS_WRITTEN, language.say("The protocol really has these figures")).state(form))
                     }
-                    (FormField::file("document", language.say("Scan of the signed protocol")).state(form))
-                    @if let Some(error) = form.error("text") { p.error { (error) } }
+                    @if hides_ballots { (audit_code::render_with_new_code(page, self.unit, form)) }
+                    (scan::render_fields(page, form, !self.protocol.sheet().others.is_empty()))
                     (fields::render_cosigners(page, form, Cosigners::Required))
                     button id="review" { (language.say("Review before signing")) }
+                    @if hides_ballots { (audit_code::render_creation(page, self.unit, form)) }
                 }
             }
         };
         self.render(form, language.say("Both typings agree"), &content)
     }
 
-    /// Builds the protocol from figures that agree. Counts that would reveal votes become hidden cells.
-    fn build_protocol(&self, form: &FormData) -> Result<(Protocol, Vec<Opening>), String> {
-        // The seed is not kept, so nothing on this computer can open the cells afterwards.
-        let seed = UnitSeed::new(random_bytes(&*self.page.console.plan.entropy));
-        let built = self.records.hand_protocol(self.protocol.sheet(), &self.read_agreed(form), &seed);
-        let (protocol, openings) = built.map_err(|error| self.page.language.translate_error(&error))?;
-        Ok((Protocol { basis: ProtocolBasis::Transcribed as u8, ..protocol }, openings))
+    /// Returns whether the ledger already has this very cell with a valid proof. It accepts only a few proofs for each.
+    fn is_proven(&self, opening: &Opening) -> bool {
+        let commitment = Digest(commit(&opening.counts, &opening.blinding).to_bytes());
+        let in_force = self.page.state().hidden_cell_in_force(self.unit, opening.constituency);
+        in_force.is_some_and(|cell| cell.commitment == commitment && cell.status == CellStatus::Proven)
     }
 
     /// Drafts the protocol, and the proofs of its hidden cells.
@@ -287,7 +303,8 @@ impl<'a> Sheet<'a> {
         if !self.compare_typings(form) {
             return None;
         }
-        if self.has_doubtful_piles(&self.read_agreed(form)) && !form.has(AS_WRITTEN) {
+        let figures = self.read_agreed(form);
+        if self.has_doubtful_piles(&figures) && !form.has(AS_WRITTEN) {
             form.reject(
                 AS_WRITTEN,
                 page.language.say("Compare every figure with the signed paper protocol before you sign."),
@@ -295,13 +312,17 @@ impl<'a> Sheet<'a> {
             return None;
         }
         let signers = fields::read_signers(page, form, Cosigners::Required);
-        let (mut protocol, openings) = self.build_protocol(form).map_err(|error| form.reject("", error)).ok()?;
-        if form.file("document").is_none() {
-            form.reject("document", page.language.say("Choose a file."));
-            return None;
-        }
-        protocol.scan = Maybe(Some(documents::store(page, form)?));
+        let code = match self.records.hides_ballots(self.protocol.sheet(), &figures) {
+            true => audit_code::read(page, self.unit, form)?,
+            // Empty cells do not depend on the code.
+            false => audit_code::create(page, self.unit),
+        };
+        let built = self.records.transcribed_protocol(self.protocol.sheet(), &figures, &code);
+        let (mut protocol, mut openings) =
+            built.map_err(|error| form.reject("", page.language.translate_error(&error))).ok()?;
+        openings.retain(|opening| !self.is_proven(opening));
         let signers = signers?;
+        protocol.scan = Maybe(Some(scan::store(page, form, self.unit, &protocol, &signers)?));
         let earlier = page.state().unit(self.unit).and_then(|unit| unit.protocol(Basis::Hand));
         protocol.explanation = earlier.map_or(0, |_| BY_DECISION);
         let draft_all = || -> Result<Vec<Draft>, AuthorError> {
@@ -344,14 +365,43 @@ pub(super) fn describe(page: &Page, drafts: &[Draft]) -> Option<Markup> {
     let (unit, protocol) = find_transcription(drafts)?;
     Some(html! {
         p { (language.say("Compare every figure with the signed paper protocol before you sign.")) }
-        @if drafts.first()?.record().supersedes.0.is_some() {
+        @if let Some(replaced) = drafts.first()?.record().supersedes.0 {
             p.notice.bad { (language.say("This unit already has a protocol in the ledger.")) }
+            (render_changed_piles(page, unit, replaced, &protocol))
         }
         (render_protocol(page, unit, &protocol))
-        @if let Some(scan) = &protocol.scan.0 {
-            p { (language.say("Scan of the signed protocol")) ": " (documents::render_link(page, scan)) }
-        }
+        (scan::describe(page, &protocol))
     })
+}
+
+/// Lists the hidden cells whose commitments differ from those of the protocol `replaced`, while that is in force.
+fn render_changed_piles(page: &Page, unit: UnitId, replaced: RecordId, protocol: &Protocol) -> Markup {
+    let in_force = page.state().unit(unit).and_then(|unit| unit.protocol(Basis::Hand));
+    let Some(in_force) = in_force.filter(|one| one.id == replaced) else { return html! {} };
+    let earlier = in_force.cells.iter().map(|(number, (ballots, commitment))| (*number, *ballots, commitment));
+    let later = protocol.cells.iter().map(|cell| (cell.constituency, cell.papers, &cell.commitment));
+    let [earlier, later] = [earlier.collect::<Vec<_>>(), later.collect()].map(|cells| {
+        let filled = cells.into_iter().filter(|(_, ballots, _)| *ballots > 0);
+        filled.map(|(number, _, commitment)| (number, commitment.to_bytes())).collect::<BTreeSet<_>>()
+    });
+    let changed: BTreeSet<u32> = earlier.symmetric_difference(&later).map(|(number, _)| *number).collect();
+    let numbers = changed.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
+    html! {
+        @if !changed.is_empty() {
+            p.notice.bad id="changed-piles" {
+                (say!(
+                    page.language,
+                    "The hidden votes or the audit code differ from the ledger's protocol for these constituencies: \
+                     {numbers}.",
+                    numbers
+                ))
+            }
+        } @else if !later.is_empty() {
+            p.notice id="same-piles" {
+                (page.language.say("The hidden votes are the same as in the ledger's protocol."))
+            }
+        }
+    }
 }
 
 fn render_protocol(page: &Page, unit: UnitId, protocol: &Protocol) -> Markup {
@@ -404,47 +454,4 @@ fn check_shown_figures(page: &Page, home: u32, form: &Form, protocol: &Protocol)
 /// Lists what is wrong with the figures. A signed paper is recorded as it is, so these are warnings.
 fn render_findings(findings: &[Finding]) -> Markup {
     html! { @for finding in findings { p.notice.bad { (finding.text) } } }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::super::tests::open_page;
-    use super::*;
-    use tamga_test_election::version_4::Plan4;
-    use tamga_test_election::{World, unit};
-
-    #[test]
-    fn transcription_must_account_for_the_visitors_in_the_ledger() {
-        let mut plan = Plan4::new();
-        plan.extra.without_scanner = vec![unit(1)];
-        let mut world = World::open_4(&plan, &[1]);
-        let definition = world.state.definition();
-        let home = definition.stations().values().find(|station| station.constituency == 2).unwrap().number;
-        world.admit(1, home, 0..4);
-        world.close_4(1, [0, 4]);
-        let (mut page, _folder) = open_page(&world);
-        page.now_ms += 7 * 86_400_000;
-        // Returns the form as the next page gets it, and whether the piles are doubtful once both typings agree.
-        let submit = |earlier: &FormData, typed: &[(&str, &str)]| {
-            let mut form = earlier.clone();
-            form.set("place", "1-1");
-            (0..20).for_each(|place| form.set(&format!("line-{place}"), "0"));
-            (0..20).for_each(|place| form.set(&format!("votes-1-{place}"), "0"));
-            typed.iter().for_each(|(name, value)| form.set(name, *value));
-            let sheet = Sheet::choose(&page, &mut form).unwrap();
-            let is_doubtful =
-                sheet.compare_typings(&mut form).then(|| sheet.has_doubtful_piles(&sheet.read_agreed(&form)));
-            (form, is_doubtful)
-        };
-        let blank = FormData::default();
-        assert!(submit(&blank, &[]).0.error("also").is_some());
-        assert!(submit(&blank, &[("also", "2")]).0.error("pile-2").is_some());
-
-        let (first, _) = submit(&blank, &[("also", "2"), ("pile-2", "1=1 3=3")]);
-        assert_eq!(first.text("pile-2"), "", "the second typist must not see it");
-        assert_eq!(submit(&first, &[("pile-2", "3=3 1=1")]).1, Some(false));
-        let (differing, agreed) = submit(&first, &[("pile-2", "3=3")]);
-        assert!(agreed.is_none() && differing.error("pile-2").is_some());
-        assert_eq!(submit(&differing, &[("pile-2", "3=3")]).1, Some(true));
-    }
 }

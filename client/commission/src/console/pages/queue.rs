@@ -6,6 +6,7 @@ use super::super::queue::{ITEM_BYTES_MAX, QueueError, QueueItem, REASON_CHARS_MA
 use super::super::signing::LocalKeys;
 use super::super::{documents, names, packet, relay};
 use super::page::Page;
+use super::paper::HiddenVotes;
 use super::{REQUEST_BYTES_MAX, Routes, delegation, describe, download, key_forms, next, result};
 use axum::extract::Path;
 use axum::response::Response;
@@ -267,6 +268,9 @@ async fn sign(page: Page, Path((_, id)): Path<(String, String)>, mut form: FormD
         {
             if is_cosigner(&item, file) {
                 key_forms::read_checks(page, &evidence, &mut form);
+                if let Some(hidden) = HiddenVotes::from_drafts(page, item.set.drafts()) {
+                    hidden.check(&mut form);
+                }
             }
             if !form.has_errors()
                 && let Some(key) = unlock(page, file, &passphrase_field(index), &mut form)
@@ -390,6 +394,7 @@ fn render_item(page: &Page, item: &QueueItem, form: &FormData) -> Response {
     let awaited = if is_open { keys.awaited_by(item) } else { Vec::new() };
     let is_checker = awaited.iter().any(|(_, file)| is_cosigner(item, file));
     let may_sign = is_open && description.is_some() && !is_hopeless;
+    let hidden = HiddenVotes::from_drafts(page, drafts);
     let stage = pending.iter().find_map(|draft| describe::seal_stage(draft.record()));
     let main = html! {
         (form.render_errors(language))
@@ -415,10 +420,12 @@ fn render_item(page: &Page, item: &QueueItem, form: &FormData) -> Response {
                     @let label = say!(language, "Passphrase for {name}", name = signer);
                     @let field = FormField::password(&name, &label).state(form);
                     @let has_checks = is_cosigner(item, file) && !evidence.is_empty();
+                    @let hidden = hidden.as_ref().filter(|_| is_cosigner(item, file));
                     form.sign method="post" action=(page.url(&path)) {
                         input type="hidden" name="signer" value=(name);
                         @if has_checks { (key_forms::render_checks(page, &evidence, form)) }
-                        @if position == 0 && !has_checks { (field.autofocus()) } @else { (field) }
+                        @if let Some(hidden) = hidden { (hidden.render(form)) }
+                        @if position == 0 && !has_checks && hidden.is_none() { (field.autofocus()) } @else { (field) }
                         button { (language.say("Sign")) }
                     }
                 }

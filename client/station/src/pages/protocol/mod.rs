@@ -9,15 +9,18 @@
 //! | `signing` | signing in turn, and correcting a recorded protocol |
 //! | `proofs` | the proofs of the hidden counts |
 //! | `print` | the official printout |
+//! | `secret_sheet` | the hidden votes and the audit code, to be sealed with the ballots |
 
 mod entry;
 mod print;
 mod proofs;
 mod review;
 mod scanner_differences;
+mod secret_sheet;
 mod signing;
 
 pub(super) use print::{render_blank, render_letterhead};
+pub(super) use secret_sheet::render_link as render_secret_sheet_link;
 
 use super::PageState;
 use super::figures::{protocol_form, sheet};
@@ -40,6 +43,7 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
         .route("/{language}/protocol", get(show).post(post_step))
         .route("/{language}/protocol/check", post(entry::check))
         .route("/{language}/protocol/print", get(print::show))
+        .route("/{language}/finish/audit-code", get(secret_sheet::show))
 }
 
 async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage, query: FormData) -> Response {

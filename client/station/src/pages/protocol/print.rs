@@ -30,6 +30,7 @@ pub(super) async fn show(State(site): State<Arc<PageState>>, PageLanguage(langua
     };
     let main = html! {
         (render_print_button(language))
+        (super::secret_sheet::render_link(&site, language))
         article.paper.official id="protocol" {
             (render_title(&site, language))
             @if let Some(earlier) = count.corrects {
@@ -170,7 +171,7 @@ fn render_seals(seals: &[String], language: Language) -> Markup {
 
 /// Renders a signature line for each appointed member, including those without a key. `signed` is the protocol with its
 /// signers, whose keys are named so that a reader of the QR code can tell who signed.
-fn render_signatures(site: &PageState, signed: Option<(&Count, &Protocol)>, language: Language) -> Markup {
+pub(super) fn render_signatures(site: &PageState, signed: Option<(&Count, &Protocol)>, language: Language) -> Markup {
     let signers = signed.map(|(count, _)| count.signers()).unwrap_or_default();
     let dissenting = signed.map_or(&[][..], |(_, protocol)| &protocol.dissenting);
     let with_keys = site.members().into_iter().enumerate().map(|(index, member)| {

@@ -2,6 +2,8 @@
 
 use super::{proofs, render_figures_beside, render_restart, render_step_button};
 use crate::context::format_date_time;
+use crate::delivery::Obstacle;
+use crate::pages::finish::explain_obstacle;
 use crate::pages::kit::{FormData, FormField, error_notice, notice, url};
 use crate::pages::{PageState, SigningMember};
 use crate::{Count, DeskError, ReportOutcome, Sheet};
@@ -68,6 +70,9 @@ fn render_status(site: &PageState, count: &Count, language: Language) -> Markup 
             "The protocol was rejected: {reason}",
             reason = language.localize(refusal.text())
         )),
+        (Some(_), None) if site.desk().context().is_protocol_blocked() => {
+            error_notice(explain_obstacle(Obstacle::ProtocolBlocked, language))
+        }
         (Some(leaf), None) => notice(&say!(language, "The protocol is in the ledger: entry {leaf}.", leaf)),
         (None, None) if !count.is_signed() => {
             html! { p { (language.say("Each member signs with their own passphrase.")) } }
@@ -124,6 +129,7 @@ fn render_after_signing(site: &PageState, count: &Count, form: &FormData, langua
     html! {
         p { (language.say("Code on the paper protocol")) ": " strong.code { (code) } }
         a.button id="print" href=(url(language, "/protocol/print")) { (language.say("Print the protocol")) }
+        (super::secret_sheet::render_link(site, language))
         a.button.quiet href=(url(language, "/finish")) { (language.say("End of the day")) }
         @if !site.desk().counting().may_correct(count) {
             p { (language.say("If a figure is wrong, correct it here once the protocol is in the ledger.")) }
