@@ -2,7 +2,7 @@
 
 use crate::CLOCK_FILE;
 use crate::cluster::{Cluster, SITE_NODE, node_name, start_node};
-use crate::founding::{delete_folder, found};
+use crate::founding::{MINUTE_MS, delete_folder, found, link_site};
 use crate::keys::{Keys, PASSPHRASE};
 use crate::people::{DISTRICT_TERRITORY, OWN_STATION, SCANNER_STATION};
 use crate::programs::Shell;
@@ -10,12 +10,17 @@ use crate::progress::Progress;
 use crate::roles::{Role, Trouble};
 use crate::round::Round;
 use crate::steps::Step;
-use crate::{Practice, StepResult, block_on, commissions};
+use crate::{Practice, StepResult, block_on, commissions, retry};
 use std::fs::File;
 use std::io::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
+use tamga_device::DeliveryStage;
+use tamga_ledger::kinds::Stage;
+use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_verify::source::{HttpSource, LedgerFiles};
 
 /// How often the director looks at the ledger while it waits.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
@@ -106,6 +111,9 @@ fn advance(practice: &Practice) -> StepResult<bool> {
     // A chore that keeps failing must not hold up the day.
     let chores = do_chores(practice, &progress, &round, &state);
     let Some(step) = progress.current_step() else { return chores.map(|()| false) };
+    if step == Step::Delivery {
+        skip_embargo(practice, &round, &state)?;
+    }
     // A chore may have added records.
     let has_finished = take_step(practice, step, &progress, &round, &round.cluster.last_state())?;
     if has_finished {
@@ -115,6 +123,18 @@ fn advance(practice: &Practice) -> StepResult<bool> {
         activity.delegated = None;
     }
     chores.map(|()| has_finished)
+}
+
+/// Moves the clock past the embargo if an act has extended it, because every station has counted by now.
+fn skip_embargo(practice: &Practice, round: &Round, state: &State) -> StepResult {
+    // A node has promised to publish each record within a minute, and a jump before that would break its promise.
+    let mut records = round.stations().flat_map(|station| station.desk.waiting());
+    if records.any(|one| matches!(one.stage, DeliveryStage::Judged(_)) && state.leaf_of(&one.record).is_none()) {
+        return Ok(());
+    }
+    // Stations hold their protocols back for a minute after the embargo.
+    let ends_ms = state.embargo_end_ms(Scope::Election, SystemClock.now_ms());
+    Ok(practice.progress.advance_clock(ends_ms.saturating_add(2 * MINUTE_MS))?)
 }
 
 /// Plays a step or waits for the person whose turn it is. Returns whether the step is finished.
@@ -146,11 +166,11 @@ fn do_chores(practice: &Practice, progress: &Progress, round: &Round, state: &St
     let legal = state.legal();
     for station in round.stations().filter(|station| station.number() != OWN_STATION || is_automatic(Role::Station)) {
         let unit = station.desk.unit();
-        if state.awaits_recount(unit, &legal) && station.has_delivered() && !progress.is_round_over() {
+        if state.awaits_recount(unit, &legal) && station.has_delivered() {
             station.recount()?;
             let state = round.cluster.wait_for("the recount", |state| !state.awaits_recount(unit, &state.legal()))?;
-            // The tables that were signed before the recount no longer match.
-            if progress.last_step >= Some(Step::RegionalTables) {
+            // The tables that were signed before the recount no longer match. None is accepted after the Results seal.
+            if progress.last_step >= Some(Step::RegionalTables) && state.seal(Stage::Results).is_none() {
                 if is_automatic(Role::District) {
                     commissions::sign_table(&round.cluster, DISTRICT_TERRITORY)?;
                 }
@@ -196,6 +216,14 @@ fn start_round(practice: &Practice, progress: &Progress) -> StepResult<Round> {
         cluster
     };
     practice.show_setup(SetupStage::Services);
+    if let Some(first) = first
+        && link_site(&practice.shell(1), first, &cluster.founded)?
+    {
+        practice.shell(1).stop(&node_name(SITE_NODE));
+        start_node(&practice.shell(1), SITE_NODE)?;
+        let site = HttpSource::new(&first.url())?;
+        retry(|| Ok(LedgerFiles::new(&site).checkpoint()?))?;
+    }
     Round::start(cluster, &practice.is_cut)
 }
 

@@ -1,6 +1,6 @@
 //! Founds a round with the workflows that a real commission uses, and records everything that precedes election day.
 
-use crate::cluster::{Cluster, loopback};
+use crate::cluster::{Cluster, SITE_NODE, loopback, node_name};
 use crate::director::SetupStage;
 use crate::keys::{Keys, PASSPHRASE};
 use crate::people::{
@@ -18,6 +18,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_platform::calendar::{BISHKEK_OFFSET_MS, BishkekTime};
 use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::port::ReservedPort;
 use tamga_workflows::support::table_file::TableFile;
 use tamga_workflows::table::{ColumnChoice, Role, TableInput};
@@ -71,7 +72,11 @@ pub(crate) fn found(
 
     practice.show_setup(SetupStage::Nodes);
     let election = shell.election.ok_or("the ceremony gave no election id")?;
-    let cluster = Cluster::start(shell, keys, FoundedRound { election, midnight_ms, ports })?;
+    let founded = FoundedRound { election, midnight_ms, ports };
+    if let Some(first) = first {
+        link_site(&shell, &founded, first)?;
+    }
+    let cluster = Cluster::start(shell, keys, founded)?;
 
     practice.show_setup(SetupStage::Roll);
     cluster.run(|tasks| {
@@ -91,6 +96,17 @@ pub(crate) fn found(
     let state = cluster.wait_for("the roll and the holders' key tests", is_ready_for_roll_seal)?;
     cluster.record(Scope::Election, &[CENTRE], &roll_seal(&state.head()))?;
     Ok(cluster)
+}
+
+/// Configures a round's site to link to the other round's. Returns whether that has changed its node's configuration.
+pub(crate) fn link_site(shell: &Shell, own: &FoundedRound, other: &FoundedRound) -> io::Result<bool> {
+    let path = shell.folder.join(node_name(SITE_NODE)).join("node.toml");
+    let config = std::fs::read_to_string(&path)?;
+    if config.contains("\nother_round = ") {
+        return Ok(false);
+    }
+    let section = format!("\n[public]\naddress = \"{}\"\nother_round = \"{}\"\n", own.url(), other.url());
+    OsDisk.replace(&path, config.replacen("\n[public]\n", &section, 1).as_bytes()).map(|()| true)
 }
 
 /// Deletes a folder with all its contents, if it exists.
