@@ -415,7 +415,7 @@ fn submit(round: &Round<'_>, form: &mut FormData) -> CliResult {
 mod tests {
     use super::*;
     use tamga_ledger::definition::StationLimits;
-    use tamga_workflows::support::output::Output;
+    use tamga_workflows::support::outcome::Outcome;
     use tamga_workflows::tasks::Tasks;
 
     /// Writes a parliament's main file as the form does, and imports three stations with these numbers of members.
@@ -443,7 +443,10 @@ mod tests {
             constituency_seats: Some(PARLIAMENT.constituency_seats),
             abroad: LimitsAbroad { desks: Some(4), voters_max: Some(9_000) },
         };
-        Tasks::new(None, "", &Output::silent()).import_lists(&folder.join(MAIN_FILE), tables).ok()?;
+        let main = folder.join(MAIN_FILE);
+        Outcome::collect(Language::En, None, |output| Tasks::new(None, "", output).import_lists(&main, tables))
+            .result
+            .ok()?;
         read_plan(folder).ok()
     }
 
