@@ -170,8 +170,7 @@ async fn request(address: SocketAddr, builder: http::request::Builder) -> Answer
 
 #[tokio::test(flavor = "multi_thread")]
 async fn one_node_publishes_and_answers_every_route() {
-    // Under rules version 1, the ledger holds only its genesis record.
-    let cluster = Cluster::under_rules(1, 1);
+    let cluster = Cluster::new(1);
     let node = start(&cluster, 1).await;
     let checkpoint = node.published(1).await;
     let size = checkpoint["size"].as_u64().unwrap();
@@ -402,8 +401,7 @@ async fn grpc_health_of_a_node_without_a_quorum_offers_reading_only() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn three_nodes_cosign_stop_and_come_back() {
-    // Under rules version 1, the nodes add no records of their own, so the roots stay the same.
-    let cluster = Cluster::under_rules(1, 3);
+    let cluster = Cluster::new(3);
     let nodes = start_all(&cluster).await;
     let mut roots = Vec::new();
     for node in &nodes {
@@ -511,8 +509,7 @@ impl BlockingExecutor for PausablePool {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_that_resets_its_request_leaves_no_waiter_behind() {
-    // Under rules version 1, the node waits for no record of its own.
-    let cluster = Cluster::under_rules(1, 1);
+    let cluster = Cluster::new(1);
     let held = Arc::new(PausablePool::default());
     let node =
         RunningNode::start_with(cluster.config(1), NodeDeps { blocking: Arc::clone(&held) as _, ..deps() }).await;

@@ -262,8 +262,7 @@ async fn reflection_lists_only_the_services_of_the_public_port() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn refused_submissions_are_charged_without_blocking_other_connections() {
-    // Under rules version 1, the ledger holds only its genesis record.
-    let cluster = Cluster::under_rules(1, 1);
+    let cluster = Cluster::new(1);
     let mut config = cluster.config(1);
     (config.limits.cost_per_second, config.limits.cost_burst) = (1, 100);
     let node = RunningNode::start(config).await;

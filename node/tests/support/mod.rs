@@ -24,7 +24,7 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    /// Creates an election under the newest rules, under which each node records its program after the genesis record.
+    /// Creates an election under the newest rules. Only the `tamga-node` program adds a record after the genesis.
     pub(crate) fn new(n: u32) -> Self {
         Self::under_rules(RULES_VERSION, n)
     }
