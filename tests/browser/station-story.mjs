@@ -1,13 +1,14 @@
 // @ts-check
-// A parliamentary election under rules version 5, from two enrolled desks to the public site, in Russian at 1366×768.
+// A parliamentary election under rules version 6, from two enrolled desks to the public site, in Russian at 1366×768.
 // One station has a document reader, and a scanner that disagrees with the hand count. The other has no scanner. Their
 // members make the usual mistakes, the pages catch each of them, and only the scanner's difference is reported.
-// country.mjs has a presidential day.
+// Two organisations then transcribe the first station's papers. country.mjs has a presidential day.
 //
 //   node station-story.mjs TAMGA TAMGA-NODE CHROMIUM OUT
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { chromium } from "playwright-core";
+import { addSigner, openIncoming, review, shows } from "./console.mjs";
 import { DISTRICT, ELECTION, country, voter } from "./country-world.mjs";
 import { enrolStation, openStation, readFormCode, typeNewPassphrase, typeSheet, waitForDesk } from "./enrolment.mjs";
 import { until } from "./founding.mjs";
@@ -21,6 +22,8 @@ const HERE = 5001;
 const ELSEWHERE = 5002;
 const PASSPHRASE = "горы выше облаков";
 const QUORUM = 3;
+/** The majority of the first station's eleven seats. */
+const MAJORITY = 6;
 const MEMBERS = [
   "Абдраимова Гүлнара Токтосуновна", "Жумабаев Эрмек Асанович", "Кадырова Айнура Болотовна", "Маматов Таалай Кубатович",
   "Осмонова Чолпон Эркиновна", "Сатыбалдиев Нурбек Алмазович", "Токтогулова Жылдыз Маратовна", "Усенов Бакыт Жолдошевич",
@@ -41,10 +44,11 @@ candidate = [${names.map((name, index) =>
 `;
   return definition
     .replace("kg-president-rehearsal", "kg-2025-rehearsal")
-    .replace("version = 4", "version = 5\nseats = 5\ndesks = 2")
+    .replace("version = 4", "version = 6\nseats = 5\ndesks = 2")
     .replace(/^title = .*$/m, 'title = { ky = "Машыгуу: Жогорку Кеңешти шайлоо", ru = "Тренировка: выборы Жогорку Кенеша", en = "Rehearsal: parliament" }')
     .replace(/^(majority|visitors|visitor_counts|\w+_base) = .*\n/gm, "")
     .replace(/\[\[constituency\]\][^]*?(?=\[\[territory\]\])/, constituency(1) + constituency(2))
+    .replace(`number = ${HERE}\n`, `$&seats = ${MEMBERS.length}\n`)
     .replace(new RegExp(`(number = ${ELSEWHERE}\nkind = "ordinary"\nconstituency =) 1`), "$1 2");
 }
 
@@ -129,7 +133,7 @@ async function expectOneSheet(name, printed = page) {
 }
 
 // Only the members who sign create keys, because encrypting one takes time.
-const passphrases = MEMBERS.map((_, index) => (index < QUORUM ? PASSPHRASE : null));
+const passphrases = MEMBERS.map((_, index) => (index < MAJORITY ? PASSPHRASE : null));
 const forms = [
   await enrolStation(page, { url: station.url, sheet, passphrases }),
   await enrolSecondDesk(),
@@ -257,13 +261,20 @@ await day.signProtocol({
     if (name === "protocol-signing" && !(await isOnScreen(".review tr, input:focus"))) problems.push("a signer does not see every figure");
     await station.shot?.(name);
   },
-}, QUORUM);
+}, MAJORITY);
 for (const text of ["Төрага", "Председатель", "Мөөрдүн орду", "П-101, П-102", ...MEMBERS]) await reads(page, text, "#protocol");
 await expectOneSheet("protocol");
+const printout = {
+  lines: await page.locator("#protocol > table .figure").allInnerTexts(),
+  votes: await page.locator("#protocol .votes .figure").allInnerTexts(),
+  scan: await page.locator("#protocol").screenshot(),
+};
 await day.finishDay(station);
 await press(page, "#audit-code");
-expect(/^([0-9a-f]{4}\s){16}[0-9a-f]{4}$/i.test(await page.innerText(".secret")), "the audit code is not on its sheet");
+const secretSheet = { code: await page.innerText(".secret"), pile: await page.innerText("[data-pile='2'] strong") };
+expect(/^([0-9a-f]{4}\s){16}[0-9a-f]{4}$/i.test(secretSheet.code) && secretSheet.pile === "2=1", JSON.stringify(secretSheet));
 await day.inspect(station, "audit-code");
+await expectOneSheet("secret-sheet");
 
 const readUnit = async () => (await (await fetch(`${world.url}/api/v1/stations/${HERE}`)).json()).units[0];
 await until("the published protocol", async () => Boolean((await readUnit()).hand));
@@ -289,6 +300,74 @@ for (const number of [HERE, ELSEWHERE]) {
 }
 const irregularities = JSON.stringify(await world.irregularities());
 expect(JSON.parse(irregularities).length === 1 && irregularities.includes("machine-differs"), irregularities);
+
+// The commission types the first station's papers again. With the sheet's code, no commitment changes.
+await Promise.all([station, second, village].map((computer) => computer.page.close()));
+await world.run(tamga, "enrolment", "access", "--folder", "enrolment", "--organisation", "university", "--out", "university.access");
+/** @param {"cec" | "university"} name @param {string} access */
+async function openConsole(name, access) {
+  const { said } = await world.serving("--lang", "ru", "commission", ELECTION, "--folder", `${name}-console`, "--key", world.keys[name], "--enrolment", access);
+  const opened = await (await browser.newContext({ viewport: { width: 1366, height: 768 }, locale: "ru" })).newPage();
+  opened.setDefaultTimeout(90000);
+  await opened.goto(said.address);
+  await shows(opened, "#board [data-station]");
+  return opened;
+}
+const central = await openConsole("cec", "enrolment/central.access");
+const university = await openConsole("university", "university.access");
+/** @param {import("playwright-core").Page} shown @param {string} name */
+async function inspectConsole(shown, name) {
+  await checkAccessibility(shown);
+  await screenshot(shown, { path: `${out}/${name}.png`, fullPage: true });
+}
+const readCounts = async () => JSON.stringify(JSON.parse(await world.run(tamga, "--json", "results", ELECTION)).certain.constituencies
+  .map((/** @type {{ counts: number[], outcome: string }} */ one) => [one.counts, one.outcome]));
+const countsBefore = await readCounts();
+await central.goto(new URL(`/ru/paper?place=${HERE}-1`, central.url()).href);
+for (let typing = 0; typing < 2; typing += 1) {
+  for (const [place, figure] of printout.lines.entries()) await central.fill(`#line-${place}`, figure);
+  for (const [place, figure] of printout.votes.entries()) await central.fill(`#votes-1-${place}`, figure);
+  await central.fill("#pile-2", secretSheet.pile);
+  await press(central, "#continue");
+}
+/** @param {string} code */
+async function fillSigningStep(code) {
+  await central.fill("#code", code);
+  await central.setInputFiles("#document", { name: "scan.png", mimeType: "image/png", buffer: printout.scan });
+}
+await addSigner(central, "university");
+await tick(central, "#own-sheet");
+await fillSigningStep(secretSheet.code.replace(/^./, (digit) => (digit === "0" ? "1" : "0")));
+await press(central, "#review");
+await shows(central, "#code-error");
+await inspectConsole(central, "transcription");
+await fillSigningStep(secretSheet.code);
+await review(central);
+await shows(central, "#same-piles");
+await press(central, "form.sign button");
+
+await openIncoming(university);
+const received = await university.content();
+expect(!received.includes(secretSheet.code) && (await university.inputValue("#pile-2")) === "", "the draft shows a secret");
+await university.fill("#code", secretSheet.code);
+await university.fill("#pile-2", "3=1");
+await press(university, "form.sign button");
+await shows(university, "#pile-2[aria-invalid]");
+await inspectConsole(university, "hidden-votes");
+await university.fill("#pile-2", secretSheet.pile);
+await press(university, "form.sign button");
+await shows(central, "#progress [data-progress=recorded]");
+await until("the transcription's scan", async () => {
+  const { items } = await (await fetch(`${world.url}/api/v1/documents`)).json();
+  return Boolean(items.at(-1)?.protocol) && items.at(-1).status === "available";
+});
+expect((await readCounts()) === countsBefore, "an identical transcription has changed the result");
+await central.goto(new URL("/ru/next", central.url()).href);
+await inspectConsole(central, "next");
+await central.setViewportSize({ width: 390, height: 700 });
+await inspectConsole(central, "next-phone");
+if (await central.evaluate(() => document.documentElement.scrollWidth > window.innerWidth)) problems.push("the console is too wide for a phone");
+
 expect(problems.length === 0, problems.join("\n"));
 await browser.close();
 process.exit(0);

@@ -127,6 +127,11 @@ async fn scanned_card_skips_confirmation_only_if_enabled_and_its_slip_identifies
     browser.post("/en/equipment", "place=1:17-30&trusts=yes&slips=yes").await;
     assert!(browser.post("/en", CARD).await.contains("No personal number was found"));
     browser.post("/en/equipment", "place=1:16-29&trusts=yes&slips=yes").await;
+    // In 2017, a card that expired in 2015.
+    town.clock.set(1_500_000_000_000);
+    let expired = browser.post("/en", &CARD.replace("3204153KGZ<<<<<<<<<<<4", "1504158KGZ<<<<<<<<<<<8")).await;
+    assert!(expired.contains("document has expired") && town.admitted() == 0, "{expired}");
+    town.clock.set(crate::common::OPENS_MS);
     let page = browser.post("/en", CARD).await;
     let slip = page.split(r#"id="voter-slip" data-automatic"#).nth(1).unwrap().split("</article>").next().unwrap();
     let numbers: Vec<&str> = slip.split(|one: char| !one.is_ascii_digit()).filter(|one| !one.is_empty()).collect();
