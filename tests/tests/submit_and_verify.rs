@@ -21,7 +21,7 @@ use tamga_tests::copy::Copy;
 use tamga_tests::day::visits;
 use tamga_tests::program::{ProgramOutput, run, tamga, tamga_node};
 use tamga_tests::station::{ClosingRecords, Sums};
-use tamga_tests::world::STATIONS;
+use tamga_tests::world::{CONSTITUENCIES, STATIONS};
 use tamga_tests::{Plan, Rehearsal, http};
 
 struct Story {
@@ -56,9 +56,9 @@ impl Story {
     /// Closes all stations, submits their records, and seals the stages.
     async fn count(&mut self) -> Vec<Vec<u64>> {
         let world = Arc::clone(&self.rehearsal.world);
-        let mut sums = Sums::default();
+        let sums = Sums::new(CONSTITUENCIES);
         let closings: Vec<ClosingRecords> =
-            STATIONS.iter().map(|(station, _)| world.close(*station, &mut sums)).collect();
+            STATIONS.iter().map(|(station, _)| world.close(*station, &sums)).collect();
         let mut own = vec![vec![0_u64; 5]; 2];
         for (closing, (_, constituency)) in closings.iter().zip(STATIONS) {
             self.submit(closing.batch.clone()).await;
