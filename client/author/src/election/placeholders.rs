@@ -11,6 +11,7 @@ use toml_edit::{DocumentMut, Item, TomlError};
 const KEY: &str = "placeholders";
 
 /// A part of a definition that is still an example. Its message says how to fill it in.
+#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("placeholder")]
 #[non_exhaustive]
