@@ -39,7 +39,7 @@ async fn follower(rehearsal: &Rehearsal) -> u32 {
 async fn last_record_is_published_after_a_pause_without_further_records() {
     let tuning = CoreTuning { skew_withhold_ms: Some(LIMIT.as_millis() as u64), ..CoreTuning::default() };
     let ground = FaultyGround::plain().tuned(tuning);
-    let rehearsal = Rehearsal::open_on(Plan::with_nodes(3), Arc::new(ground)).await;
+    let rehearsal = Rehearsal::open_on(Plan::version_3(3), Arc::new(ground)).await;
     rehearsal.agreed(rehearsal.ids()).await;
     let paused = follower(&rehearsal).await;
     let awake: Vec<u32> = rehearsal.ids().filter(|id| *id != paused).collect();

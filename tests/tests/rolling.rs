@@ -181,7 +181,7 @@ async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[AcknowledgedReco
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rolling_restart_fails_no_request() {
-    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::version_3(3)).await;
     rehearsal.keep_addresses();
     let stations = Stations::begin(&rehearsal);
     // Restart the current leader twice, and every node at least once.
