@@ -57,8 +57,7 @@ impl Story {
     async fn count(&mut self) -> Vec<Vec<u64>> {
         let world = Arc::clone(&self.rehearsal.world);
         let sums = Sums::new(CONSTITUENCIES);
-        let closings: Vec<ClosingRecords> =
-            STATIONS.iter().map(|(station, _)| world.close(*station, &sums)).collect();
+        let closings: Vec<ClosingRecords> = STATIONS.iter().map(|(station, _)| world.close(*station, &sums)).collect();
         let mut own = vec![vec![0_u64; 5]; 2];
         for (closing, (_, constituency)) in closings.iter().zip(STATIONS) {
             self.submit(closing.batch.clone()).await;

@@ -17,7 +17,7 @@ use tamga_platform::planted;
 /// Declares [`Guard`] from a table of names and first versions.
 macro_rules! guards {
     ($($(#[$doc:meta])* $guard:ident = $name:literal, since $version:literal;)+) => {
-        /// A rule, or a measure outside the verdicts, that protects an invariant of docs/design/rules-v5.md.
+        /// A rule, or a measure outside the verdicts, that protects an invariant of docs/design/rules.md.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         #[non_exhaustive]
         pub enum Guard {

@@ -75,7 +75,7 @@ pub enum Symptom {
 }
 
 impl Symptom {
-    /// Returns the number of the invariant in `docs/design/rules-v5.md`.
+    /// Returns the number of the invariant in `docs/design/rules.md`.
     #[must_use]
     pub const fn invariant(self) -> u8 {
         match self {

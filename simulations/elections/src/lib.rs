@@ -1,5 +1,5 @@
 //! The election simulator. Each seed generates a small election with its true paper ballots, plays it on the real rules
-//! in memory, and checks the invariants of `docs/design/rules-v5.md`. This crate only tests, and is not part of the
+//! in memory, and checks the invariants of `docs/design/rules.md`. This crate only tests, and is not part of the
 //! API.
 //!
 //! | module | contents |
