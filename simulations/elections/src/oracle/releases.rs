@@ -76,15 +76,14 @@ pub(crate) fn is_further_sum_due(
 ) -> bool {
     let mut stable = released.first().cloned().unwrap_or_default();
     stable.retain(|unit, cell| released.iter().all(|total| total.get(unit) == Some(cell)));
-    let select = |is_selected: &dyn Fn(&UnitId, &(u64, [u8; 32])) -> bool| -> Total {
-        stable.iter().filter(|(unit, cell)| is_selected(unit, cell)).map(|(unit, cell)| (*unit, *cell)).collect()
-    };
     let has_enough = |cells: &Total, are_known: bool| {
         let counted = cells.iter().filter(|(unit, _)| known.contains(unit) == are_known && !shown.contains(unit));
         counted.map(|(_, (ballots, _))| ballots).sum::<u64>() >= CELL_MIN
     };
-    let kept = select(&|unit, cell| current.get(unit) == Some(cell));
-    let corrected = select(&|unit, cell| current.get(unit).is_some_and(|new| new.0 == cell.0 && new != cell));
+    let mut kept = stable.clone();
+    kept.retain(|unit, cell| current.get(unit) == Some(cell));
+    let mut corrected = stable.clone();
+    corrected.retain(|unit, cell| current.get(unit).is_some_and(|new| new.0 == cell.0 && new != cell));
     let late = released.iter().fold(current.clone(), |late, total| subtract(&late, total));
     let changes = [late, subtract(&stable, current), corrected];
     (released.is_empty() || has_enough(&kept, false))
