@@ -165,8 +165,10 @@ fn describe_delegation(body: &Delegation, language: Language) -> String {
             false => say!(language, "key {key} may sign for units {units}", key, units),
         };
         if !is_for_audit {
-            let kinds =
-                grant.kinds.iter().map(|kind| crate::court::record_kind_name(RecordKind::from_number(*kind), language));
+            let kinds = grant.kinds.iter().map(|number| match RecordKind::from_number(*number) {
+                Some(kind) => tamga_labels::kind(kind, language).to_owned(),
+                None => number.to_string(),
+            });
             line += &format!(": {}", kinds.collect::<Vec<_>>().join(", "));
         }
         text += &format!("\n  {line}");

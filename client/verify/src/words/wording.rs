@@ -2,7 +2,7 @@
 
 use super::place_in_words;
 use crate::evidence::Language;
-use crate::report::is_single_office;
+use tamga_labels::ballot::is_single_contest;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::Scope;
 
@@ -28,7 +28,7 @@ impl TextOptions {
     /// constituency.
     #[must_use]
     pub fn for_election(definition: &Definition, language: Language) -> Self {
-        Self { language, is_single_office: is_single_office(definition) }
+        Self { language, is_single_office: is_single_contest(definition) }
     }
 
     /// Returns whether a constituency's number can be omitted from text. An invalid number is never omitted, so that a
