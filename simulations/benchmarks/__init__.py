@@ -5,6 +5,7 @@
 | `cli` | the command line, and the order of the steps |
 | `parts` | the list of parts, with their programs, tools and sizes |
 | `readers`, `elections`, `faults`, `commands` | the parts that are more than one program's JSON report |
+| `builds` | compares several builds, for `simulations/compare-builds.py` |
 | `bench`, `day`, `web` | child processes; a simulated election day; wrk and nginx |
 | `programs` | builds or finds what the parts run |
 | `machine`, `source` | identify the hardware and the code, and refuse a busy machine or uncommitted changes |
