@@ -238,7 +238,7 @@ impl State {
         if self.collisions().len() >= COLLISIONS_MAX {
             return;
         }
-        let first_unit = u32::try_from(first_leaf).ok().and_then(|leaf| self.admitted_at(leaf));
+        let first_unit = self.find_admitting_unit(unit.station, first_leaf);
         self.collisions.push(Collision { leaf, unit, remote, first_leaf, first_unit });
     }
 }

@@ -12,8 +12,9 @@ use crate::tally::{majority_line, results_digest};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+pub use crate::rules::late_admissions::{LateAdmission, LateAdmissions, count_double_votes};
 pub use crate::rules::room::SMALL_LISTS;
-pub use crate::rules::versions::Guard;
+pub use crate::rules::versions::{Guard, takes_late_admissions};
 
 /// Something unusual about one unit's figures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -52,6 +53,26 @@ pub enum UnitNote {
         /// The leaf index of the copy.
         leaf: u64,
     },
+    /// The station's majority has stated admissions that arrived after the Voting seal (since rules version 6).
+    LateAdmissions {
+        /// The number of these admissions.
+        voters: u64,
+        /// How many of them name a voter who was identified before.
+        double_votes: u64,
+        /// Whether two organisations have confirmed them. Until then, they are in no other figure.
+        confirmed: bool,
+    },
+}
+
+/// Returns a note about a unit's confirmed late admissions and one about the unconfirmed, if it has any.
+pub fn late_admission_notes(state: &State, unit: UnitId) -> impl Iterator<Item = UnitNote> + '_ {
+    let late = state.late_admissions(unit);
+    let groups = [(late.confirmed, true), (late.unconfirmed, false)].into_iter().filter(|(all, _)| !all.is_empty());
+    groups.map(|(all, confirmed)| UnitNote::LateAdmissions {
+        voters: all.len() as u64,
+        double_votes: count_double_votes(all),
+        confirmed,
+    })
 }
 
 /// Returns the notes about all units, in ascending order of unit.
@@ -70,6 +91,7 @@ pub fn notes_of(state: &State, id: UnitId) -> Vec<UnitNote> {
         state.exceeded_ceiling(id).map(|ceiling| UnitNote::AboveCeiling { voters: unit.identified(), ceiling }),
     );
     notes.extend(state.needlessly_hidden_ballots(id).map(|ballots| UnitNote::CountsHidden { ballots }));
+    notes.extend(late_admission_notes(state, id));
     let Some(protocol) = unit.protocol(Basis::Hand) else { return notes };
 
     let stated =

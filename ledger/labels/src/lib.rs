@@ -282,6 +282,26 @@ pub fn uncertain_ballots(cause: &Cause, language: Language) -> &'static str {
     }
 }
 
+/// Returns the heading of a note about admissions that arrived after the Voting seal.
+#[must_use]
+pub const fn late_admissions_title(is_confirmed: bool, language: Language) -> &'static str {
+    if is_confirmed {
+        language.say("Two organisations confirmed admissions that arrived after the Voting seal")
+    } else {
+        language.say("Unconfirmed admissions arrived after the Voting seal, and are not counted")
+    }
+}
+
+/// Returns the figures of such a note. A double vote is only called possible until it is confirmed.
+#[must_use]
+pub fn late_admissions_figures(voters: u64, double_votes: u64, is_confirmed: bool, language: Language) -> String {
+    if is_confirmed {
+        say!(language, "admissions: {voters}; double votes: {double_votes}", voters, double_votes)
+    } else {
+        say!(language, "admissions: {voters}; possible double votes: {double_votes}", voters, double_votes)
+    }
+}
+
 /// Splits a flag's text into what happened and, if the text has one, the name of the number that comes with it.
 fn split_flag(code: FlagKind, language: Language) -> (&'static str, Option<&'static str>) {
     const DETAIL: &str = " (detail: ";

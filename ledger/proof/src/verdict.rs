@@ -295,6 +295,8 @@ growing_codes! {
     later FlagKind {
         SurplusBallots = 79, "surplus-ballots", "The protocol has more ballots than voters who took part (detail: the voters).";
         AboveCeiling = 80, "above-ceiling", "There are more ballots than the declared ceiling (detail: the ceiling).";
+        AfterVotingSeal = 81, "after-voting-seal", "Arrived after the Voting seal, and changes no figure unless two organisations confirm it.";
+        PossibleDoubleVote = 82, "possible-double-vote", "Names a voter who was identified before, which proves nothing unless two organisations confirm it (detail: entry number of the first admission).";
     }
 }
 

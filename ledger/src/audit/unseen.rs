@@ -7,7 +7,7 @@ use crate::rules::Content;
 use crate::rules::identification::{Identification, public_flags};
 use crate::state::State;
 use crate::submission::Authentic;
-use crate::verdict::{Flag, FlagCode, Refusal, Verdict};
+use crate::verdict::{Flag, FlagCode, FlagKind, Refusal, Verdict};
 
 /// The rejection codes that an auditor can only confirm by reading an online identification's confidential body.
 const ONLINE_REFUSALS: [Refusal; 8] = [
@@ -33,8 +33,9 @@ fn is_confidential_refusal(online: u8, refusal: Refusal) -> bool {
 }
 
 /// Returns the flags that an auditor can only confirm by reading an identification's confidential body.
-const fn confidential_flags(online: u8) -> &'static [u16] {
+const fn confidential_flags(online: u8, is_late: bool) -> &'static [u16] {
     match online {
+        _ if is_late => &[FlagKind::PossibleDoubleVote as u16],
         1 => &[],
         Identification::RESTORED => &[FlagCode::OfflineCollision as u16],
         _ => &[FlagCode::OfflineCollision as u16, FlagCode::OfflineForeignVoter as u16],
@@ -91,7 +92,8 @@ pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Au
         }
         (Ok(mut flags), Verdict::Accepted(stated)) => {
             flags.extend(state.step_back_flag(time_ms));
-            let is_public = |flag: &&Flag| !confidential_flags(public.online).contains(&flag.code);
+            let is_late = state.is_open_to_late_admissions(authentic.record().scope);
+            let is_public = |flag: &&Flag| !confidential_flags(public.online, is_late).contains(&flag.code);
             let agree = stated.iter().filter(is_public).eq(&flags);
             (!agree).then(|| format!("its public part gives \"{}\"", Verdict::Accepted(flags)))
         }
@@ -102,6 +104,7 @@ pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Au
 /// reproduce such a verdict after seeing the earlier admission's confidential body. Without that body, the auditor
 /// would wrongly report an honest ledger as incorrect.
 pub(super) fn refers_to_admission(verdict: &Verdict) -> bool {
+    let repeats = [FlagKind::OfflineCollision, FlagKind::PossibleDoubleVote].map(FlagKind::number);
     matches!(verdict, Verdict::Refused(Refusal::AlreadyAdmitted | Refusal::AttestationReused))
-        || verdict.flags().iter().any(|flag| flag.code == FlagCode::OfflineCollision as u16)
+        || verdict.flags().iter().any(|flag| repeats.contains(&flag.code))
 }

@@ -3,14 +3,14 @@
 //!
 //! An online identification asks for permission, so breaking a rule refuses it. An offline identification reports
 //! something that has already happened, so it is recorded and flagged if it breaks a rule. So does a `restored`
-//! one, which repeats an admission that a cluster recovery lost.
+//! one, which repeats an admission that a cluster recovery lost. After the Voting seal, `late_admissions` judges it.
 
 mod restored;
 
 use super::denial::{Denial, require};
 use super::keys::unit_of;
 use super::keys::{HolderClass, KeyEntry};
-use super::{Content, Context, Decision, Effect, accept};
+use super::{Content, Context, Decision, Effect, accept, late_admissions};
 use crate::codec;
 use crate::codec::CodecError;
 use crate::ids::{Digest, KeyId, Nonce, RecordId, Signature, Tag};
@@ -284,6 +284,7 @@ pub(super) fn decide(
     let unit = unit_of(record)?;
     let Secret::Known(secret, attestation) = secret else { return Err(Denial::field("confidential")) };
     match public.online {
+        _ if state.is_open_to_late_admissions(record.scope) => late_admissions::decide(state, secret, unit, flags),
         1 => decide_online(state, public, secret, *attestation, unit, flags, time_ms),
         Identification::RESTORED => restored::decide(state, public, secret, *attestation, unit, flags, time_ms),
         _ => decide_offline(state, secret, unit, flags, time_ms),
@@ -302,6 +303,9 @@ pub(crate) fn public_flags(
     let device = state.check_single(record, HolderClass::Device)?;
     let unit_id = unit_of(record)?;
     require(public.mode <= 1, "mode")?;
+    if state.is_open_to_late_admissions(record.scope) {
+        return late_admissions::public_flags(state, public, unit_id);
+    }
     if public.online == Identification::RESTORED {
         return restored::public_flags(state, public, unit_id, device);
     }
@@ -449,7 +453,7 @@ fn check_attestation(
 
 /// Looks up a voter on their station's roll. Returns their position on the roll and, if they have been admitted, the
 /// leaf index of the admission.
-fn on_roll(state: &State, secret: &IdentificationSecret) -> Option<(usize, Option<u64>)> {
+pub(super) fn on_roll(state: &State, secret: &IdentificationSecret) -> Option<(usize, Option<u64>)> {
     let voters = &state.rolls.get(&secret.home_station)?.voters;
     let leaf = secret.tag.roll_leaf();
     let position = voters.find(&leaf)?;
@@ -471,6 +475,9 @@ fn check_mode(state: &State, public: &Identification, unit: UnitId, home: u32) -
 pub(crate) fn stated_effect(authentic: &Authentic, time_ms: u64, stated: &[Flag]) -> Option<Effect> {
     let Content::Identification(public, _) = authentic.content() else { return None };
     let unit = unit_of(authentic.record()).ok()?;
+    if let Some(effect) = late_admissions::stated_effect(unit, stated) {
+        return Some(effect);
+    }
     let online = public.online != 0;
     let detail = |code: FlagCode| stated.iter().find(|flag| flag.code == code as u16).map(|flag| flag.detail);
     let identify = IdentificationEffect {

@@ -330,8 +330,10 @@ impl State {
         if record.not_after_ms != 0 && time_ms > record.not_after_ms {
             return Err(RefusalKind::Expired);
         }
-        self.check_stage(kind)?;
         let row = row(kind);
+        if !(row.has(Special::Late) && self.is_open_to_late_admissions(record.scope)) {
+            self.check_stage(kind)?;
+        }
         if record.supersedes.0.is_some() && !row.has(Special::Corrects) {
             return Err(RefusalKind::SupersedesInvalid);
         }

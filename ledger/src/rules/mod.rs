@@ -46,6 +46,7 @@ mod genesis;
 pub(crate) mod governance;
 pub(crate) mod identification;
 pub(crate) mod keys;
+pub(crate) mod late_admissions;
 pub(crate) mod paper_audit;
 #[doc(hidden)]
 pub mod parallel;
@@ -159,8 +160,10 @@ enum Special {
     ReachesStations,
     /// Since rules version 5, the kind's own rules decide whether it is accepted between the Results and Archive seals.
     Recounts,
+    /// Since rules version 6, a unit that the commission closed can still send this kind until the Archive seal.
+    Late,
 }
-use Special::{Background, Corrects, Early, ReachesStations, Recounts};
+use Special::{Background, Corrects, Early, Late, ReachesStations, Recounts};
 
 /// The properties shared by all records of a kind, regardless of their bodies.
 #[derive(Debug, Clone, Copy)]
@@ -299,9 +302,9 @@ kinds! {
     6 RollAmendment 1: RollAmendment(body: RollAmendment) => rolls::decide_amendment;
         STATION, [REGISTRY], ROLL_LATE, [];
     7 StationPhase 1: StationPhase(body: StationPhase) => phases::decide;
-        UNIT, [MEMBER], VOTING, [];
+        UNIT, [MEMBER], VOTING, [Late];
     8 Identification 1: Identification(body: Identification, secret: Secret) read identification::read => identification::decide;
-        UNIT, [DEVICE, REGISTRY], VOTING, [];
+        UNIT, [DEVICE, REGISTRY], VOTING, [Late];
     9 IdentificationVoid 1: IdentificationVoid(body: IdentificationVoid) => identification::decide_void;
         UNIT, [MEMBER], VOTING, [];
     10 BallotBatch 1: BallotBatch(body: BallotBatch) => ballots::decide;

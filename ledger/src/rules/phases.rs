@@ -5,7 +5,7 @@ use super::denial::{Denial, require};
 use super::keys::unit_of;
 use super::seals::Stage;
 use super::versions::Guard;
-use super::{Context, Decision, accept};
+use super::{Context, Decision, accept, late_admissions};
 use crate::balance;
 use crate::balance::{BalanceCheck, Moment};
 use crate::ids::{Digest, KeyId, Maybe};
@@ -180,6 +180,9 @@ pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time
     require(body.seals.len() <= NAMED_MAX, "seals")?;
     require(body.equipment.len() <= NAMED_MAX, "equipment")?;
     require(phase != Phase::Replace || replaced_serials(body).is_some(), "equipment")?;
+    if state.is_open_to_late_admissions(record.scope) {
+        return late_admissions::decide_report(state, record, unit_id, phase, &body.counters);
+    }
     let default = UnitState::default();
     let unit = state.units.get(&unit_id).unwrap_or(&default);
     let reopens = phase == Phase::Resume && may_reopen(state, unit_id, unit, time_ms);

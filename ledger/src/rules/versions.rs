@@ -7,6 +7,7 @@
 //! | 4 | proven cells, holders, capacities, territories and the paper audit | [`State::has_rules_4`] |
 //! | 5 | the [`Guard`]s below that start at version 5 | [`State::enforces`] |
 //! | 6 | stated outcomes, ledgers of protocols, counting rules, further sums, guards | [`State::has_rules_6`] |
+//! | 6 | admissions after the Voting seal | [`State::takes_late_admissions`] |
 //!
 //! The election simulator (`simulations/elections`) turns each guard off in turn, and must then find a failure. A guard
 //! can only be turned off in a build with the feature `planted-bugs`.
@@ -142,6 +143,12 @@ guards! {
     NarrowedRelease = "narrowed-release", since 1;
 }
 
+/// Like [`State::takes_late_admissions`], for programs that only have the genesis record.
+#[must_use]
+pub const fn takes_late_admissions(election: &tamga_proof::genesis::Election) -> bool {
+    election.rules_version >= 6
+}
+
 impl State {
     /// Returns the version of the rules for this ledger, which the genesis record fixes permanently. Returns 1 if the
     /// genesis record has not been applied yet.
@@ -155,6 +162,13 @@ impl State {
     #[must_use]
     pub fn enforces(&self, guard: Guard) -> bool {
         self.rules() >= guard.since() && !planted::is(guard.name())
+    }
+
+    /// Returns whether a unit that the commission closed can report admissions after the Voting seal.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn takes_late_admissions(&self) -> bool {
+        self.election.as_deref().is_some_and(takes_late_admissions)
     }
 
     /// Returns whether this ledger uses rules version 2 or later.

@@ -80,7 +80,12 @@ impl State {
     pub(crate) fn log_account(&mut self, content: &Content, record: &Record, verdict: &Verdict, leaf: u64) {
         let Scope::Unit(unit) = record.scope else { return };
         match content {
+            // An admission after the Voting seal explains nothing until an act confirms it.
+            Content::Identification(..) if self.is_open_to_late_admissions(record.scope) => {}
             Content::Identification(..) | Content::BallotBatch(_) => self.log_late_entry(unit, leaf),
+            Content::LegalAct(act) if matches!(act.effect, crate::kinds::ActEffect::ConfirmAdmissions { .. }) => {
+                self.log_late_entry(unit, leaf);
+            }
             Content::Protocol(_) if self.unit_history(unit).is_some_and(|history| !history.protocols.is_empty()) => {
                 self.log_hand_protocol(unit);
             }

@@ -24,6 +24,11 @@ impl CollisionLog {
         self.all.push(collision);
     }
 
+    /// Removes the collisions for which `keep` returns false.
+    pub(crate) fn retain(&mut self, keep: impl FnMut(&Collision) -> bool) {
+        std::mem::take(self).all.into_iter().filter(keep).for_each(|collision| self.push(collision));
+    }
+
     pub(crate) fn as_slice(&self) -> &[Collision] {
         &self.all
     }

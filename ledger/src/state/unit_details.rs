@@ -68,6 +68,9 @@ pub(crate) struct UnitRegisterEntry {
     /// The protocols that an act about a recount order can put back in force (rules version 6).
     #[n(15)]
     pub(crate) recounts: Option<crate::rules::recounts::Recounts>,
+    /// The admissions that arrived after the Voting seal (rules version 6).
+    #[n(16)]
+    pub(crate) late: Option<crate::rules::late_admissions::LateRegister>,
 }
 
 impl State {

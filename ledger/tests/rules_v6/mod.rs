@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod boxes;
+mod late_admissions;
 mod photographs;
 mod recounts;
 

@@ -19,7 +19,7 @@
 //! | `day/version2/` | the same for version 2 of the rules: `version2.json`, `majority.json`, `definitions.json`; for version 3: `version3.json` |
 //! | `day/version4/` | `version4.json`: a day under version 4, with cell proofs and releases |
 //! | `day/version5` | version 5: `version5.json`, a paper audit; `version5-day.json`, a whole day; `parallel.json` |
-//! | `day/version6` | version 6: `version6.json`, `version6-parallel.json`, `recounts.json`, `sums.json`, `partners.json` and `protocols.json` |
+//! | `day/version6` | version 6: `version6.json`, `version6-parallel.json`, `recounts.json`, `sums.json`, `late.json`, `partners.json` and `protocols.json` |
 //! | `notes` | `checkpoints.json`: keys, policies, notes, cosignatures, receipts, histories, bundles |
 //! | `messages` | `messages.json`: what nodes and authors send each other |
 //! | `evidence` | `evidence.json`: what convicts somebody, and what proves nothing |
@@ -153,6 +153,7 @@ fn committed_version_6_ledgers_match_the_generated_ones() {
     compare("version6-parallel.json", &Day::parallel_count_6().vectors());
     compare("recounts.json", &Day::recounts().vectors());
     compare("sums.json", &Day::further_sums().vectors());
+    compare("late.json", &Day::late_admissions().vectors());
     compare("partners.json", &Day::partners().vectors());
     compare("version6.json", &Day::version_6().vectors());
 }
@@ -205,7 +206,8 @@ const NOT_SHOWN: [(u16, &str); 0] = [];
 
 #[test]
 fn vectors_cover_every_refusal_code_and_flag() {
-    let days = [Day::whole(), Day::second(), Day::version_2(), Day::version_4(), Day::protocols()];
+    let days =
+        [Day::whole(), Day::second(), Day::version_2(), Day::version_4(), Day::protocols(), Day::late_admissions()];
     let verdicts: Vec<&Verdict> = days.iter().flat_map(|day| &day.world.leaves).map(|leaf| &leaf.verdict).collect();
     let excused = |number: u16| NOT_SHOWN.iter().any(|(code, _)| *code == number);
     let refused = |number: u16| verdicts.iter().any(|verdict| verdict.code() == number);

@@ -460,6 +460,7 @@ fn legal_act(act: &LegalAct) -> Value {
             json!({ "constituency": constituency, "ballots": ballots })
         }
         ActEffect::Confirm { protocol } => json!({ "protocol": protocol }),
+        ActEffect::ConfirmAdmissions { admissions } => json!({ "admissions": admissions }),
     };
     json!({
         "number": act.number,

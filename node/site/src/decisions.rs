@@ -355,6 +355,7 @@ pub(super) fn effect(scene: &Scene, effect: &str) -> &'static str {
         "raise-capacity" => scene.say("Limit on ballots raised"),
         "confirm" => scene.say("Protocol confirmed"),
         "open-sum" => scene.say("Further sum ordered"),
+        "confirm-admissions" => scene.say("Late admissions confirmed"),
         _ => scene.t(words::KIND_OTHER),
     }
 }

@@ -114,6 +114,7 @@ fn title(scene: &Scene, note: Note) -> Option<&'static str> {
         Note::AboveCeiling { .. } => language.say("The number of admitted voters is above the ceiling"),
         Note::SurplusBallots { .. } => sentences::reason("surplus-ballots", language),
         Note::EarlierCopyDiffers { .. } => language.say("A copy differs from a protocol that was filed later"),
+        Note::LateAdmissions { confirmed, .. } => tamga_labels::late_admissions_title(confirmed, language),
         Note::SurplusKeys { .. } => language.say("More keys were registered than expected"),
         Note::ReplacedKeys { .. } => language.say("Keys were replaced"),
         Note::ImposedKeys { .. } => language.say("Keys were replaced without a majority of the appointed members"),
@@ -134,6 +135,9 @@ fn describe(scene: &Scene, one: &StationNote) -> Option<Markup> {
         }
         Note::SurplusBallots { ballots, voters } => html! { (ballots) " > " (voters) },
         Note::AboveCeiling { voters, ceiling } => html! { (voters) " > " (ceiling) },
+        Note::LateAdmissions { voters, double_votes, confirmed } => {
+            html! { (tamga_labels::late_admissions_figures(voters, double_votes, confirmed, scene.lang.language())) }
+        }
         Note::EarlierCopyDiffers { leaf }
         | Note::SurplusKeys { leaf }
         | Note::ReplacedKeys { leaf }

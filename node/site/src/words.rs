@@ -313,7 +313,7 @@ script! {
     sealed: "The list of all identifications was closed when voting ended (record {0}).";
     admittedOnce: "There is an identification for this code. It is recorded once.";
     admittedAt: "Not checked: the server says that it is record {0}.";
-    notAdmitted: "Proven: nobody was identified with this code.";
+    notAdmitted: "Proven: nobody was identified with this code before the voting was sealed.";
     admitted: "The proof for the list is invalid.";
     notSealed: "Voting has not been sealed yet.";
     badTag: "The code has 64 characters: 0–9 and a–f.";

@@ -95,5 +95,8 @@ fn describe_effect(
         }
         ActEffect::Confirm { protocol } => say!(language, "confirms protocol {protocol}", protocol),
         ActEffect::OpenSum => language.say("orders a further sum of hidden ballots").to_owned(),
+        ActEffect::ConfirmAdmissions { admissions } => {
+            format!("{}: {admissions}", language.say("confirms late admissions"))
+        }
     }
 }

@@ -100,6 +100,8 @@ pub enum AnomalyKind {
     /// A flag that is no longer true, for example because admissions arrived after the protocol. `explained_by` has the
     /// first and the last of the entries that resolved it.
     Resolved,
+    /// An identification or a phase report arrived after the Voting seal. This accuses nobody.
+    AfterVotingSeal,
 }
 
 impl AnomalyKind {
@@ -114,6 +116,7 @@ impl AnomalyKind {
     const fn from_flag(code: FlagKind) -> Self {
         match code {
             FlagKind::AboveCeiling => Self::AboveCeiling,
+            FlagKind::AfterVotingSeal | FlagKind::PossibleDoubleVote => Self::AfterVotingSeal,
             FlagKind::OutsideHours => Self::AfterHours,
             FlagKind::OfflineCollision => Self::OfflineConflict,
             FlagKind::OfflineNotDeclared | FlagKind::OfflineForeignVoter | FlagKind::LateIdentification => {

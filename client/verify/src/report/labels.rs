@@ -33,6 +33,7 @@ pub fn effect_word(effect: &str, language: Language) -> &str {
         "raise-capacity" => language.say("raises the limit on ballots"),
         "confirm" => language.say("confirms a protocol"),
         "open-sum" => language.say("orders a further sum of hidden ballots"),
+        "confirm-admissions" => language.say("confirms late admissions"),
         other => other,
     }
 }

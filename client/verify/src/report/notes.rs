@@ -158,6 +158,10 @@ pub fn describe_note(definition: &Definition, note: UnitNote, language: Language
             language.say("A copy differs from a protocol that was filed later"),
             format!("{} {leaf}", language.say("entry")),
         ),
+        UnitNote::LateAdmissions { voters, double_votes, confirmed } => (
+            tamga_labels::late_admissions_title(confirmed, language),
+            tamga_labels::late_admissions_figures(voters, double_votes, confirmed, language),
+        ),
     };
     format!("{title} ({detail})")
 }

@@ -2,6 +2,7 @@
 //!
 //! The full election has the ballots of `version5`, so candidates 1 and 2 win in both constituencies.
 
+mod late;
 mod protocols;
 mod recounts;
 mod sums;

@@ -46,6 +46,11 @@ pub(crate) enum Note {
     ScannerWithheld,
     /// Only a usable hand protocol can show whether the scanner's counts are safe to publish.
     ScannerWaiting,
+    LateAdmissions {
+        voters: u64,
+        double_votes: u64,
+        confirmed: bool,
+    },
 }
 
 /// A note about a station, or about one of its units.
@@ -105,6 +110,9 @@ fn describe_unit(state: &State, unit: UnitId) -> impl Iterator<Item = StationNot
         UnitNote::AboveCeiling { voters, ceiling } => Note::AboveCeiling { voters, ceiling },
         UnitNote::SurplusBallots { ballots, voters } => Note::SurplusBallots { ballots, voters },
         UnitNote::EarlierCopyDiffers { leaf } => Note::EarlierCopyDiffers { leaf },
+        UnitNote::LateAdmissions { voters, double_votes, confirmed } => {
+            Note::LateAdmissions { voters, double_votes, confirmed }
+        }
     });
     let notes = notes.chain(describe_scanner(state, unit));
     notes.map(move |note| StationNote { station: unit.station, unit: Some(unit.unit), note })

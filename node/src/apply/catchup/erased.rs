@@ -3,7 +3,7 @@
 //! Nodes erase bodies only after the Archive seal, which may lie beyond the catch-up's target. So this node asks its
 //! peers for the seal's receipt. Shares can then be missing, because no verdict reads them. Voters' tags can be missing
 //! only if the target includes the Voting seal: up to there, this node could not judge the rest of the Raft log without
-//! knowing who was admitted.
+//! knowing who was admitted. If a unit can still send late admissions at the target, `finish_transfer` fails too.
 
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;

@@ -114,8 +114,9 @@ pub(crate) enum CatchUpError {
     #[error("no node gives entries that the published checkpoint proves: {0}; compare the nodes' ledgers")]
     NobodyLeft(#[from] NoPeersLeft),
     #[error(
-        "the other nodes have erased the voters' tags, and their Raft logs start before the Voting seal, so this node \
-         cannot judge the entries in between; it can only catch up from a node that has not erased them"
+        "the other nodes have erased the voters' tags, and their Raft logs start while voters could still be \
+         admitted, so this node cannot judge the entries in between; it can only catch up from a node that has not \
+         erased them"
     )]
     Erased,
     #[error("{0}; the published ledger is not what the rules give: memory or software is at fault, or a quorum lies")]

@@ -11,7 +11,7 @@ use tamga_ledger::irregularities::{KeyIrregularity, UnitNote, key_notes, unit_no
 use tamga_ledger::kinds::{Basis, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::State;
-use tamga_ledger::verdict::{FlagCode, Verdict};
+use tamga_ledger::verdict::{FlagKind, Verdict};
 
 /// An irregularity that no verdict flags. A record about the whole election can register a station's keys, so `scope`
 /// may differ from the record's.
@@ -52,7 +52,7 @@ impl<'a> UnflaggedFinder<'a> {
                 // The assessment compares the copies, under every rules version.
                 UnitNote::EarlierCopyDiffers { .. } => continue,
                 // The verdict flags these.
-                UnitNote::SurplusBallots { .. } => continue,
+                UnitNote::SurplusBallots { .. } | UnitNote::LateAdmissions { .. } => continue,
             };
             if let Some(protocol) = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand)) {
                 let found = UnflaggedAnomaly { anomaly, code, detail, scope: Scope::Unit(unit), answered_by: None };
@@ -85,7 +85,8 @@ impl<'a> UnflaggedFinder<'a> {
     pub(super) fn check(&mut self, leaf: u64, entry: &Entry, record: &Record) -> Vec<UnflaggedAnomaly> {
         let mut found = self.known.remove(&leaf).unwrap_or_default();
         let (Verdict::Accepted(flags), Scope::Unit(unit)) = (&entry.verdict, record.scope) else { return found };
-        let is_conflict = flags.iter().any(|flag| flag.code == FlagCode::OfflineCollision.number());
+        let has = |kind: FlagKind| flags.iter().any(|flag| flag.code == kind.number());
+        let is_conflict = has(FlagKind::OfflineCollision) || has(FlagKind::PossibleDoubleVote);
         let one = match Kind::from_number(record.kind) {
             Some(Kind::Identification) if !is_conflict => {
                 self.count_voter(unit).map(|voters| (AnomalyKind::AboveCeiling, "above-ceiling", voters))
