@@ -138,6 +138,7 @@ def forms(rules: int) -> dict[tuple[int, int], Callable[[object], bool]]:
         claim = fixed(U32, B32, MAYBE32)
         known[12, 2] = fixed(known[12, 1], B32)
         known[16, 1] = either(known[16, 1], fixed(text, text, U8, U32, fixed(only(13), fixed()), NUM, U8, B32))
+        known[16, 1] = either(known[16, 1], fixed(text, text, U8, U32, fixed(only(14), fixed(U32)), NUM, U8, B32))
         known[16, 2] = fixed(known[16, 1], claim)
         known[21, 3] = fixed(known[21, 1], claim)
         known[31, 3] = fixed(known[31, 2], claim)

@@ -178,7 +178,7 @@ def ledgers(run: Run) -> list[dict]:
     names = ("ledger.json", "second.json", "version2.json", "version3.json", "version4.json", "majority.json")
     names += ("version5.json", "version5-day.json", "parallel.json")
     names += ("version6.json", "version6-parallel.json", "protocols.json", "recounts.json", "partners.json")
-    names += ("sums.json",)
+    names += ("sums.json", "late.json")
     return [run.load(name) for name in names] + run.load("definitions.json")["ledgers"]
 
 

@@ -1,5 +1,7 @@
 """Section 8: StationPhase."""
 
+from typing import Any
+
 from .base import Unit, need
 from .closing import go_on, may_go_on
 from .custody import not_deployed
@@ -48,13 +50,18 @@ def balance(counters, unit, close):
     return sorted(flags)
 
 
-def phase(state, record, time):
+def check_fields(state: Any, record: Any) -> None:
     state.member_quorum(record)
-    kind, list_total, counters, seals, equipment, roles, _, protocol_digest = record.body
+    kind, _, _, seals, equipment, roles, _, _ = record.body
     need(1 <= kind <= 10, 107)
     need(all(1 <= role <= 3 and key in state.keys for key, role in roles), 107)
     need(len(seals) <= 64 and len(equipment) <= 64, 107)
     need(kind != REPLACE or len(equipment) == 2 and equipment[0] != equipment[1], 107)
+
+
+def phase(state, record, time):
+    check_fields(state, record)
+    kind, list_total, counters, seals, equipment, _, _, protocol_digest = record.body
     unit = state.there(record.scope) or Unit(len(state.constituencies))
     goes_on = kind == RESUME and may_go_on(state, record.scope, unit, time)
     status = next_status(unit, kind, goes_on)

@@ -118,6 +118,17 @@ class Judge:
     def decide(self, record: Any, time: int) -> Any:
         return DECIDE[record.kind](self, record, time)
 
+    def is_late(self, record: Any) -> bool:
+        """Whether the record is taken although the Voting seal has closed its kind."""
+        return False
+
+    def find_late_flags(self, record: Any) -> list[tuple[int, int]]:
+        """The public flags of a late identification. No other record has any."""
+        return []
+
+    def find_stated_effect(self, record: Any, flags: list[tuple[int, int]]) -> Any:
+        return voting.stated(self, record, flags)
+
     def key_covers(self, key: Any, record: Any) -> bool:
         return bool(covers(key.scope, record.scope))
 
@@ -190,7 +201,7 @@ class Judge:
         if record.kind == 8 and record.secret is None and stated is not None:
             self.withheld += 1
             code, flags = stated.code, [tuple(flag) for flag in stated.flags]
-            effect = None if code else voting.stated(self, record, flags)
+            effect = None if code else self.find_stated_effect(record, flags)
         else:
             try:
                 if record.kind != 1:
@@ -240,7 +251,7 @@ class Judge:
             need(author.highest - record.sequence < 256, 103)
             need(record.sequence not in author.used, 102)
         need(record.not_after == 0 or time <= record.not_after, 104)
-        need(not sealing.is_closed(self, record.kind), 105)
+        need(self.is_late(record) or not sealing.is_closed(self, record.kind), 105)
         need(record.kind in (2, 3, 4, 20, 22, 24) or self.defined, 108)
         need(not record.supersedes or record.kind in (12, 15, 36), 109)
         need(self.scope_fits(record.kind, record.scope), 106)

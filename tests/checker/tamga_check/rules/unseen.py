@@ -39,12 +39,15 @@ def identification_is_possible(state: Judge, entry: Entry, record: Record) -> bo
     if entry.code:
         return entry.code in CONFIDENTIAL_CODES[online]
     flags += state.time_flags(state.sequenced(entry.time))
-    return flags == [(code, detail) for code, detail in entry.flags if code not in CONFIDENTIAL_FLAGS[online]]
+    confidential = (82,) if state.is_late(record) else CONFIDENTIAL_FLAGS[online]
+    return flags == [(code, detail) for code, detail in entry.flags if code not in confidential]
 
 
 def public_flags(state: Judge, record: Record, time: int) -> list[tuple[int, int]]:
     """Applies the rules that need no confidential body, and returns the flags that they give."""
     state.every_record(time, record)
+    if late_flags := state.find_late_flags(record):
+        return late_flags
     device = state.one_of(record, 3)
     mode, online, counter = record.body
     need(mode <= 1 and online <= (RESTORED if state.recovered_from else 1), 107)
@@ -62,4 +65,4 @@ def public_flags(state: Judge, record: Record, time: int) -> list[tuple[int, int
 
 def refers_to_admission(entry: Entry) -> bool:
     """Whether the verdict depends on the confidential body of an earlier identification."""
-    return entry.code in (154, 156) or any(code == 10 for code, _ in entry.flags)
+    return entry.code in (154, 156) or any(code in (10, 82) for code, _ in entry.flags)

@@ -12,7 +12,7 @@ Whatever these modules do not override is judged as under version 3 (`rules/`). 
 | `parallel` | RULES.md §14c |
 | `holders`, `proofs`, `sets`, `releases` | remote-totals.md |
 | `paper_records`, `paper_state` | RULES.md §14a |
-| `claims`, `publication`, `publication_parts` | RULES.md §20 |
+| `claims`, `late`, `publication`, `publication_parts` | RULES.md §20 |
 | `results`, `bounds`, `outcomes` | certain-results.md |
 | `account_log` | the replaced protocols and copies that assessment.md reads |
 """

@@ -6,7 +6,7 @@ from ..hidden.cells import BALLOTS_MAX
 from ..record import Record
 from ..rules import legal
 from ..rules.base import Refused, need
-from . import choices
+from . import choices, late
 from .capacity import CONFIRM, RAISE_CAPACITY
 from .ordered import OPEN_SUM
 from .outcomes import find_outcome, is_certain_successor
@@ -14,13 +14,14 @@ from .recounts import restore_protocols
 from .results import count_constituency
 from .state import MEMBER, OBSERVER, ORGANISATION, TERRITORIAL, Decision, Flags, State, unit_of
 
+VOUCHING_EFFECTS = (RAISE_CAPACITY, CONFIRM, late.CONFIRM_ADMISSIONS)
 COMPLAINT = 1
 FILED, EXAMINED, GRANTED, DISMISSED, WITHDRAWN, APPEALED = range(1, 7)
 
 
 def judge_act(state: State, record: Record, time: int) -> Decision:
     _, _, _, _, (action, _), effective_ms, _, _ = record.body
-    if action in (RAISE_CAPACITY, CONFIRM):
+    if action in VOUCHING_EFFECTS:
         state.require_two_organisations(record)
     else:
         need(state.is_by_commission_alone(record) or state.has_quorum(record), 200)
@@ -34,6 +35,8 @@ def judge_act(state: State, record: Record, time: int) -> Decision:
             need(scope[0] == 3, 106)
             protocol = state.get_hand_protocol(unit_of(scope))
             need(protocol is not None and protocol["id"] == effect[1][0], 107)
+        elif action == late.CONFIRM_ADMISSIONS:
+            late.check_confirmation(state, scope, effect[1][0])
         elif action == OPEN_SUM:
             need(scope[0] == 1 and state.constituency(scope[1]) is not None, 106)
         else:
@@ -45,8 +48,11 @@ def judge_act(state: State, record: Record, time: int) -> Decision:
 
     def apply(leaf: int, time: int) -> None:
         record_act(leaf, time)
+        origin = find_origin(state, record)
         if restores_protocols(state, record):
-            restore_protocols(state, find_origin(state, record)["scope"])
+            restore_protocols(state, origin["scope"])
+        elif origin["body"][4][0] == late.CONFIRM_ADMISSIONS:
+            late.count_confirmed(state, unit_of(origin["scope"]), time)
 
     return flags, apply
 
@@ -66,7 +72,7 @@ def restores_protocols(state: State, record: Record) -> bool:
 
 def must_apply_at_once(state: State, record: Record) -> bool:
     """Whether the act can change which protocol is in force, or whether it is blocked."""
-    return find_origin(state, record)["body"][4][0] in (RAISE_CAPACITY, CONFIRM) or restores_protocols(state, record)
+    return find_origin(state, record)["body"][4][0] in VOUCHING_EFFECTS or restores_protocols(state, record)
 
 
 def find_effect_flags(state: State, issuer: int, effect: list[Any], scope: list[int], time: int) -> Flags:

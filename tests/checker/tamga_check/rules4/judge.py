@@ -1,6 +1,7 @@
 """Chooses the function that judges each kind, and tracks steps back in time."""
 
 from collections.abc import Callable
+from typing import Any
 
 from ..record import Entry, Record
 from ..rules import stating
@@ -16,6 +17,7 @@ from . import (
     final_checks,
     holders,
     keys,
+    late,
     paper_records,
     parallel,
     proofs,
@@ -28,7 +30,7 @@ from . import (
     tables,
     units,
 )
-from .state import Decision, State
+from .state import Decision, Flags, State
 
 CLOCK_CORRECTION = 20
 RULES: dict[int, Callable[[State, Record, int], Decision]] = {
@@ -72,7 +74,9 @@ class Judge4(State):
         if record.kind == 20 and record.body[0] == CLOCK_CORRECTION:
             return self._judge_clock_correction(record, time)
         decision: Decision
-        if record.kind in RULES:
+        if self.is_late(record):
+            decision = (late.judge_report if record.kind == late.PHASE else late.judge_identification)(self, record)
+        elif record.kind in RULES:
             decision = RULES[record.kind](self, record, time)
         else:
             decision = super().decide(record, time)
@@ -88,6 +92,17 @@ class Judge4(State):
             if claims.is_input(self, record):
                 self.last_input = self.size
         return decision
+
+    def is_late(self, record: Record) -> bool:
+        return late.is_late(self, record)
+
+    def find_late_flags(self, record: Record) -> Flags:
+        return late.find_public_flags(self, record) if self.is_late(record) else []
+
+    def find_stated_effect(self, record: Record, flags: Flags) -> Any:
+        if any(code == late.AFTER_VOTING_SEAL for code, _ in flags):
+            return late.keep_admission(self, record, flags, None)[1]
+        return super().find_stated_effect(record, flags)
 
     def becomes_stub(self, record: Record, code: int) -> bool:
         return code != 0 and stubs.has_secret_content(self, recounts.unwrap(record))

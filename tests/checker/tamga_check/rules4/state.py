@@ -177,6 +177,11 @@ class UnitFacts:
     seen_visitors: Counter[int] = field(default_factory=Counter)
     admission_row: list[int] = field(default_factory=list)
     proofs: list[AcceptedProof] = field(default_factory=list)
+    # For each late admission, whether its voter had been identified before.
+    late_repeats: list[bool] = field(default_factory=list)
+    late_voters: dict[bytes, int] = field(default_factory=dict)
+    late_stated: int = 0
+    late_confirmed: int = 0
     # Only the assessment reads the rest (see `account_log`).
     hand_protocols: list[Protocol] = field(default_factory=list)
     copies: list[Copy] = field(default_factory=list)
