@@ -15,6 +15,7 @@ mod recovery;
 mod registry;
 mod scanner_secrecy;
 mod sealing;
+mod spare;
 mod town;
 mod version_4;
 mod version_5;

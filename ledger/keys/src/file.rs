@@ -108,9 +108,17 @@ impl KeyFile {
     /// # Errors
     /// Returns a [`KeyFileError`] with the path if the file is unreadable, malformed or meant for another purpose.
     pub fn read_path(disk: &dyn Disk, path: &Path, purpose: Purpose) -> Result<Self, KeyFileError> {
-        let text = read_text(disk, path)?;
+        Self::from_text(&read_text(disk, path)?, path, purpose)
+    }
+
+    /// Parses the content of a key file. `path` only names it in errors.
+    ///
+    /// # Errors
+    /// Returns a [`KeyFileError`] if the content is malformed or meant for another purpose.
+    #[doc(hidden)]
+    pub fn from_text(text: &str, path: &Path, purpose: Purpose) -> Result<Self, KeyFileError> {
         let content = || KeyFileError::Content { path: path.to_owned(), purpose };
-        let (first, rest) = text.split_once('\n').unwrap_or((&text, ""));
+        let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
         let mut words = first.trim_end_matches('\r').split(' ');
         let (Some(form), Some(found), Some(digits), None) = (words.next(), words.next(), words.next(), words.next())
         else {

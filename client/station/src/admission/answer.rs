@@ -80,6 +80,9 @@ pub enum DeskAnswer {
     NotTaken(String),
     /// The device's disk has failed or is full. Holds the error message.
     Disk(String),
+    /// Another computer has taken over from this one.
+    #[doc(hidden)]
+    Replaced,
 }
 
 impl DeskAnswer {
@@ -102,7 +105,7 @@ impl DeskAnswer {
             Self::NotListed => "not-listed",
             Self::OtherDesk(_) => "other-desk",
             Self::NotANumber | Self::Misread | Self::NoNumberInDocument => "not-a-number",
-            Self::NotOpen | Self::Closed | Self::DesksUnknown => "not-open",
+            Self::NotOpen | Self::Closed | Self::DesksUnknown | Self::Replaced => "not-open",
             // Devices already know that they must retry after this answer.
             Self::NoLine | Self::RateLimited { .. } => "no-line",
             Self::NoAnswer => "no-answer",
@@ -139,6 +142,7 @@ impl DeskAnswer {
             Self::OtherStation { station, .. } => say!(language, "Registered at station {station}", station),
             Self::OtherDesk(desk) => say!(language, "Send the voter to desk {desk}", desk),
             Self::DesksUnknown => language.say("The number of desks is not known").to_owned(),
+            Self::Replaced => language.say("Another computer has taken over").to_owned(),
             Self::Misread => language.say("The document was misread").to_owned(),
             Self::NoNumberInDocument => language.say("No personal number was found").to_owned(),
             Self::NotListed => language.say("Not on any voter roll").to_owned(),
@@ -162,6 +166,9 @@ impl DeskAnswer {
             false => self.headline(language),
         };
         let reason = match self {
+            Self::Ballot { .. } if context.lacks_earlier_day() => {
+                language.say("Give no ballot if the voter has already signed the paper list.").to_owned()
+            }
             Self::Ballot { remote: true, .. } if context.serves_everybody() || has_one_ballot => {
                 language.say("Admitted. On another station's roll.").to_owned()
             }
@@ -208,6 +215,7 @@ impl DeskAnswer {
                 language.say("The desks share the list by the last digit of the personal number.").to_owned()
             }
             Self::DesksUnknown => language.say("Enter it on the “Desks” page.").to_owned(),
+            Self::Replaced => language.say("Send the voter to that computer.").to_owned(),
             Self::Misread => language.say("Scan it again, or type the number.").to_owned(),
             Self::NoNumberInDocument => language
                 .say("Type the number. If this happens with every card, check the reader's settings.")

@@ -3,16 +3,15 @@
 //! The file has the desk's visits and its undelivered identifications, which desk 1 then sends ahead of the closing
 //! report. It is encrypted and authenticated with the secret of the start code. Reading it again changes nothing, so
 //! an import that a power cut interrupted can be repeated.
+//!
+//! A computer that a spare has replaced hands over its day in the same way, with the secret that those two share.
 
 use super::Admission;
 use super::room::RoomError;
 use crate::context::{DeskError, PATIENCE};
 use crate::storage::{Admissions, Day, DeskFile, Handover, Visit, VisitState};
-use ed25519_dalek::SigningKey;
-use std::io;
-use tamga_author::counting::{OpeningKey, encrypt_to};
 use tamga_device::DeliveryStage;
-use tamga_ledger::kinds::Kind;
+use tamga_ledger::kinds::{Body as _, Kind, Phase, StationPhase};
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;
 use tokio::time::timeout;
@@ -20,19 +19,11 @@ use tokio::time::timeout;
 const HEADER: &[u8] = b"tamga desk file v1\n";
 
 impl Admission {
-    /// Stops a further desk for the rest of the day. Its last voter is assumed to have their ballot.
+    /// Stops a further desk or a replaced computer. Its last voter is assumed to have their ballot.
     pub(crate) async fn stop(&self) -> Result<(), DeskError> {
         let last_announced = self.last_announced.lock().await;
         self.update_last_visit(*last_announced, VisitState::Due, VisitState::Given)?;
         self.update_room(|room| room.is_stopped = true)
-    }
-
-    /// Returns the key of the desks' files, and associated data that only the room's desks know.
-    fn file_key(&self) -> (OpeningKey, [u8; 32]) {
-        let material =
-            format!("{} {} {}", self.context.builder().election(), self.context.unit(), self.context.room().secret);
-        let key = SigningKey::from_bytes(&blake3::derive_key("tamga 2026 desk file key v1", material.as_bytes()));
-        (OpeningKey::from_record_key(&key), blake3::derive_key("tamga 2026 desk file proof v1", material.as_bytes()))
     }
 
     /// Returns the file for desk 1, or `None` if this desk has not stopped.
@@ -44,43 +35,66 @@ impl Admission {
         // The spool is read first, so that a record that leaves it meanwhile has its verdict in the journal.
         let mut submissions = Vec::new();
         for waiting in self.context.waiting().iter().filter(|one| !matches!(one.stage, DeliveryStage::Refused { .. })) {
-            submissions.extend(self.context.device().submission(&waiting.record)?.map(|one| one.to_bytes().into()));
+            let submission = self.context.device().submission(&waiting.record)?.filter(|one| self.is_carried(one));
+            submissions.extend(submission.map(|one| one.to_bytes().into()));
         }
         let Day { visits, conflicts, identified_offline, unanswered, .. } = self.context.day();
         let unanswered = unanswered.unwrap_or_default();
-        let file =
-            DeskFile { desk: self.context.number(), visits, conflicts, identified_offline, unanswered, submissions };
-        let plain = minicbor::to_vec(&file).map_err(io::Error::other)?;
-        let (key, proof) = self.file_key();
-        let ciphertext = encrypt_to(key.public(), &plain, &proof, self.context.entropy()).map_err(io::Error::other)?;
-        Ok(Some([HEADER, &ciphertext].concat()))
+        let is_partial = self.context.lacks_earlier_day().then_some(true);
+        let desk = self.context.number();
+        let file = DeskFile { desk, visits, conflicts, identified_offline, unanswered, submissions, is_partial };
+        let link = self.context.spare().link.filter(|_| !self.context.is_further());
+        let secret = link.map_or_else(|| self.context.room().secret.to_string(), hex::encode);
+        Ok(Some(self.context.encrypt_transfer(HEADER, &secret, &file)?))
     }
 
-    fn open_desk_file(&self, bytes: &[u8]) -> Option<(DeskFile, Vec<Submission>)> {
-        let (key, proof) = self.file_key();
-        let file: DeskFile = minicbor::decode(&key.decrypt(bytes.strip_prefix(HEADER)?, &proof).ok()?).ok()?;
-        let is_identification = |submission: &Submission| {
-            let record = submission.signed.parse();
-            record.is_ok_and(|record| {
-                record.kind == Kind::Identification as u16 && record.scope == Scope::Unit(self.context.unit())
-            })
-        };
+    /// Whether a record belongs in a desk's file: an identification, or the report without which the ledger would flag
+    /// offline ones.
+    fn is_carried(&self, submission: &Submission) -> bool {
+        let Ok(record) = submission.signed.parse() else { return false };
+        let goes_offline = record.kind == Kind::StationPhase as u16
+            && StationPhase::from_bytes(&record.body).is_ok_and(|report| report.phase == Phase::OfflineStart as u8);
+        record.scope == Scope::Unit(self.context.unit()) && (record.kind == Kind::Identification as u16 || goes_offline)
+    }
+
+    /// Adds a file's voters to the journal, and its records to the spool. `is_counted` says whether the members counted
+    /// those voters when this computer took over.
+    fn import(&self, file: DeskFile, is_counted: bool) -> Result<(), RoomError> {
         let submissions =
-            file.submissions.iter().map(|bytes| Submission::from_bytes(bytes).ok().filter(is_identification));
-        let submissions = submissions.collect::<Option<Vec<_>>>()?;
-        (2..=self.context.room().desks).contains(&file.desk).then_some((file, submissions))
+            file.submissions.iter().map(|bytes| Submission::from_bytes(bytes).ok().filter(|one| self.is_carried(one)));
+        let submissions = submissions.collect::<Option<Vec<_>>>().ok_or(RoomError::FileInvalid)?;
+        // The journal comes first, so that it knows the visit of every verdict that arrives.
+        self.store.update(|day| day.merge(file, is_counted)).map_err(DeskError::from)?;
+        for submission in &submissions {
+            self.context.device().keep(submission).map_err(DeskError::from)?;
+        }
+        Ok(())
     }
 
     /// Reads a stopped desk's file at desk 1, which serves that desk's voters from then on.
     pub(crate) async fn read_desk_file(&self, bytes: &[u8]) -> Result<(), RoomError> {
-        let (file, submissions) = self.open_desk_file(bytes).ok_or(RoomError::FileInvalid)?;
+        let room = self.context.room();
+        let file = self.context.decrypt_transfer::<DeskFile>(HEADER, &room.secret.to_string(), bytes);
+        let file = file.filter(|file| (2..=room.desks).contains(&file.desk)).ok_or(RoomError::FileInvalid)?;
         let desk = file.desk;
-        // The journal comes first, so that it knows the visit of every verdict that arrives.
-        self.store.update(|day| day.merge(file)).map_err(DeskError::from)?;
-        for submission in &submissions {
-            self.context.device().keep(submission).map_err(DeskError::from)?;
-        }
+        self.import(file, false)?;
         Ok(self.take_over(desk, Handover::WithFile).await?)
+    }
+
+    /// Reads the file of the computer that this one has replaced. Returns `false` if it is any other file.
+    pub(crate) async fn read_earlier_day(&self, bytes: &[u8]) -> Result<bool, RoomError> {
+        let Some(link) = self.context.spare().link else { return Ok(false) };
+        let file = self.context.decrypt_transfer::<DeskFile>(HEADER, &hex::encode(link), bytes);
+        let Some(file) = file.filter(|file| file.desk != self.context.number()) else { return Ok(false) };
+        let desk = file.desk;
+        // A partial file lacks desk 1's voters.
+        let is_complete = file.is_partial.is_none() || self.context.number() == 1;
+        self.import(file, true)?;
+        self.take_over(desk, Handover::WithFile).await?;
+        if is_complete {
+            self.context.update_spare(|spare| spare.unread_offline = None).map_err(DeskError::from)?;
+        }
+        Ok(true)
     }
 
     /// Makes desk 1 serve the voters of a desk that has stopped.
@@ -98,10 +112,10 @@ impl Admission {
 
 impl Admissions {
     /// Adds another desk's voters to this journal. This is idempotent.
-    fn merge(&mut self, file: DeskFile) {
+    fn merge(&mut self, mut file: DeskFile, is_counted: bool) {
         let is_admitted = |visit: &Visit| matches!(visit.progress(), VisitState::Due | VisitState::Given);
         let mut has_news = false;
-        for (voter, visit) in file.visits {
+        for (voter, mut visit) in file.visits {
             // A visitor may have been turned away at one desk and admitted at the other.
             if self.visits.get(&voter).is_some_and(|known| is_admitted(known) || !is_admitted(&visit)) {
                 continue;
@@ -110,10 +124,19 @@ impl Admissions {
                 let counted = &mut elsewhere.admitted[usize::from(visit.remote)];
                 *counted = counted.saturating_sub(1);
             }
+            if let Some(before) = self.before.as_mut().filter(|_| is_counted && is_admitted(&visit)) {
+                let counted = &mut before[usize::from(visit.remote)];
+                *counted = counted.saturating_sub(1);
+            }
+            // The clerk was sent to the paper list for this voter, and has given any ballot that was due.
+            if self.visits.get(&voter).is_some_and(Visit::was_on_failed_machine) {
+                visit.progress = VisitState::Given as u8;
+            }
             self.visits.insert(voter, visit);
             has_news = true;
         }
         if has_news {
+            file.conflicts.retain(|conflict| !self.conflicts.contains(conflict));
             self.conflicts.extend(file.conflicts);
             self.identified_offline = self.identified_offline.saturating_add(file.identified_offline);
             self.unanswered.get_or_insert_default().extend(file.unanswered);

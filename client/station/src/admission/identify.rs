@@ -89,6 +89,9 @@ impl Admission {
 
     /// Returns the answer for a voter who belongs, or might belong, to another desk in this room.
     pub(super) fn answer_for_other_desks(&self, number: &PersonalNumber) -> Option<(DeskAnswer, Option<RollLeaf>)> {
+        if self.context.is_replaced() {
+            return Some((DeskAnswer::Replaced, None));
+        }
         if self.must_choose_desks() {
             return Some((DeskAnswer::DesksUnknown, None));
         }

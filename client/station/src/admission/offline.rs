@@ -33,10 +33,12 @@ impl Admission {
     pub(crate) fn offline_allowance(&self) -> OfflineAllowance {
         // The ledger has one allowance for the unit, so each desk gets an equal share.
         let room = self.context.room();
-        let shares = 1 + room.stopped.len() as u64;
+        let is_served = |desk: &u32| *desk == self.context.number() || room.stopped.contains_key(desk);
+        let shares = (1..=room.desks).filter(is_served).count().max(1) as u64;
         let total = (u64::from(self.context.election().offline_identifications_max) * shares
             / u64::from(room.desks.max(1))) as u32;
-        let left = total.saturating_sub(self.context.journal().day().identified_offline);
+        let used_before = self.context.spare().unread_offline.unwrap_or(0);
+        let left = total.saturating_sub(used_before).saturating_sub(self.context.journal().day().identified_offline);
         // The decision holds even if the ledger rejects its case: voters must not depend on that.
         let may_exceed =
             self.context.annex().content().cases.iter().any(|case| case.statement.kind == CaseKind::OfflineAllowance);

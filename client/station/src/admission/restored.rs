@@ -46,7 +46,7 @@ impl Admission {
         if self.renumbered_above() > 0 {
             return true;
         }
-        let is_only_desk = self.context.room().desks <= 1;
+        let is_only_desk = self.context.room().desks <= 1 && !self.context.is_replaced();
         let journal = self.context.journal();
         let day = journal.day();
         let has_unknown = day.elsewhere.is_some_and(|elsewhere| elsewhere.admitted != [0; 2]);

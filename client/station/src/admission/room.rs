@@ -10,7 +10,7 @@
 //! its first voter, and takes them back only from a desk that has stopped. Visitors need the ledger's verdict, so any
 //! desk may serve them.
 //!
-//! Only desk 1 has the members' keys, so it signs every report.
+//! Only desk 1 has the members' keys, so it signs every report, unless a spare takes over (`context::takeover`).
 
 use super::Admission;
 use crate::context::{DESKS_MAX, DeskError};
@@ -67,7 +67,10 @@ impl Admission {
             return Err(RoomError::DesksFixed);
         }
         let secret = u64::from_be_bytes(random_bytes(self.context.entropy()));
-        Ok(self.update_room(|room| *room = Room { desks, secret, ..Room::default() })?)
+        Ok(self.update_room(|room| {
+            room.desks = desks;
+            room.secret = secret;
+        })?)
     }
 
     /// Returns the code that starts `desk`: the room's secret, the number of desks and three check digits.

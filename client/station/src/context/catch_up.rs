@@ -14,7 +14,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{
     ActEffect, Body as _, IdentificationVoid, Kind, LegalAct, Phase, StationPhase, TotalOpening,
 };
-use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::LeafIndex;
 
@@ -81,8 +81,9 @@ impl UnitContext {
                     if let Some(opening) = read_scanner_opening(receipt.entry(), self.unit()) {
                         self.ledger_facts().scanner_opening = Some(opening);
                     }
-                    if let Some(protocol) = read_protocol(receipt.entry(), self.unit()) {
-                        self.note_hand_protocol(leaf.get(), &protocol);
+                    if let Some(record) = record_of(receipt.entry()).filter(|_| receipt.entry().verdict.is_accepted()) {
+                        self.note_hand_count(leaf.get(), receipt.record_id(), &record);
+                        self.note_for_spare(receipt.record_id(), &record)?;
                     }
                     self.storage
                         .journal()
@@ -168,12 +169,6 @@ impl UnitContext {
 fn read_scanner_opening(entry: &Entry, unit: UnitId) -> Option<TotalOpening> {
     let record = record_of(entry).filter(|record| entry.verdict.is_accepted() && record.scope == Scope::Unit(unit))?;
     TotalOpening::from_bytes(&record.body).ok().filter(|_| record.kind == Kind::TotalOpening as u16)
-}
-
-/// Returns the entry's record, if it is an accepted protocol of the unit.
-fn read_protocol(entry: &Entry, unit: UnitId) -> Option<Record> {
-    let record = record_of(entry).filter(|record| entry.verdict.is_accepted() && record.scope == Scope::Unit(unit))?;
-    (record.kind == Kind::Protocol as u16).then_some(record)
 }
 
 impl Day {

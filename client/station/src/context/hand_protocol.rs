@@ -5,8 +5,8 @@ use super::ledger_facts::HandBallots;
 use crate::storage::Day;
 use std::io;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{OrderedRecount, Protocol, ProtocolBasis};
-use tamga_ledger::record::Record;
+use tamga_ledger::kinds::{Body as _, CellProof, Kind, OrderedRecount, Protocol, ProtocolBasis};
+use tamga_ledger::record::{Record, Scope};
 
 impl UnitContext {
     /// Holds the scanner's counts back until there is a new hand protocol, because they were refused as too revealing.
@@ -20,9 +20,43 @@ impl UnitContext {
         Ok(true)
     }
 
-    /// Remembers a hand protocol of this unit that was read from the ledger, wherever it was signed.
-    pub(crate) fn note_hand_protocol(&self, leaf: u64, record: &Record) {
-        self.ledger_facts().hand_protocols.extend(self.hand_ballots(leaf, record));
+    /// Remembers an accepted record if it is a hand protocol or a cell proof of this unit, wherever it was signed.
+    pub(super) fn note_hand_count(&self, leaf: u64, id: RecordId, record: &Record) {
+        if record.scope != Scope::Unit(self.unit()) {
+            return;
+        }
+        if record.kind == Kind::CellProof as u16
+            && let Ok(body) = CellProof::from_bytes(&record.body)
+        {
+            self.ledger_facts().proven_cells.extend(body.proof.cells.iter().map(|cell| cell.commitment));
+        } else if record.kind == Kind::Protocol as u16
+            && let Some(hand) = self.hand_ballots(leaf, record)
+        {
+            let cells = Protocol::from_record(record).map(|protocol| protocol.cells).unwrap_or_default();
+            let mut facts = self.ledger_facts();
+            facts.hand_protocols.insert(hand);
+            if facts.hand_protocols.last() == Some(&hand) {
+                facts.newest_protocol = Some(id);
+                facts.hidden_cells = cells.iter().filter(|cell| cell.papers > 0).map(|cell| cell.commitment).collect();
+            }
+        }
+    }
+
+    /// Returns the unit's newest hand protocol in the ledger, unless this machine has signed a valid protocol or is
+    /// already correcting that one.
+    pub(crate) fn protocol_from_elsewhere(&self) -> Option<RecordId> {
+        let newest = self.ledger_facts().newest_protocol?;
+        let day = self.day();
+        let count = day.count.unwrap_or_default();
+        let has_own = (count.is_signed() && count.refusal == 0) || day.corrected.is_some();
+        (self.has_rules_4() && !has_own && count.corrects != Some(newest)).then_some(newest)
+    }
+
+    /// Whether another machine filed the protocol, but the proofs of its hidden counts have not followed.
+    pub(crate) fn lacks_proofs_from_elsewhere(&self) -> bool {
+        let is_from_elsewhere = self.protocol_from_elsewhere().is_some();
+        let facts = self.ledger_facts();
+        is_from_elsewhere && facts.hidden_cells.iter().any(|cell| !facts.proven_cells.contains(cell))
     }
 
     /// Returns the unit's newest hand protocol among those that were read from the ledger.

@@ -12,6 +12,7 @@ use std::sync::{MutexGuard, PoisonError};
 use tamga_author::author::embargo_end_ms;
 use tamga_author::counting::ShareRecipients;
 use tamga_device::DeliveryError;
+use tamga_ledger::commitment::Commitment;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{ActEffect, Body as _, Kind, LegalAct, TotalOpening};
@@ -61,6 +62,11 @@ pub(super) struct LedgerFacts {
     pub(super) batches: Option<RecordedBatches>,
     /// The unit's hand protocols that have been seen in the ledger, wherever they were signed.
     pub(super) hand_protocols: BTreeSet<HandBallots>,
+    pub(super) newest_protocol: Option<RecordId>,
+    /// The commitments of that protocol's hidden cells.
+    pub(super) hidden_cells: Vec<Commitment>,
+    /// The commitments for which the ledger has accepted a proof from this unit.
+    pub(super) proven_cells: Vec<Commitment>,
     /// The size of the ledger that a node's latest summary of the unit covers.
     pub(super) summary_size: Option<u64>,
     /// Whether the hand protocol is blocked in that summary.
@@ -109,7 +115,11 @@ impl UnitContext {
         let seals = self.read_entries("seal", 0).await?;
         let roll_seal = seals.iter().find(|(_, entry)| entry.verdict.is_accepted()).map_or(u64::MAX, |(leaf, _)| *leaf);
         for (leaf, entry) in entries.iter().filter(|(leaf, _)| *leaf < roll_seal) {
-            self.save_holders(*leaf, entry)?;
+            if let Payload::Full(signed) = &entry.payload
+                && entry.verdict.is_accepted()
+            {
+                self.save_holders(*leaf, &signed.record)?;
+            }
         }
         self.ledger_facts().holders_from = next;
         Ok(())
@@ -134,24 +144,23 @@ impl UnitContext {
     }
 
     /// Saves an accepted Holders record, unless a later one is saved already.
-    fn save_holders(&self, leaf: u64, entry: &Entry) -> io::Result<()> {
-        let Payload::Full(signed) = &entry.payload else { return Ok(()) };
-        let is_holders = entry.verdict.is_accepted() && ShareRecipients::from_record(&signed.record).is_some();
+    pub(crate) fn save_holders(&self, leaf: u64, record: &[u8]) -> io::Result<()> {
+        let is_holders = ShareRecipients::from_record(record).is_some();
         if !is_holders || self.saved_holders().is_some_and(|(saved, _)| saved >= leaf) {
             return Ok(());
         }
-        let content = [&leaf.to_be_bytes()[..], &signed.record].concat();
+        let content = [&leaf.to_be_bytes()[..], record].concat();
         let tag = self.holders_tag(&content);
         self.storage.files().replace(HOLDERS_FILE, &[&tag.as_bytes()[..], &content].concat())
     }
 
-    /// Loads the saved list of holders and the leaf index of the Holders record. Returns `None` if the file is missing
+    /// Loads the leaf index and the bytes of the Holders record that was saved. Returns `None` if the file is missing
     /// or has been altered. In that case, the station rewrites the file the next time it starts while online.
-    fn saved_holders(&self) -> Option<(u64, ShareRecipients)> {
+    pub(crate) fn saved_holders(&self) -> Option<(u64, Vec<u8>)> {
         let bytes = self.storage.files().read_if_present(HOLDERS_FILE, 2 * RECORD_BYTES_MAX as u64).ok()??;
         let (tag, content) = bytes.split_first_chunk::<32>()?;
         let (leaf, record) = content.split_first_chunk::<8>().filter(|_| self.holders_tag(content) == *tag)?;
-        Some((u64::from_be_bytes(*leaf), ShareRecipients::from_record(record)?))
+        Some((u64::from_be_bytes(*leaf), record.to_vec()))
     }
 
     /// Computes the authentication tag of the holders file, using the device's key. Without the tag, someone with
@@ -163,7 +172,7 @@ impl UnitContext {
 
     /// Returns the list of holders, as this machine last read it from the ledger.
     pub(crate) fn share_recipients(&self) -> Option<ShareRecipients> {
-        self.saved_holders().map(|(_, recipients)| recipients)
+        self.saved_holders().and_then(|(_, record)| ShareRecipients::from_record(&record))
     }
 
     /// Returns this unit's extended closing time under the legal acts in force, or 0 if voting has not been extended.

@@ -9,6 +9,8 @@
 //! | `tracked` | signs and sends the records that the annex keeps |
 //! | `sequence_numbers` | lets a station's machines choose sequence numbers without coordinating |
 //! | `room` | this desk's place among its room's desks |
+//! | `takeover` | whether desk 1 or its spare is in charge |
+//! | `transfer` | encrypts the files that are carried between a room's computers |
 //! | `clock` | this machine's time, and an estimate of the nodes' time |
 //! | `catch_up` | reads the unit's records that were not signed on this machine |
 //! | `ledger_facts` | what the desk has read from the ledger, such as the holders and the legal acts |
@@ -25,13 +27,16 @@ mod reports;
 mod room;
 mod sequence_numbers;
 mod setup;
+mod takeover;
 mod tracked;
+mod transfer;
 
 pub(crate) use clock::{format_date_time, format_time_of_day};
 pub use error::{DeskError, ReportOutcome};
 pub(crate) use reports::ReportBody;
 pub(crate) use room::DESKS_MAX;
 pub use room::desks_max;
+pub(crate) use takeover::EarlierDay;
 
 use crate::storage::{Annex, Count, Day, EncryptedFile, ScannerCount, StationJournal, Storage};
 use clock::DeskClock;
@@ -40,7 +45,7 @@ use ledger_facts::LedgerFacts;
 use std::io;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::AtomicU32;
+use std::sync::atomic::{AtomicBool, AtomicU32};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tamga_author::author::RecordBuilder;
@@ -99,6 +104,8 @@ pub(crate) struct UnitContext {
     unit: UnitId,
     /// The desk's number in its room, from 1.
     number: AtomicU32,
+    /// Whether the annex says that this desk has taken over. The copy can be read while the annex is locked.
+    has_taken_over: AtomicBool,
     station: Station,
     definition: Definition,
     key: SigningKey,
@@ -123,9 +130,11 @@ impl UnitContext {
         let builder = RecordBuilder::new(election, Arc::clone(&entropy));
         let author = sign::public_key(&key).id();
         builder.resume(author, device.used_numbers(&author)?.sequence);
+        let has_taken_over = storage.annex().content().room.as_ref().is_some_and(|room| room.lead.is_some());
         let context = Self {
             unit,
             number: AtomicU32::new(1),
+            has_taken_over: AtomicBool::new(has_taken_over),
             station,
             definition,
             key,

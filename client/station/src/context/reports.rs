@@ -69,6 +69,7 @@ impl UnitContext {
         };
         let shares = members.iter().map(|member| draft.share_with(*member)).collect::<Result<Vec<_>, _>>()?;
         self.storage.journal().update(|day| day.note_sequence(draft.record()))?;
+        self.note_for_spare(draft.id(), draft.record())?;
         let submission = draft.merge(&shares)?;
         let record = submission.signed.id();
         let at_ms = self.clock.now_ms();
@@ -94,7 +95,9 @@ impl UnitContext {
             // A protocol that waits for the embargo has its numbers already, but is not in the spool yet.
             let drafted = day.count.as_ref().map_or(0, |count| count.last_sequence(&author));
             self.builder.resume(author, drafted);
-            let takes_over = takes_over || day.before.is_some();
+            // Desk 1 and its spare keep their lanes, however often they take over from each other.
+            let has_spare = self.spare().link.is_some();
+            let takes_over = if has_spare { self.number() > 1 } else { takes_over || day.before.is_some() };
             let numbers = day.numbers.unwrap_or_default();
             let published = numbers.get(&author).copied().unwrap_or(0);
             let used = self.device.used_numbers(&author)?.sequence.max(self.builder.last_used(&author)).max(published);
@@ -112,6 +115,10 @@ impl UnitContext {
     /// Stores and sends a record that members have signed, and applies the verdict to the journal.
     pub(crate) async fn submit_signed(&self, submission: &Submission) -> Result<ReportOutcome, DeskError> {
         let record = submission.signed.id();
+        if self.must_report_first() {
+            self.device.keep(submission)?;
+            return Ok(ReportOutcome::Kept);
+        }
         let answered = match self.device.submit_for_verdict(submission).await {
             Ok(answered) => answered,
             Err(DeliveryError::Nodes(_)) => return Ok(ReportOutcome::Kept),

@@ -30,9 +30,9 @@ impl UnitContext {
         self.number.load(Ordering::Relaxed)
     }
 
-    /// Whether this is not its room's first desk. Such a desk only identifies voters.
+    /// Whether this is not its room's first desk, and has not taken over from it. Such a desk only identifies voters.
     pub(crate) fn is_further(&self) -> bool {
-        self.number() > 1
+        self.number() > 1 && !self.has_taken_over.load(Ordering::Relaxed)
     }
 
     pub(crate) fn desks_max(&self) -> u32 {

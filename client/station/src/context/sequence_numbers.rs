@@ -52,6 +52,11 @@ impl SequenceLane {
     }
 }
 
+/// Returns whether a machine that has taken over would pick this sequence number.
+pub(super) const fn is_in_replacement_lane(sequence: u64) -> bool {
+    sequence % 4 >= 2
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -17,6 +17,7 @@
 //! | `signing` | drafts, signs and sends the protocol |
 //! | `proofs` | drafts and sends its notice and its proofs (rules version 4) |
 //! | `secrets` | the seed and, up to rules version 3, the part |
+//! | `spare` | gives a spare computer the seed and the members' key files |
 //! | `scanner` | a ballot scanner's counts, entered here and signed by the members (rules version 4) |
 //! | `scanner_secrecy` | withholds those counts if they may lack a few ballots |
 
@@ -29,6 +30,7 @@ mod scanner_secrecy;
 mod secrets;
 mod sheet;
 mod signing;
+mod spare;
 
 pub use ballot_checks::KnownBallots;
 pub(crate) use ballot_checks::{BallotRemark, describe_uncounted_voters};
@@ -154,11 +156,14 @@ impl BallotCount {
 
     pub(crate) fn correct(&self, explanation: u32) -> Result<(), DeskError> {
         self.promote_corrected_part()?;
+        let elsewhere = self.context.protocol_from_elsewhere();
         let correct = |day: &mut Protocols| {
             if let Some(count) = day.count.take_if(|count| self.may_correct(count)) {
                 let attachments = count.accepted_proofs();
                 day.count = Some(Count { corrects: count.record(), explanation, attachments, ..Count::default() });
                 day.corrected = Some(count);
+            } else if elsewhere.is_some() {
+                day.count = Some(Count { corrects: elsewhere, explanation, ..Count::default() });
             }
         };
         Ok(self.store.update(correct)?)
@@ -167,7 +172,7 @@ impl BallotCount {
     pub(crate) fn keep_protocol(&self) -> Result<(), DeskError> {
         let mut discarded = Ok(());
         self.store.update(|day| {
-            if day.corrected.is_some() && day.count.as_ref().is_some_and(Count::can_be_given_up) {
+            if day.count.as_ref().is_some_and(Count::can_be_given_up) {
                 // Remove the correction's part first, or it could be mistaken for that of the protocol that stays.
                 discarded = self.discard_next_part();
                 if discarded.is_ok() {

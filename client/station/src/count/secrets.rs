@@ -53,6 +53,10 @@ impl BallotCount {
     /// Returns the secret seed of the unit's commitments, creating it on first use. A seed that staff have copied into
     /// the folder takes priority.
     pub(super) fn unit_seed(&self, encrypt: bool) -> io::Result<UnitSeed> {
+        Ok(UnitSeed::new(*self.read_seed(encrypt)?))
+    }
+
+    pub(super) fn read_seed(&self, encrypt: bool) -> io::Result<Zeroizing<[u8; 32]>> {
         let mut bytes = Zeroizing::new([0; 32]);
         let key = OpeningKey::from_record_key(self.context.device_key());
         if let Some(text) = self.store.files().read_if_present(SEED, SEED_BYTES_MAX)? {
@@ -63,14 +67,19 @@ impl BallotCount {
             *bytes = plain.as_slice().try_into().map_err(|error| invalid(ENCRYPTED_SEED, error))?;
         } else if encrypt {
             *bytes = random_bytes(self.context.entropy());
-            let encrypted =
-                encrypt_to(key.public(), &*bytes, SEED_CONTEXT, self.context.entropy()).map_err(io::Error::other)?;
-            self.store.files().replace(ENCRYPTED_SEED, &encrypted)?;
+            self.write_encrypted_seed(&bytes)?;
         } else {
             *bytes = random_bytes(self.context.entropy());
             self.store.files().replace(SEED, Zeroizing::new(hex::encode(*bytes) + "\n").as_bytes())?;
         }
-        Ok(UnitSeed::new(*bytes))
+        Ok(bytes)
+    }
+
+    pub(super) fn write_encrypted_seed(&self, seed: &[u8; 32]) -> io::Result<()> {
+        let key = OpeningKey::from_record_key(self.context.device_key());
+        let encrypted =
+            encrypt_to(key.public(), seed, SEED_CONTEXT, self.context.entropy()).map_err(io::Error::other)?;
+        self.store.files().replace(ENCRYPTED_SEED, &encrypted)
     }
 
     /// Whether the signed protocol has hidden ballots, which a paper audit can only check with the unit's audit code.

@@ -36,6 +36,12 @@ pub(crate) enum Obstacle {
     ScanRejected,
     /// The ledger rejected the identification of a voter who received a ballot.
     AdmissionsRejected,
+    /// Identifications arrived after the Voting seal, so two organisations must confirm them.
+    AdmissionsLate,
+    /// The paper list has voters from before a takeover whom the ledger does not count.
+    AdmissionsMissing,
+    /// The computer that filed the protocol failed before it sent the proofs of the hidden counts.
+    ProofsMissing,
 }
 
 impl Obstacle {
@@ -45,20 +51,31 @@ impl Obstacle {
             Self::ProtocolBlocked => EveningTask::SendProtocol,
             Self::ScannerCountsMissing => EveningTask::SendScannerCounts,
             Self::ScanRejected => EveningTask::SendScan,
-            Self::AdmissionsRejected => EveningTask::DeliverRecords,
+            Self::AdmissionsRejected | Self::AdmissionsLate | Self::AdmissionsMissing => EveningTask::DeliverRecords,
+            Self::ProofsMissing => EveningTask::ProveHiddenCounts,
         }
     }
 }
 
 impl Delivery {
     pub(crate) fn obstacles(&self) -> Vec<Obstacle> {
+        let has_late_admissions = self.context.annex().content().has_late_admissions.is_some();
         let found = [
+            self.lacks_admissions().then_some(Obstacle::AdmissionsMissing),
+            self.context.lacks_proofs_from_elsewhere().then_some(Obstacle::ProofsMissing),
+            has_late_admissions.then_some(Obstacle::AdmissionsLate),
             self.context.is_protocol_blocked().then_some(Obstacle::ProtocolBlocked),
             self.lacks_scanner_counts().then_some(Obstacle::ScannerCountsMissing),
             self.current_scan().and_then(|scan| scan.record.rejection).map(|_| Obstacle::ScanRejected),
             self.context.day().conflicts.iter().any(|one| one.first.is_none()).then_some(Obstacle::AdmissionsRejected),
         ];
         found.into_iter().flatten().collect()
+    }
+
+    fn lacks_admissions(&self) -> bool {
+        let day = self.context.day();
+        let total = |[own, other]: [u32; 2]| u64::from(own) + u64::from(other);
+        day.before.map_or(0, total) > day.elsewhere.map_or(0, |elsewhere| total(elsewhere.admitted))
     }
 
     fn lacks_scanner_counts(&self) -> bool {

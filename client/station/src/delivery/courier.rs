@@ -43,7 +43,8 @@ impl Delivery {
         let may_open =
             self.context.day().is_closed() && self.is_embargo_over() && self.counting.scanner_withholding().is_none();
         let mut submissions = Vec::new();
-        for record in self.context.device().waiting() {
+        let first = self.context.reports_to_send_first().into_iter().map(|report| report.record);
+        for record in first.chain(self.context.device().waiting()) {
             submissions.extend(self.context.device().submission(&record)?);
         }
         let annex = self.context.annex().content().clone();

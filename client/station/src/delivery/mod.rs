@@ -15,7 +15,7 @@ use crate::storage::DeliveryStore;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tamga_device::{DeliveredRecord, DeliveryStage};
-use tamga_ledger::verdict::Refusal;
+use tamga_ledger::verdict::{FlagKind, Refusal};
 use tokio::time::sleep;
 
 /// The interval between attempts to deliver stored records.
@@ -47,7 +47,7 @@ impl Delivery {
         // If the disk still fails, the records that it already has must be sent all the same.
         let _ = self.context.device().resume_after_failure();
         self.admission.hand_out_if_idle();
-        if self.must_wait_for_first_desk().await? {
+        if self.must_wait_for_first_desk().await? || !self.context.send_first_reports().await? {
             return Ok(());
         }
         self.send_tracked_records().await?;
@@ -73,6 +73,10 @@ impl Delivery {
     fn apply_receipt(&self, DeliveredRecord { judged, receipt }: &DeliveredRecord) -> Result<(), DeskError> {
         self.context.observe_node_time(&receipt.receipt);
         let record = receipt.receipt.record_id();
+        let is_late = judged.verdict.flags().iter().any(|flag| flag.code == FlagKind::AfterVotingSeal.number());
+        if is_late && self.context.journal().day().visits.values().any(|visit| visit.records.contains(&record)) {
+            self.store.note_late_admission()?;
+        }
         let refiled = self.admission.refile_if_rejected(&record, judged);
         self.context.apply_final_verdict(&record, judged)?;
         refiled

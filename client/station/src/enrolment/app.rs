@@ -288,7 +288,7 @@ impl App {
         let station = StationPages::new(SitePlan {
             desk: Arc::clone(&desk),
             members: Vec::new(),
-            quorum: session.quorum(),
+            quorum: desk.context().election().member_quorum as usize,
             disk: Arc::clone(&self.folder.disk),
             language: self.computer.language,
             site: session.settings.registration.as_ref().and_then(|known| known.addresses.site.clone()),

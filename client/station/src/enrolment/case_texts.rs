@@ -35,34 +35,49 @@ pub struct CaseText {
     pub encrypted: HexBytes,
 }
 
-/// Sends every case's text once after each start. Runs until the program exits.
+impl CaseText {
+    /// Sends the text of each of the desk's cases once, through the service that `connect` returns. Never returns.
+    #[doc(hidden)]
+    pub async fn keep_sending(desk: &Desk, connect: impl Fn() -> Option<ServiceConnection>) {
+        let mut sent = 0;
+        loop {
+            sleep(CHECK_EVERY).await;
+            let Some(case) = desk.context().cases().into_iter().nth(sent) else { continue };
+            // Earlier versions allowed control characters. Such a text reaches the commission only on paper.
+            let Ok(text) = Document::from_file(case.document.as_bytes()) else {
+                sent += 1;
+                continue;
+            };
+            match send(desk, connect(), &text).await {
+                Some(()) => sent += 1,
+                None => sleep(HEARTBEAT_EVERY).await,
+            }
+        }
+    }
+}
+
+/// Waits for the desk to open, and then sends its cases' texts until the program exits.
 pub(super) async fn keep_sending(app: Arc<App>) {
-    let mut sent = 0;
+    let connect = || {
+        let settings = app.session()?.settings;
+        ServiceConnection::with_code(&settings.service, &settings.code).ok()
+    };
     loop {
-        sleep(CHECK_EVERY).await;
-        let Some(pages) = app.desk() else { continue };
-        let Some(case) = pages.desk().context().cases().into_iter().nth(sent) else { continue };
-        // Earlier versions allowed control characters. Such a text reaches the commission only on paper.
-        let Ok(text) = Document::from_file(case.document.as_bytes()) else {
-            sent += 1;
-            continue;
-        };
-        match send(&app, pages.desk(), &text).await {
-            Some(()) => sent += 1,
-            None => sleep(HEARTBEAT_EVERY).await,
+        match app.desk() {
+            Some(pages) => return CaseText::keep_sending(pages.desk(), connect).await,
+            None => sleep(CHECK_EVERY).await,
         }
     }
 }
 
 /// Returns `None` if the nodes or the service cannot be reached.
-async fn send(app: &App, desk: &Desk, text: &Document) -> Option<()> {
+async fn send(desk: &Desk, service: Option<ServiceConnection>, text: &Document) -> Option<()> {
     let unit = desk.unit();
-    let readers = desk.context().device().client().list_case_readers(unit.station).await;
-    let encrypted = encrypt(text, &readers, desk.context().entropy()).ok()?;
+    let context = desk.context();
+    let readers = context.device().client().list_case_readers(unit.station).await;
+    let encrypted = encrypt(text, &readers, context.entropy()).ok()?;
     let encrypted = HexBytes(encrypted.file(&encrypted.digest())?.to_vec());
-    let session = app.session()?;
-    let settings = &session.settings;
     let case = CaseText { unit, digest: text.digest(), encrypted };
-    let signed = to_json(&SignedMessage::new(&case, &settings.election, &session.device));
-    ServiceConnection::with_code(&settings.service, &settings.code).ok()?.call(CASE_TEXT_PATH, None, signed).await.ok()
+    let signed = to_json(&SignedMessage::new(&case, context.builder().election(), context.device_key()));
+    service?.call(CASE_TEXT_PATH, None, signed).await.ok()
 }

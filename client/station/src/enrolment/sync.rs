@@ -43,7 +43,7 @@ pub(super) async fn keep_reporting(app: Arc<App>) {
         sleep(CHECK_EVERY).await;
         let Some(session) = app.session().filter(|session| session.is_sent()) else { continue };
         // The number of unsent records changes with every voter, so it waits for the next regular heartbeat.
-        let heartbeat = app.desk().map(|pages| Heartbeat { not_sent: 0, ..read_heartbeat(pages.desk()) });
+        let heartbeat = app.desk().map(|pages| Heartbeat { not_sent: 0, ..Heartbeat::from_desk(pages.desk()) });
         let state = Some((session.settings.revision, heartbeat));
         if state != reported {
             changed_at = Instant::now();
@@ -73,8 +73,11 @@ pub(super) async fn exchange(app: &App, wants_answer: bool) -> Result<(), Enrolm
     let poll = Poll {
         unit: settings.unit,
         revision: settings.revision,
-        // The board shows one state for a station, which is its first desk's.
-        heartbeat: app.desk().filter(|_| settings.desk.is_none()).map(|pages| read_heartbeat(pages.desk())),
+        // The board shows one state for a station, which is that of the computer in charge.
+        heartbeat: app
+            .desk()
+            .filter(|pages| pages.desk().context().is_in_charge())
+            .map(|pages| Heartbeat::from_desk(pages.desk())),
         wants_answer: wants_answer || session.election.is_none(),
         wants_election: session.election.is_none(),
     };
@@ -90,22 +93,27 @@ pub(super) async fn exchange(app: &App, wants_answer: bool) -> Result<(), Enrolm
     }
 }
 
-fn read_heartbeat(desk: &Desk) -> Heartbeat {
-    let day = desk.day();
-    let stage = if day.is_closed() {
-        DayStage::Closed
-    } else if day.is_open() {
-        DayStage::Open
-    } else if day.has_begun() {
-        DayStage::Suspended
-    } else {
-        DayStage::NotOpened
-    };
-    Heartbeat {
-        stage,
-        is_offline: day.is_offline(),
-        not_sent: u32::try_from(desk.not_sent()).unwrap_or(u32::MAX),
-        has_voter_list: desk.listed().is_some(),
+impl Heartbeat {
+    /// Reads a desk's state.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn from_desk(desk: &Desk) -> Self {
+        let day = desk.day();
+        let stage = if day.is_closed() {
+            DayStage::Closed
+        } else if day.is_open() {
+            DayStage::Open
+        } else if day.has_begun() {
+            DayStage::Suspended
+        } else {
+            DayStage::NotOpened
+        };
+        Self {
+            stage,
+            is_offline: day.is_offline(),
+            not_sent: u32::try_from(desk.not_sent()).unwrap_or(u32::MAX),
+            has_voter_list: desk.listed().is_some(),
+        }
     }
 }
 

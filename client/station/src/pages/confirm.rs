@@ -80,6 +80,7 @@ pub(super) async fn begin(site: &PageState, input: &str, is_correction: bool, la
     let unconfirmed = reading.filter(|reading| {
         !reading.is_checked
             || has_expired_document
+            || desk.context().lacks_earlier_day()
             || !desk.admission().equipment().trusts_documents
             || desk.admission().failed_desk_for(&reading.number).is_some()
     });

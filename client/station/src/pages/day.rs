@@ -1,5 +1,6 @@
 //! The page for the unit's day: its current status, its reports, and conflicts discovered later.
 
+use super::desks::further;
 use super::kit::{FormData, PageLanguage, error_notice, notice, redirect, url};
 use super::layout::render_page;
 use super::protocol::render_extended_embargo;
@@ -24,12 +25,18 @@ use tamga_ledger::kinds::Phase;
 use tamga_ledger::verdict::Refusal;
 use tamga_words::{Language, say};
 
-pub(super) fn routes() -> Router<Arc<PageState>> {
+/// Returns the routes that a further desk has too.
+pub(super) fn shared_routes() -> Router<Arc<PageState>> {
     Router::new()
         .route("/{language}/day", get(show).post(post_report))
+        .route("/{language}/day/ballot", post(post_ballot_given))
+        .route("/{language}/day/file", get(further::download_file))
+}
+
+pub(super) fn routes() -> Router<Arc<PageState>> {
+    Router::new()
         .route("/{language}/day/admitted", post(post_admitted))
         .route("/{language}/day/allowance", post(post_allowance))
-        .route("/{language}/day/ballot", post(post_ballot_given))
         .route("/{language}/day/setup", post(post_setup))
 }
 
@@ -64,6 +71,9 @@ fn current_outcome(day: &Day, kind: Phase, outcome: ReportOutcome) -> Option<(bo
 
 /// Renders the "Election day" page. `form` holds the user's input if it was rejected, and is otherwise empty.
 fn render_day(site: &PageState, language: Language, form: &FormData, status: &Markup) -> Response {
+    if site.desk().context().is_further() {
+        return further::render(site, form, language);
+    }
     let day = site.desk().day();
     let station = site.desk().station();
     let main = html! {
@@ -94,6 +104,7 @@ fn render_day(site: &PageState, language: Language, form: &FormData, status: &Ma
                     p { (language.say("The polls are closed. Count the ballots, and then fill in the protocol.")) }
                     p { a.button href=(url(language, "/protocol")) { (language.say("Protocol")) } }
                     (setup::render_form_after_closing(site, language, form))
+                    (super::reports::render_repeated_closing(site, &day, language, form))
                 }
                 (offline::render_allowance_form(site, language, form))
                 @if !day.is_closed() || site.desk().can_reopen() { (render_report_forms(site, &day, language, form)) }
@@ -123,6 +134,7 @@ fn render_warnings(site: &PageState, day: &Day, language: Language) -> Markup {
             }
         }
         (render_extended_embargo(site, language))
+        (super::spare::render_outdated(site, language))
         @if day.is_open() && !desk.context().room().working_desks().is_empty() {
             p { a href=(url(language, "/desks")) { (language.say("The other desks' start codes and files")) } }
         }
@@ -271,7 +283,7 @@ fn render_reports(day: &Day, language: Language) -> Markup {
     }
 }
 
-pub(super) async fn post_ballot_given(
+async fn post_ballot_given(
     State(site): State<Arc<PageState>>,
     PageLanguage(language): PageLanguage,
     mut form: FormData,
@@ -321,6 +333,9 @@ async fn post_report(
     PageLanguage(language): PageLanguage,
     mut form: FormData,
 ) -> Response {
+    if site.desk().context().is_further() {
+        return further::post_step(&site, form, language).await;
+    }
     if let Some(signed) = sign_report(&site, &mut form, language).await {
         site.notices().signed = Some(signed);
     }

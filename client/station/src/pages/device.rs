@@ -51,6 +51,9 @@ struct IdentifyResponse {
     ballot: bool,
     constituency: Option<u32>,
     text: Texts,
+    /// Whether the clerk must first check that the voter has not signed the paper list.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    check_paper_list: bool,
 }
 
 /// The headline and the explanation of the desk's answer in each language, for the device's display.
@@ -70,7 +73,8 @@ async fn identify(State(site): State<Arc<PageState>>, Json(mut request): Json<Id
     let name = answer.name();
     let ballot = answer.is_ballot();
     let constituency = answer.constituency();
-    Json(IdentifyResponse { id, answer: name, ballot, constituency, text }).into_response()
+    let check_paper_list = ballot && site.desk().context().lacks_earlier_day();
+    Json(IdentifyResponse { id, answer: name, ballot, constituency, text, check_paper_list }).into_response()
 }
 
 #[derive(Deserialize)]

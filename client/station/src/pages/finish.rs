@@ -95,6 +95,17 @@ pub(super) const fn explain_obstacle(obstacle: Obstacle, language: Language) -> 
             language.say("The ledger lacks the scanner's counts. Keep the scanner's report for the commission.")
         }
         Obstacle::ScanRejected => language.say("The scan was not published. Attach it again."),
+        Obstacle::AdmissionsLate => language.say(
+            "Some admissions arrived after the voting was sealed. Two organisations must compare them with the signed \
+             voter list, so keep it ready.",
+        ),
+        Obstacle::AdmissionsMissing => language.say(
+            "The ledger lacks voters who signed the paper list before this computer took over. Keep the list and the \
+             other computer for the commission.",
+        ),
+        Obstacle::ProofsMissing => language.say(
+            "The other computer did not send them. Choose “Correct the protocol”, and sign the same figures here.",
+        ),
         Obstacle::AdmissionsRejected => {
             language.say("The ledger has rejected voters who got a ballot here. The “Election day” page lists them.")
         }

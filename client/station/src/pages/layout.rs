@@ -1,7 +1,7 @@
 //! The header, the navigation and the footer of the station's pages, and the files that those pages load.
 
 use super::kit::{Layout, script, stylesheet};
-use super::{PageState, lock, recount};
+use super::{PageState, lock, recount, spare};
 use crate::Desk;
 use axum::Router;
 use axum::response::Response;
@@ -41,7 +41,7 @@ pub(crate) fn place_title_of_desk(unit: UnitId, desk: Option<u32>, language: Lan
 pub(super) fn desk_title(desk: &Desk, language: Language) -> String {
     place_title_of_desk(
         desk.unit(),
-        (desk.context().is_further() || desk.context().room().desks > 1).then(|| desk.context().number()),
+        (desk.context().number() > 1 || desk.context().room().desks > 1).then(|| desk.context().number()),
         language,
     )
 }
@@ -65,14 +65,21 @@ fn navigation(site: &PageState, language: Language) -> Vec<(&'static str, &'stat
         ("/cases", language.say_as("station page", "Complaints")),
         ("/paper", language.say("Printouts")),
     ]);
-    pages.extend(lock(&site.links).iter().map(|(path, title)| (*path, title(language))));
+    // A spare only has copies of the members' keys, so it cannot manage them.
+    if site.desk().context().number() == 1 {
+        pages.extend(lock(&site.links).iter().map(|(path, title)| (*path, title(language))));
+    }
     pages
 }
 
 pub(super) fn render_page(site: &PageState, language: Language, path: &str, main: &Markup) -> Response {
     let desk = site.desk();
+    let mut pages = navigation(site, language);
+    // Desk 1 rarely needs this page, and reaches it from "Desks".
+    if desk.context().allows_spare() && (desk.context().number() > 1 || path == "/spare") {
+        pages.push(("/spare", language.say("Spare computer")));
+    }
     // Take the last matching prefix, so that a printable page belongs to the page that links to it.
-    let pages = navigation(site, language);
     let (_, title) = pages.iter().rfind(|(address, _)| path.starts_with(address)).copied().unwrap_or_default();
     let place = desk_title(desk, language);
     let day = desk.day();
@@ -103,6 +110,7 @@ pub(super) fn render_page(site: &PageState, language: Language, path: &str, main
                      the commission."))
             }
         }
+        (spare::render_notices(site, &day, language))
         (recount::render_order(site, language))
         (main)
     };

@@ -3,13 +3,14 @@
 
 use super::kit::{FormData, FormField, PageLanguage, url};
 use super::{PageState, lock};
+use crate::storage::SharedMember;
 use axum::Router;
 use axum::extract::State;
 use axum::routing::post;
 use maud::{Markup, html};
 use std::path::PathBuf;
 use std::sync::Arc;
-use tamga_keys::{EncryptError, Key, KeyFile, KeyFileError, Passphrases, Purpose};
+use tamga_keys::{EncryptError, Key, KeyFile, KeyFileError, Passphrases, Purpose, read_text};
 use tamga_ledger::ids::PublicKey;
 use tamga_words::{Language, say};
 
@@ -39,6 +40,11 @@ pub enum MemberRole {
 }
 
 impl MemberRole {
+    fn from_number(number: u8) -> Self {
+        let offices = [Self::Chair, Self::DeputyChair, Self::Secretary];
+        offices.into_iter().find(|role| *role as u8 == number).unwrap_or(Self::Member)
+    }
+
     pub(super) const fn title(self, language: Language) -> &'static str {
         match self {
             Self::Chair => language.say_as("protocol", "Chair"),
@@ -49,9 +55,73 @@ impl MemberRole {
     }
 }
 
+/// Returns the name that stands for a shared key's file, which is kept in the annex.
+fn shared_key_name(member: &SharedMember) -> Option<PathBuf> {
+    member.key.map(|key| PathBuf::from(key.to_string()))
+}
+
 impl PageState {
+    /// Returns the members whom desk 1 has shared with this computer, or `None` at desk 1.
+    fn shared_members(&self) -> Option<Vec<SharedMember>> {
+        let context = self.desk().context();
+        let mut spare = (context.number() > 1).then(|| context.spare())?;
+        for member in &mut spare.members {
+            member.key = member.key.filter(|key| !spare.revoked.contains(key));
+        }
+        Some(spare.members)
+    }
+
+    fn find_shared(&self, member: &SigningMember) -> Option<SharedMember> {
+        self.shared_members()?.into_iter().find(|shared| shared_key_name(shared).as_ref() == Some(&member.key))
+    }
+
+    pub(super) fn members(&self) -> Vec<SigningMember> {
+        let Some(shared) = self.shared_members() else { return lock(&self.members).clone() };
+        shared
+            .into_iter()
+            .filter_map(|one| Some(SigningMember { key: shared_key_name(&one)?, name: one.name }))
+            .collect()
+    }
+
+    /// Returns the appointed members who only sign the paper.
+    pub(super) fn members_without_keys(&self) -> Vec<(String, MemberRole)> {
+        let Some(shared) = self.shared_members() else { return lock(&self.members_without_keys).clone() };
+        shared
+            .into_iter()
+            .filter(|one| one.key.is_none())
+            .map(|one| (one.name, MemberRole::from_number(one.role)))
+            .collect()
+    }
+
+    /// Reads desk 1's members and their key files, for a spare.
+    pub(super) fn share_members(&self) -> Result<Vec<SharedMember>, KeyFileError> {
+        let mut shared = Vec::new();
+        for (index, member) in self.members().into_iter().enumerate() {
+            shared.push(SharedMember {
+                role: self.role(index, &member) as u8,
+                key: Some(self.public_key(&member)?.id()),
+                key_file: read_text(&*self.plan.disk, &member.key)?.as_str().to_owned(),
+                name: member.name,
+            });
+        }
+        for (name, role) in self.members_without_keys() {
+            shared.push(SharedMember { name, role: role as u8, key: None, key_file: String::new() });
+        }
+        Ok(shared)
+    }
+
+    fn read_key_file(&self, member: &SigningMember) -> Result<KeyFile, KeyFileError> {
+        match self.find_shared(member) {
+            Some(shared) => KeyFile::from_text(&shared.key_file, &member.key, Purpose::Record),
+            None => KeyFile::read_path(&*self.plan.disk, &member.key, Purpose::Record),
+        }
+    }
+
     /// Returns the role of the member at this index.
     pub(super) fn role(&self, index: usize, member: &SigningMember) -> MemberRole {
+        if let Some(shared) = self.find_shared(member) {
+            return MemberRole::from_number(shared.role);
+        }
         let roles = lock(&self.roles);
         match (roles.iter().find(|(key, _)| *key == member.key), index) {
             (Some((_, role)), _) => *role,
@@ -63,7 +133,7 @@ impl PageState {
 
     /// Reads a member's public key, which needs no passphrase.
     pub(super) fn public_key(&self, member: &SigningMember) -> Result<PublicKey, KeyFileError> {
-        Ok(KeyFile::read_path(&*self.plan.disk, &member.key, Purpose::Record)?.public_key())
+        Ok(self.read_key_file(member)?.public_key())
     }
 
     /// Unlocks a member's key with the passphrase in the form's `field`, or rejects that field.
@@ -75,7 +145,7 @@ impl PageState {
         language: Language,
     ) -> Option<Key> {
         let passphrase = form.get(field).unwrap_or_default();
-        let file = KeyFile::read_path(&*self.plan.disk, &member.key, Purpose::Record);
+        let file = self.read_key_file(member);
         let error = match file.and_then(|file| file.unlock(&Passphrases::fixed(passphrase))) {
             Ok(key) => return Some(key),
             Err(KeyFileError::Encryption { .. } | KeyFileError::Passphrase { .. }) if passphrase.is_empty() => {

@@ -8,6 +8,7 @@
 //! | `answers` | the most recent answers, by which pages and devices refer to a voter |
 //! | `equipment` | the settings of the reader and the receipt printer, and the voter's slip |
 //! | `desks` | a room with several desks |
+//! | `spare` | preparing a spare computer, and taking over with it |
 //! | `recount` | the notice of an ordered recount |
 //! | `day` | the current state of the unit's day |
 //! | `offline` | the offline allowance, and whether the connection is back |
@@ -47,6 +48,7 @@ mod reports;
 mod scan;
 mod scanner;
 pub(crate) mod seats;
+mod spare;
 
 #[doc(hidden)]
 pub use crate::compat::pages::*;
@@ -58,7 +60,10 @@ pub use tamga_web as kit;
 use crate::{Desk, ReportOutcome};
 use answers::AnswerLog;
 use axum::Router;
-use axum::response::Response;
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::{IntoResponse as _, Response};
 use confirm::PendingVoter;
 use kit::{FormData, LocalServer, ServerHandle};
 use maud::Markup;
@@ -142,10 +147,11 @@ impl PageState {
     fn notices(&self) -> MutexGuard<'_, Notices> {
         lock(&self.notices)
     }
+}
 
-    fn members(&self) -> Vec<SigningMember> {
-        lock(&self.members).clone()
-    }
+/// Hides the members' pages at a further desk. The check is made for each request, because the desk may take over.
+async fn hide_at_further_desk(State(site): State<Arc<PageState>>, request: Request, next: Next) -> Response {
+    if site.desk().context().is_further() { StatusCode::NOT_FOUND.into_response() } else { next.run(request).await }
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -269,13 +275,16 @@ impl StationPages {
             .merge(finish::routes())
             .merge(scan::routes())
             .merge(courier::routes())
-            .merge(members::routes());
+            .route_layer(from_fn_with_state(Arc::clone(&self.0), hide_at_further_desk));
         let pages = layout::routes()
             .merge(identify::routes())
             .merge(confirm::routes())
             .merge(equipment::routes())
             .merge(paper::routes())
-            .merge(if self.desk().context().is_further() { desks::further::routes() } else { for_members })
+            .merge(day::shared_routes())
+            .merge(members::routes())
+            .merge(spare::routes())
+            .merge(for_members)
             .with_state(Arc::clone(&self.0));
         let api = device::routes().with_state(Arc::clone(&self.0));
         server.mount_with_api(pages.merge(extra), tamga_web::require_device(api, &self.0.plan.device_token));

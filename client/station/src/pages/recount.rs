@@ -20,7 +20,7 @@ pub(super) fn render_order(site: &PageState, language: Language) -> Markup {
                 strong { (say!(language, "Act {number} of {date} orders a recount here.", number = order.act.number, date)) }
                 " " (language.say("Count the ballots again, and sign a new protocol. Both protocols stay in the ledger."))
             }
-            @if desk.day().count.is_some_and(|count| count.is_recorded()) {
+            @if desk.day().count.is_some_and(|count| count.is_recorded()) || desk.context().protocol_from_elsewhere().is_some() {
                 form method="post" action=(url(language, "/protocol")) {
                     input type="hidden" name="step" value="correct";
                     input type="hidden" name="reason" value=(RECOUNTED);

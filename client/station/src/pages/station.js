@@ -98,6 +98,15 @@
   // The browser scrolls only as far as the field with the focus, which can leave its error below the window.
   document.querySelector(".field:has([aria-invalid])")?.scrollIntoView({ block: "nearest" });
 
+  // Saving the spare's file does not leave the page, so the passphrases would stay in their fields.
+  const spareForm = document.getElementById("write");
+  if (spareForm instanceof HTMLFormElement) {
+    spareForm.addEventListener("submit", () => setTimeout(() => {
+      spareForm.reset();
+      spareForm.classList.remove("busy");
+    }));
+  }
+
   const live = document.querySelector("[data-live]");
   if (live instanceof HTMLElement) keepFresh(live);
 }

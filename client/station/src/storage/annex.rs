@@ -4,6 +4,7 @@ use super::cases::FiledCase;
 use super::encrypted_file::FileContent;
 use super::room::{Equipment, Room};
 use super::scans::FiledScan;
+use super::spare::Spare;
 use super::tracked::TrackedRecord;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
@@ -37,6 +38,11 @@ pub(crate) struct Annex {
     /// The number above which identifications continue, since this folder turned out to be an old copy.
     #[n(9)]
     pub(crate) renumbered_above: Option<u64>,
+    /// Whether the ledger has taken any of this machine's identifications after the Voting seal.
+    #[n(12)]
+    pub(crate) has_late_admissions: Option<bool>,
+    #[n(13)]
+    pub(crate) spare: Option<Spare>,
 }
 
 impl FileContent for Annex {

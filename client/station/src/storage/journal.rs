@@ -257,8 +257,10 @@ impl Day {
         let phases = [Phase::OfflineStart as u8, Phase::OfflineEnd as u8, Phase::Close as u8];
         // Another machine of the unit may be offline while this one is online.
         let here = |report: &&MemberReport| report.elsewhere != Some(true) || report.phase == Phase::Close as u8;
-        let last =
-            self.reports.iter().rev().filter(here).find(|report| report.refusal == 0 && phases.contains(&report.phase));
+        // The ledger rejects a switch that another machine has already reported, but this machine still makes it.
+        let is_repeated = |report: &MemberReport| report.refusal == Refusal::PhaseInvalid.number() && self.is_open();
+        let mut own = self.reports.iter().rev().filter(here).filter(|report| phases.contains(&report.phase));
+        let last = own.find(|report| report.refusal == 0 || is_repeated(report));
         last.is_some_and(|report| report.phase == Phase::OfflineStart as u8)
     }
 

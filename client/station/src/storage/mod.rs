@@ -10,6 +10,7 @@
 //! | `cases` | one complaint, incident, dissenting opinion or disputed admission |
 //! | `room` | how several desks share the voters, and a desk's equipment |
 //! | `scans` | a scan of the signed protocol |
+//! | `spare` | what desk 1 shares with a spare computer |
 //! | `stores` | the handles through which admission, the count and delivery change their own data |
 //! | `tracked` | a record in the annex, from signing to verdict |
 
@@ -21,6 +22,7 @@ mod encrypted_file;
 mod journal;
 mod room;
 mod scans;
+mod spare;
 mod stores;
 mod tracked;
 
@@ -35,6 +37,7 @@ pub use journal::{Conflict, Day, Elsewhere, MemberReport, Visit, VisitState};
 pub(crate) use journal::{StationJournal, listed_numbers};
 pub(crate) use room::{DeskFile, Equipment, Handover, Room};
 pub(crate) use scans::FiledScan;
+pub(crate) use spare::{SharedMember, Spare, SpareFile};
 pub(crate) use stores::{AdmissionStore, Admissions, CountStore, DeliveryStore, Protocols};
 pub(crate) use tracked::TrackedRecord;
 

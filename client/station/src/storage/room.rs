@@ -22,7 +22,7 @@ pub(crate) struct Room {
     /// At a further desk: whether its clerk has switched it offline.
     #[n(3)]
     pub(crate) is_offline: bool,
-    /// At a further desk: whether it has stopped for the day.
+    /// At a further desk or a replaced computer: whether it has stopped for the day.
     #[n(4)]
     pub(crate) is_stopped: bool,
     /// At a further desk: whether it has written its file for desk 1.
@@ -31,6 +31,9 @@ pub(crate) struct Room {
     /// At a further desk: whether the members have decided at desk 1 to continue beyond the offline allowance.
     #[n(6)]
     pub(crate) may_exceed: bool,
+    /// This desk's number, once it has taken over. It then acts as desk 1.
+    #[n(7)]
+    pub(crate) lead: Option<u32>,
 }
 
 /// How desk 1 took over from a further desk.
@@ -43,6 +46,9 @@ pub(crate) enum Handover {
     /// The desk failed or was never used. Only its paper list shows whom it admitted offline.
     #[n(1)]
     WithoutFile,
+    /// The desk is desk 1, and this computer is its spare.
+    #[n(2)]
+    Replaced,
 }
 
 impl Room {
@@ -58,7 +64,7 @@ impl Room {
 
     /// Returns the further desks from which desk 1 has not taken over yet.
     pub(crate) fn working_desks(&self) -> Vec<u32> {
-        (2..=self.desks).filter(|desk| !self.stopped.contains_key(desk)).collect()
+        (2..=self.desks).filter(|desk| !self.stopped.contains_key(desk) && self.lead != Some(*desk)).collect()
     }
 }
 
@@ -79,6 +85,9 @@ pub(crate) struct DeskFile {
     /// The encoded identifications that have no receipt yet, oldest first.
     #[n(5)]
     pub(crate) submissions: Vec<ByteVec>,
+    /// Whether the writer had itself taken over, and never read the file of the computer before it.
+    #[n(6)]
+    pub(crate) is_partial: Option<bool>,
 }
 
 /// The settings of a desk's document reader and receipt printer.

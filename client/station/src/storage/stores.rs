@@ -16,6 +16,7 @@ pub(crate) struct Admissions {
     pub(crate) identified_offline: u32,
     pub(crate) unanswered: Option<Vec<RecordId>>,
     pub(crate) elsewhere: Option<Elsewhere>,
+    pub(crate) before: Option<[u32; 2]>,
 }
 
 impl Admissions {
@@ -41,6 +42,7 @@ impl AdmissionStore {
                 identified_offline: day.identified_offline,
                 unanswered: day.unanswered.take(),
                 elsewhere: day.elsewhere,
+                before: day.before,
             };
             change(&mut own);
             day.visits = own.visits;
@@ -48,6 +50,7 @@ impl AdmissionStore {
             day.identified_offline = own.identified_offline;
             day.unanswered = own.unanswered;
             day.elsewhere = own.elsewhere;
+            day.before = own.before;
         })
     }
 
@@ -110,6 +113,10 @@ impl DeliveryStore {
 
     pub(crate) fn update_scans(&self, change: impl FnOnce(&mut Vec<FiledScan>)) -> io::Result<()> {
         self.0.annex().update(|annex| change(annex.scans.get_or_insert_default()))
+    }
+
+    pub(crate) fn note_late_admission(&self) -> io::Result<()> {
+        self.0.annex().update(|annex| annex.has_late_admissions = Some(true))
     }
 
     pub(crate) fn set_part_handed_over(&self, protocol: RecordId) -> io::Result<()> {

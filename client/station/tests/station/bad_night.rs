@@ -3,23 +3,29 @@
 use super::evening::{SWITCH_OFF, TYPED, close, wait_for};
 use super::printed::closed_station;
 use super::town::{OWN, Town, ask, report};
-use super::version_4::{set_time, state, vote, world};
+use super::version_4::{SIGNED, set_time, state, vote, world};
 use super::version_5::seal_voting;
 use super::{Browser, FIGURES, pages};
 use crate::common::pages::serve_shared;
 use crate::common::{EMBARGO_MS, key, unit};
 use std::sync::Arc;
-use tamga_client::author::{open_phase, phase};
+use tamga_client::author::{close_phase, open_phase, phase};
+use tamga_ledger::courier::CourierFile;
 use tamga_ledger::definition::LegalChoices;
-use tamga_ledger::kinds::{Phase, UnitClosure};
+use tamga_ledger::kinds::{Counters, Phase, UnitClosure};
 use tamga_ledger::record::Scope;
-use tamga_station::DeskAnswer;
+use tamga_ledger::submission::Submission;
+use tamga_station::{Desk, DeskAnswer};
 
 const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003", "10000000000004"];
 
 /// Opens the polls, and returns the town with its station's program stopped.
 async fn open_town() -> Town {
-    let town = Town::from_world(world(5, false, LegalChoices::default(), Vec::new())).await;
+    open_town_under(5).await
+}
+
+async fn open_town_under(rules: u32) -> Town {
+    let town = Town::from_world(world(rules, false, LegalChoices::default(), Vec::new())).await;
     let desk = town.desk();
     report(&desk, &open_phase(4)).await;
     desk.deliver().await.unwrap();
@@ -99,23 +105,87 @@ async fn station_with_a_blocked_protocol_is_not_told_to_switch_off() {
     assert!(browser.get("/en/protocol").await.contains("The protocol is blocked"));
 }
 
-#[tokio::test]
-async fn station_whose_admissions_come_too_late_is_told_so_at_the_end_of_the_day() {
-    let town = open_town().await;
+/// Returns a station that has lost its connection, and has admitted one voter offline. The embargo has ended.
+async fn silent_station(rules: u32) -> (Town, Desk) {
+    let town = open_town_under(rules).await;
     let desk = town.desk();
     report(&desk, &phase(Phase::OfflineStart)).await;
     town.cut(true);
     assert_eq!(ask(&desk, VOTERS[0]).await, OWN);
     set_time(&town, EMBARGO_MS + 60_000);
-    {
-        let mut world = town.world.lock().unwrap();
-        let closure = world.scribe.write(Scope::Unit(unit(1)), &[&key("cec/record")], &UnitClosure { reason: 2 });
-        assert!(world.submit(closure.unwrap()).is_accepted());
-        seal_voting(&mut world);
-    }
+    (town, desk)
+}
+
+/// Has the commission close the station and seal the voting.
+fn seal_without_station(town: &Town) {
+    let mut world = town.world.lock().unwrap();
+    let closure = world.scribe.write(Scope::Unit(unit(1)), &[&key("cec/record")], &UnitClosure { reason: 2 });
+    assert!(world.submit(closure.unwrap()).is_accepted());
+    seal_voting(&mut world);
+}
+
+#[tokio::test]
+async fn station_whose_admissions_come_too_late_is_told_so_at_the_end_of_the_day() {
+    let (town, desk) = silent_station(5).await;
+    seal_without_station(&town);
     town.cut(false);
     let (host, _folder) = pages(desk).await;
     wait_for(&Browser::open(&host).await, "The ledger has rejected voters").await;
+}
+
+const ONE_VOTER: &str = "phase=7&printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1";
+
+#[tokio::test]
+async fn courier_file_from_before_the_voting_seal_gives_late_admissions_after_it() {
+    let (town, desk) = silent_station(6).await;
+    let desk = Arc::new(desk);
+    let (host, _folder) = serve_shared(Arc::clone(&desk), &["chair", "secretary"]).await;
+    let browser = Browser::open(&host).await;
+    assert!(browser.get("/en/day").await.contains("Have a majority of the members sign"));
+    browser.post("/en/day", &format!("{ONE_VOTER}&box2=used{SIGNED}")).await;
+    let file = CourierFile::from_bytes(&desk.write_courier_file().unwrap(), &town.election).unwrap();
+    seal_without_station(&town);
+    for bytes in file.decrypt(&key("cec/promise")).unwrap().submissions {
+        let verdict = town.world.lock().unwrap().submit(Submission::from_bytes(&bytes).unwrap());
+        assert!(verdict.is_accepted(), "{verdict}");
+    }
+    assert_eq!((state(&town).late_admissions(unit(1)).to_confirm(), town.admitted()), (Some(1), 0));
+}
+
+#[tokio::test]
+async fn station_that_reconnects_after_the_voting_seal_signs_for_its_late_admissions() {
+    let (town, desk) = silent_station(6).await;
+    seal_without_station(&town);
+    town.cut(false);
+    desk.catch_up().await.unwrap();
+    desk.deliver().await.unwrap();
+    desk.catch_up().await.unwrap();
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    wait_for(&browser, "Some admissions arrived after the voting was sealed").await;
+    assert_eq!(state(&town).late_admissions(unit(1)).unsigned.len(), 1);
+    assert!(browser.get("/en/day").await.contains("Sign the closing report again"));
+    browser.post("/en/day", &format!("{ONE_VOTER}&repeated=yes{SIGNED}")).await;
+    assert_eq!(state(&town).late_admissions(unit(1)).to_confirm(), Some(1));
+}
+
+#[tokio::test]
+async fn station_that_was_offline_all_day_gives_late_admissions() {
+    let town = Town::from_world(world(6, false, LegalChoices::default(), Vec::new())).await;
+    let connected = town.with_another_node().await;
+    town.cut(true);
+    let desk = town.desk();
+    report(&desk, &open_phase(4)).await;
+    report(&desk, &phase(Phase::OfflineStart)).await;
+    assert_eq!(ask(&desk, VOTERS[0]).await, OWN);
+    report(&desk, &close_phase(4, Counters { identified_local: 1, ..Counters::default() }, None)).await;
+    drop(desk);
+    set_time(&town, EMBARGO_MS + 60_000);
+    seal_voting(&mut town.world.lock().unwrap());
+    connected.desk().deliver().await.unwrap();
+    assert_eq!(state(&town).late_admissions(unit(1)).to_confirm(), Some(1));
+    let (host, _folder) = pages(connected.desk()).await;
+    wait_for(&Browser::open(&host).await, "Some admissions arrived after the voting was sealed").await;
 }
 
 #[tokio::test]

@@ -199,7 +199,7 @@ async fn a_disputed_admission_is_filed_once_and_the_ledger_has_no_name() {
     let document = browser.get("/en/cases/1/document").await;
     let world = town.world.lock().unwrap();
     assert!(world.state.cases().values().map(|case| case.category).eq([3]));
-    let (entry, _) = world.entries.last().unwrap();
+    let entry = &world.leaves.last().unwrap().entry;
     assert!(document.contains("Asanova") && !entry.windows(7).any(|bytes| bytes == b"Asanova"));
     let Payload::Full(signed) = Entry::from_bytes(entry).unwrap().payload else { panic!("the case is a stub") };
     let case = Case::from_bytes(&signed.parse().unwrap().body).unwrap();

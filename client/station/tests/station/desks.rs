@@ -31,11 +31,11 @@ async fn town_with_five_desks() -> Town {
     Town::from_world(world(5, false, LegalChoices::default(), vec![StationLimits::new(1, 3, 5, 0)])).await
 }
 
-fn start_code(page: &str, desk: usize) -> String {
+pub(super) fn start_code(page: &str, desk: usize) -> String {
     page.split(r#"class="start-code">"#).nth(desk - 1).unwrap().split('<').next().unwrap().replace(' ', "+")
 }
 
-fn answer(page: &str) -> &str {
+pub(super) fn answer(page: &str) -> &str {
     page.split(r#"data-answer=""#).nth(1).unwrap_or_else(|| panic!("{page}")).split('"').next().unwrap()
 }
 
@@ -83,26 +83,37 @@ impl Room {
 
     async fn stop_second_desk(&self) -> Vec<u8> {
         self.second.post("/en/day", "step=stop").await;
-        let response = exchange(&self.second, "GET /en/day/file", &[]).await;
-        let body = response.windows(4).position(|bytes| bytes == b"\r\n\r\n").unwrap() + 4;
-        response[body..].to_vec()
+        download(&self.second, "GET /en/day/file", "").await
     }
 
-    /// Uploads a desk's file at desk 1, and returns whether it was accepted.
     async fn upload(&self, file: &[u8]) -> bool {
-        let part = |disposition: &str| format!("--b\r\nContent-Disposition: form-data; {disposition}\r\n\r\n");
-        let head = format!("{}file\r\n{}", part(r#"name="step""#), part(r#"name="file"; filename="a.desk""#));
-        let body = [head.as_bytes(), file, b"\r\n--b--"].concat();
-        exchange(&self.first, "POST /en/desks", &body).await.starts_with(b"HTTP/1.1 303")
+        upload(&self.first, "/en/desks", "file", file).await
     }
 }
 
+/// Returns the body of the response to a request, which may submit a form.
+pub(super) async fn download(browser: &Browser, request: &str, form: &str) -> Vec<u8> {
+    let response = exchange(browser, request, "application/x-www-form-urlencoded", form.as_bytes()).await;
+    let body = response.windows(4).position(|bytes| bytes == b"\r\n\r\n").unwrap() + 4;
+    response[body..].to_vec()
+}
+
+/// Uploads a file, and returns whether it was accepted.
+pub(super) async fn upload(browser: &Browser, path: &str, step: &str, file: &[u8]) -> bool {
+    let part = |disposition: &str| format!("--b\r\nContent-Disposition: form-data; {disposition}\r\n\r\n");
+    let head = format!("{}{step}\r\n{}", part(r#"name="step""#), part(r#"name="file"; filename="a.desk""#));
+    let body = [head.as_bytes(), file, b"\r\n--b--"].concat();
+    exchange(browser, &format!("POST {path}"), "multipart/form-data; boundary=b", &body)
+        .await
+        .starts_with(b"HTTP/1.1 303")
+}
+
 /// Sends a request whose body or response is not text.
-async fn exchange(browser: &Browser, request: &str, body: &[u8]) -> Vec<u8> {
+async fn exchange(browser: &Browser, request: &str, content_type: &str, body: &[u8]) -> Vec<u8> {
     let host = &browser.host;
     let head = format!(
         "{request} HTTP/1.1\r\nHost: {host}\r\nOrigin: http://{host}\r\nCookie: tamga-{}=browser\r\nConnection: close\r\n\
-         Content-Type: multipart/form-data; boundary=b\r\nContent-Length: {}\r\n\r\n",
+         Content-Type: {content_type}\r\nContent-Length: {}\r\n\r\n",
         host.rsplit(':').next().unwrap(),
         body.len()
     );

@@ -74,7 +74,7 @@ async fn expired_online_identification_is_resubmitted_as_an_offline_one() {
         assert!(desk.waiting().is_empty() && day.conflicts.is_empty(), "{:?}", day.conflicts);
         let leaf = day.visits.values().next().unwrap().leaves[0];
         let world = town.world.lock().unwrap();
-        let entry = Entry::from_bytes(&world.entries[usize::try_from(leaf).unwrap()].0).unwrap();
+        let entry = Entry::from_bytes(&world.leaves[usize::try_from(leaf).unwrap()].entry).unwrap();
         assert_eq!(entry.verdict, Verdict::Accepted(vec![]), "before the members say that the line is back");
         let state = world.state.unit(unit(1)).unwrap();
         assert_eq!((state.identified_local, state.identified_offline, state.conflicts), (1, 1, 0));

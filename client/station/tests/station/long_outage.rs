@@ -28,7 +28,7 @@ async fn wait_for(browser: &Browser, path: &str, text: &str) -> String {
 async fn members_sign_to_continue_beyond_the_allowance_and_the_ledger_flags_those_voters() {
     let mut plan = genesis_plan();
     plan.offline_identifications_max = 2;
-    let town = Town::from_world(World::from_plan(plan, ROLL, 0, Setting::default())).await;
+    let town = Town::from_world(World::from_plan(plan, ROLL, 0, Setting::version(1))).await;
     let desk = town.desk();
     report(&desk, &open_phase(4)).await;
     town.cut(true);
@@ -52,7 +52,7 @@ async fn members_sign_to_continue_beyond_the_allowance_and_the_ledger_flags_thos
     wait_for(&browser, "/en", "The connection seems to be back").await;
     let world = town.world.lock().unwrap();
     assert_eq!((world.state.unit(unit(1)).unwrap().identified_local, world.state.cases().len()), (3, 1));
-    let last = Entry::from_bytes(&world.entries.last().unwrap().0).unwrap();
+    let last = Entry::from_bytes(&world.leaves.last().unwrap().entry).unwrap();
     assert_eq!(last.verdict, Verdict::Accepted(vec![Flag::new(FlagCode::LateIdentification)]));
 }
 

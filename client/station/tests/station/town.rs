@@ -74,7 +74,7 @@ pub(crate) struct Town {
 
 impl Town {
     pub(crate) async fn new() -> Self {
-        Self::from_world(World::prepared()).await
+        Self::from_world(World::version_1()).await
     }
 
     /// Seals the roll of a prepared world, and starts its node and its registry.
@@ -93,6 +93,20 @@ impl Town {
         let world = Arc::new(Mutex::new(world));
         node.judge_in(&world);
         Self { world, node, line, clock, disk: MemDisk::default(), election }
+    }
+
+    /// Returns the same town with a node of its own, which stays reachable when this one's is cut off.
+    pub(crate) async fn with_another_node(&self) -> Self {
+        let node = MockNode::start(1, self.election, NodeBehaviour::Judges).await;
+        node.judge_in(&self.world);
+        Self {
+            world: Arc::clone(&self.world),
+            node,
+            line: Arc::clone(&self.line),
+            clock: Arc::clone(&self.clock),
+            disk: self.disk.clone(),
+            election: self.election,
+        }
     }
 
     fn client(&self) -> DeviceClient {

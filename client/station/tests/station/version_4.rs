@@ -28,7 +28,7 @@ pub(crate) async fn town(has_scanner: bool, choices: LegalChoices) -> Town {
 
 /// Returns the world of such a [`town`] before its roll is sealed, under rules version 4 or 5.
 pub(crate) fn world(rules: u32, has_scanner: bool, choices: LegalChoices, limits: Vec<StationLimits>) -> World {
-    let setting = Setting { rules, ..Setting::default() };
+    let setting = Setting::version(rules);
     let mut plan = definition(setting);
     plan.stations[0].units.push(BOX.unit);
     if choices.visitor_counts == VisitorCounts::Joined {
@@ -62,8 +62,8 @@ pub(crate) fn state(town: &Town) -> State {
 
 /// Returns the verdicts since the polls opened that are not clean acceptances.
 pub(crate) fn irregular(town: &Town) -> Vec<Verdict> {
-    let entries = town.world.lock().unwrap().entries.clone();
-    let entries = entries.iter().map(|(entry, _)| Entry::from_bytes(entry).unwrap());
+    let entries = town.world.lock().unwrap().leaves.clone();
+    let entries = entries.iter().map(|leaf| Entry::from_bytes(&leaf.entry).unwrap());
     let verdicts = entries.filter(|entry| entry.time_ms >= OPENS_MS).map(|entry| entry.verdict);
     verdicts.filter(|verdict| *verdict != Verdict::Accepted(Vec::new())).collect()
 }

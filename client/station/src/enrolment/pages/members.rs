@@ -77,7 +77,11 @@ pub(super) fn render(app: &App, desk: &StationPages, language: Language, form: &
                 p { a #add-member href=(url(language, &member_path(members.len()))) { (language.say("Add a newly appointed member")) } }
             }
             p { a #station-keys href=(url(language, "/keys")) { (language.say("Keys registered for this station")) } }
-            p.hint { (language.say("If this computer breaks, ask the commission for a new code and enrol another computer.")) }
+            @if desk.desk().context().allows_spare() {
+                p { a href=(url(language, "/spare")) { (language.say("Prepare the spare computer")) } }
+            } @else {
+                p.hint { (language.say("If this computer breaks, ask the commission for a new code and enrol another computer.")) }
+            }
         }
         @if session.is_waiting() {
             (key_form::render(app, &session, language, form))
@@ -118,7 +122,10 @@ fn open_member<'a>(app: &'a App, index: &str) -> Option<(&'a StationPages, Sessi
 /// Whether the remaining members can replace this member's key without the commission.
 fn can_sign_here(desk: &StationPages, session: &Session, index: usize) -> bool {
     let has_key = session.settings.members.get(index).is_some_and(|member| member.current.is_some());
-    has_key && desk.desk().context().has_rules_4() && desk.members().len() > desk.protocol_quorum()
+    has_key
+        && session.settings.desk.is_none()
+        && desk.desk().context().has_rules_4()
+        && desk.members().len() > desk.protocol_quorum()
 }
 
 async fn show_new_key(

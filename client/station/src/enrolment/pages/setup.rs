@@ -55,7 +55,9 @@ pub(super) fn render_start(app: &App, language: Language, form: &FormData) -> Ma
                 div { (FormField::number("station", language.say("Station number")).state(form)) }
             }
             (FormField::text("code", language.say("One-time code")).state(form))
-            (FormField::select("unit", language.say("This computer is for"), list_places(language)).state(form))
+            (FormField::select("unit", language.say("This computer is for"), list_places(language))
+                .hint(language.say("For a spare computer, choose the next free desk."))
+                .state(form))
             @if form.has(OFFLINE) {
                 input type="hidden" name=(OFFLINE) value="yes";
                 @let hint = language.say(

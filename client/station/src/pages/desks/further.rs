@@ -1,15 +1,13 @@
 //! The "Election day" page of a further desk: its start code, working offline, and stopping with a file for desk 1.
 
-use crate::pages::day::{describe_conflict, post_ballot_given, render_due_ballots};
-use crate::pages::kit::{FormData, FormField, PageLanguage, redirect, url};
+use crate::pages::day::{describe_conflict, render_due_ballots};
+use crate::pages::kit::{FormData, FormField, PageLanguage, error_notice, redirect, url};
 use crate::pages::layout::render_page;
 use crate::pages::{PageState, offline};
 use crate::storage::Room;
-use axum::Router;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::{get, post};
 use maud::{Markup, html};
 use std::sync::Arc;
 use tamga_words::{Language, say};
@@ -17,18 +15,7 @@ use tamga_words::{Language, say};
 /// The name of the checkbox with which the clerk goes online although records are waiting.
 const ANYWAY: &str = "anyway";
 
-pub(in crate::pages) fn routes() -> Router<Arc<PageState>> {
-    Router::new()
-        .route("/{language}/day", get(show).post(post_step))
-        .route("/{language}/day/ballot", post(post_ballot_given))
-        .route("/{language}/day/file", get(download_file))
-}
-
-async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
-    render(&site, &FormData::default(), language)
-}
-
-fn render(site: &PageState, form: &FormData, language: Language) -> Response {
+pub(in crate::pages) fn render(site: &PageState, form: &FormData, language: Language) -> Response {
     let room = site.desk().context().room();
     let day = site.desk().day();
     let start = html! {
@@ -114,11 +101,7 @@ fn render_stopped(site: &PageState, language: Language) -> Markup {
     }
 }
 
-async fn post_step(
-    State(site): State<Arc<PageState>>,
-    PageLanguage(language): PageLanguage,
-    mut form: FormData,
-) -> Response {
+pub(in crate::pages) async fn post_step(site: &PageState, mut form: FormData, language: Language) -> Response {
     let desk = site.desk();
     let step = form.text("step").to_owned();
     let changed = match step.as_str() {
@@ -145,14 +128,18 @@ async fn post_step(
         form.reject("", language.translate_error(&error));
     }
     match form.has_errors() {
-        true => render(&site, &form, language),
+        true => render(site, &form, language),
         false => redirect(language, if desk.context().room().is_stopped { "/day" } else { "" }),
     }
 }
 
-async fn download_file(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
+pub(in crate::pages) async fn download_file(
+    State(site): State<Arc<PageState>>,
+    PageLanguage(language): PageLanguage,
+) -> Response {
     let desk = site.desk();
-    match desk.admission().write_desk_file() {
+    let stopped = if desk.context().is_replaced() { desk.admission().stop().await } else { Ok(()) };
+    match stopped.and_then(|()| desk.admission().write_desk_file()) {
         Ok(Some(bytes)) => {
             let name = format!(
                 "attachment; filename=\"station-{}-desk-{}.desk\"",
@@ -162,10 +149,6 @@ async fn download_file(State(site): State<Arc<PageState>>, PageLanguage(language
             ([(header::CONTENT_DISPOSITION, name)], bytes).into_response()
         }
         Ok(None) => redirect(language, "/day"),
-        Err(error) => {
-            let mut form = FormData::default();
-            form.reject("", language.translate_error(&error));
-            render(&site, &form, language)
-        }
+        Err(error) => render_page(&site, language, "/day", &error_notice(&language.translate_error(&error))),
     }
 }

@@ -45,6 +45,10 @@ pub(super) fn read_count(site: &PageState, form: &mut FormData, language: Langua
     if !site.desk().admission().can_choose_desks() && !form.has(DESKS) {
         return None;
     }
+    read_required_count(site, form, language)
+}
+
+pub(super) fn read_required_count(site: &PageState, form: &mut FormData, language: Language) -> Option<u32> {
     let most = site.desk().context().desks_max();
     let desks = form.number(DESKS, language).filter(|desks| (1..=most).contains(desks));
     if desks.is_none() {
@@ -74,6 +78,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
         } @else {
             p { (language.say("This desk serves all voters today.")) }
         }
+        @if site.desk().context().allows_spare() { p { (super::spare::render_link(language)) } }
     };
     render_page(site, language, "/desks", &main)
 }
@@ -86,15 +91,16 @@ fn render_desks(site: &PageState, room: &Room, language: Language) -> Markup {
                 li data-desk=(desk) {
                     strong { (say!(language, "Desk {desk}", desk)) } ": " (format_list(room.digits_of(desk)))
                     @match room.stopped.get(&desk) {
+                        Some(_) if desk == 1 => p { (language.say("This computer has taken over from it.")) },
                         Some(Handover::WithFile) => p.signed {
                             "✓ " (language.say("Its file has been read. Its voters now come to desk 1."))
                         },
                         Some(Handover::WithoutFile) => p.waits {
                             (language.say("It stopped without a file. Its voters now come to desk 1."))
                         },
-                        None => {}
+                        _ => {}
                     }
-                    @if desk > 1 && room.stopped.get(&desk) != Some(&Handover::WithFile) {
+                    @if desk > 1 && room.lead != Some(desk) && room.stopped.get(&desk) != Some(&Handover::WithFile) {
                         p { (language.say("Start code")) ": " span.start-code { (grouped(&site.desk().admission().start_code(room, desk))) } }
                     }
                 }

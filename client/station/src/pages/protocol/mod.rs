@@ -65,6 +65,10 @@ fn render(site: &PageState, form: &FormData, status: &Markup, language: Language
         @if count.is_signed() { (render_extended_embargo(site, language)) }
         @match &sheet(site, form) {
             None => p { (language.say("This election has no protocol form.")) },
+            Some(_) if site.desk().context().protocol_from_elsewhere().is_some() => {
+                p #filed-elsewhere { (language.say("The ledger already has this unit's protocol, which was signed elsewhere.")) }
+                (signing::render_correction_form(true, language))
+            }
             Some(_) if !is_closed && count.typed.is_empty() => {
                 p {
                     (language.say("Fill in the protocol after the polls have closed and the ballots have been \
@@ -80,7 +84,7 @@ fn render(site: &PageState, form: &FormData, status: &Markup, language: Language
             Some(sheet) if count.record().is_some() => (signing::render(site, sheet, &count, form, language)),
             Some(sheet) => (review::render(site, sheet, &count, form, language)),
         }
-        @if day.corrected.is_some() && count.can_be_given_up() {
+        @if count.can_be_given_up() {
             (render_step_button("keep", language.say("Keep the signed protocol"), language))
         }
     };

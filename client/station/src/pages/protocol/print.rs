@@ -5,7 +5,7 @@ use crate::form::{line_title, position_labels, votes_title};
 use crate::pages::kit::{PageLanguage, url};
 use crate::pages::layout::render_page;
 use crate::pages::paper::{in_paper_languages, render_print_button};
-use crate::pages::{PageState, lock, place_title};
+use crate::pages::{PageState, place_title};
 use crate::{Count, Sheet};
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -177,7 +177,7 @@ pub(super) fn render_signatures(site: &PageState, signed: Option<(&Count, &Proto
     let with_keys = site.members().into_iter().enumerate().map(|(index, member)| {
         (site.role(index, &member), site.public_key(&member).ok().map(|key| key.id()), member.name)
     });
-    let without_keys = lock(&site.members_without_keys).clone().into_iter().map(|(name, role)| (role, None, name));
+    let without_keys = site.members_without_keys().into_iter().map(|(name, role)| (role, None, name));
     let mut members: Vec<_> = with_keys.chain(without_keys).collect();
     members.sort_by_key(|(role, ..)| *role as u8);
     html! {

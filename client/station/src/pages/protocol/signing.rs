@@ -50,7 +50,7 @@ pub(super) fn render(
         (render_signers(site, count, form, language))
         @if count.is_signed() && count.refusal == 0 { (render_after_signing(site, count, form, language)) }
         @if site.desk().counting().may_correct(count) {
-            (render_correction_form(count, language))
+            (render_correction_form(count.is_recorded(), language))
         } @else if !count.is_signed() || count.refusal > 0 {
             (render_step_button("signers", language.say("Keep the figures and change who signs"), language))
             (render_restart(language))
@@ -138,7 +138,7 @@ fn render_after_signing(site: &PageState, count: &Count, form: &FormData, langua
     }
 }
 
-fn render_correction_form(count: &Count, language: Language) -> Markup {
+pub(super) fn render_correction_form(is_recorded: bool, language: Language) -> Markup {
     // In the order of their codes, which start at 1.
     let reasons = [
         language.say("arithmetic error"),
@@ -155,7 +155,7 @@ fn render_correction_form(count: &Count, language: Language) -> Markup {
             summary { (language.say("Correct the protocol")) }
             form method="post" action=(url(language, "/protocol")) {
                 input type="hidden" name="step" value="correct";
-                @if count.is_recorded() {
+                @if is_recorded {
                     p { (language.say("The new protocol will replace this one. Both stay in the ledger.")) }
                 } @else {
                     p { (language.say("The new protocol will replace this one, even if somebody submits its printout.")) }

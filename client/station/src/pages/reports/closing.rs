@@ -4,7 +4,7 @@
 use super::counters::{self, SCANNED};
 use super::forms::{ReportForm, form_id};
 use super::setup::{self, SCANNER_FAILED};
-use super::{EARLY, warn};
+use super::{EARLY, may_have_late_admissions, warn};
 use crate::Day;
 use crate::context::format_time_of_day;
 use crate::pages::kit::{FormData, FormField, url};
@@ -44,6 +44,16 @@ pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Markup {
             (counters::render(sheet, count.ballots()))
             (setup::render_questions(site, language, sent))
             (sheet.render_early(language.say("Close the polls ahead of time")))
+            @if day.is_offline() && may_have_late_admissions(site, day) {
+                p.waits {
+                    (say!(
+                        language,
+                        "Have a majority of the members sign ({majority} or more). Otherwise, admissions that arrive \
+                         after the voting is sealed cannot be counted.",
+                        majority = site.protocol_quorum()
+                    ))
+                }
+            }
         },
     )
 }

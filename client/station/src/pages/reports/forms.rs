@@ -1,6 +1,7 @@
 //! The forms for the reports that a unit's members can make next.
 
-use super::{EARLY, SIGN_ANYWAY, WARNED, can_follow, closing, counters, visitors_label};
+use super::{EARLY, REPEATED, SIGN_ANYWAY, WARNED};
+use super::{can_follow, closing, counters, may_have_late_admissions, visitors_label};
 use crate::Day;
 use crate::context::format_time_of_day;
 use crate::pages::kit::{FormData, FormField, url};
@@ -46,6 +47,11 @@ impl<'a> ReportForm<'a> {
     /// Renders the form around `content`. The form is expanded if `is_next` is set or if it was just submitted and
     /// rejected. Otherwise it is collapsed.
     pub(super) fn render(&self, title: &str, is_next: bool, content: &Markup) -> Markup {
+        self.render_for(self.site.plan.quorum, title, is_next, content)
+    }
+
+    /// Like [`render`](Self::render), for a report that `quorum` members must sign.
+    fn render_for(&self, quorum: usize, title: &str, is_next: bool, content: &Markup) -> Markup {
         let anyway = self.language.say("We have checked again and this is correct. Sign anyway.");
         html! {
             details open[is_next || !self.sent.is_empty()] {
@@ -56,7 +62,7 @@ impl<'a> ReportForm<'a> {
                     @if self.sent.has(WARNED) || self.sent.has(SIGN_ANYWAY) {
                         (self.field(FormField::checkbox, SIGN_ANYWAY, anyway))
                     }
-                    (members::render_signature_fields(self.site, self.language, &(self.phase as u8).to_string(),
+                    (members::render_fields_for(self.site, quorum, self.language, &(self.phase as u8).to_string(),
                         self.sent))
                     button { (title) }
                 }
@@ -155,6 +161,28 @@ pub(in crate::pages) fn render_report_forms(
             (closing::render(&sheet(Phase::Close), day))
         }
     }
+}
+
+/// Renders the form with which a majority signs the closing report again, so that admissions which arrived after the
+/// Voting seal can be confirmed. The first report may have had too few signers, or the commission closed the unit.
+pub(in crate::pages) fn render_repeated_closing(
+    site: &PageState,
+    day: &Day,
+    language: Language,
+    sent: &FormData,
+) -> Markup {
+    if !may_have_late_admissions(site, day) {
+        return html! {};
+    }
+    let blank = FormData::default();
+    let sheet =
+        ReportForm { site, language, phase: Phase::Close, sent: if sent.has(REPEATED) { sent } else { &blank } };
+    let content = html! {
+        input type="hidden" name=(REPEATED) value="yes";
+        p { (language.say("Only do this if the commission asks, because admissions arrived after the voting was sealed.")) }
+        (counters::render(&sheet, site.desk().context().scanner_count().ballots()))
+    };
+    sheet.render_for(site.protocol_quorum(), language.say("Sign the closing report again"), false, &content)
 }
 
 fn render_opening(sheet: &ReportForm<'_>) -> Markup {

@@ -15,27 +15,37 @@ pub(super) mod setup;
 mod submit;
 
 pub(super) use closing::render_counts_to_sign;
-pub(super) use forms::{render_admitted_correction, render_report_forms};
-pub(super) use submit::{sign_report, split_numbers};
+pub(super) use forms::{render_admitted_correction, render_repeated_closing, render_report_forms};
+pub(super) use submit::{build_replacement, check_numbers, roles, sign_report, split_numbers};
 
 use super::PageState;
 use super::kit::FormData;
 use crate::{Day, ReportOutcome};
+use tamga_ledger::irregularities::takes_late_admissions;
 use tamga_ledger::kinds::Phase;
-use tamga_ledger::verdict::FlagCode;
+use tamga_ledger::verdict::FlagKind;
 use tamga_words::{Language, say};
 
 /// The name of the checkbox that members tick to sign despite a warning.
-const SIGN_ANYWAY: &str = "different";
+pub(super) const SIGN_ANYWAY: &str = "different";
 /// The name of a field that is set when a form is returned with a warning. The page then offers the [`SIGN_ANYWAY`]
 /// checkbox.
-const WARNED: &str = "warned";
+pub(super) const WARNED: &str = "warned";
 /// The name of the checkbox that members tick to open or close the polls early.
 const EARLY: &str = "early";
 
+/// The name of the hidden field that marks a closing report as a repetition by the majority.
+const REPEATED: &str = "repeated";
+
+/// Returns whether this unit's offline admissions could arrive after the Voting seal, and then need a closing report
+/// that a majority has signed.
+fn may_have_late_admissions(site: &PageState, day: &Day) -> bool {
+    day.identified_offline > 0 && takes_late_admissions(site.desk().context().election())
+}
+
 /// Shows an error on a form field whose value the ledger would flag. Does nothing if the members have chosen to sign
 /// anyway.
-fn warn(form: &mut FormData, field: &str, text: String) {
+pub(super) fn warn(form: &mut FormData, field: &str, text: String) {
     if !form.has(SIGN_ANYWAY) {
         form.set(WARNED, "yes");
         form.reject(field, text);
@@ -75,7 +85,7 @@ fn can_follow(kind: Phase, day: &Day) -> bool {
         Phase::Resume => day.has_begun() && !day.is_open(),
         Phase::OfflineStart => day.is_open() && !day.is_offline(),
         // The ledger refuses it while voting is suspended.
-        Phase::OfflineEnd => day.is_open() && day.is_declared_offline(),
+        Phase::OfflineEnd => day.is_open() && (day.is_declared_offline() || day.is_offline()),
         Phase::BoxOut => day.is_open() && !day.is_box_out(),
         Phase::BoxIn => day.is_box_out(),
         Phase::Close => day.has_begun() && !day.is_closed(),
@@ -90,8 +100,8 @@ pub(super) fn describe_outcome(name: &str, reported: &ReportOutcome, language: L
         ReportOutcome::Recorded(flags) => {
             let flags = flags
                 .iter()
-                .filter_map(|flag| FlagCode::from_number(*flag))
-                .map(|flag| tamga_labels::flag_code(flag.into(), language));
+                .filter_map(|flag| FlagKind::from_number(*flag))
+                .map(|flag| tamga_labels::flag_code(flag, language));
             let remarks = flags.collect::<Vec<_>>().join(" ");
             say!(language, "{name}: recorded with a flag: {remarks}", name, remarks)
         }

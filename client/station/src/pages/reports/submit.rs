@@ -4,7 +4,8 @@
 //! signed.
 
 use super::closing::ClosingRecords;
-use super::{EARLY, SIGN_ANYWAY, can_follow, counters, describe_outcome, phase_name, setup, warn};
+use super::{EARLY, REPEATED, SIGN_ANYWAY};
+use super::{can_follow, counters, describe_outcome, may_have_late_admissions, phase_name, setup, warn};
 use crate::context::format_time_of_day;
 use crate::pages::kit::FormData;
 use crate::pages::members::{self, MemberRole};
@@ -14,6 +15,7 @@ use tamga_author::author::{balance_phase, box_phase, close_phase, open_phase, ph
 use tamga_keys::Key;
 use tamga_ledger::kinds::{self, Counters, Phase, StationPhase};
 use tamga_ledger::sign::Signer;
+use tamga_ledger::verdict::Refusal;
 use tamga_words::{Language, say};
 
 /// The name of the field with which the page's script asks for the form to be checked, but not signed.
@@ -31,6 +33,13 @@ pub(in crate::pages) async fn sign_report(
         return None;
     };
     let day = site.desk().day();
+    if kind == Phase::Close && form.has(REPEATED) && day.is_closed() && may_have_late_admissions(site, &day) {
+        return Some((kind, repeat_closing(site, &day, form, language).await?));
+    }
+    if site.desk().context().is_replaced() {
+        form.reject("", language.say("Another computer has taken over"));
+        return None;
+    }
     require_next(kind, &day, form, language)?;
     let mut body = build_report(site, kind, form, &day, language)?;
     check_numbers(kind, &body, &day, form, language);
@@ -66,6 +75,19 @@ pub(in crate::pages) async fn sign_report(
     sent.map_err(|error| form.reject("", error)).ok().map(|outcome| (kind, outcome))
 }
 
+/// Has a majority sign another closing report. Its other records were signed with the first one.
+async fn repeat_closing(site: &PageState, day: &Day, form: &mut FormData, language: Language) -> Option<ReportOutcome> {
+    let body = build_report(site, Phase::Close, form, day, language)?;
+    counters::check(&body.counters, day, 0, form, language);
+    if form.has_errors() || form.has(ONLY_CHECK) {
+        return None;
+    }
+    let keys = members::unlock_at_least(site, site.protocol_quorum(), form, language)?;
+    let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
+    let sent = send(site, (Phase::Close, &body), None, form, &signers, language).await;
+    sent.map_err(|error| form.reject("", error)).ok()
+}
+
 async fn send(
     site: &PageState,
     (kind, body): (Phase, &StationPhase),
@@ -83,6 +105,12 @@ async fn send(
         closing.sign_preceding_records(site, form, signers, language).await?;
     }
     match site.desk().report(signers, body).await.map_err(|error| language.translate_error(&error))? {
+        // Another computer has made the same report. This one has switched all the same.
+        ReportOutcome::Refused(Refusal::PhaseInvalid)
+            if matches!(kind, Phase::OfflineStart | Phase::OfflineEnd) && site.desk().day().is_open() =>
+        {
+            Ok(ReportOutcome::Recorded(Vec::new()))
+        }
         rejected @ (ReportOutcome::Refused(_) | ReportOutcome::NotTaken(_)) => {
             Err(describe_outcome(phase_name(kind, language), &rejected, language))
         }
@@ -120,7 +148,13 @@ fn check_opening(site: &PageState, body: &StationPhase, form: &mut FormData, lan
 
 /// Warns if seal or serial numbers differ from those reported earlier. The ledger treats a seal number with one typo as
 /// a different seal, and flags it.
-fn check_numbers(kind: Phase, body: &StationPhase, day: &Day, form: &mut FormData, language: Language) {
+pub(in crate::pages) fn check_numbers(
+    kind: Phase,
+    body: &StationPhase,
+    day: &Day,
+    form: &mut FormData,
+    language: Language,
+) {
     let Some(mut before) = day.named_before(kind) else { return };
     let mut now: Vec<&String> = body.seals.iter().collect();
     before.sort_unstable();
@@ -138,7 +172,7 @@ fn check_numbers(kind: Phase, body: &StationPhase, day: &Day, form: &mut FormDat
     }
 }
 
-fn roles(keys: &[(MemberRole, Key)]) -> Vec<kinds::MemberRole> {
+pub(in crate::pages) fn roles(keys: &[(MemberRole, Key)]) -> Vec<kinds::MemberRole> {
     let role = |(role, key): &(MemberRole, Key)| kinds::MemberRole {
         key: key.signer().public_key().id(),
         role: match role {
@@ -179,7 +213,7 @@ fn build_report(
     })
 }
 
-fn build_replacement(form: &mut FormData, language: Language) -> Option<StationPhase> {
+pub(in crate::pages) fn build_replacement(form: &mut FormData, language: Language) -> Option<StationPhase> {
     let [old, new] = ["old", "new"].map(|name| form.read_required(name, language));
     if old.is_some() && old == new {
         form.reject("new", language.say("The two serial numbers must differ."));
