@@ -1,6 +1,10 @@
 //! Tests the simulator's command line: seeds pass, the same seed gives the same trace in two processes, and invalid
 //! arguments are reported.
 
+// The futures of whole nodes are nested deeply.
+#![recursion_limit = "256"]
+
+mod lost_entries;
 mod planted_bugs;
 
 use std::path::{Path, PathBuf};
