@@ -41,9 +41,8 @@ fn main() {
 }
 
 fn identifications() -> Vec<NewLeaf> {
-    let mut world = World::new();
-    world.define();
-    world.register_keys();
+    let mut world = World::defined_4(&version_4::Plan4::newest());
+    world.register_station_keys();
     for station in 1..=3 {
         let mut leaves: Vec<_> = (0..VOTERS).map(|number| tag(voter(station, 0) * 10 + number).roll_leaf()).collect();
         leaves.sort();
@@ -52,8 +51,10 @@ fn identifications() -> Vec<NewLeaf> {
         let verdict = world.record(Scope::Station(station), &[&registry_key()], &chunk);
         assert_eq!(verdict, Verdict::Accepted(vec![]));
     }
+    world.appoint_holders();
+    assert!(world.seal(Stage::Roll).is_accepted());
     for station in 1..=3 {
-        world.phase(station, Phase::Open, Counters::default());
+        assert!(world.phase(station, Phase::Open, Counters::default()).is_accepted());
         for number in 0..VOTERS {
             world.time_ms += 20;
             assert_eq!(world.identify(station, station, voter(station, 0) * 10 + number), Verdict::Accepted(vec![]));

@@ -28,7 +28,7 @@ struct Copy {
 
 /// Returns the ledger of a short day, sealed and cosigned by all three organisations.
 fn copy() -> Copy {
-    let mut world = World::open();
+    let mut world = World::open_1();
     for number in 0..3 {
         assert!(world.identify(1, 1, voter(1, number)).is_accepted());
     }
@@ -44,7 +44,7 @@ fn copy() -> Copy {
         assert!(world.phase(station, Phase::Close, counters).is_accepted());
     }
     assert!(world.seal(Stage::Voting).is_accepted());
-    let trust = Trust::from_submission(sign_genesis(&election()), None).unwrap();
+    let trust = Trust::from_submission(sign_genesis(&election_1()), None).unwrap();
     let note = publish(&trust, &world, 3);
     Copy {
         trust,
@@ -182,14 +182,14 @@ fn dropped_duplicated_swapped_and_cut_entries_are_found() {
 #[test]
 fn a_checkpoint_without_the_quorum_or_with_another_root_is_refused() {
     let mut copy = copy();
-    let world = World::open();
+    let world = World::open_1();
     copy.note = publish(&copy.trust, &world, 2);
     let report = audit(&copy);
     assert_eq!(
         report.findings.iter().map(|finding| finding.check).collect::<Vec<_>>(),
         [Check::CheckpointInvalid, Check::NoCheckpoint]
     );
-    let mut other = World::open();
+    let mut other = World::open_1();
     other.identify(1, 1, voter(1, 9));
     copy.note = publish(&copy.trust, &other, 3);
     let report = audit(&copy);
@@ -211,7 +211,7 @@ fn flood_of_missing_files_does_not_hide_a_contradiction() {
         auditor.report(Finding::new(Check::CheckpointMissing, Some(leaf), "it is not there".to_owned()));
     }
     assert!(!auditor.clone().finish().0.refutes());
-    auditor.checkpoint(publish(&copy.trust, &World::open(), 2).as_bytes());
+    auditor.checkpoint(publish(&copy.trust, &World::open_1(), 2).as_bytes());
     let report = auditor.finish().0;
     assert!(report.refutes(), "{:?}", report.checks);
     assert_eq!(report.findings_total, FINDINGS_MAX as u64 + 1);
@@ -229,8 +229,8 @@ fn audit_reports_verdicts_that_withheld_bodies_leave_unchecked() {
 /// Auditors of a public copy have no confidential bodies.
 #[test]
 fn an_honest_ledger_passes_without_bodies_whatever_mode_an_offline_device_states() {
-    for (election, mode) in [(election(), 0), (election(), 1), (election_2(), 0), (election_2(), 1)] {
-        let mut world = if election.rules_version == 1 { World::open() } else { World::open_2(&[1]) };
+    for (election, mode) in [(election_1(), 0), (election_1(), 1), (election_2(), 0), (election_2(), 1)] {
+        let mut world = if election.rules_version == 1 { World::open_1() } else { World::open_2(&[1]) };
         assert!(world.phase(1, Phase::OfflineStart, Counters::default()).is_accepted());
         let Submission { signed, confidential } = world.identification_with(1, 1, voter(1, 0), 0, vec![]);
         let mut record = signed.parse().unwrap();
@@ -251,7 +251,7 @@ fn an_honest_ledger_passes_without_bodies_whatever_mode_an_offline_device_states
 /// an auditor without confidential bodies cannot check.
 #[test]
 fn an_honest_refusal_to_strike_off_a_voter_passes_without_bodies() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.define();
     world.register_keys();
     assert!(world.roll(1).is_accepted());
@@ -264,7 +264,7 @@ fn an_honest_refusal_to_strike_off_a_voter_passes_without_bodies() {
     let refused = Verdict::Refused(Refusal::AlreadyAdmitted);
     assert_eq!(world.record(Scope::Station(1), &[&registry_key()], &body), refused);
     for with_bodies in [true, false] {
-        assert_eq!(audited(&election(), &world, with_bodies).findings, [], "with bodies: {with_bodies}");
+        assert_eq!(audited(&election_1(), &world, with_bodies).findings, [], "with bodies: {with_bodies}");
     }
 }
 

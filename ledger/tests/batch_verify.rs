@@ -37,11 +37,11 @@ fn assert_alike(world: &World, submissions: &[Submission]) -> usize {
 
 #[test]
 fn batch_and_single_verification_give_the_same_results() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let sound = identifications(&mut world);
     assert_eq!(assert_alike(&world, &sound), 300);
 
-    let other = World::open().identification(1, 1, voter(1, 0));
+    let other = World::open_1().identification(1, 1, voter(1, 0));
     let spoil: [fn(&mut Submission, &Submission); 5] = [
         |one, _| one.signed.signatures[0].0[40] ^= 1,
         |one, _| one.signed.signatures.clear(),
@@ -59,7 +59,7 @@ fn batch_and_single_verification_give_the_same_results() {
 /// The record is still authentic, but its verdict says that the registry did not attest the voter.
 #[test]
 fn false_attestation_is_detected_in_a_batch() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let mut submissions = identifications(&mut world);
     let unit = UnitId { station: 1, unit: 1 };
     let another = AttestedVoter { unit, device: id(&device_key(1)), tag: tag(8), home_station: 1, method: 1 };
@@ -92,7 +92,7 @@ impl KeySource for CountingKeys<'_> {
 /// The tests above, and the node's test of a forwarded burst, only reach batch verification while these limits hold.
 #[test]
 fn batch_verification_starts_at_128_identifications_on_a_node_and_256_in_an_audit() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let submissions = identifications(&mut world);
     let count_single_checks = |records: usize, randomness| {
         let keys = CountingKeys { state: &world.state, single_checks: Cell::new(0) };

@@ -64,7 +64,7 @@ impl Crew {
 }
 
 fn defined() -> (World, Crew) {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.define();
     world.register_keys();
     world.roll(1);

@@ -13,7 +13,7 @@ use tamga_test_election::*;
 #[test]
 fn a_draft_gets_the_verdict_that_its_signed_record_gets_later() {
     for version in [1, 2] {
-        let mut world = if version == 1 { World::open() } else { World::open_2(&[1]) };
+        let mut world = if version == 1 { World::open_1() } else { World::open_2(&[1]) };
         let key = record_key(1);
         let keys = [&key];
         let case = Case {
@@ -44,7 +44,7 @@ fn a_draft_gets_the_verdict_that_its_signed_record_gets_later() {
 
 #[test]
 fn sequence_number_reservation_needs_a_fresh_request_from_a_signer() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let own = record_key(1);
     let other = record_key(2);
     let revoked = KeyRevocation { keys: vec![id(&member_key(1, 1))], reason: 1 };

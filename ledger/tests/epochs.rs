@@ -77,7 +77,7 @@ fn objection(world: &mut World, organisations: &[u32], change: &Governance) -> S
 
 #[test]
 fn invalid_trust_policy_is_refused() {
-    let mut world = World::with_organisations(5);
+    let mut world = World::with_organisations_1(5);
     let all = [1, 2, 3, 4, 5];
     let mut decide = |change: &Governance| world.govern(&all, change);
     assert_eq!(decide(&epoch(2, &usual(4, &all))), refused(Refusal::PolicyEpochOrder));
@@ -119,7 +119,7 @@ fn invalid_trust_policy_is_refused() {
 
 #[test]
 fn policy_epoch_needs_quorums_of_both_policies_and_applies_from_its_leaf() {
-    let mut world = World::with_organisations(5);
+    let mut world = World::with_organisations_1(5);
     let without = usual(3, &[1, 2, 3, 4]);
     assert_eq!(world.govern(&[1, 2, 3], &epoch(1, &without)), refused(Refusal::GovernanceQuorum));
     assert_eq!(world.govern(&[1, 2, 3, 5], &epoch(1, &usual(5, &[1, 2, 3, 4, 5]))), refused(Refusal::GovernanceQuorum));
@@ -137,14 +137,14 @@ fn policy_epoch_needs_quorums_of_both_policies_and_applies_from_its_leaf() {
 }
 
 fn rotated(node: u32, change: impl FnOnce(&mut NodeKeys)) -> Governance {
-    let mut keys = election().organisations[node as usize - 1].nodes[0].clone();
+    let mut keys = election_1().organisations[node as usize - 1].nodes[0].clone();
     change(&mut keys);
     Governance::NodeRotateKeys { keys, reason: RotationReason::Routine as u8 }
 }
 
 #[test]
 fn node_keys_can_be_rotated_and_old_ones_cannot_be_reused() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let all = [1, 2, 3];
     let promise = Promise {
         election: world.state.election_id(),
@@ -224,7 +224,7 @@ fn node_keys_can_be_rotated_and_old_ones_cannot_be_reused() {
 
 #[test]
 fn nobody_changes_a_nodes_keys_without_its_organisation() {
-    let mut world = World::with_organisations(5);
+    let mut world = World::with_organisations_1(5);
     let change = rotated(1, |keys| keys.log_key = public(&key(501)));
     assert_eq!(world.govern(&[2, 3, 4, 5], &change), refused(Refusal::OrganisationConsent));
     assert_eq!(world.govern(&[1, 2, 3, 4], &change), clean());
@@ -244,7 +244,7 @@ fn organisation_keys(world: &World, organisation: u32, record: &SigningKey, stan
 
 #[test]
 fn other_organisations_can_replace_a_lost_record_key() {
-    let mut world = World::with_organisations(5);
+    let mut world = World::with_organisations_1(5);
     let new = key(601);
     let change = organisation_keys(&world, 1, &new, public(&standby_key(1)));
     assert_eq!(world.govern(&[2, 3, 4], &change), refused(Refusal::GovernanceQuorum));
@@ -287,7 +287,7 @@ fn revoke(keys: &[&SigningKey]) -> KeyRevocation {
 
 #[test]
 fn revocation_keeps_earlier_records_valid_and_refuses_later_ones() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let device = device_key(1);
     let commission = record_key(1);
     let before = world.identify(1, 1, voter(1, 0));
@@ -312,7 +312,7 @@ fn revocation_keeps_earlier_records_valid_and_refuses_later_ones() {
     // A replay reaches the same verdicts, using the roll and the revocations as they were at each leaf.
     let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
     let bodies: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.confidential.clone()).collect();
-    let mut auditor = Auditor::new(Trust::from_submission(sign_genesis(&election()), None).unwrap());
+    let mut auditor = Auditor::new(Trust::from_submission(sign_genesis(&election_1()), None).unwrap());
     auditor.add(&entries, &bodies);
     assert!(auditor.findings().is_empty(), "{:?}", auditor.findings());
     // A saved and reloaded state has the same keys and nodes.
@@ -361,7 +361,7 @@ impl Publisher {
 /// checkpoint was archived, and must not invalidate the checkpoint once the key is registered.
 #[test]
 fn forged_signature_of_a_later_log_key_does_not_invalidate_an_earlier_checkpoint() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.define();
     let size = world.state.size().get();
     let keys = node_keys(4);
@@ -385,7 +385,7 @@ fn forged_signature_of_a_later_log_key_does_not_invalidate_an_earlier_checkpoint
 /// Returns a world in which leaf 1 gives node 1 a new cosigner key, and leaf 2 sets a policy that lists it instead of
 /// the old one. More entries follow.
 fn changed() -> (World, Cosigner) {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let new: Cosigner = ("node1.example/cosigner-2".to_owned(), key(701));
     let change = rotated(1, |keys| (keys.cosigner_name, keys.cosigner_key) = (new.0.clone(), public(&new.1)));
     assert_eq!(world.govern(&[1, 2, 3], &change), clean());
@@ -494,7 +494,7 @@ fn checkpoint_under_an_unknown_policy_is_not_treated_as_forged_but_an_altered_on
 /// effect.
 #[test]
 fn served_history_omits_steps_without_effect() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let steps_after = |role: NodeRole| {
         assert_eq!(world.govern(&[1, 2, 3], &Governance::NodeSetRole { node: 3, role: role as u8 }), clean());
         let publisher = Publisher::new(&world);

@@ -33,11 +33,11 @@ struct Case {
 
 impl Case {
     fn new() -> Self {
-        let mut world = World::open();
+        let mut world = World::open_1();
         for number in 0..3 {
             assert!(world.identify(1, 1, voter(1, number)).is_accepted());
         }
-        let genesis = sign_genesis(&election());
+        let genesis = sign_genesis(&election_1());
         let trust = Trust::from_submission(genesis.clone(), None).unwrap();
         Self { world, election: *trust.election_id(), trust, genesis: genesis.signed.to_bytes() }
     }
@@ -319,7 +319,7 @@ fn an_unauthentic_item_convicts_the_proposer_who_signed_it() {
     }
     assert_eq!(case.verify(item(3, &[])), Err(EvidenceError::NoItem(3)));
     // The genesis record and record kinds from later software convict nobody.
-    let genesis = sign_genesis(&election()).to_bytes();
+    let genesis = sign_genesis(&election_1()).to_bytes();
     let mut later = case.world.draft(Scope::Election, &[&record_key(1)], &parts()[0]);
     later.kind = 900;
     let later = Submission::public(later.sign(&[&record_key(1)]).unwrap()).to_bytes();
@@ -552,10 +552,10 @@ fn evidence_is_trusted_only_through_the_pinned_digest() {
     let claim = Claim::Batches { first: case.signed(2, 7, 1, vec![]), second: case.signed(2, 7, 2, vec![]) };
     let file = case.file(claim);
     assert!(matches!(file.trust(&ElectionId([1; 32])), Err(EvidenceError::Trust(_))));
-    let other = Trust::from_submission(sign_genesis(&election_of(4)), None).unwrap();
+    let other = Trust::from_submission(sign_genesis(&election_1_of(4)), None).unwrap();
     assert!(matches!(file.verify(&other), Err(EvidenceError::OtherElection(_))));
     let mut swapped = file.clone();
-    swapped.genesis = sign_genesis(&election_of(4)).signed.to_bytes();
+    swapped.genesis = sign_genesis(&election_1_of(4)).signed.to_bytes();
     assert!(matches!(swapped.trust(&case.election), Err(EvidenceError::Trust(_))));
     let mut forged = file;
     let mut receipt = Receipt::from_bytes(&case.receipt(3)).unwrap();
@@ -654,7 +654,7 @@ proptest! {
         kind in 0_u16..10,
         content in proptest::collection::vec(any::<u8>(), 0..200)
     ) {
-        let genesis = sign_genesis(&election());
+        let genesis = sign_genesis(&election_1());
         let trust = Trust::from_submission(genesis.clone(), None).unwrap();
         let bytes = codec::encode(&(
             "tamga/evidence/v1",

@@ -26,7 +26,7 @@ const ALL: [u32; 3] = [1, 2, 3];
 
 #[test]
 fn a_node_joins_is_promoted_is_removed_and_stays_known() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     assert_eq!(world.state.nodes().voters().map(|(id, _)| id).collect::<Vec<_>>(), [1, 2, 3]);
     let before = Arc::clone(world.state.nodes());
 
@@ -53,7 +53,7 @@ fn a_node_joins_is_promoted_is_removed_and_stays_known() {
 
 #[test]
 fn node_registry_is_reallocated_only_when_it_changes() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let before = Arc::clone(world.state.nodes());
     world.define();
     assert_eq!(world.govern(&[1, 2], &node_add(1, NodeRole::Voter, node_keys(4))), refused(Refusal::GovernanceQuorum));
@@ -65,7 +65,7 @@ fn node_registry_is_reallocated_only_when_it_changes() {
 #[test]
 fn governance_quorum_follows_the_trust_policy_and_counts_organisations() {
     for (organisations, k) in [(3_u32, 3), (4, 3), (5, 4), (7, 5)] {
-        let mut world = World::with_organisations(organisations);
+        let mut world = World::with_organisations_1(organisations);
         for signing in 1..=organisations {
             let signers: Vec<u32> = (1..=signing).collect();
             let verdict = world.govern(&signers, &node_add(1, NodeRole::Learner, node_keys(20 + signing)));
@@ -77,7 +77,7 @@ fn governance_quorum_follows_the_trust_policy_and_counts_organisations() {
 
 #[test]
 fn only_organisations_may_sign_governance_decisions() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.define();
     world.register_keys();
     let body = node_add(1, NodeRole::Learner, node_keys(4));
@@ -96,7 +96,7 @@ fn only_organisations_may_sign_governance_decisions() {
 
 #[test]
 fn adding_a_node_needs_its_organisations_consent() {
-    let mut world = World::with_organisations(5);
+    let mut world = World::with_organisations_1(5);
     let body = node_add(5, NodeRole::Learner, node_keys(9));
     assert_eq!(world.govern(&[1, 2, 3, 4], &body), refused(Refusal::OrganisationConsent));
     assert_eq!(world.govern(&[1, 2, 3, 5], &body), clean());
@@ -109,7 +109,7 @@ fn adding_a_node_needs_its_organisations_consent() {
 
 #[test]
 fn node_ids_and_keys_can_never_be_reused() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.define();
     world.register_keys();
     let mut add = |keys: NodeKeys| world.govern(&ALL, &node_add(2, NodeRole::Learner, keys));
@@ -152,7 +152,7 @@ fn node_ids_and_keys_can_never_be_reused() {
 
 #[test]
 fn node_key_cannot_be_registered_for_another_role() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.define();
     assert_eq!(world.govern(&ALL, &node_add(2, NodeRole::Learner, node_keys(4))), clean());
     let batch = key(100_000 + 4 * 10 + 4);
@@ -164,7 +164,7 @@ fn node_key_cannot_be_registered_for_another_role() {
 
 #[test]
 fn a_lost_nodes_successor_cosigns_with_the_standby_key() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let standby = |name: &str, organisation: u32, id: u32| NodeKeys {
         cosigner_name: name.to_owned(),
         cosigner_key: public(&standby_key(organisation)),
@@ -191,7 +191,7 @@ fn a_lost_nodes_successor_cosigns_with_the_standby_key() {
 
 #[test]
 fn last_voting_node_cannot_be_demoted_or_removed() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let remove = |node| Governance::NodeRemove { node, reason: RemovalReason::Withdrawn as u8 };
     let demote = |node| Governance::NodeSetRole { node, role: NodeRole::Learner as u8 };
     assert_eq!(world.govern(&ALL, &remove(1)), clean());
@@ -203,7 +203,7 @@ fn last_voting_node_cannot_be_demoted_or_removed() {
 
 #[test]
 fn unknown_governance_codes_are_refused() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let cases = [
         Governance::NodeSetRole { node: 1, role: 3 },
         Governance::NodeRemove { node: 1, reason: 0 },
@@ -223,7 +223,7 @@ fn unknown_governance_codes_are_refused() {
 
 #[test]
 fn repeated_governance_decision_is_not_applied_again() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let change = Governance::NodeSetRole { node: 3, role: NodeRole::Learner as u8 };
     let keys: Vec<_> = ALL.iter().map(|number| record_key(*number)).collect();
     let keys: Vec<_> = keys.iter().collect();
@@ -236,7 +236,7 @@ fn repeated_governance_decision_is_not_applied_again() {
 
 #[test]
 fn nodes_beyond_the_limit_are_refused() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let mut id = 3_u32;
     loop {
         id += 1;
@@ -253,7 +253,7 @@ fn nodes_beyond_the_limit_are_refused() {
         }
     }
     // A verifier accepts the maximum number of nodes.
-    let trust = Trust::from_submission(sign_genesis(&election()), None).unwrap();
+    let trust = Trust::from_submission(sign_genesis(&election_1()), None).unwrap();
     assert_eq!(trust.with_nodes(world.state.nodes()).unwrap().nodes().len(), tamga_ledger::nodes::NODES_MAX);
 }
 
@@ -266,7 +266,7 @@ fn batch_of(world: &World, proposer: u32, key: &ed25519_dalek::SigningKey) -> Ve
 
 #[test]
 fn batches_of_an_added_node_count_and_those_of_a_removed_one_do_not() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let bytes = batch_of(&world, 4, &key(100_000 + 4 * 10 + 4));
     let verify = |world: &World, bytes: &[u8]| {
         let nodes = world.state.nodes();
@@ -304,8 +304,8 @@ fn receipt_of_last(world: &World, trust: &Trust, log: &ed25519_dalek::SigningKey
 
 #[test]
 fn a_verifier_learns_of_a_node_from_a_receipt() {
-    let mut world = World::new();
-    let trust = Trust::from_submission(sign_genesis(&election()), None).unwrap();
+    let mut world = World::new_1();
+    let trust = Trust::from_submission(sign_genesis(&election_1()), None).unwrap();
     let promise = Promise {
         election: world.state.election_id(),
         record: tamga_ledger::ids::RecordId([5; 32]),
@@ -346,12 +346,12 @@ fn a_verifier_learns_of_a_node_from_a_receipt() {
 
 #[test]
 fn a_replay_gives_the_same_registry() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.govern(&ALL, &node_add(2, NodeRole::Learner, node_keys(4)));
     world.govern(&[1], &Governance::NodeRemove { node: 4, reason: RemovalReason::Lost as u8 });
     world.govern(&ALL, &Governance::NodeSetRole { node: 4, role: NodeRole::Voter as u8 });
     world.govern(&ALL, &Governance::NodeRemove { node: 1, reason: RemovalReason::Lost as u8 });
-    let trust = Trust::from_submission(sign_genesis(&election()), None).unwrap();
+    let trust = Trust::from_submission(sign_genesis(&election_1()), None).unwrap();
     let mut auditor = tamga_ledger::audit::Auditor::new(trust);
     let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
     auditor.add(&entries, &[]);
@@ -380,7 +380,7 @@ proptest! {
     fn node_registry_invariants_hold_after_any_decisions(
         steps in proptest::collection::vec((0_u8..4, 1_u32..9, 1_u32..4, 1_u8..4), 1..40),
     ) {
-        let mut world = World::new();
+        let mut world = World::new_1();
         let mut seen = std::collections::BTreeMap::new();
         for (what, node, organisation, role) in steps {
             let change = match what {
@@ -416,7 +416,7 @@ fn new_cluster_epoch(world: &World, voters: &[u32], learners: &[u32]) -> Governa
 
 #[test]
 fn new_cluster_epoch_starts_at_its_leaf_with_only_the_listed_nodes() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     assert_eq!(world.govern(&ALL, &node_add(2, NodeRole::Learner, node_keys(4))), clean());
     let first = world.state.nodes().cluster_epoch();
     let at = world.state.head().size.get();
@@ -437,7 +437,7 @@ fn new_cluster_epoch_starts_at_its_leaf_with_only_the_listed_nodes() {
 
 #[test]
 fn cluster_epoch_that_rolls_back_skips_or_lists_a_node_twice_is_refused() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.define();
     let good = new_cluster_epoch(&world, &[1, 2], &[3]);
     assert_eq!(world.govern(&[1, 2], &good), refused(Refusal::GovernanceQuorum));
@@ -466,7 +466,7 @@ fn cluster_epoch_that_rolls_back_skips_or_lists_a_node_twice_is_refused() {
 
 #[test]
 fn a_log_key_is_known_from_the_leaf_that_registered_it() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let genesis = world.state.nodes().get(1).unwrap().keys.clone();
     let at = world.state.head().size.get();
     assert_eq!(world.govern(&ALL, &node_add(2, NodeRole::Learner, node_keys(4))), clean());

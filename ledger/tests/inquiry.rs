@@ -18,7 +18,7 @@ const NOW_MS: u64 = NOON_MS + 50_000;
 
 /// Voter 5 of station 1 has been admitted, voter 6 has not.
 static WORLD: LazyLock<World> = LazyLock::new(|| {
-    let mut world = World::open();
+    let mut world = World::open_1();
     assert_eq!(world.identify(1, 1, voter(1, 5)), Verdict::Accepted(vec![]));
     world
 });
@@ -171,7 +171,7 @@ fn inquiry_is_valid_for_one_node_one_election_and_one_minute() {
 
 #[test]
 fn expired_key_can_neither_inquire_nor_attest() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.define();
     let old = key(500);
     let mut grant = world.grant(&old, HolderClass::Registry, Scope::Election, &[Kind::RollChunk]);

@@ -129,7 +129,7 @@ fn protocol(station: u32) -> Protocol {
 
 /// Returns a world with all hand protocols, in which no nationwide total has been opened yet.
 fn counted() -> World {
-    let mut world = World::open();
+    let mut world = World::open_1();
     world.time_ms = EMBARGO_MS;
     for station in 1..=4 {
         assert!(world.by_members(station, &protocol(station)).is_accepted(), "station {station}");
@@ -246,7 +246,7 @@ fn a_lot_decides_a_tie_and_only_a_tie() {
     let early = act("1", Issuer::Constituency, ActEffect::Lot { order: vec![3, 1] });
     assert_eq!(flags(&record(&mut world, place, &early).0), [FlagCode::LotNotDue]);
     // Start again with counts in which both men in constituency 2 have 16 votes.
-    let mut world = World::open();
+    let mut world = World::open_1();
     world.time_ms = EMBARGO_MS;
     for station in 1..=4 {
         let mut body = protocol(station);
@@ -390,7 +390,7 @@ fn no_seat_waits_for_a_recount_where_the_vote_is_void() {
 
 #[test]
 fn hours_are_extended_by_an_act() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     world.time_ms = NOON_MS + 900_000;
     let late = world.identify(1, 1, voter(1, 0));
     assert_eq!(flags(&late), [FlagCode::OutsideHours]);

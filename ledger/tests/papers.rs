@@ -15,7 +15,7 @@ use crate::verdicts::{clean, flagged, refused};
 
 /// Returns a world in which the embargo has ended and no unit has any ballots in its batches.
 fn evening() -> World {
-    let mut world = World::open();
+    let mut world = World::open_1();
     world.time_ms = EMBARGO_MS;
     world
 }
@@ -82,7 +82,7 @@ fn recount_needs_an_act_and_cannot_be_superseded_by_a_lower_ranked_protocol() {
     sign(&mut world, 1, &hand([8, 2, 1, 1, 0]), None);
     let (first, leaf) = last(&world);
     let recount = |counts| Protocol { basis: ProtocolBasis::Recount as u8, explanation: 3, ..hand(counts) };
-    let mut unordered = World { state: world.state.clone(), leaves: vec![], ..World::new() };
+    let mut unordered = World { state: world.state.clone(), leaves: vec![], ..World::new_1() };
     (unordered.sequence, unordered.time_ms) = (world.sequence, world.time_ms);
     let verdict = sign(&mut unordered, 1, &recount([8, 3, 1, 0, 0]), Some(first));
     let flags = [NO_BATCHES, (FlagCode::Correction, leaf), (FlagCode::RecountNotOrdered, 0)];
@@ -199,7 +199,7 @@ fn observer_countersigns_a_protocol_or_files_a_differing_copy() {
 
 #[test]
 fn observer_copy_obeys_the_embargo_and_small_cell_rules() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let scope = Scope::Unit(unit(1));
     let counts = copy(None, CountersignFinding::Copy, &[], &[8, 2, 1, 1, 0]);
     assert_eq!(world.record(scope, &[&record_key(3)], &counts), refused(Refusal::Embargo));

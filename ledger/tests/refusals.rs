@@ -26,7 +26,7 @@ fn one(node: u32) -> RefusalSummary {
 #[test]
 fn node_may_sign_only_its_own_refusal_summaries_even_before_the_definition() {
     // This works even before the election is defined, because refusals can begin with the first submission.
-    let mut world = World::new();
+    let mut world = World::new_1();
     assert_eq!(world.record(Scope::Election, &[&promise_key(1)], &one(1)), clean());
     assert_eq!(world.record(Scope::Election, &[&promise_key(1)], &one(2)), refused(Refusal::KeyNotAuthorised));
     assert_eq!(world.record(Scope::Election, &[&promise_key(2)], &one(9)), refused(Refusal::NodeUnknown));
@@ -41,7 +41,7 @@ fn node_may_sign_only_its_own_refusal_summaries_even_before_the_definition() {
 
 #[test]
 fn refusal_summary_needs_the_nodes_current_key() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let mut keys = world.state.nodes().get(1).unwrap().keys.clone();
     keys.promise_key = public(&key(900));
     let rotate = Governance::NodeRotateKeys { keys, reason: RotationReason::Routine as u8 };
@@ -55,7 +55,7 @@ fn refusal_summary_needs_the_nodes_current_key() {
 
 #[test]
 fn refusal_summary_rows_must_be_sorted_and_fit_in_a_record() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     let mut authors: Vec<u32> = vec![501, 502];
     authors.sort_by_key(|number| id(&key(*number)));
     let sorted = vec![
@@ -98,7 +98,7 @@ fn refusal_summary_rows_must_be_sorted_and_fit_in_a_record() {
 
 #[test]
 fn node_keys_cannot_be_granted_or_revoked_like_record_keys() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.define();
     let grant = world.grant(&key(901), HolderClass::Node, Scope::Election, &[Kind::RefusalSummary]);
     let registration = KeyRegistration { grants: vec![grant] };

@@ -23,7 +23,7 @@ fn flagged(flags: &[FlagCode]) -> Vec<u16> {
 
 #[test]
 fn a_voter_is_admitted_once_everywhere() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     assert_eq!(world.identify(1, 1, voter(1, 0)), clean());
     assert_eq!(world.identify(1, 1, voter(1, 0)), refused(Refusal::AlreadyAdmitted));
     assert_eq!(world.identify(3, 1, voter(1, 0)), refused(Refusal::AlreadyAdmitted));
@@ -37,14 +37,14 @@ fn a_voter_is_admitted_once_everywhere() {
 
 #[test]
 fn voter_at_another_station_of_their_own_constituency_is_refused() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     assert_eq!(world.identify(2, 1, voter(1, 0)), refused(Refusal::WrongStation));
     assert_eq!(world.identify(3, 1, voter(1, 0)), clean(), "another constituency: a remote vote");
 }
 
 #[test]
 fn unlisted_voter_or_wrong_home_station_is_refused() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     assert_eq!(world.identify(1, 1, 999_999), refused(Refusal::NotOnRoll));
     assert_eq!(world.identify(1, 3, voter(1, 0)), refused(Refusal::NotOnRoll));
     assert_eq!(world.identify(1, 77, voter(1, 0)), refused(Refusal::NotOnRoll));
@@ -52,7 +52,7 @@ fn unlisted_voter_or_wrong_home_station_is_refused() {
 
 #[test]
 fn an_online_identification_needs_a_fresh_attestation_for_this_voter_unit_and_device() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let none = world.identification_with(1, 1, voter(1, 0), 1, vec![]);
     assert_eq!(world.submit(&none), refused(Refusal::AttestationMissing));
 
@@ -75,7 +75,7 @@ fn an_online_identification_needs_a_fresh_attestation_for_this_voter_unit_and_de
 
 #[test]
 fn a_member_or_another_stations_device_cannot_identify() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let submission = world.identification(1, 1, voter(1, 0));
     let mut record = submission.signed.parse().unwrap();
     record.signers = vec![id(&device_key(2))];
@@ -86,7 +86,7 @@ fn a_member_or_another_stations_device_cannot_identify() {
 
 #[test]
 fn a_closed_unit_identifies_nobody() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     assert_eq!(world.phase(1, Phase::Suspend, Counters::default()), clean());
     assert_eq!(world.identify(1, 1, voter(1, 0)), refused(Refusal::UnitNotOpen));
     assert_eq!(world.phase(1, Phase::Resume, Counters::default()), clean());
@@ -99,7 +99,7 @@ fn a_closed_unit_identifies_nobody() {
 
 #[test]
 fn offline_identifications_are_recorded_and_flagged_if_they_break_rules() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     assert_eq!(world.identify(3, 1, voter(1, 0)), clean());
     assert_eq!(world.phase(1, Phase::OfflineStart, Counters::default()), clean());
     let collision = world.identification_with(1, 1, voter(1, 0), 0, vec![]);
@@ -125,7 +125,7 @@ fn offline_identifications_are_recorded_and_flagged_if_they_break_rules() {
 
 #[test]
 fn reused_sequence_number_is_refused_and_a_duplicate_record_changes_nothing() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let first = world.identification(1, 1, voter(1, 0));
     assert_eq!(world.submit(&first), clean());
     let head = world.state.head();
@@ -141,7 +141,7 @@ fn reused_sequence_number_is_refused_and_a_duplicate_record_changes_nothing() {
 
 #[test]
 fn unauthentic_record_never_becomes_a_leaf() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let good = world.identification(1, 1, voter(1, 0));
     let election = world.state.election_id();
     let size = world.state.head().size;
@@ -180,7 +180,7 @@ fn unauthentic_record_never_becomes_a_leaf() {
 
 #[test]
 fn key_registration_needs_proof_of_possession_a_single_role_and_a_valid_point() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.define();
     let commission = record_key(1);
     let grant = world.grant(&key(50), HolderClass::Device, Scope::Unit(unit(1)), &[Kind::Identification]);
@@ -205,7 +205,7 @@ fn key_registration_needs_proof_of_possession_a_single_role_and_a_valid_point() 
 
 #[test]
 fn roll_chunk_is_refused_after_the_roll_seal() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let chunk = RollChunk { list_version: 2, number: 0, chunks: 1, total: 1, leaves: vec![0; 16] };
     let verdict = world.record(Scope::Station(4), &[&registry_key()], &chunk);
     assert_eq!(verdict, refused(Refusal::StageClosed));
@@ -214,7 +214,7 @@ fn roll_chunk_is_refused_after_the_roll_seal() {
 /// The seal is the last point at which a voter could end up on two rolls.
 #[test]
 fn nobody_is_on_two_rolls_once_the_roll_is_sealed() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.define();
     world.register_keys();
     for station in 1..=3 {
@@ -266,7 +266,7 @@ fn invalid_genesis_record_is_refused() {
         ("a node id twice", |e| e.organisations[0].nodes[0].id = 2),
     ];
     for (what, change) in changes {
-        let mut body = election();
+        let mut body = election_1();
         change(&mut body);
         let bytes = sign_genesis(&body).to_bytes();
         let mut state = State::empty();
@@ -279,7 +279,7 @@ fn invalid_genesis_record_is_refused() {
 /// Returns a world in which station 1 has ten ballots for its own constituency and two for constituency 2. The other
 /// stations have enough ballots.
 fn voted() -> World {
-    let mut world = World::open();
+    let mut world = World::open_1();
     for number in 0..12 {
         assert_eq!(world.identify(1, 1, voter(1, number)), clean());
         assert_eq!(world.identify(2, 2, voter(2, number)), clean());
@@ -344,7 +344,7 @@ fn total_opens_only_when_complete_correct_and_past_the_embargo() {
 
 #[test]
 fn a_remote_total_waits_for_every_unit() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     for number in 0..12 {
         world.identify(4, 1, voter(1, number));
     }
@@ -356,7 +356,7 @@ fn a_remote_total_waits_for_every_unit() {
 
 #[test]
 fn more_ballots_than_voters_and_gaps_are_flagged() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     world.identify(1, 1, voter(1, 0));
     let verdict = world.batch(1, 2, [[2, 0, 0, 0, 0], [0; 5]], false);
     assert_eq!(codes(&verdict), flagged(&[FlagCode::BatchNumberGap, FlagCode::PapersAboveIdentified]));
@@ -458,7 +458,7 @@ fn replaying_the_entries_gives_every_verdict_again() {
 
 #[test]
 fn proof_of_possession_is_bound_to_scope_and_class() {
-    let world = World::new();
+    let world = World::new_1();
     let grant = world.grant(&key(60), HolderClass::Device, Scope::Unit(unit(1)), &[Kind::Identification]);
     let elsewhere =
         KeyGrant::possession_message(&world.state.election_id(), &grant.key, grant.class, Scope::Unit(unit(2)));
@@ -475,7 +475,7 @@ proptest! {
 
     #[test]
     fn a_damaged_genesis_is_never_authentic(at in 0..2_000_usize, bit in 0..8_u8) {
-        let mut bytes = sign_genesis(&election()).to_bytes();
+        let mut bytes = sign_genesis(&election_1()).to_bytes();
         let at = at % bytes.len();
         bytes[at] ^= 1 << bit;
         prop_assert!(authenticate(&bytes, &tamga_ledger::ids::ElectionId::ZERO, &NoKeys).is_err());

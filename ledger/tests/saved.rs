@@ -56,7 +56,7 @@ impl Files {
 
 /// Runs a whole election with refusals, flags, collisions and corrections. Calls `at` with the world after each record.
 fn story(mut at: impl FnMut(&World)) -> World {
-    let mut world = World::new();
+    let mut world = World::new_1();
     at(&world);
     world.define();
     world.register_keys();
@@ -210,7 +210,7 @@ fn save_appends_only_the_changes_since_the_previous_one() {
 fn crash_during_a_save_leaves_the_previous_state_loadable() {
     // Interrupt each save before its head is written. The next save continues from the state that was loaded.
     let mut files = Files::default();
-    files.save(&World::new().state);
+    files.save(&World::new_1().state);
     story(|world| {
         let election = world.state.election_id();
         let before = files.load(&election).unwrap();
@@ -235,7 +235,7 @@ fn save_overwrites_an_unusable_journal() {
     files.save(&world.state);
     assert_same(&files.load(&world.state.election_id()).unwrap().state, &world.state);
     // Save with a mark that belongs to a later state than the one being saved.
-    let earlier = World::new();
+    let earlier = World::new_1();
     files.save(&earlier.state);
     assert_same(&files.load(&earlier.state.election_id()).unwrap().state, &earlier.state);
 }
@@ -320,7 +320,7 @@ proptest! {
         before in proptest::collection::vec((0_u8..12, 1_u32..5, 0_u32..30), 0..25),
         after in proptest::collection::vec((0_u8..12, 1_u32..5, 0_u32..30), 1..25),
     ) {
-        let mut world = World::open();
+        let mut world = World::open_1();
         let mut files = Files::default();
         for (what, station, number) in before {
             happen(&mut world, what, station, number);

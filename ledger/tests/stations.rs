@@ -52,7 +52,7 @@ fn void(world: &mut World, target: RecordId, ballot: VoidedBallot) -> Verdict {
 
 #[test]
 fn each_discrepancy_of_the_running_balance_is_flagged_at_once() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     admit(&mut world, 5);
     assert_eq!(world.phase(1, Phase::Balance, in_order(5)), clean());
     let one_spoiled = Counters { printed_own: 6, spoiled: 1, scanned: 4, ..in_order(5) };
@@ -86,7 +86,7 @@ fn copy(world: &World) -> World {
 
 #[test]
 fn report_may_lag_behind_the_ledger_during_voting_but_not_at_closing() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     admit(&mut world, 5);
     assert_eq!(world.phase(1, Phase::Balance, in_order(4)), clean(), "the fifth came while they signed");
     assert_eq!(codes(&world.phase(1, Phase::Close, in_order(4))), numbers(&[FlagCode::CountersDiffer]));
@@ -94,7 +94,7 @@ fn report_may_lag_behind_the_ledger_during_voting_but_not_at_closing() {
 
 #[test]
 fn voiding_needs_two_members_and_a_local_admission_and_counts_in_the_balance() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let admitted = admit(&mut world, 3);
     let body = IdentificationVoid { target: admitted[0], ballot: VoidedBallot::NotPrinted as u8 };
     let single = world.record(Scope::Unit(unit(1)), &[&member_key(1, 1)], &body);
@@ -128,7 +128,7 @@ fn voiding_needs_two_members_and_a_local_admission_and_counts_in_the_balance() {
 
 #[test]
 fn a_mobile_box_goes_out_and_comes_back_under_the_same_seals() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let seals = |seals: &[&str]| seals.iter().map(|one| (*one).to_owned()).collect::<Vec<_>>();
     let carry = |world: &mut World, phase, numbers: &[&str]| {
         let numbers = seals(numbers);
@@ -148,7 +148,7 @@ fn a_mobile_box_goes_out_and_comes_back_under_the_same_seals() {
 
 #[test]
 fn voting_resumes_under_the_seals_with_which_it_was_suspended() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let seal = |seal: &str| vec![seal.to_owned()];
     assert_eq!(report(&mut world, Phase::Suspend, |body| body.seals = seal("31")), clean());
     let mut trial = copy(&world);
@@ -159,7 +159,7 @@ fn voting_resumes_under_the_seals_with_which_it_was_suspended() {
 
 #[test]
 fn batch_chain_continues_after_a_scanner_is_replaced() {
-    let mut world = World::new();
+    let mut world = World::new_1();
     world.define();
     world.register_keys();
     world.roll(1);
@@ -207,7 +207,7 @@ fn cell(constituency: u32, counts: [u64; 5]) -> Cell {
 /// ledger shows which records explain the second station's figures.
 #[test]
 fn a_collision_explains_the_balance_of_the_station_that_could_not_know() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let offline_ballot = |world: &mut World, station| {
         assert_eq!(world.phase(station, Phase::OfflineStart, Counters::default()), clean());
         let submission = world.identification_with(station, 1, voter(1, 0), 0, vec![]);
@@ -240,7 +240,7 @@ fn a_collision_explains_the_balance_of_the_station_that_could_not_know() {
 /// Each collision explains exactly one voter, and no other discrepancy.
 #[test]
 fn a_collision_explains_one_voter_and_not_two() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     assert_eq!(world.identify(1, 1, voter(1, 0)), clean());
     assert_eq!(world.phase(3, Phase::OfflineStart, Counters::default()), clean());
     let submission = world.identification_with(3, 1, voter(1, 0), 0, vec![]);

@@ -80,7 +80,7 @@ fn act(number: &str, issuer: Issuer, effect: ActEffect) -> LegalAct {
 
 #[test]
 fn protocol_with_a_lost_seed_is_superseded_by_a_recount() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     world.time_ms = EMBARGO_MS;
     let none = [0; 5];
     for (station, own, other) in [(1, [8, 2, 1, 1, 0], 2), (2, [0, 9, 2, 0, 1], 2)] {
@@ -114,7 +114,7 @@ fn protocol_with_a_lost_seed_is_superseded_by_a_recount() {
 
 #[test]
 fn result_before_a_late_correction_can_still_be_reconstructed() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     world.time_ms = EMBARGO_MS;
     world.by_members(1, &hand(1, &[8, 2, 1, 1, 0], &[(2, [0; 5])]));
     let before = world.state.clone();
@@ -148,7 +148,7 @@ fn with_mobile_box() -> World {
     let mut stations: Vec<Station> = codec::decode(&parts[1].content, RECORD_BYTES_MAX).unwrap();
     stations[0].units = vec![1, 2];
     parts[1].content = codec::encode(&stations);
-    let mut election = election();
+    let mut election = election_1();
     election.parts = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
     let mut world = World { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
     assert_eq!(world.submit(&sign_genesis(&election)), clean());
@@ -201,7 +201,7 @@ fn a_mobile_box_is_annulled_alone() {
 
 #[test]
 fn abstainer_can_verify_that_nobody_voted_in_their_name() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let mine = tag(voter(1, 7)).roll_leaf();
     for number in [0, 3, 9] {
         assert_eq!(world.identify(1, 1, voter(1, number)), clean());

@@ -38,6 +38,8 @@ use tamga_platform::disk::OsDisk;
 
 use cluster::{Cluster, now_ms};
 
+/// Since version 4, a single organisation cannot open the polls.
+const RULES: u32 = 1;
 const VOTERS: u32 = 3_400;
 /// A timeout longer than any answer takes.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -56,7 +58,7 @@ async fn main() {
     let entries = std::env::var("TAMGA_BENCH_ENTRIES").ok().and_then(|text| text.parse().ok()).unwrap_or(50_000_u64);
     let voters = entries + ONE_BY_ONE + AT_ONCE;
     let stations = u32::try_from(voters / u64::from(VOTERS) + 1).unwrap();
-    let founded = |folder: &Path, at_ms| Cluster::new(folder, TestElection::in_a_hurry(stations, VOTERS, at_ms));
+    let founded = |folder: &Path, at_ms| Cluster::new(folder, TestElection::in_a_hurry(RULES, stations, VOTERS, at_ms));
     if let Ok(alone) = std::env::var(ALONE) {
         let (founded_ms, folder) = alone.split_once(' ').unwrap();
         return start_alone(founded(Path::new(folder), founded_ms.parse().unwrap())).await;

@@ -4,12 +4,13 @@
 //! expected ones are rejected, and that the tally equals the votes cast.
 
 use crate::dry::DryRun;
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::Kind;
 use tamga_simulations::truth::Truth;
 
-fn whole_day(seed: u64, scale: f64) {
+fn check_version_3_day(seed: u64, scale: f64) {
     let folder = tempfile::tempdir().unwrap();
-    let mut dry = DryRun::new(seed, scale, folder.path());
+    let mut dry = DryRun::with_rules(3, seed, scale, folder.path());
     dry.set_up();
     dry.vote();
     dry.count();
@@ -22,13 +23,22 @@ fn whole_day(seed: u64, scale: f64) {
 
 #[test]
 fn every_record_of_a_small_day_is_accepted_and_the_tally_is_what_the_voters_cast() {
-    whole_day(1, 0.002);
+    check_version_3_day(1, 0.002);
 }
 
 #[test]
 fn version_5_confirms_a_station_above_its_ceiling_and_the_tally_matches_the_votes_cast() {
+    check_day_with_ceiling(5);
+}
+
+#[test]
+fn newest_rules_confirm_a_station_above_its_ceiling_and_the_tally_matches_the_votes_cast() {
+    check_day_with_ceiling(RULES_VERSION);
+}
+
+fn check_day_with_ceiling(rules: u32) {
     let folder = tempfile::tempdir().unwrap();
-    let mut dry = DryRun::with_rules(5, 2, 0.000_5, folder.path());
+    let mut dry = DryRun::with_rules(rules, 2, 0.000_5, folder.path());
     dry.set_up();
     dry.vote();
     dry.count();
@@ -39,5 +49,5 @@ fn version_5_confirms_a_station_above_its_ceiling_and_the_tally_matches_the_vote
 
 #[test]
 fn a_day_so_small_that_remote_totals_stay_closed_still_adds_up() {
-    whole_day(2, 0.000_5);
+    check_version_3_day(2, 0.000_5);
 }

@@ -29,10 +29,6 @@ fn number(voter: u64) -> String {
 }
 
 impl Day {
-    fn new(seed: u64, scale: f64) -> Self {
-        Self::with_rules(3, seed, scale)
-    }
-
     fn with_rules(rules: u32, seed: u64, scale: f64) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let mut dry = DryRun::with_rules(rules, seed, scale, folder.path());
@@ -119,7 +115,7 @@ fn all(day: &Day, with_bodies: bool) -> Report {
 }
 
 fn nothing_is_gained(seed: u64, scale: f64) {
-    let day = Day::new(seed, scale);
+    let day = Day::with_rules(3, seed, scale);
     let mut seen = day.nothing_seen();
     let mut read = 0;
     println!("{} checkpoints", day.sizes.len());
@@ -198,7 +194,7 @@ fn hand(record: &Record, body: &Protocol) -> bool {
 
 #[test]
 fn attacker_finds_a_seed_leaked_in_a_protocol_and_opens_its_cells() {
-    let mut day = Day::new(13, 0.001);
+    let mut day = Day::with_rules(3, 13, 0.001);
     let seed = day.dry.world.keys.unit_seed_bytes(3);
     let leaf = day.find(hand);
     day.rewrite(leaf, |body: &mut Protocol| body.scan = Maybe(Some(Digest(seed))));
@@ -211,7 +207,7 @@ fn attacker_finds_a_seed_leaked_in_a_protocol_and_opens_its_cells() {
 
 #[test]
 fn attacker_opens_a_cell_without_blinding() {
-    let mut day = Day::new(14, 0.001);
+    let mut day = Day::with_rules(3, 14, 0.001);
     let leaf = day.find(|_, body: &BallotBatch| body.cells.iter().any(|cell| cell.papers == 1));
     day.rewrite(leaf, |body: &mut BallotBatch| {
         let cell = body.cells.iter_mut().find(|cell| cell.papers == 1).unwrap();
@@ -223,7 +219,7 @@ fn attacker_opens_a_cell_without_blinding() {
 
 #[test]
 fn attacker_subtracts_two_totals_that_differ_by_one_unit() {
-    let mut day = Day::new(15, 0.001);
+    let mut day = Day::with_rules(3, 15, 0.001);
     let leaf = day.find(|record, body: &TotalOpening| {
         matches!(record.scope, Scope::Constituency(_)) && body.basis == 0 && body.counts.iter().max() > Some(&2)
     });
@@ -258,7 +254,7 @@ fn attacker_subtracts_two_totals_that_differ_by_one_unit() {
 
 #[test]
 fn attacker_reads_votes_from_an_observers_copy_of_three_ballots() {
-    let mut day = Day::new(16, 0.001);
+    let mut day = Day::with_rules(3, 16, 0.001);
     let copy = Countersign {
         target: Maybe(None),
         finding: Finding::Copy as u8,
@@ -273,7 +269,7 @@ fn attacker_reads_votes_from_an_observers_copy_of_three_ballots() {
 
 #[test]
 fn attacker_identifies_abstainers_from_a_roll_of_unkeyed_hashes() {
-    let mut day = Day::new(17, 0.001);
+    let mut day = Day::with_rules(3, 17, 0.001);
     let voters: Vec<u64> = day.dry.world.population.roll(1).collect();
     let leaf = day.find(|record, _: &RollChunk| record.scope == Scope::Station(1));
     let plain = |voter: &u64| RollLeaf(*blake3::hash(number(*voter).as_bytes()).as_bytes().first_chunk().unwrap());
@@ -285,7 +281,7 @@ fn attacker_identifies_abstainers_from_a_roll_of_unkeyed_hashes() {
 
 #[test]
 fn attacker_finds_a_plaintext_voter_tag() {
-    let mut day = Day::new(18, 0.001);
+    let mut day = Day::with_rules(3, 18, 0.001);
     let tag = day.dry.world.tag(Voter(5));
     let leaf = day.find(hand);
     day.rewrite(leaf, |body: &mut Protocol| body.scan = Maybe(Some(Digest(tag.0))));

@@ -37,7 +37,7 @@ fn case(world: &mut World, author: &SigningKey, state: CaseState, opened_by: Opt
 fn one_organisation_cannot_use_up_the_remark_limit() {
     let one = record_key(2);
     let other = record_key(3);
-    for (mut world, most) in [(World::open(), 256), (World::open_2(&[1]), 256), (World::open_under(3, &[1]), 128)] {
+    for (mut world, most) in [(World::open_1(), 256), (World::open_2(&[1]), 256), (World::open_under(3, &[1]), 128)] {
         for number in 1..=most {
             assert_eq!(remark(&mut world, &one, 1), clean(), "remark {number}");
         }

@@ -27,7 +27,7 @@ fn rejection<B: Body>(world: &mut World, scope: Scope, body: &B) -> Option<Rejec
 /// In a version 1 ledger, such bytes are not a record at all.
 #[test]
 fn version_2_record_formats_never_enter_a_version_1_ledger() {
-    for (mut world, known) in [(World::open(), false), (World::open_2(&[1]), true)] {
+    for (mut world, known) in [(World::open_1(), false), (World::open_2(&[1]), true)] {
         let size = world.state.size();
         let seal = world.seal_of(Stage::Voting);
         let release = Governance::Release { version: "1.0".to_owned(), digests: vec![Digest([1; 32])] };
@@ -55,13 +55,13 @@ fn version_2_record_formats_never_enter_a_version_1_ledger() {
 fn key_source_defaults_to_rules_version_1() {
     assert_eq!((NoKeys.rules(), KeyRing::default().rules()), (1, 1));
     assert_eq!(KeyRing::of_rules(2).rules(), 2);
-    assert_eq!((World::new().state.rules(), World::new_2().state.rules()), (1, 2));
+    assert_eq!((World::new_1().state.rules(), World::new_2().state.rules()), (1, 2));
 }
 
 /// An older program would read a grant that includes kind 24 as a grant of different kinds.
 #[test]
 fn version_1_grants_cannot_include_version_2_kinds() {
-    for (mut world, due) in [(World::new(), refused(Refusal::ContentInvalid)), (World::new_2(), super::clean())] {
+    for (mut world, due) in [(World::new_1(), refused(Refusal::ContentInvalid)), (World::new_2(), super::clean())] {
         let scope = Scope::Unit(unit(1));
         let grants =
             vec![world.grant(&device_key(1), HolderClass::Device, scope, &[Kind::Identification, Kind::Statement])];

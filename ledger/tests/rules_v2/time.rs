@@ -12,7 +12,7 @@ const DAY_MS: u64 = 86_400_000;
 #[test]
 fn one_batch_from_a_clock_a_day_ahead_turns_no_voter_away() {
     let late = refused(Refusal::AttestationExpired);
-    for (mut world, next) in [(World::open_2(&[1]), clean()), (World::open(), late)] {
+    for (mut world, next) in [(World::open_2(&[1]), clean()), (World::open_1(), late)] {
         let now_ms = world.time_ms;
         world.time_ms = now_ms + DAY_MS;
         assert_eq!(world.phase(1, Phase::Balance, Counters::default()), clean(), "the batch of the wrong clock");

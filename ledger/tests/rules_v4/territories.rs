@@ -103,7 +103,7 @@ fn a_territorial_key_has_no_rights_outside_its_stations() {
 
 #[test]
 fn version_3_has_no_territorial_keys_and_no_second_signer() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let territorial = territorial_grant(&world, &key(8_201), 1);
     assert_eq!(register(&mut world, &[record_key(1)], &territorial), refused(Refusal::ContentInvalid));
     let member = member_grant(&world, 1);

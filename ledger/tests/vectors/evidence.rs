@@ -158,7 +158,7 @@ impl Maker<'_> {
         let mut unknown = signed(&self.day.world.leaves[2]).parse().unwrap();
         unknown.kind = 900;
         let unknown = Submission::public(unknown.sign(&[&record_key(1)]).unwrap());
-        let genesis = sign_genesis(&election()).to_bytes();
+        let genesis = sign_genesis(&election_1()).to_bytes();
         let items = vec![good.to_bytes(), bad.to_bytes(), b"noise".to_vec(), genesis, unknown.to_bytes()];
         let batch = self.batch(1, 1, NOON_MS, items);
         let item = |item, keys: Vec<_>| Claim::Item { batch: batch.clone(), item, keys };
@@ -365,7 +365,7 @@ impl Maker<'_> {
         forged.receipts = vec![receipt.to_bytes()];
         self.say_file("2: with a receipt of another entry", &forged.to_bytes(), false);
         let mut swapped = file.clone();
-        swapped.genesis = sign_genesis(&election_of(4)).signed.to_bytes();
+        swapped.genesis = sign_genesis(&election_1_of(4)).signed.to_bytes();
         self.say_file("2: another genesis record", &swapped.to_bytes(), false);
         let mut other = file.to_bytes();
         let at = other.windows(5).position(|window| window == b"ce/v1").unwrap() + 4;

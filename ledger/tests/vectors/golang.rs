@@ -123,7 +123,7 @@ fn third_party_tlog_client_reads_a_copy_of_the_ledger() {
     std::fs::write(&tiles, sound).unwrap();
     assert!(bundle.exists() && !read().0);
     // The genesis record's policy accepts no checkpoint from after the change.
-    std::fs::write(&policy, format!("log {log}\n{}", crate::kit::election().trust_policy)).unwrap();
+    std::fs::write(&policy, format!("log {log}\n{}", crate::kit::election_1().trust_policy)).unwrap();
     ledger.entries[90][last] ^= 1;
     ledger.write(&copy);
     assert!(!read().0);

@@ -48,7 +48,7 @@ impl Publisher {
         let (store, _) = Store::open(Arc::new(MemDisk::default()), "/ledger".as_ref(), Options::default()).unwrap();
         let entries: Vec<NewEntry<'_>> = entries.iter().map(|entry| NewEntry::public(entry)).collect();
         store.append(LogPosition::default(), &entries).unwrap();
-        let genesis = Trust::from_submission(sign_genesis(&election()), None).unwrap();
+        let genesis = Trust::from_submission(sign_genesis(&election_1()), None).unwrap();
         let all = genesis.with_nodes(day.world.state.nodes()).unwrap();
         Self { store, genesis, all }
     }
@@ -108,7 +108,7 @@ pub fn vectors(day: &Day) -> Value {
     let steps = Steps::new(day, &publisher, epoch, size);
     json!({
         "origin": publisher.genesis.origin().as_str(), "epoch_leaf": epoch, "size": size,
-        "genesis_policy": election().trust_policy,
+        "genesis_policy": election_1().trust_policy,
         "vkeys": vkeys(&publisher), "not_vkeys": not_vkeys(), "policies": policies(),
         "checkpoints": checkpoints(&publisher, epoch, size),
         "receipts": receipts(&publisher, size), "histories": steps.histories(&publisher),
@@ -185,9 +185,9 @@ fn not_vkeys() -> Vec<Value> {
 }
 
 fn policies() -> Vec<Value> {
-    let genesis = election().trust_policy;
+    let genesis = election_1().trust_policy;
     let line = |start: &str| genesis.lines().find(|line| line.starts_with(start)).unwrap().to_owned();
-    let five = election_of(5).trust_policy;
+    let five = election_1_of(5).trust_policy;
     let cases = [
         ("three organisations, all three", genesis.clone()),
         ("five organisations, four", five.clone()),

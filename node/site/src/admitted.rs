@@ -212,7 +212,7 @@ mod tests {
 
     #[test]
     fn rows_spilled_to_disk_give_the_same_files_as_rows_in_memory() {
-        let mut world = World::open();
+        let mut world = World::open_1();
         (0..25).for_each(|number| assert!(world.identify(1, 1, voter(1, number)).is_accepted()));
         let folder = StateFolder::new(Arc::new(MemDisk::default()), "/state".into());
         folder.disk().create_dir_all(folder.path()).unwrap();

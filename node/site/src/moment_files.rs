@@ -159,15 +159,15 @@ mod tests {
     use tamga_ledger::trust::Trust;
     use tamga_platform::sim_disk::SimDisk;
     use tamga_test_election::audited::publish;
-    use tamga_test_election::{World, election, sign_genesis};
+    use tamga_test_election::{World, election_1, sign_genesis};
 
     use super::*;
     use crate::view::{ProtocolView, UnitView, Views};
 
     /// Builds a published state with `stations` stations, each with two protocols of 17 candidates.
     fn state(stations: u32) -> Arc<PublishedState> {
-        let world = World::open();
-        let trust = Trust::from_submission(sign_genesis(&election()), None).unwrap();
+        let world = World::open_1();
+        let trust = Trust::from_submission(sign_genesis(&election_1()), None).unwrap();
         let note = publish(&trust, &world, 3);
         let mut view = (*Views::default().compute(&world.state)).clone();
         let one = (*view.units[0]).clone();

@@ -29,7 +29,7 @@ use tamga_ledger::trust::Trust;
 use tamga_test_election::audited::publish;
 use tamga_test_election::counted::hand_protocol;
 use tamga_test_election::version_2::election_under;
-use tamga_test_election::{EMBARGO_MS, NOON_MS, World, election, member_key, record_key, sign_genesis, unit};
+use tamga_test_election::{EMBARGO_MS, NOON_MS, World, election_1, member_key, record_key, sign_genesis, unit};
 
 use super::files::MirrorFiles;
 use super::moments::Moments;
@@ -87,7 +87,7 @@ impl Ledger for MemoryLedger {
 
 /// Builds the site for all entries of `world`, and its published checkpoint.
 fn site_for(world: &World) -> (Arc<Site>, Arc<PublishedState>) {
-    build_site(&election(), world, &Views::default())
+    build_site(&election_1(), world, &Views::default())
 }
 
 /// Builds the site and its published checkpoint for the given election. `views` may already hold figures for earlier
@@ -120,7 +120,7 @@ fn read(site: &Arc<Site>, latest: Arc<PublishedState>, address: &str) -> String 
 
 #[test]
 fn pages_return_503_instead_of_404_while_the_node_is_still_indexing() {
-    let (site, mut latest) = site_for(&World::open());
+    let (site, mut latest) = site_for(&World::open_1());
     let status = |site: &Arc<Site>, latest: &Arc<PublishedState>, address: &str| {
         ask(site, Arc::clone(latest), address).status().as_u16()
     };
@@ -136,7 +136,7 @@ fn pages_return_503_instead_of_404_while_the_node_is_still_indexing() {
 
 #[test]
 fn mobile_box_has_a_protocol_but_does_not_count_as_a_polling_station() {
-    let (site, mut latest) = site_for(&World::open());
+    let (site, mut latest) = site_for(&World::open_1());
     let view = Arc::make_mut(&mut Arc::make_mut(&mut latest).view);
     let with_box = |hall: &Arc<UnitView>| {
         let unit = UnitId { unit: 2, ..hall.unit };
@@ -163,7 +163,7 @@ fn protocol(world: &mut World, station: u32, sum: u64, first: u64) {
 
 /// Builds a test ledger in which station 1's protocol breaks a control relation and station 2's is valid.
 fn counted() -> World {
-    let mut world = World::open();
+    let mut world = World::open_1();
     world.time_ms = EMBARGO_MS;
     protocol(&mut world, 1, 21, 12);
     protocol(&mut world, 2, 20, 12);
@@ -201,7 +201,7 @@ fn every_share_names_its_base() {
 
 #[test]
 fn a_station_says_that_the_time_and_place_of_identifications_are_public() {
-    let (site, latest) = site_for(&World::open());
+    let (site, latest) = site_for(&World::open_1());
     assert!(read(&site, latest, "stations/1").contains("The time and polling station of each one are public"));
 }
 
@@ -231,7 +231,7 @@ fn votes_of_an_annulled_constituency_are_void_at_its_stations() {
 
 #[test]
 fn mirror_table_has_the_corrected_protocol_that_is_excluded_from_the_totals() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     let mut files = MirrorFiles::default();
     let mut tables = Vec::new();
     world.time_ms = EMBARGO_MS;
@@ -255,7 +255,7 @@ fn station_page_shows_when_its_polls_close() {
         let (site, latest) = site_for(world);
         read(&site, latest, "stations/1")
     };
-    let mut world = World::open();
+    let mut world = World::open_1();
     assert!(page(&world).contains("2025-11-30 14:15 (UTC+6)"));
     assert!(world.act(1, "7", ActEffect::Extend { until_ms: NOON_MS + 3_600_000 }).is_accepted());
     let longer = page(&world);
@@ -268,7 +268,7 @@ fn station_page_shows_when_its_polls_close() {
 
 #[test]
 fn links_of_a_mirrors_feed_lead_to_its_own_pages() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     assert!(world.act(1, "7", ActEffect::Recount).is_accepted());
     let act = world.leaves.len() - 1;
     let (site, latest) = site_for(&world);

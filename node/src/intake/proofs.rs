@@ -305,7 +305,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_full_queue_defers_cell_proofs_by_their_header_and_nothing_else() {
-        let other = tamga_test_election::signed(tamga_test_election::World::open().leaves.last().unwrap());
+        let other = tamga_test_election::signed(tamga_test_election::World::open_1().leaves.last().unwrap());
         let header = Record { kind: Kind::CellProof as u16, ..other.parse().unwrap() };
         let proof = SignedRecord { record: header.to_bytes(), signatures: other.signatures.clone() };
         let queue = Arc::new(ProofQueue::default());

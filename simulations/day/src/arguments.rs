@@ -22,7 +22,7 @@ pub struct Options {
     #[command(flatten)]
     pub day: Arguments,
     /// The rules version, or "newest". Version 3 has no proofs or holders, and only runs the parliamentary election.
-    #[arg(long, value_name = "VERSION", default_value_t = 5, value_parser = parse_rules)]
+    #[arg(long, value_name = "VERSION", default_value_t = RULES_VERSION, value_parser = parse_rules)]
     pub rules: u32,
     /// Keep all 2,619 stations, so that --scale only reduces the number of voters.
     #[arg(long)]
@@ -53,7 +53,7 @@ impl From<Arguments> for Options {
         Self {
             election: ElectionKind::Parliament,
             day,
-            rules: 5,
+            rules: RULES_VERSION,
             all_stations: false,
             all_remote_voters: false,
             readers: 0,
@@ -80,7 +80,7 @@ pub struct Arguments {
     /// Fraction of the voters and stations of 30 November 2025, from 0.0005 to 1.
     #[arg(long, value_name = "F", default_value_t = 0.01)]
     pub scale: f64,
-    /// Running nodes, one for each organisation: 3, 5 or 7. With 3, rules versions 4 and 5 add a fourth organisation
+    /// Running nodes, one for each organisation: 3, 5 or 7. With 3, rules since version 4 add a fourth organisation
     /// whose node is switched off.
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = parse_nodes)]
     pub nodes: u32,
@@ -132,10 +132,10 @@ mod tests {
     }
 
     #[test]
-    fn the_default_is_a_parliamentary_election_under_version_5() {
+    fn the_default_is_a_parliamentary_election_under_the_newest_rules() {
         let parse = |line: &str| Options::try_parse_from(line.split(' '));
         let options = parse("election-day --scale 0.002 --nodes 3").unwrap();
-        assert_eq!((options.election, options.rules, options.day.nodes), (ElectionKind::Parliament, 5, 3));
+        assert_eq!((options.election, options.rules, options.day.nodes), (ElectionKind::Parliament, RULES_VERSION, 3));
         assert_eq!(parse("election-day --rules newest").unwrap().rules, RULES_VERSION);
         for wrong in ["--rules 2", "--rules 7", "--election mayor", "--readers 10001", "--all-remote-voters"] {
             assert!(parse(&format!("election-day {wrong}")).is_err(), "{wrong}");

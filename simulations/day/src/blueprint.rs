@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 use tamga_author::author::{AuthorError, DefinitionPlan, GenesisPlan};
 use tamga_author::election::ElectionPlan;
 use tamga_ledger::definition::{Definition, ExtraParts, Round, StationLimits, Territory};
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{Candidate, DefinitionPart, MajorityRule, Station};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
@@ -17,7 +18,7 @@ use tamga_verify::evidence::Language;
 /// ballots only by hand.
 const WITHOUT_SCANNER_EVERY: u32 = 12;
 
-/// Under rules version 5, this station expects far fewer voters than it gets, so its protocol needs a confirmation.
+/// Since rules version 5, this station expects far fewer voters than it gets, so its protocol needs a confirmation.
 const UNDERESTIMATED_STATION: u32 = 3;
 
 static PARLIAMENT_5: LazyLock<ElectionPlan> = LazyLock::new(|| load_shipped("kg-2025-parliament-v5"));
@@ -58,7 +59,7 @@ impl Blueprint {
         Ok(Self { rules, parts, definition, genesis })
     }
 
-    /// Returns the parliamentary election of 2025 under rules version 3, 4 or 5.
+    /// Returns the parliamentary election of 2025 under rules version 3 or later.
     ///
     /// # Errors
     /// [`AuthorError`] if the ledger would reject the definition.
@@ -79,15 +80,15 @@ impl Blueprint {
         Ok(Self { rules, parts, definition, genesis })
     }
 
-    /// Returns the first round of the presidential election under rules version 4.
+    /// Returns the first round of the presidential election under the newest rules.
     ///
     /// # Errors
     /// [`AuthorError`] if the ledger would reject the definition.
     pub fn first_round(size: &Size, schedule: &Schedule) -> Result<Self, AuthorError> {
-        Self::president(size, schedule, 4)
+        Self::president(size, schedule, RULES_VERSION)
     }
 
-    /// Returns the first round of the presidential election under rules version 4 or 5.
+    /// Returns the first round of the presidential election under rules version 4 or later.
     pub(crate) fn president(size: &Size, schedule: &Schedule, rules: u32) -> Result<Self, AuthorError> {
         let shipped = shipped_president(rules);
         let (plan, extra) = plan_presidential(shipped, size, schedule);
@@ -223,7 +224,7 @@ mod tests {
         for scale in [0.0005, 0.1, 1.0] {
             let size = Size::at(scale).unwrap();
             let schedule = Schedule::new(&size, 1_000, 500.0, 100);
-            let definition = Blueprint::president(&size, &schedule, 5).unwrap().definition;
+            let definition = Blueprint::first_round(&size, &schedule).unwrap().definition;
             assert_eq!(definition.stations().len(), size.stations() as usize);
             for station in definition.stations().values() {
                 assert_eq!(station.station_kind, kind_of(&size, station.number) as u8);

@@ -41,10 +41,6 @@ pub struct DryRun {
 }
 
 impl DryRun {
-    pub fn new(seed: u64, scale: f64, folder: &Path) -> Self {
-        Self::with_rules(3, seed, scale, folder)
-    }
-
     pub fn with_rules(rules: u32, seed: u64, scale: f64, folder: &Path) -> Self {
         let population = Population::new(seed, Size::at(scale).unwrap());
         let schedule = Schedule::new(population.size(), 2_000_000, 1_000.0, 400);

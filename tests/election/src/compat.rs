@@ -14,6 +14,7 @@ pub(crate) mod root {
     #[cfg(feature = "shelved")]
     pub use crate::disk_index as shelved;
     pub use crate::founding::ElectionSettings as Founding;
+    pub use crate::{election_1 as election, election_1_of as election_of};
 }
 
 impl Copy {
@@ -25,7 +26,22 @@ impl Copy {
 
 impl World {
     #[doc(hidden)]
+    pub fn new() -> Self {
+        Self::new_1()
+    }
+
+    #[doc(hidden)]
+    pub fn open() -> Self {
+        Self::open_1()
+    }
+
+    #[doc(hidden)]
+    pub fn with_organisations(organisations: u32) -> Self {
+        Self::with_organisations_1(organisations)
+    }
+
+    #[doc(hidden)]
     pub fn of(organisations: u32) -> Self {
-        Self::with_organisations(organisations)
+        Self::with_organisations_1(organisations)
     }
 }

@@ -5,11 +5,13 @@
 //! ```
 //! use tamga_test_election::{World, voter};
 //!
-//! let mut world = World::open();
+//! let mut world = World::open_newest();
 //! assert!(world.identify(1, 1, voter(1, 0)).is_accepted());
 //! // The same voter cannot be admitted twice.
 //! assert!(!world.identify(1, 1, voter(1, 0)).is_accepted());
 //! ```
+//!
+//! A function that gives older rules has their version in its name, such as [`World::open_1`].
 
 #![allow(
     missing_docs,
@@ -30,6 +32,8 @@ pub mod disk_index;
 pub mod doubts;
 pub mod founding;
 #[doc(hidden)]
+pub mod late;
+#[doc(hidden)]
 pub mod mobile_box;
 pub mod parallel;
 #[doc(hidden)]
@@ -48,7 +52,7 @@ pub use founding::{ElectionSettings, Role, relation, sign_by, title};
 use ed25519_dalek::SigningKey;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose};
 use tamga_ledger::ids::{Digest, KeyId, Maybe, Nonce, PublicKey, Tag};
-use tamga_ledger::judge::{IntegrationOutcome, NewLeaf};
+use tamga_ledger::judge::{IntegrationOutcome, NewLeaf, RULES_VERSION};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{Record, Scope, SignedRecord};
 use tamga_ledger::sign;
@@ -121,11 +125,11 @@ pub fn voter(station: u32, number: u32) -> u32 {
     station * 1_000 + number
 }
 
-/// Returns the default settings for an election with this many organisations, under rules version 1.
+/// Returns the default settings for an election with this many organisations, under the newest rules.
 pub fn founding(organisations: u32) -> ElectionSettings {
     ElectionSettings {
         organisations,
-        rules: 1,
+        rules: RULES_VERSION,
         stations: STATIONS.to_vec(),
         opens_ms: NOON_MS - 1,
         closes_ms: NOON_MS + 900_000,
@@ -153,13 +157,13 @@ pub fn parts() -> Vec<DefinitionPart> {
     founding(3).parts()
 }
 
-pub fn election() -> Election {
-    election_of(3)
+pub fn election_1() -> Election {
+    election_1_of(3)
 }
 
-/// Returns the default election with `count` organisations. Its quorum is the smallest one that prevents a split view.
-pub fn election_of(count: u32) -> Election {
-    founding(count).election()
+/// Returns a version 1 election with `count` organisations. Its quorum is the smallest one that prevents a split view.
+pub fn election_1_of(count: u32) -> Election {
+    ElectionSettings { rules: 1, ..founding(count) }.election()
 }
 
 /// Returns the keys of a node that joins after the genesis record.
@@ -203,14 +207,24 @@ pub struct World {
 }
 
 impl World {
-    pub fn new() -> Self {
-        Self::with_organisations(3)
+    /// Returns a world without any record.
+    pub fn empty() -> Self {
+        Self { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() }
     }
 
-    /// Creates a world that contains only a genesis record with this many organisations.
-    pub fn with_organisations(organisations: u32) -> Self {
-        let mut world = Self { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
-        assert_eq!(world.submit(&sign_genesis(&election_of(organisations))), Verdict::Accepted(vec![]));
+    /// Returns a world under the newest rules, in which the holders are appointed and all units are open.
+    pub fn open_newest() -> Self {
+        Self::open_4(&version_4::Plan4::newest(), &STATIONS.map(|(station, ..)| station))
+    }
+
+    pub fn new_1() -> Self {
+        Self::with_organisations_1(3)
+    }
+
+    /// Creates a version 1 world that contains only a genesis record with this many organisations.
+    pub fn with_organisations_1(organisations: u32) -> Self {
+        let mut world = Self::empty();
+        assert_eq!(world.submit(&sign_genesis(&election_1_of(organisations))), Verdict::Accepted(vec![]));
         world
     }
 
@@ -220,10 +234,10 @@ impl World {
         self.record(Scope::Election, &keys.iter().collect::<Vec<_>>(), change)
     }
 
-    /// Returns a world in which the election is defined, the keys are registered, the roll is sealed and all units are
-    /// open.
-    pub fn open() -> Self {
-        let mut world = Self::new();
+    /// Returns a version 1 world in which the election is defined, the keys are registered, the roll is sealed and all
+    /// units are open.
+    pub fn open_1() -> Self {
+        let mut world = Self::new_1();
         world.define();
         world.register_keys();
         for (station, kind, _) in STATIONS {

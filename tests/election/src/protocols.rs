@@ -7,7 +7,7 @@
 //! assert!(world.publish(1, &[50, 30, 10, 0, 2]).is_accepted());
 //! ```
 
-use crate::{EMBARGO_MS, NOON_MS, World, founding, record_key, sign_genesis, title, unit};
+use crate::{EMBARGO_MS, World, founding, record_key, sign_genesis, title, unit};
 use tamga_ledger::codec;
 use tamga_ledger::definition::{
     Base, ExtraParts, LegalChoices, MAJORITY_PART_KIND, Presentation, ProtocolsOnly, StationLabel, part_digest,
@@ -15,7 +15,6 @@ use tamga_ledger::definition::{
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::Verdict;
 
@@ -59,7 +58,6 @@ impl ProtocolsPlan {
             majority: false,
             extra: ExtraParts::default(),
         };
-        plan.founding.rules = 6;
         plan.founding.stations = (1..).zip(stations).map(|(number, (home, _))| (number, 0, *home)).collect();
         plan.founding.relations = vec![crate::relation(&["10"], 0, &["@valid"], 1)];
         plan.extra.station_labels = (1..).zip(stations).map(label).collect();
@@ -110,7 +108,7 @@ impl ProtocolsPlan {
 
     /// Like [`found`](Self::found), but returns the kind of the first part that is refused.
     pub fn try_found(&self) -> Result<World, u8> {
-        let mut world = World { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
+        let mut world = World::empty();
         assert!(world.submit(&sign_genesis(&self.election())).is_accepted());
         for part in self.parts() {
             if !world.by_organisations(&[1], Scope::Election, &part).is_accepted() {

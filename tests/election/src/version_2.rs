@@ -1,10 +1,9 @@
-//! Test worlds under rules version 2 or later. By default, a world uses version 1.
+//! Test worlds under rules version 2 or later.
 
-use super::{EMBARGO_MS, NOON_MS, STATIONS, World, election, record_key, sign_genesis, title, unit};
+use super::{EMBARGO_MS, NOON_MS, STATIONS, World, election_1, record_key, sign_genesis, title, unit};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
-use tamga_ledger::state::State;
 use tamga_ledger::verdict::Verdict;
 
 /// The stations' closing time, as defined in [`super::parts`].
@@ -16,7 +15,7 @@ pub fn election_2() -> Election {
 
 /// Returns the test election under the given rules version, which must be 2 or later.
 pub fn election_under(rules_version: u32) -> Election {
-    Election { rules_version, title: title("second"), ..election() }
+    Election { rules_version, title: title("second"), ..election_1() }
 }
 
 impl World {
@@ -26,7 +25,7 @@ impl World {
     }
 
     fn new_under(rules: u32) -> Self {
-        let mut world = Self { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
+        let mut world = Self::empty();
         assert_eq!(world.submit(&sign_genesis(&election_under(rules))), Verdict::Accepted(vec![]));
         world
     }

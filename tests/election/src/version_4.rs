@@ -3,15 +3,14 @@
 use super::counted::hand_protocol;
 use super::version_2::CLOSES_MS;
 use super::{
-    EMBARGO_MS, ElectionSettings, NOON_MS, VOTERS_A_STATION, World, bodies, counted, device_key, founding, id,
-    member_key, promise_key, record_key, registry_key, scanner_key, sign_genesis, title, unit, voter,
+    EMBARGO_MS, ElectionSettings, VOTERS_A_STATION, World, bodies, counted, device_key, founding, id, member_key,
+    promise_key, record_key, registry_key, scanner_key, sign_genesis, title, unit, voter,
 };
 use ed25519_dalek::SigningKey;
 use tamga_ledger::definition::{ExtraParts, LegalChoices, MAJORITY_PART_KIND, part_digest};
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record, Scope, UnitId};
-use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::Verdict;
 use tamga_ledger::{codec, commitment};
@@ -64,6 +63,11 @@ impl Plan4 {
             closing_times_ms: Vec::new(),
             extra: ExtraParts::default(),
         }
+    }
+
+    /// Like [`new`](Self::new), but under the newest rules.
+    pub fn newest() -> Self {
+        Self { founding: founding(4), ..Self::new() }
     }
 
     /// Returns a mutable reference to the legal choices, adding them to the definition if it has none yet.
@@ -134,7 +138,7 @@ impl Plan4 {
 impl World {
     /// Returns a test ledger under rules version 4 that contains only the genesis record and the definition.
     pub fn defined_4(plan: &Plan4) -> Self {
-        let mut world = Self { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
+        let mut world = Self::empty();
         assert_eq!(world.submit(&sign_genesis(&plan.election())), Verdict::Accepted(vec![]));
         for part in plan.parts() {
             assert_eq!(world.by_organisations(&[1], Scope::Election, &part), Verdict::Accepted(vec![]));

@@ -34,7 +34,7 @@ fn define(day: &mut Day) {
         day.record(&format!("definition part {number}"), Scope::Election, &signers, part, &clean());
     }
     day.record("a part too many", Scope::Election, &signers, &parts()[3], &refused(110));
-    let genesis = election();
+    let genesis = election_1();
     let keys = [record_key(1), record_key(2), record_key(3)];
     let keys: Vec<_> = keys.iter().collect();
     day.record("a second genesis record", Scope::Election, &keys, &genesis, &refused(112));

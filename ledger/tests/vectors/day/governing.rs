@@ -109,7 +109,7 @@ fn nodes(day: &mut Day, all: &[u32]) {
 }
 
 fn rotations(day: &mut Day, all: &[u32]) {
-    let own = election().organisations[0].nodes[0].clone();
+    let own = election_1().organisations[0].nodes[0].clone();
     let rotate = |keys: NodeKeys| Governance::NodeRotateKeys { keys, reason: RotationReason::Routine as u8 };
     decide(day, "a node's keys as they are", all, &rotate(own.clone()), &refused(209));
     let mut keys = own;

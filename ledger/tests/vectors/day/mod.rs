@@ -83,7 +83,7 @@ impl Day {
 
     /// Creates a ledger that contains only a genesis record with this many organisations.
     fn begun(organisations: u32) -> Self {
-        Self::founded(kit::election_of(organisations))
+        Self::founded(kit::election_1_of(organisations))
     }
 
     fn founded(election: Election) -> Self {

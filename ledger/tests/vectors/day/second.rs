@@ -55,7 +55,7 @@ fn govern(day: &mut Day) {
     let add = node_add(5, NodeRole::Learner, node_keys(9));
     decide("a node is given to an organisation that has not signed", &add, &refused(202));
     let rotate = |node: u32, change: u32| {
-        let mut keys = election_of(5).organisations[node as usize - 1].nodes[0].clone();
+        let mut keys = election_1_of(5).organisations[node as usize - 1].nodes[0].clone();
         keys.tls_spki_sha256.0[..8].copy_from_slice(&[b't', b'l', b's', 0, 0, 0, node as u8, change as u8]);
         Governance::NodeRotateKeys { keys, reason: RotationReason::Routine as u8 }
     };

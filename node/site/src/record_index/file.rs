@@ -73,7 +73,7 @@ mod tests {
     fn saved_lists_round_trip_and_load_only_for_their_own_ledger() {
         let disk = SimDisk::new(0);
         let path = Path::new("/lists");
-        let world = World::open();
+        let world = World::open_1();
         let store_of = |folder: &str, skipped: usize| {
             let store = Store::open(Arc::new(disk.clone()), Path::new(folder), Options::default()).unwrap().0;
             let entries = world.leaves.iter().cycle().skip(skipped).take(world.leaves.len());

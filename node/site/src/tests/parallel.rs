@@ -16,7 +16,7 @@ use tamga_ledger::parallel::{SampleStatus, sample_status};
 use tamga_ledger::record::Scope;
 use tamga_test_election::parallel::{SEED, plan, plan_with_sample};
 use tamga_test_election::version_4::Plan4;
-use tamga_test_election::{EMBARGO_MS, World, election, title, unit};
+use tamga_test_election::{EMBARGO_MS, World, election_1, title, unit};
 
 use super::scans::LedgerWithFiles;
 use super::{ask, build_site, protocol, read};
@@ -246,14 +246,14 @@ fn station_below_the_minimum_shows_neither_votes_nor_photograph() {
 
 #[test]
 fn official_ledger_shows_an_organisations_latest_differing_copy_beside_its_photograph() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     world.time_ms = EMBARGO_MS;
     let file = |world: &mut World, first: u64| {
         let copy =
             world.state.build_copy(1, Vec::new(), vec![first, 20 - first, 0, 0, 0], Some(photograph(1).digest()));
         assert!(world.by_organisations(&[2], Scope::Unit(unit(1)), &copy).is_accepted());
     };
-    let page = |world: &World| TestSite::new(&election(), world).read("stations/1");
+    let page = |world: &World| TestSite::new(&election_1(), world).read("stations/1");
     // The copy arrives first, so no verdict flags it.
     file(&mut world, 15);
     protocol(&mut world, 1, 20, 12);
@@ -263,7 +263,7 @@ fn official_ledger_shows_an_organisations_latest_differing_copy_beside_its_photo
     assert_says(beside, &[row, &format!("/documents/{}", photograph(1).digest())], &[]);
     assert_eq!(differing.matches("id=\"document-").count(), 1);
     assert_says(&differing, &["A difference accuses nobody"], &["Unofficial"]);
-    assert_eq!(TestSite::new(&election(), &world).status("differences"), StatusCode::NOT_FOUND);
+    assert_eq!(TestSite::new(&election_1(), &world).status("differences"), StatusCode::NOT_FOUND);
 
     file(&mut world, 12);
     assert_says(&page(&world), &["superseded"], &["Ballots counted differently"]);

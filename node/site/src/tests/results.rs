@@ -108,7 +108,7 @@ fn a_visitors_home_is_not_shown_until_voting_is_sealed() {
 
 #[test]
 fn candidates_are_listed_and_can_be_found_while_polls_are_open() {
-    let (site, latest) = site_for(&World::open());
+    let (site, latest) = site_for(&World::open_1());
     for address in ["results", "constituencies/1", "candidates/1/2"] {
         let page = read(&site, Arc::clone(&latest), address);
         let unfolded = page.split_once("<details").unwrap().0;
@@ -148,7 +148,7 @@ fn an_embedded_chart_marks_a_winner_who_has_fewer_votes_than_a_loser() {
 
 #[test]
 fn figures_are_only_quoted_with_a_link_that_shows_them() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     world.time_ms = EMBARGO_MS;
     protocol(&mut world, 1, 20, 12);
     let (_, earlier) = site_for(&world);
@@ -177,7 +177,7 @@ fn figures_are_only_quoted_with_a_link_that_shows_them() {
 
 #[test]
 fn a_snapshot_is_due_every_quarter_of_an_hour_only_while_protocols_arrive() {
-    let (_, start) = site_for(&World::open());
+    let (_, start) = site_for(&World::open_1());
     let moments = Moments::default();
     let mut due = Vec::new();
     for (quarter, protocols) in [(0, 0), (1, 5), (2, 5), (3, 5)] {

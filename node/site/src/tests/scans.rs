@@ -89,7 +89,7 @@ fn file_with_scan(world: &mut World, first: u64) -> (String, Document) {
 
 #[test]
 fn every_version_shows_its_scan_once_the_file_arrives() {
-    let mut world = World::open();
+    let mut world = World::open_1();
     world.time_ms = EMBARGO_MS;
     let [(earlier, old_scan), (_, new_scan)] = [12, 11].map(|first| file_with_scan(&mut world, first));
     let [old_link, new_link] = [&old_scan, &new_scan].map(|scan| format!("href=\"/documents/{}\"", scan.digest()));

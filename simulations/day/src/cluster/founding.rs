@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::{AuthorError, GenesisDraft, GenesisPlan};
 use tamga_ledger::definition::Definition;
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{DefinitionPart, Title};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::{Trust, TrustError};
@@ -72,7 +73,7 @@ pub enum FoundingError {
     Trust(#[from] TrustError),
 }
 
-/// Creates the keys and the genesis record for a parliamentary rehearsal under rules version 3. See [`found_election`].
+/// Creates the keys and genesis record of a parliamentary rehearsal under the newest rules. See [`found_election`].
 ///
 /// # Errors
 /// Same as [`found_election`].
@@ -83,7 +84,7 @@ pub fn found(
     folder: &Path,
     entropy: &Arc<dyn Entropy>,
 ) -> Result<FoundedElection, FoundingError> {
-    found_election(Blueprint::parliament(population.size(), schedule, 3)?, nodes, folder, entropy)
+    found_election(Blueprint::parliament(population.size(), schedule, RULES_VERSION)?, nodes, folder, entropy)
 }
 
 /// Founds an election with `nodes` organisations and writes their record keys below `folder`.

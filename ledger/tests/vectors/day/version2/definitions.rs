@@ -55,7 +55,7 @@ fn ledger(rules_version: u32, mut parts: Vec<DefinitionPart>, due: &[Due]) -> Da
         part.number = number;
     }
     let digests = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
-    let mut day = Day::founded(Election { rules_version, parts: digests, ..election() });
+    let mut day = Day::founded(Election { rules_version, parts: digests, ..election_1() });
     for (part, due) in parts.iter().zip(due) {
         let what = format!("definition part {}, of kind {}", part.number, part.part_kind);
         day.record(&what, Scope::Election, &[&record_key(1)], part, due);

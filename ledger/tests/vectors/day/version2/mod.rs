@@ -99,7 +99,7 @@ fn election_2(parts: &[DefinitionPart]) -> Election {
         parts: parts.iter().map(|part| part_digest(&part.to_bytes())).collect(),
         embargo_ms: CLOSES_MS,
         cell_papers_min: 2,
-        ..election()
+        ..election_1()
     }
 }
 
