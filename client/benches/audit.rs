@@ -75,17 +75,12 @@ fn main() {
         println!(
             "memory:         {} KiB at most, {} entries",
             peak_memory_kib(tamga, folder.path(), &world),
-            world.entries.len()
+            world.leaves.len()
         );
         return;
     }
     let signatures = signatures(&world);
-    println!(
-        "{} entries, {} signatures, {} cores",
-        world.entries.len(),
-        signatures.len(),
-        rayon::current_num_threads()
-    );
+    println!("{} entries, {} signatures, {} cores", world.leaves.len(), signatures.len(), rayon::current_num_threads());
     let copy = DirectorySource::new(Arc::new(OsDisk), folder.path());
     let mut raw = Vec::new();
     let mut keys = Vec::new();
@@ -120,7 +115,7 @@ fn main() {
     println!(
         "memory:         {} KiB at most, {} entries",
         peak_memory_kib(tamga, folder.path(), &world),
-        world.entries.len()
+        world.leaves.len()
     );
     println!("proof:          {:.2} us, both trees, 8,388,608 leaves", proof_microseconds());
     println!("start:          {:.1} ms", start_time(tamga).as_secs_f64() * 1e3);
@@ -163,7 +158,7 @@ struct SignedMessage {
 /// Returns every signature of every record, with its key.
 fn signatures(world: &World) -> Vec<SignedMessage> {
     let mut all = Vec::new();
-    for (bytes, _) in &world.entries {
+    for bytes in world.leaves.iter().map(|leaf| &leaf.entry) {
         let Payload::Full(signed) = Entry::from_bytes(bytes).unwrap().payload else { continue };
         let record = signed.parse().unwrap();
         for (id, signature) in record.signers.iter().zip(&signed.signatures) {

@@ -124,9 +124,7 @@ fn install(voters: u64, devices: &[String]) -> Installation {
     let election = *world.scribe.election();
     let grant = |name: &String| Grant::new(HolderClass::Device, Scope::Unit(unit(1))).possess(&election, &key(name));
     let grants: Vec<_> = devices.iter().map(grant).collect();
-    for record in world.scribe.register_keys(&key("cec/record"), &grants).unwrap() {
-        world.accept(record);
-    }
+    world.register(&grants);
     installation.publish();
     installation
 }

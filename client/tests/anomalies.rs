@@ -199,13 +199,13 @@ fn every_broken_rule_in_the_test_vectors_is_listed_in_its_anomaly_group() {
 
 /// Builds the report for a ledger that the small election's builders wrote.
 fn build_report(world: &World, listed: usize) -> Anomalies {
-    let all = (0..).zip(world.entries.iter().map(|(entry, _)| entry.as_slice()));
+    let all = (0..).zip(world.leaves.iter().map(|leaf| leaf.entry.as_slice()));
     anomalies(&world.state, all, listed)
 }
 
 #[test]
 fn after_hours_voting_and_late_protocols_are_reported() {
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     let early = world.identify(1, "10000000000001");
     world.accept(early);
     world.time_ms = CLOSES_MS - 101;
@@ -214,7 +214,7 @@ fn after_hours_voting_and_late_protocols_are_reported() {
     assert!(!by_group(&build_report(&world, 9)).contains_key("after-hours"));
     let late = world.identify(1, "10000000000003");
     assert!(matches!(world.submit(late), Verdict::Accepted(flags) if flags.len() == 1));
-    let leaf = world.entries.len() - 1;
+    let leaf = world.leaves.len() - 1;
     let report = by_group(&build_report(&world, 9));
     let finding = &report["after-hours"]["findings"][0];
     assert_eq!(report["after-hours"]["count"], 1);
@@ -246,7 +246,7 @@ fn after_hours_voting_and_late_protocols_are_reported() {
 #[test]
 fn only_hand_protocols_can_be_late_and_their_deadline_follows_extended_hours() {
     const UNTIL_MS: u64 = EMBARGO_MS + 3_600_000;
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     let act = LegalAct {
         number: "12/3".to_owned(),
         date: "2025-11-30".to_owned(),
@@ -268,14 +268,14 @@ fn only_hand_protocols_can_be_late_and_their_deadline_follows_extended_hours() {
         assert!(world.submit(signed).is_accepted());
     }
     let late = &by_group(&build_report(&world, 9))["late-protocol"];
-    assert_eq!((&late["count"], &late["findings"][0]["leaf"]), (&1.into(), &(world.entries.len() - 1).into()));
+    assert_eq!((&late["count"], &late["findings"][0]["leaf"]), (&1.into(), &(world.leaves.len() - 1).into()));
 }
 
 /// An offline station cannot know that a voter was admitted elsewhere. The reports explain its figures by the record
 /// that names both stations, and do not blame it.
 #[test]
 fn a_voter_identified_at_two_stations_explains_the_balance_of_the_second() {
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     let first = world.identify(1, "10000000000001");
     world.accept(first);
     let offline = world.report(4, &phase(Phase::OfflineStart));
@@ -283,7 +283,7 @@ fn a_voter_identified_at_two_stations_explains_the_balance_of_the_second() {
     let (facts, _) = world.attest(4, "10000000000001");
     let again = world.identify_as(4, IdentificationFacts { attestation: None, ..facts });
     assert!(world.submit(again).is_accepted());
-    let leaf = world.entries.len() as u64 - 1;
+    let leaf = world.leaves.len() as u64 - 1;
     world.time_ms = CLOSES_MS;
     let counters = Counters { identified_remote: 1, slips: 1, signatures: 1, printed_other: 1, ..Counters::default() };
     let close = world.report(4, &close_phase(4, counters, None));
@@ -292,7 +292,7 @@ fn a_voter_identified_at_two_stations_explains_the_balance_of_the_second() {
     let group = &by_group(&build_report(&world, 9))["balance-broken"];
     assert_eq!((&group["count"], &group["findings"][0]["explained_by"]), (&1.into(), &serde_json::json!([leaf])));
     let report = |station| {
-        let entries = (0..).zip(world.entries.iter().map(|(entry, _)| entry.as_slice()));
+        let entries = (0..).zip(world.leaves.iter().map(|leaf| leaf.entry.as_slice()));
         unit_report(&world.state, unit(station), entries).unwrap()
     };
     let here = report(1);
@@ -306,7 +306,7 @@ fn a_voter_identified_at_two_stations_explains_the_balance_of_the_second() {
 
 #[test]
 fn unopened_and_offline_units_are_reported_and_long_lists_are_truncated() {
-    let mut world = World::prepared();
+    let mut world = World::version_1();
     world.seal_roll();
     assert_eq!(build_report(&world, 9).never_opened.len(), 4);
     world.open_all();
@@ -326,7 +326,7 @@ fn unopened_and_offline_units_are_reported_and_long_lists_are_truncated() {
 
 #[test]
 fn every_backward_step_of_ledger_time_is_reported() {
-    let mut world = World::founded(0, common::Setting { rules: 3, ..common::Setting::default() }).opened();
+    let mut world = World::founded(0, common::Setting::version(3)).opened();
     let start_ms = world.time_ms;
     let mut steps = Vec::new();
     for _ in 0..2 {
@@ -334,7 +334,7 @@ fn every_backward_step_of_ledger_time_is_reported() {
             world.time_ms = time_ms;
             common::phase_filler(&mut world, 1);
         }
-        steps.push((world.entries.len() as u64 - 1, 3_600_000));
+        steps.push((world.leaves.len() as u64 - 1, 3_600_000));
     }
     let report = by_group(&build_report(&world, 9));
     let findings = report["time-set-back"]["findings"].as_array().unwrap().iter();

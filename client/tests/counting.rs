@@ -19,7 +19,7 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::BallotBatch;
 use tamga_platform::entropy::OsEntropy;
 
-static KNOWN: LazyLock<Definition> = LazyLock::new(|| World::prepared().state.definition().as_ref().clone());
+static KNOWN: LazyLock<Definition> = LazyLock::new(|| World::newest().state.definition().as_ref().clone());
 const ELECTION: ElectionId = ElectionId([5; 32]);
 
 fn counts(text: &str) -> BTreeMap<u32, CountsByConstituency> {

@@ -232,7 +232,7 @@ fn prove_again(opened: &VerifiedSource<'_>, bundle: &mut CourtBundle) {
 /// asks about the station sees them, but nothing about other equipment.
 #[test]
 fn station_bundle_includes_the_custody_history_of_its_equipment() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let published = CheckpointArchive::new();
     let custodian =
         |name: &str| Grant::new(HolderClass::Custodian, Scope::Election).possess(world.scribe.election(), &key(name));
@@ -256,7 +256,7 @@ fn station_bundle_includes_the_custody_history_of_its_equipment() {
         };
         let made = world.scribe.write(scope, &[&key("keeper"), &key("guard")], &custody).unwrap();
         assert!(world.submit(made).is_accepted());
-        leaves.push((serial.to_owned(), world.entries.len() as u64 - 1));
+        leaves.push((serial.to_owned(), world.leaves.len() as u64 - 1));
     };
     happens(&mut world, "D-1", CustodyEvent::Enter, Scope::Election, Some(device));
     happens(&mut world, "D-2", CustodyEvent::Enter, Scope::Election, None);
@@ -294,7 +294,7 @@ fn station_bundle_includes_the_custody_history_of_its_equipment() {
 
 #[test]
 fn a_bundle_without_a_checkpoint_by_the_quorum_proves_nothing() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let mut published = CheckpointArchive::new();
     publish(&world, &mut published);
     world.seal_roll();
@@ -409,7 +409,7 @@ fn court_page_distinguishes_scanner_counts_from_hand_counts() {
 /// A protocol with fewer figures than the ballot has positions is refused, but is still in the ledger.
 #[test]
 fn figures_are_labelled_with_candidates_only_if_they_match_the_ballot() {
-    let mut world = World::prepared();
+    let mut world = World::version_1();
     let published = CheckpointArchive::new();
     world.seal_roll();
     world.open_all();
@@ -431,7 +431,7 @@ fn figures_are_labelled_with_candidates_only_if_they_match_the_ballot() {
 /// If a record shows counts before the embargo ends, the ledger only has a stub, without its content or signatures.
 #[test]
 fn court_report_claims_no_signatures_for_a_stub() {
-    let mut world = World::prepared();
+    let mut world = World::version_1();
     let published = CheckpointArchive::new();
     world.seal_roll();
     world.open_all();
@@ -442,8 +442,8 @@ fn court_report_claims_no_signatures_for_a_stub() {
     let unit = common::unit(1);
     let early = world.scribe.protocol(&[&chair, &secretary], unit, &common::form(), &body, None).unwrap();
     world.refuse(early, Refusal::Embargo);
-    let hidden = world.ids[world.ids.len() - 1];
-    let shown = world.ids[world.ids.len() - 2];
+    let hidden = world.leaves[world.leaves.len() - 1].id;
+    let shown = world.leaves[world.leaves.len() - 2].id;
     let copy = MemoryCopy::new(&world, &published);
     for (id, signed) in [(hidden, "Each record whose content is included was"), (shown, "Each record was")] {
         let bundle = bundle(&copy, Subject::Records(vec![id]), "");
@@ -460,7 +460,7 @@ fn court_report_claims_no_signatures_for_a_stub() {
 /// The commission registers a member's key again, as an observer's at another station, and is refused.
 #[test]
 fn signers_are_described_only_by_accepted_registrations() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let published = CheckpointArchive::new();
     let mistaken = Grant::new(HolderClass::Observer, Scope::Station(4));
     let mistaken = mistaken.possess(world.scribe.election(), &key("chair 1"));
@@ -478,7 +478,7 @@ fn signers_are_described_only_by_accepted_registrations() {
 /// A judge who reads that a member signed must also learn that the key was stolen, so the bundle has the revocation.
 #[test]
 fn court_report_lists_revoked_keys_with_the_reason() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let published = CheckpointArchive::new();
     world.seal_roll();
     world.open_all();
@@ -540,12 +540,12 @@ fn entry_that_a_source_withholds_is_not_treated_as_absent() {
 /// it, and a bundle about another station lacks that member's key.
 #[test]
 fn refused_record_does_not_prevent_making_a_court_bundle() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let published = CheckpointArchive::new();
     let head = world.cut_head();
     let seal = world.scribe.seal(&key("chair 4"), &archive_seal(&head)).unwrap();
     world.refuse(seal, Refusal::KeyNotAuthorised);
-    let refused = world.entries.len() as u64 - 1;
+    let refused = world.leaves.len() as u64 - 1;
     world.seal_roll();
     world.open_all();
     let copy = MemoryCopy::new(&world, &published);
@@ -559,7 +559,7 @@ fn refused_record_does_not_prevent_making_a_court_bundle() {
 /// Printed documents must keep citing one size.
 #[test]
 fn results_and_bundles_are_cited_by_the_checkpoint_of_the_archive_seal() {
-    let mut world = World::finished();
+    let mut world = World::finished_1();
     let mut published = CheckpointArchive::new();
     publish(&world, &mut published);
     let head = world.cut_head();

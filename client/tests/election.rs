@@ -20,7 +20,7 @@ use tamga_platform::entropy::SeededEntropy;
 
 #[test]
 fn the_whole_election_is_accepted_and_the_tally_is_what_was_counted() {
-    let world = World::finished();
+    let world = World::finished_1();
     let tally = tally(&world.state);
     let mut expected = vec![vec![0; 5]; 2];
     for station in 1..=4 {
@@ -42,7 +42,7 @@ fn the_whole_election_is_accepted_and_the_tally_is_what_was_counted() {
 
 #[test]
 fn second_archive_seal_is_refused() {
-    let mut world = World::finished();
+    let mut world = World::finished_1();
     let head = world.cut_head();
     let seal = world.scribe.seal(&key("cec/record"), &archive_seal(&head)).unwrap();
     world.accept(seal);
@@ -52,7 +52,7 @@ fn second_archive_seal_is_refused() {
 
 #[test]
 fn a_voter_is_admitted_once_and_only_where_the_rules_allow() {
-    let mut world = World::prepared();
+    let mut world = World::version_1();
     let early = world.identify(1, "10000000000001");
     world.refuse(early, Refusal::UnitNotOpen);
     world.seal_roll();
@@ -89,7 +89,7 @@ fn a_voter_is_admitted_once_and_only_where_the_rules_allow() {
 
 #[test]
 fn offline_collision_is_accepted_with_a_flag() {
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     let elsewhere = world.identify(3, "40000000000002");
     world.accept(elsewhere);
     let report = world.report(4, &phase(Phase::OfflineStart));
@@ -104,7 +104,7 @@ fn offline_collision_is_accepted_with_a_flag() {
 
 #[test]
 fn list_of_admitted_voters_hashes_to_the_root_in_the_ledger() {
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     let mut leaves = Vec::new();
     for number in ["10000000000003", "10000000000001"] {
         let submission = world.identify(1, number);
@@ -116,14 +116,14 @@ fn list_of_admitted_voters_hashes_to_the_root_in_the_ledger() {
 
 #[test]
 fn counts_stay_hidden_until_the_embargo_ends_and_small_cells_for_ever() {
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     world.vote();
     let builders = world.count_and_close();
     let [chair, secretary] = World::members(1);
     let (body, _) = protocol(&world, 1, Basis::Hand);
     let early = world.scribe.protocol(&[&chair, &secretary], unit(1), &form(), &body, None).unwrap();
     world.refuse(early, Refusal::Embargo);
-    let stub = tamga_ledger::entry::Entry::from_bytes(&world.entries.last().unwrap().0).unwrap();
+    let stub = tamga_ledger::entry::Entry::from_bytes(&world.leaves.last().unwrap().entry).unwrap();
     assert!(matches!(stub.payload, tamga_ledger::entry::Payload::Stub(_)), "counts may not stand in the entry");
     world.time_ms = common::EMBARGO_MS;
     let [chair, secretary] = World::members(4);
@@ -138,7 +138,7 @@ fn counts_stay_hidden_until_the_embargo_ends_and_small_cells_for_ever() {
 /// The check runs at the unit, where the part can still be remade, and it reveals no counts.
 #[test]
 fn part_is_checked_against_the_ledger_before_it_is_encrypted() {
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     world.vote();
     let builders = world.count_and_close();
     let part = |station: u32, counted_at: u32| Part {
@@ -162,7 +162,7 @@ fn part_is_checked_against_the_ledger_before_it_is_encrypted() {
 
 #[test]
 fn device_does_not_sign_a_protocol_that_breaks_a_hard_relation() {
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     world.vote();
     let _ = world.count_and_close();
     world.time_ms = common::EMBARGO_MS;
@@ -191,7 +191,7 @@ fn device_does_not_sign_a_protocol_that_breaks_a_hard_relation() {
 
 #[test]
 fn missing_protocol_line_is_reported() {
-    let world = World::prepared();
+    let world = World::version_1();
     let (mut body, _) = protocol(&world, 1, Basis::Machine);
     body.lines.remove(1);
     let Err(error) = tamga_client::author::check_protocol(&form(), &body) else { panic!() };
@@ -216,7 +216,7 @@ fn genesis_needs_every_organisation_and_their_own_signatures() {
 
 #[test]
 fn plaintext_voter_tag_never_reaches_the_ledger() {
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     let mut submission = world.identify(1, "10000000000001");
     submission.confidential.push(0);
     let election = world.state.election_id();
@@ -228,7 +228,7 @@ fn plaintext_voter_tag_never_reaches_the_ledger() {
 #[test]
 fn missing_records_are_listed_before_a_stage_is_sealed() {
     for rules in [1, 2] {
-        let mut world = World::founded(0, Setting { rules, ..Setting::default() });
+        let mut world = World::founded(0, Setting::version(rules));
         let missing = |world: &World, stage| lacking(stage, &world.state, world.time_ms);
         let units: Vec<_> = (1..=4).map(unit).collect();
         assert_eq!(missing(&world, Stage::Roll), []);

@@ -43,7 +43,7 @@ struct StationBrowser {
 
 impl StationBrowser {
     async fn start() -> Self {
-        let world = World::founded(0, Setting { rules: 2, ..Setting::default() });
+        let world = World::founded(0, Setting::version(2));
         let silent = TcpListener::bind("127.0.0.1:0").unwrap();
         let endpoint = NodeEndpoint {
             node: 1,

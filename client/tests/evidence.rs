@@ -20,10 +20,10 @@ use tamga_ledger::tree::LeafIndex;
 /// After a recovery, another record may occupy a leaf that an honest node had confirmed.
 #[test]
 fn node_that_confirmed_a_leaf_reassigned_by_a_recovery_is_not_accused() {
-    let world = World::prepared();
+    let world = World::newest();
     let leaf = 3;
     let election = *world.scribe.election();
-    let entry = Entry::from_bytes(&world.entries[3].0).unwrap();
+    let entry = Entry::from_bytes(&world.leaves[3].entry).unwrap();
     let judged = Judgement { leaf: LeafIndex::new(leaf).unwrap(), time_ms: entry.time_ms, verdict: entry.verdict };
     let record = RecordId([7; 32]);
     let deadline_ms = world.time_ms;
@@ -44,7 +44,7 @@ fn node_that_confirmed_a_leaf_reassigned_by_a_recovery_is_not_accused() {
 /// The ledger keeps growing while a copy is made for checking the file.
 #[test]
 fn evidence_verifies_against_a_newer_copy_of_the_ledger() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let election = *world.scribe.election();
     let size = world.state.head().size;
     let promise = Promise { election, record: RecordId([7; 32]), node: 2, deadline_ms: 0, judged: None };
@@ -65,7 +65,7 @@ fn evidence_verifies_against_a_newer_copy_of_the_ledger() {
 /// A court that reads what a node's key signed must also learn that the organisations consider the key stolen.
 #[test]
 fn evidence_against_a_replaced_key_reports_the_replacement_and_its_reason() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let election = *world.scribe.election();
     let registered = world.trust.node(2).unwrap().keys.clone();
     let keys = NodeKeys { promise_key: public_key(&key("university/another promise")), ..registered };
@@ -73,7 +73,7 @@ fn evidence_against_a_replaced_key_reports_the_replacement_and_its_reason() {
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     for (by, is_replaced) in [("university/promise", true), ("university/another promise", false)] {
         let promise = Promise { election, record: RecordId([7; 32]), node: 2, deadline_ms: 0, judged: None };
-        let entries = Entries::Here(world.entries.iter().map(|(entry, _)| entry.clone()).collect());
+        let entries = Entries::Here(world.leaves.iter().map(|leaf| leaf.entry.clone()).collect());
         let checkpoint = world.checkpoint(&ORGANISATIONS);
         let claim = Claim::Promise { promise: promise.sign(&key(by)), checkpoint, entries };
         let mut file = Evidence::new(election, world.genesis.signed.to_bytes(), claim);

@@ -195,7 +195,7 @@ fn files() -> (Vec<u8>, Vec<Vec<u8>>) {
     let wanted =
         BundleRequest { subject: Subject::Station(3), order: String::new(), body: &|_| None, tool: "seed".to_owned() };
     let court = make(&opened, &wanted, |_, _| {}).unwrap().to_bytes();
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let genesis = world.genesis.signed.to_bytes();
     let first = world.checkpoint(&ORGANISATIONS);
     phase_filler_refused(&mut world);

@@ -24,7 +24,7 @@ struct GovernanceDesk {
 
 impl GovernanceDesk {
     fn new(rules: u32) -> Self {
-        Self::from_world(&World::finished_in(Setting { rules, ..Setting::default() }))
+        Self::from_world(&World::finished_in(Setting::version(rules)))
     }
 
     fn from_world(world: &World) -> Self {
@@ -76,7 +76,7 @@ fn organisations_approve_the_release_that_nodes_should_run() {
 
 /// Returns a copy of a ledger that approves one node, with the decision's leaf and the node's digest.
 fn approve_release() -> (GovernanceDesk, u64, Digest) {
-    let mut world = World::founded(0, Setting { rules: 2, ..Setting::default() });
+    let mut world = World::founded(0, Setting::version(2));
     let approved = Digest(Sha256::digest("the approved node").into());
     let release = Governance::Release { version: "2.0.0".to_owned(), digests: vec![approved] };
     let leaf = decide(&mut world, 1, &release);

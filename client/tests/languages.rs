@@ -107,7 +107,7 @@ fn protocol_table_report_is_translated() {
 
 #[test]
 fn monitor_output_is_translated() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     world.seal_roll();
     world.open_all();
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));

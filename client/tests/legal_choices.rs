@@ -210,8 +210,7 @@ fn an_import_reads_territories_scanners_and_the_order_of_registration() {
 pub(crate) fn save_ledger(desk: &Desk, world: &World, folder: &str) -> String {
     let election = world.state.election_id();
     let trust = Trust::from_entry(&world.leaves[0].entry, &election).unwrap();
-    let entries: Vec<_> = world.leaves.iter().map(|leaf| (leaf.entry.clone(), Vec::new())).collect();
-    let mut source = StoreSource::from_entries(&entries, kit::audited::publish(&trust, world, 3));
+    let mut source = StoreSource::from_leaves(&world.leaves, kit::audited::publish(&trust, world, 3));
     source.confidential_public = false;
     download(&source, &trust, &OsDisk, &desk.path(folder), |_, _| {}).unwrap();
     election.to_string()

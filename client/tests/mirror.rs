@@ -30,13 +30,13 @@ struct LedgerSnapshots {
 }
 
 fn days() -> LedgerSnapshots {
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     phase_filler(&mut world, 60);
     world.vote();
     let mut archive = BTreeMap::new();
     let mut moments = Vec::new();
     let mut shown = |world: &World, public: bool| {
-        archive.insert(TreeSize::new(world.entries.len() as u64).unwrap(), world.checkpoint(&ORGANISATIONS));
+        archive.insert(TreeSize::new(world.leaves.len() as u64).unwrap(), world.checkpoint(&ORGANISATIONS));
         let mut source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
         source.confidential_public = public;
         source.archive = Some(archive.clone());
@@ -328,7 +328,7 @@ fn falsified_source_is_rejected_and_the_mirror_is_unchanged() {
 /// erased the confidential bodies.
 #[test]
 fn erasing_confidential_bodies_is_not_treated_as_rewriting_history() {
-    let mut world = World::finished();
+    let mut world = World::finished_1();
     let place = TestMirror::new(*world.scribe.election());
     let head = world.cut_head();
     let mut archive = BTreeMap::new();
@@ -357,12 +357,12 @@ fn erasing_confidential_bodies_is_not_treated_as_rewriting_history() {
         assert!(place.update(&source).unwrap().changed);
         seen = place.audited();
     }
-    assert!(seen == world.entries.len() as u64 && seen < 256, "{seen} entries: one bundle, which has bodies");
+    assert!(seen == world.leaves.len() as u64 && seen < 256, "{seen} entries: one bundle, which has bodies");
 }
 
 #[test]
 fn bodies_that_are_blank_before_the_archive_seal_are_refused() {
-    let mut world = World::finished();
+    let mut world = World::finished_1();
     let mut archive = BTreeMap::new();
     let place = TestMirror::new(*world.scribe.election());
     let head = world.cut_head();
@@ -515,7 +515,7 @@ fn late_signature_lines_are_merged_with_the_existing_ones() {
 /// repairs the copy.
 #[test]
 fn truncated_archived_checkpoints_count_as_missing_until_the_next_download() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let mut published = BTreeMap::new();
     world.seal_roll();
     world.open_all();

@@ -155,7 +155,7 @@ fn kinds(round: &Round) -> Vec<AlarmKind> {
 
 /// A world with more than one bundle of entries.
 fn world() -> World {
-    let mut world = World::prepared().opened();
+    let mut world = World::newest().opened();
     phase_filler(&mut world, 300);
     world
 }
@@ -183,11 +183,11 @@ fn monitor_reports_only_checkpoints_while_all_servers_are_honest() {
         let second = watch.round(&mut monitor, world.time_ms + 1_000);
         assert_eq!((kinds(&first), kinds(&second)), (vec![], vec![]), "{first:?} {second:?}");
         assert!(matches!(first.events.as_slice(), [Event::Checkpoint { .. }]), "{first:?}");
-        assert_eq!((second.size, second.followed), (world.entries.len() as u64, world.entries.len() as u64));
+        assert_eq!((second.size, second.followed), (world.leaves.len() as u64, world.leaves.len() as u64));
         assert_eq!(second.organisations.len(), 3);
         // The monitor resumes where it was, whenever it is killed.
         monitor = watch.open(&world);
-        assert_eq!(monitor.size(), world.entries.len() as u64);
+        assert_eq!(monitor.size(), world.leaves.len() as u64);
     }
     assert!(watch.evidence(&world).is_empty());
 }
@@ -213,7 +213,7 @@ pub(crate) fn decide(world: &mut World, number: u64, change: &Governance) -> u64
     let keys: Vec<_> = keys.iter().collect();
     let record = Record::draft(*world.scribe.election(), Scope::Election, &keys, number, Nonce([5; 16]), change);
     world.accept(Submission::public(record.sign(&keys).unwrap()));
-    world.entries.len() as u64 - 1
+    world.leaves.len() as u64 - 1
 }
 
 /// One organisation replaces its cosigner key and the policy names the new one, so the old policy is no longer
@@ -257,7 +257,7 @@ fn key_change_raises_no_alarm() {
         }
         let round = watch.round(&mut monitor, world.time_ms);
         assert!(kinds(&round).is_empty(), "{round:?}");
-        assert_eq!((round.followed, round.organisations.len()), (world.entries.len() as u64, 3));
+        assert_eq!((round.followed, round.organisations.len()), (world.leaves.len() as u64, 3));
     }
 }
 
@@ -266,7 +266,7 @@ fn split_view_at_one_size_produces_evidence_against_all_who_signed_both() {
     let mut honest = world();
     let lie = forked(20);
     phase_filler(&mut honest, 20);
-    assert_eq!(honest.entries.len(), lie.entries.len());
+    assert_eq!(honest.leaves.len(), lie.leaves.len());
     let one = Server::new("one", &honest);
     let other = Server::new("other", &lie);
     let watch = Watch::new(&[&one, &other]);
@@ -290,7 +290,7 @@ fn a_history_rewritten_while_the_monitor_was_down_is_found_by_its_durable_checkp
     let watch = Watch::new(&[&server]);
     let size = watch.round(&mut watch.open(&before), before.time_ms).size;
     // The server was restored from a backup and then diverged, so entries below the size already seen differ.
-    let mut rewritten = World::prepared();
+    let mut rewritten = World::newest();
     rewritten.seal_roll();
     rewritten.open_all();
     rewritten.time_ms += 3;
@@ -331,7 +331,7 @@ fn replayed_checkpoint_raises_a_regression_alarm() {
     let round = watch.round(&mut watch.open(&new), new.time_ms);
     assert_eq!(kinds(&round), [AlarmKind::Regress], "{round:?}");
     assert!(!round.has_lie(), "what it shows is old and true: several servers may answer under one address");
-    assert_eq!(round.size, new.entries.len() as u64);
+    assert_eq!(round.size, new.leaves.len() as u64);
 }
 
 #[test]
@@ -345,7 +345,7 @@ fn two_drafts_with_one_sequence_number_raise_no_alarm() {
     let server = Server::new("one", &world);
     let watch = Watch::new(&[&server]);
     let round = watch.round(&mut watch.open(&world), world.time_ms);
-    assert_eq!((kinds(&round), round.followed), (vec![], world.entries.len() as u64), "{round:?}");
+    assert_eq!((kinds(&round), round.followed), (vec![], world.leaves.len() as u64), "{round:?}");
     assert!(watch.evidence(&world).is_empty());
 }
 
@@ -398,7 +398,7 @@ fn interrupted_copy_blames_no_server_and_the_audit_continues_on_another() {
     let rounds: Vec<Round> = (0..4).map(|_| watch.round(&mut monitor, world.time_ms)).collect();
     let output: Vec<AlarmKind> = rounds.iter().flat_map(kinds).collect();
     assert_eq!(output, [AlarmKind::Unreachable], "{rounds:?}");
-    assert_eq!(monitor.followed(), world.entries.len() as u64);
+    assert_eq!(monitor.followed(), world.leaves.len() as u64);
 }
 
 #[test]
@@ -461,7 +461,7 @@ fn broken_promises_are_found_in_a_folder_and_kept_ones_are_not() {
         std::fs::write(folder.join(name), promise.sign(&key("university/promise"))).unwrap();
     };
     let now_ms = world.time_ms;
-    keep("kept", world.ids[40], now_ms - 60_000);
+    keep("kept", world.leaves[40].id, now_ms - 60_000);
     keep("not due", RecordId([1; 32]), now_ms + 60_000);
     keep("broken", RecordId([2; 32]), now_ms - 60_000);
     std::fs::write(folder.join("noise"), b"noise").unwrap();
@@ -494,7 +494,7 @@ fn device_discards_kept_promises_and_writes_evidence_for_broken_ones() {
         let bytes = promise.sign(&key("observers/promise"));
         book.keep(&SubmitOutcome::Promised { promise, bytes });
     };
-    keep(world.ids[12], world.time_ms - 60_000);
+    keep(world.leaves[12].id, world.time_ms - 60_000);
     keep(RecordId([1; 32]), world.time_ms + 60_000);
     keep(RecordId([2; 32]), world.time_ms - 60_000);
     assert_eq!(book.take_fault(), None);

@@ -53,12 +53,12 @@ fn nist_export_validates_against_the_nist_schema() {
     let check = |report: &Value| schemas.validate(report, schema).map_err(|error| error.to_string());
     assert_eq!(check(&read(&file.with_file_name("example_that_validates.json"))), Ok(()));
 
-    let finished = World::finished();
-    let mut counted = World::prepared();
+    let finished = World::finished_1();
+    let mut counted = World::version_1();
     counted.seal_roll();
     counted.open_all();
     counted.vote();
-    for world in [&World::prepared(), &counted, &finished] {
+    for world in [&World::version_1(), &counted, &finished] {
         assert_eq!(check(&report(world)), Ok(()));
     }
     // Check that the schema is strict, by giving it an unknown field and by omitting a required one.

@@ -24,7 +24,7 @@ fn submit(state: &mut State, election: &ElectionId, submission: Submission) {
 
 #[test]
 fn node_executables_are_compared_with_the_approved_releases() {
-    let world = World::prepared();
+    let world = World::version_1();
     assert!(programs(&world.state).is_empty(), "version 1 has no statements");
     // The same election, founded under version 2.
     let keys = ORGANISATIONS.map(|name| key(&format!("{name}/record")));

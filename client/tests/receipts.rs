@@ -34,18 +34,18 @@ struct Proofs {
 fn proofs() -> &'static Proofs {
     static PROOFS: OnceLock<Proofs> = OnceLock::new();
     PROOFS.get_or_init(|| {
-        let world = World::finished();
+        let world = World::finished_1();
         let folder = tempfile::tempdir().unwrap();
         let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
-        let mut entries = world.entries.iter().map(|(entry, _)| Entry::from_bytes(entry).unwrap());
+        let mut entries = world.leaves.iter().map(|leaf| Entry::from_bytes(&leaf.entry).unwrap());
         let protocol =
             entries.find(|entry| record_of(entry).is_some_and(|record| record.kind == Kind::Protocol as u16));
         let protocol = protocol.unwrap().record_id();
         let proofs = Proofs {
             folder,
             election: world.scribe.election().to_string(),
-            record: world.ids[20].to_string(),
+            record: world.leaves[20].id.to_string(),
             protocol: (protocol.to_string(), paper_code(&protocol)),
         };
         let [copy, out, tlog] = ["copy", "bundle", "leaf.tlog-proof"].map(|name| proofs.path(name));

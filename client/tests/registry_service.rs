@@ -47,9 +47,7 @@ fn tag_keys(world: &World) -> TagKeys {
 
 fn register(world: &mut World, grant: Grant, name: &str) {
     let grant = grant.possess(world.scribe.election(), &key(name));
-    for record in world.scribe.register_keys(&key("cec/record"), &[grant]).unwrap() {
-        world.accept(record);
-    }
+    world.register(&[grant]);
 }
 
 pub(crate) fn revoke(world: &mut World, name: &str) {
@@ -83,7 +81,7 @@ fn wait_for(instance: &Instance, path: &str, text: &str) {
 
 fn publish_and_wait(installation: &Installation, instance: &Instance) {
     installation.publish();
-    wait_for(instance, "/metrics", &format!("tamga_registry_ledger_size {}\n", installation.world.entries.len()));
+    wait_for(instance, "/metrics", &format!("tamga_registry_ledger_size {}\n", installation.world.leaves.len()));
 }
 
 #[tokio::test]

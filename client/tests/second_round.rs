@@ -137,7 +137,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
 
 #[test]
 fn second_round_is_refused_when_a_candidate_is_elected() {
-    let world = World::finished_in(Setting { base_ms: BASE_MS, ..Setting::default() });
+    let world = World::finished_in(Setting { base_ms: BASE_MS, ..Setting::version(1) });
     let desk = Desk::new();
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     download(&source, &world.trust, &OsDisk, &desk.path("first"), |_, _| {}).unwrap();

@@ -83,7 +83,7 @@ fn publish_copy(world: &World, path: &Path) {
 
 /// Prepares station 1 as the manual says. Also returns the options that name the election and the tag keys.
 fn prepare_station() -> (World, TempDir, String) {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     world.seal_roll();
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path();

@@ -191,7 +191,7 @@ async fn receipt_is_accepted_only_for_the_requested_record() {
     let opened = VerifiedSource::open(&source, world.scribe.election()).unwrap();
     let (right, _) = prove(&opened, LeafIndex::new(10).unwrap()).unwrap();
     let (other, _) = prove(&opened, LeafIndex::new(11).unwrap()).unwrap();
-    let id = world.ids[10];
+    let id = world.leaves[10].id;
     a.give_receipt(id, other.to_bytes());
     b.give_receipt(id, right.to_bytes());
     let wait = Duration::from_secs(2);
@@ -199,7 +199,7 @@ async fn receipt_is_accepted_only_for_the_requested_record() {
     assert_eq!((receipt.receipt.record_id(), receipt.receipt.leaf().get()), (id, 10));
     let error = client.receipt_at(&id, LeafIndex::new(9).unwrap(), Duration::from_millis(200)).await.unwrap_err();
     assert!(error.to_string().contains("not where it was promised"), "{error}");
-    let error = client.receipt(&world.ids[12], Duration::from_millis(200)).await.unwrap_err();
+    let error = client.receipt(&world.leaves[12].id, Duration::from_millis(200)).await.unwrap_err();
     assert!(matches!(error, DeviceError::UnknownRecord(_)), "{error}");
 }
 
@@ -277,7 +277,7 @@ async fn device_keeps_a_record_across_restarts_until_it_has_the_receipt() {
     let record = records(&world, 1).remove(0);
     let id = record.signed.id();
     world.accept(record.clone());
-    let leaf = world.ids.len() as u64 - 1;
+    let leaf = world.leaves.len() as u64 - 1;
     let [a, ..] = nodes(&world, [NodeBehaviour::Hangs, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let disk = MemDisk::default();
     let folder = Path::new("/station");

@@ -82,7 +82,7 @@ fn cut_at_each_step(old: bool) {
     let mut world = World::newest().opened();
     let author = public_key(&key("device 1")).id();
     let records = ["10000000000001", "10000000000002", "10000000000003"].map(|number| world.identify(1, number));
-    let first = world.ids.len() as u64;
+    let first = world.leaves.len() as u64;
     let ids = records.clone().map(|record| world.accept(record));
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     let node = runtime.block_on(MockNode::start(1, *world.scribe.election(), NodeBehaviour::Honest));
@@ -132,7 +132,7 @@ fn cut_at_each_step(old: bool) {
 async fn a_device_that_restarts_resubmits_only_records_without_a_receipt() {
     let mut world = World::newest().opened();
     let records = ["10000000000001", "10000000000002", "10000000000003"].map(|number| world.identify(1, number));
-    let first = world.ids.len() as u64;
+    let first = world.leaves.len() as u64;
     let ids = records.clone().map(|record| world.accept(record));
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     let node = MockNode::start(1, *world.scribe.election(), NodeBehaviour::Honest).await;

@@ -77,7 +77,7 @@ fn settled_and_withdrawn_records_do_not_return_to_the_spool() {
     phase_filler(&mut world, 3);
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     let opened = VerifiedSource::open(&source, world.scribe.election()).unwrap();
-    let leaf = world.ids.iter().position(|id| *id == kept[1].signed.id()).unwrap() as u64;
+    let leaf = world.leaves.iter().position(|leaf| leaf.id == kept[1].signed.id()).unwrap() as u64;
     let (_, receipt) = prove(&opened, LeafIndex::new(leaf).unwrap()).unwrap();
     assert!(spool.settle(&receipt).unwrap());
     assert!(!spool.settle(&receipt).unwrap());

@@ -22,7 +22,7 @@ struct Commission {
 
 impl Commission {
     fn new() -> Self {
-        let mut world = World::prepared().opened();
+        let mut world = World::version_1().opened();
         world.vote();
         let builders = world.count_and_close();
         world.seal_voting();
@@ -34,7 +34,7 @@ impl Commission {
 
     /// Runs a command on a fresh copy of the ledger.
     fn run(&self, command: &str) -> Ran {
-        let copy = format!("copy-{}", self.world.ids.len());
+        let copy = format!("copy-{}", self.world.leaves.len());
         if !self.desk.path(&copy).exists() {
             let source = StoreSource::new(&self.world, self.world.checkpoint(&ORGANISATIONS));
             download(&source, &self.world.trust, &OsDisk, &self.desk.path(&copy), |_, _| {}).unwrap();

@@ -59,7 +59,7 @@ struct CountingDesk {
 
 impl CountingDesk {
     fn begin(rules: u32) -> Self {
-        let mut world = World::founded(0, Setting { rules, ..Setting::default() }).opened();
+        let mut world = World::founded(0, Setting::version(rules)).opened();
         let folder = tempfile::tempdir().unwrap();
         let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();

@@ -79,7 +79,7 @@ fn missing_files_are_unchecked_not_refuted() {
 /// something is wrong.
 #[test]
 fn single_poll_of_a_server_that_rolled_back_exits_with_an_error() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let folder = tempfile::tempdir().unwrap();
     let place = |name: &str| folder.path().join(name);
     let publish = |world: &World, name: &str| {

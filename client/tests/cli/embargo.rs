@@ -17,7 +17,7 @@ pub(super) const BASE_MS: u64 = 4_102_444_800_000;
 /// Members draft and sign their protocol at night. The node that numbers it belongs to one of the organisations.
 #[test]
 fn counts_leave_the_machine_only_after_the_embargo() {
-    let world = World::founded(0, Setting { base_ms: BASE_MS, rules: 2, ..Setting::default() }).opened();
+    let world = World::founded(0, Setting { base_ms: BASE_MS, ..Setting::version(2) }).opened();
     let folder = tempfile::tempdir().unwrap();
     let file = |name: &str| folder.path().join(name).display().to_string();
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));

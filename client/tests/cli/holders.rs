@@ -29,7 +29,7 @@ struct Workstation {
 
 impl Workstation {
     fn new(base_ms: u64) -> Self {
-        let mut world = World::founded(0, Setting { base_ms, rules: 2, ..Setting::default() });
+        let mut world = World::founded(0, Setting { base_ms, ..Setting::version(2) });
         let custodian =
             |name, scope| Grant::new(HolderClass::Custodian, scope).possess(world.scribe.election(), &key(name));
         let mut grants = HOLDERS.map(|name| custodian(name, Scope::Election)).to_vec();

@@ -43,7 +43,7 @@ struct Ledger {
 fn ledger() -> &'static Ledger {
     static LEDGER: OnceLock<Ledger> = OnceLock::new();
     LEDGER.get_or_init(|| {
-        let mut world = World::prepared().opened();
+        let mut world = World::version_1().opened();
         phase_filler(&mut world, 600);
         world.vote();
         let builders = world.count_and_close();
@@ -108,7 +108,7 @@ fn a_good_copy_verifies() {
     assert_eq!(checkpoint["checkpoint"]["organisations"].as_array().unwrap().len(), 3);
     let (code, audit) = run("audit", folder, &[]);
     assert_eq!((code, audit["audit"]["ok"].as_bool()), (0, Some(true)), "{audit:#}");
-    assert_eq!(audit["audit"]["entries"], ledger().world.entries.len());
+    assert_eq!(audit["audit"]["entries"], ledger().world.leaves.len());
     assert_eq!(audit["audit"]["verdicts_not_rederived"], 0);
     let (code, results) = run("results", folder, &[]);
     assert_eq!(code, 0);
@@ -199,7 +199,7 @@ fn audit_writes_a_cache_and_an_html_report() {
     let folder = ledger().folder.path();
     let files = tempfile::tempdir().unwrap();
     let [memory, html] = ["memory", "report.html"].map(|name| files.path().join(name).display().to_string());
-    let entries = ledger().world.entries.len();
+    let entries = ledger().world.leaves.len();
     for before in [0, entries] {
         let (code, audit) = run("audit", folder, &["--memory", &memory, "--html", &html]);
         assert_eq!((code, &audit["audit"]["entries_before"]), (0, &before.into()), "{audit:#}");
@@ -233,7 +233,7 @@ fn a_courts_bundle_is_made_and_verified_offline() {
     let folder = ledger().folder.path();
     let files = tempfile::tempdir().unwrap();
     let [out, html] = ["court", "court.html"].map(|name| files.path().join(name).display().to_string());
-    let record = ledger().world.ids[30].to_string();
+    let record = ledger().world.leaves[30].id.to_string();
     for subject in [["--station", "1"], ["--constituency", "1"], ["--record", &record]] {
         let (code, made) = run("bundle", folder, &[&subject[..], &["--out", &out]].concat());
         assert_eq!((code, &made["bodies"]), (0, &0.into()), "{made:#}");
@@ -276,7 +276,7 @@ fn a_courts_bundle_is_made_and_verified_offline() {
 #[test]
 fn results_at_an_earlier_size_use_only_the_entries_up_to_it() {
     let folder = ledger().folder.path();
-    let whole = ledger().world.entries.len().to_string();
+    let whole = ledger().world.leaves.len().to_string();
     let (code, before) = run("results", folder, &["--size", "2"]);
     assert_eq!((code, &before["size"], &before["results"]["roll"]), (0, &2.into(), &0.into()), "{before:#}");
     assert_eq!(before["results"]["tally"]["hand_protocols"]["n"], 0);
@@ -293,7 +293,7 @@ fn anomalies_list_every_flag_and_refusal() {
     let (code, found) = run("anomalies", ledger().folder.path(), &["--listed", "1000"]);
     assert_eq!(code, 0, "{found:#}");
     let mut due: Vec<u64> = Vec::new();
-    for (leaf, (bytes, _)) in (0..).zip(&ledger().world.entries) {
+    for (leaf, bytes) in (0..).zip(ledger().world.leaves.iter().map(|leaf| &leaf.entry)) {
         let verdict = tamga_ledger::entry::Entry::from_bytes(bytes).unwrap().verdict;
         due.extend(std::iter::repeat_n(leaf, if verdict.is_accepted() { verdict.flags().len() } else { 1 }));
     }
@@ -317,7 +317,7 @@ fn exports_cite_their_checkpoint_and_match_the_results() {
     let mut reader = csv::Reader::from_path(folder.join("candidates.csv")).unwrap();
     let head = reader.headers().unwrap().clone();
     let column = |name: &str| head.iter().position(|one| one == name).unwrap();
-    let size = ledger().world.entries.len().to_string();
+    let size = ledger().world.leaves.len().to_string();
     let mut votes = Vec::new();
     for row in reader.records().map(Result::unwrap) {
         assert_eq!((&row[column("checkpoint_size")], &row[column("rehearsal")]), (size.as_str(), "1"));
@@ -351,7 +351,7 @@ fn a_receipt_is_made_found_and_verified_offline() {
     let ledger = ledger();
     let files = tempfile::tempdir().unwrap();
     let out = files.path().join("receipt");
-    let record = ledger.world.ids[300].to_string();
+    let record = ledger.world.leaves[300].id.to_string();
     let tlog = files.path().join("leaf.tlog-proof");
     let [to, tlog_to] = [&out, &tlog].map(|path| path.display().to_string());
     let arguments = ["--record", &record, "--out", &to, "--tlog-proof", &tlog_to];
@@ -460,7 +460,7 @@ fn evidence_verifies_offline_in_three_languages_and_invalid_evidence_is_rejected
     // Without the ledger, nothing is known. A promise that is kept, not yet due or from another election proves
     // nothing.
     assert_eq!(verify(&broken, &[]).0, 2);
-    let kept = write("kept", claim(world.ids[9], 1_000));
+    let kept = write("kept", claim(world.leaves[9].id, 1_000));
     assert_eq!(verify(&kept, &["--ledger", &copy]).0, 1);
     let early = write("early", claim(RecordId([5; 32]), world.time_ms * 2));
     assert_eq!(verify(&early, &["--ledger", &copy]).0, 1);
@@ -493,7 +493,7 @@ fn translated_output_contains_no_english_except_names() {
     let folder = ledger().folder.path().display().to_string();
     let out = tempfile::tempdir().unwrap();
     let file = |name: &str| out.path().join(name).display().to_string();
-    let record = ledger().world.ids[60].to_string();
+    let record = ledger().world.leaves[60].id.to_string();
     assert!(
         tamga(&["prove", &folder, "--genesis", &genesis, "--leaf", "60", "--out", &file("proof")]).status.success()
     );

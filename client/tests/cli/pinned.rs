@@ -46,7 +46,7 @@ fn election_is_pinned_once_and_later_commands_resume_from_its_audit() {
     assert_eq!(home.runs(&["trust", "add", "typo", &other, &copy], "").0, 2);
     assert_eq!(home.runs(&["trust", "list"], "").1["elections"].as_object().unwrap().len(), 1);
 
-    let entries = ledger().world.entries.len();
+    let entries = ledger().world.leaves.len();
     let asked = |arguments: &[&str]| {
         let (code, printed) = home.runs(arguments, "");
         assert_eq!(code, 0, "{printed}");

@@ -27,7 +27,7 @@ fn protocols(world: &World, what: &str, copy: &Path, table: &Path, more: &[&str]
 
 #[test]
 fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     world.vote();
     world.count_and_close();
     world.seal_voting();
@@ -138,7 +138,7 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
 /// A copy is handed out at night and the protocol is corrected in the morning, or the copy is of the machine count.
 #[test]
 fn differing_copy_points_to_the_entry_with_matching_figures() {
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     world.vote();
     world.count_and_close();
     world.seal_voting();
@@ -151,7 +151,7 @@ fn differing_copy_points_to_the_entry_with_matching_figures() {
         let signed = world.scribe.protocol(&[&chair, &secretary], unit(1), &form(), body, corrects).unwrap();
         let id = signed.signed.id();
         assert!(world.submit(signed).is_accepted());
-        leaves.push(world.entries.len() - 1);
+        leaves.push(world.leaves.len() - 1);
         id
     };
     record(&mut world, &machine, None);
@@ -192,7 +192,7 @@ fn differing_copy_points_to_the_entry_with_matching_figures() {
 /// The printed form and `tamga protocols check` call this relation R4. The ledger numbers it 3.
 #[test]
 fn cli_names_a_broken_relation_as_the_form_does() {
-    let mut world = World::prepared().opened();
+    let mut world = World::version_1().opened();
     world.vote();
     world.count_and_close();
     world.seal_voting();

@@ -18,7 +18,7 @@ use tempfile::TempDir;
 
 /// The machine of station 1 fails after its first batch, that of station 4 before it: the commission closes both units.
 fn without_two_machines() -> (World, Vec<Part>) {
-    let mut world = World::founded(0, Setting { rules: 2, ..Setting::default() }).opened();
+    let mut world = World::founded(0, Setting::version(2)).opened();
     world.vote();
     let mut parts = Vec::new();
     for station in 1..=3 {

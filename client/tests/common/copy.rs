@@ -54,7 +54,7 @@ impl MemoryCopy {
         source.history = history;
         let folder = tempfile::tempdir().unwrap();
         download(&source, &world.trust, &OsDisk, folder.path(), |_, _| {}).unwrap();
-        Self { files: files_in(folder.path()), election: *world.scribe.election(), size: world.entries.len() as u64 }
+        Self { files: files_in(folder.path()), election: *world.scribe.election(), size: world.leaves.len() as u64 }
     }
 
     /// Audits the copy. Returns `None` if nothing in it can be trusted.
@@ -136,7 +136,7 @@ pub fn publish(world: &World, published: &mut CheckpointArchive) {
 
 /// A short day: definition, keys, roll, opening.
 pub fn small() -> MemoryCopy {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let mut published = CheckpointArchive::new();
     publish(&world, &mut published);
     world.seal_roll();
@@ -147,14 +147,14 @@ pub fn small() -> MemoryCopy {
 
 /// A short day with a governance decision, so that the copy has every kind of file.
 pub fn governed() -> MemoryCopy {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let mut published = CheckpointArchive::new();
     let keys: Vec<_> = ["university", "observers", "cec"].iter().map(|name| key(&format!("{name}/record"))).collect();
     let keys: Vec<_> = keys.iter().collect();
     let change = Governance::NodeSetRole { node: 3, role: NodeRole::Learner as u8 };
     let record = Record::draft(*world.scribe.election(), Scope::Election, &keys, 1, Nonce([5; 16]), &change);
     world.accept(Submission::public(record.sign(&keys).unwrap()));
-    let leaf = world.entries.len() as u64 - 1;
+    let leaf = world.leaves.len() as u64 - 1;
     let receipt = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS)).receipt(leaf);
     publish(&world, &mut published);
     world.seal_roll();
@@ -165,7 +165,7 @@ pub fn governed() -> MemoryCopy {
 
 /// A whole election of more than two bundles.
 pub fn large() -> MemoryCopy {
-    let mut world = World::prepared();
+    let mut world = World::version_1();
     let mut published = CheckpointArchive::new();
     world.seal_roll();
     publish(&world, &mut published);

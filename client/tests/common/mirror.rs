@@ -9,6 +9,7 @@ use std::sync::Arc;
 use tamga_client::source::{FetchOutcome, Resource, Source, SourceError, Tree};
 use tamga_ledger::history::History;
 use tamga_ledger::ids::RecordId;
+use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::store::{Confidential, LogPosition, NewEntry, Options, Store};
@@ -29,18 +30,22 @@ pub struct StoreSource {
 
 impl StoreSource {
     pub fn new(world: &World, note: String) -> Self {
-        let source = Self::from_entries(&world.entries, note);
+        let source = Self::from_leaves(&world.leaves, note);
         assert_eq!(source.store.head(), world.state.head());
         source
     }
 
     /// Serves these entries, each with its confidential body.
-    pub fn from_entries(entries: &[(Vec<u8>, Vec<u8>)], note: String) -> Self {
+    pub fn from_leaves(leaves: &[NewLeaf], note: String) -> Self {
         let disk = Arc::new(MemDisk::default());
         let (store, _) = Store::open(disk, Path::new("/ledger"), Options::default()).unwrap();
-        let entries: Vec<NewEntry<'_>> = entries
+        let entries: Vec<NewEntry<'_>> = leaves
             .iter()
-            .map(|(entry, confidential)| NewEntry { entry, confidential, class: u8::from(!confidential.is_empty()) })
+            .map(|NewLeaf { entry, confidential, .. }| NewEntry {
+                entry,
+                confidential,
+                class: u8::from(!confidential.is_empty()),
+            })
             .collect();
         // A benchmark's ledger is longer than one append may be, and its chunks of the roll have 54 KB each.
         for (index, entries) in (1..).zip(entries.chunks(1 << 10)) {

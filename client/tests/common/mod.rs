@@ -1,8 +1,7 @@
-//! A tiny election, built by the client's record builders and judged by the ledger's real rules.
+//! Drives the ledger of `tests/election` with the client's record builders, which are under test here.
 //!
-//! `tests/election` builds its records by hand, so that the ledger's tests need no client. Here, the builders
-//! themselves are under test. [`World::newest`] has the newest rules, and can be played up to the count. The other
-//! constructors default to version 1, in which the commission opens the totals.
+//! [`World::newest`] has the newest rules, and can be played up to the count. The count follows versions 1 to 3, in
+//! which the commission opens the totals. For a later version's count, use `tests/election` directly.
 //!
 //! Constituency 1 has stations 1 and 4, and constituency 2 has station 2. Station 3 is only for remote voting. Cells of
 //! two ballots may be shown.
@@ -15,6 +14,7 @@ pub mod pages;
 
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
+use std::ops::{Deref, DerefMut};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{
@@ -27,22 +27,21 @@ use tamga_client::registry::{
     CommissionKey, FileRegistry, PersonalNumber, Registry, RegistryAdapter as _, RegistryKey, TagKeys,
 };
 use tamga_ledger::ids::{Digest, Maybe, Nonce, RecordId, RollLeaf};
-use tamga_ledger::judge::{IntegrationOutcome, RULES_VERSION};
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{
     Attestation, AttestedVoter, Basis, Candidate, Constituency, Counters, Decree, DefinitionPart, Form, FormLine,
     HolderClass, KeyGrant, MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, Protocol, SeatRule, Station,
 };
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
-use tamga_ledger::state::State;
-use tamga_ledger::submission::{Submission, authenticate};
+use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_test_election::audited::sign_checkpoint;
 pub use tamga_test_election::unit;
-use tamga_test_election::{relation, title};
+use tamga_test_election::{World as Ledger, relation, title};
 
 pub const EMBARGO_MS: u64 = 2_000_000;
 pub const OPENS_MS: u64 = 1_000_000;
@@ -59,9 +58,9 @@ pub struct Setting {
     pub rules: u32,
 }
 
-impl Default for Setting {
-    fn default() -> Self {
-        Self { base_ms: 0, majority: false, rules: 1 }
+impl Setting {
+    pub const fn version(rules: u32) -> Self {
+        Self { base_ms: 0, majority: false, rules }
     }
 }
 
@@ -114,7 +113,7 @@ pub fn definition(setting: Setting) -> DefinitionPlan {
     }
 }
 
-fn organisation(name: &str, node: u32) -> Organisation {
+pub fn organisation(name: &str, node: u32) -> Organisation {
     let of = |role: &str| public_key(&key(&format!("{name}/{role}")));
     Organisation {
         name: name.to_owned(),
@@ -176,35 +175,46 @@ pub const ROLL: &str = "pin,station\n\
 /// All participants, and the ledger that they produce.
 pub struct World {
     pub scribe: RecordBuilder,
-    pub state: State,
+    /// The state, clock and leaves. Its own record builders have other keys.
+    ledger: Ledger,
     pub registry: Registry,
     pub voters: FileRegistry,
-    pub time_ms: u64,
-    /// Entries with their confidential bodies.
-    pub entries: Vec<(Vec<u8>, Vec<u8>)>,
-    pub ids: Vec<RecordId>,
     pub trust: Trust,
     pub genesis: Submission,
     counters: BTreeMap<u32, u64>,
     base_ms: u64,
 }
 
+impl Deref for World {
+    type Target = Ledger;
+
+    fn deref(&self) -> &Ledger {
+        &self.ledger
+    }
+}
+
+impl DerefMut for World {
+    fn deref_mut(&mut self) -> &mut Ledger {
+        &mut self.ledger
+    }
+}
+
 impl World {
     /// Creates a world under the newest rules, with its genesis record, definition, keys, roll and holders.
     pub fn newest() -> Self {
-        let mut world = Self::founded(0, Setting { rules: RULES_VERSION, ..Setting::default() });
+        Self::with_voters(0)
+    }
+
+    /// Like [`newest`](Self::newest), with `more` extra voters at station 1, whom nobody can identify.
+    pub fn with_voters(more: usize) -> Self {
+        let mut world = Self::founded(more, Setting::version(RULES_VERSION));
         world.appoint_holders();
         world
     }
 
     /// Creates a world under rules version 1, with its genesis record, definition, keys and roll.
-    pub fn prepared() -> Self {
-        Self::with_voters(0)
-    }
-
-    /// Like [`prepared`](Self::prepared), with `more` extra voters at station 1, whom nobody can identify.
-    pub fn with_voters(more: usize) -> Self {
-        Self::founded(more, Setting::default())
+    pub fn version_1() -> Self {
+        Self::founded(0, Setting::version(1))
     }
 
     pub fn founded(more: usize, setting: Setting) -> Self {
@@ -221,21 +231,18 @@ impl World {
     /// Like [`from_plan`](Self::from_plan), with any definition that has the same stations.
     pub fn from_parts(plan: GenesisPlan, table: &str, more: usize, setting: Setting, parts: &[DefinitionPart]) -> Self {
         let entropy = Arc::new(SeededEntropy::new(1));
+        let signers: Vec<_> = plan.organisations.iter().map(|one| key(&format!("{}/record", one.name))).collect();
         let draft = GenesisDraft::under(setting.rules, plan, parts, &*entropy).unwrap();
         let election = draft.election_id();
-        let shares: Vec<_> =
-            ORGANISATIONS.iter().map(|name| draft.share(&key(&format!("{name}/record"))).unwrap()).collect();
+        let shares: Vec<_> = signers.iter().map(|signer| draft.share(signer).unwrap()).collect();
         let genesis = draft.merge(&shares).unwrap();
         let trust = Trust::from_submission(genesis.clone(), Some(&election)).unwrap();
         let tags = TagKeys::new(election, RegistryKey::new([3; 32]), CommissionKey::new([4; 32]));
         let mut world = Self {
             scribe: RecordBuilder::new(election, entropy.clone()),
-            state: State::empty(),
+            ledger: Ledger { time_ms: setting.base_ms + 1_000, ..Ledger::empty() },
             registry: Registry::new(election, key("registry"), entropy),
             voters: FileRegistry::read(table.as_bytes(), tags).unwrap(),
-            time_ms: setting.base_ms + 1_000,
-            entries: Vec::new(),
-            ids: Vec::new(),
             trust,
             genesis: genesis.clone(),
             counters: BTreeMap::new(),
@@ -304,16 +311,8 @@ impl World {
 
     /// Submits a record and returns its verdict.
     pub fn submit(&mut self, submission: Submission) -> Verdict {
-        let election = self.state.election_id();
-        let authentic = authenticate(&submission.to_bytes(), &election, &self.state).unwrap();
         self.time_ms += 100;
-        self.state.advance_time(self.time_ms);
-        let IntegrationOutcome::Leaf(leaf) = self.state.integrate(self.time_ms, authentic) else {
-            panic!("not a new leaf")
-        };
-        self.entries.push((leaf.entry, leaf.confidential));
-        self.ids.push(leaf.id);
-        leaf.verdict
+        self.ledger.submit(&submission)
     }
 
     pub fn accept(&mut self, submission: Submission) -> RecordId {
@@ -570,9 +569,9 @@ impl World {
         self.accept(submission);
     }
 
-    /// The whole election.
-    pub fn finished() -> Self {
-        Self::finished_in(Setting::default())
+    /// Plays the whole election under rules version 1.
+    pub fn finished_1() -> Self {
+        Self::finished_in(Setting::version(1))
     }
 
     pub fn finished_in(setting: Setting) -> Self {

@@ -3,7 +3,7 @@
 #![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used, reason = "shared with the benchmark")]
 
 use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, Setting, World, genesis_plan, key};
+use crate::common::{ORGANISATIONS, Setting, World, genesis_plan, key, organisation};
 use serde_json::Value;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
@@ -13,6 +13,7 @@ use std::sync::Arc;
 use tamga_client::source::download;
 use tamga_client::station::connection::{RegistryClient, TlsIdentity};
 use tamga_keys::{Passphrase, Purpose, write_key};
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::OsEntropy;
@@ -37,8 +38,10 @@ impl Installation {
     pub fn new(table: &str) -> Self {
         let mut plan = genesis_plan();
         plan.real = true;
+        // A real election needs four organisations.
+        plan.organisations.push(organisation("court", 4));
         plan.origin_prefix = "election.tamga.test".to_owned();
-        let world = World::from_plan(plan, table, 0, Setting::default());
+        let world = World::from_plan(plan, table, 0, Setting::version(RULES_VERSION));
         let this = Self { world, folder: tempfile::tempdir().unwrap() };
         this.write("voters.csv", table);
         for (holder, byte) in [("registry", "03"), ("commission", "04")] {

@@ -100,7 +100,7 @@ impl Server {
 
 #[tokio::test]
 async fn attestations_of_two_instances_never_collide_and_admit_each_voter_once() {
-    let mut world = World::prepared().opened();
+    let mut world = World::newest().opened();
     // Both instances have the same key, and their clocks show the same millisecond.
     let servers = [Server::start(&world, ROLL).await, Server::start(&world, ROLL).await];
     for (server, number, is_first) in [(0, VOTER, true), (1, "10000000000002", true), (1, VOTER, false)] {
@@ -117,7 +117,7 @@ async fn attestations_of_two_instances_never_collide_and_admit_each_voter_once()
 
 #[tokio::test]
 async fn readiness_reports_a_failed_signing_device_and_an_unreachable_ledger() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let old_checkpoint = world.checkpoint(&ORGANISATIONS);
     register(&mut world, Grant::new(HolderClass::Device, Scope::Unit(unit(1))).valid(0, OPENS_MS), "temporary");
     let server = Server::start(&world, ROLL).await;
@@ -141,7 +141,7 @@ async fn readiness_reports_a_failed_signing_device_and_an_unreachable_ledger() {
 
 #[tokio::test]
 async fn comparing_the_roll_does_not_read_the_entries_of_election_day() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     assert!(amend(&mut world, 1, &[VOTER], &[NEW_VOTER]));
     world.seal_roll();
     world.open_all();
@@ -161,9 +161,9 @@ async fn comparing_the_roll_does_not_read_the_entries_of_election_day() {
 
 #[tokio::test]
 async fn a_source_cannot_invent_an_amendment() {
-    let mut world = World::prepared();
+    let mut world = World::newest();
     let server = Server::start(&world, ROLL).await;
-    let mut forged = World::prepared();
+    let mut forged = World::newest();
     assert!(amend(&mut world, 1, &[], &[NEW_VOTER]) && amend(&mut forged, 1, &[VOTER], &[]));
     assert!(server.update(&forged, world.checkpoint(&ORGANISATIONS)).is_err());
     assert!(server.registry.find(&VOTER.parse().unwrap()).unwrap().is_some());
@@ -178,7 +178,7 @@ async fn voters_cannot_be_linked_across_rounds_even_with_the_same_table_and_keys
     let mut rounds = ["first", "second"].map(|name| {
         let mut plan = genesis_plan();
         plan.decree.number = name.to_owned();
-        World::from_plan(plan, &table, 0, Setting::default())
+        World::from_plan(plan, &table, 0, Setting::version(1))
     });
     let servers = [Server::start(&rounds[0], &table).await, Server::start(&rounds[1], &table).await];
     let mut tags = Vec::new();
@@ -198,7 +198,7 @@ async fn voters_cannot_be_linked_across_rounds_even_with_the_same_table_and_keys
     });
     for (round, world) in rounds.iter().enumerate() {
         let published: Vec<u8> =
-            world.entries.iter().flat_map(|(entry, body)| entry.iter().chain(body)).copied().collect();
+            world.leaves.iter().flat_map(|leaf| leaf.entry.iter().chain(&leaf.confidential)).copied().collect();
         let windows: BTreeSet<&[u8]> = published.windows(16).collect();
         for other in 0..2 {
             let found = leaves[other].iter().filter(|leaf| windows.contains(&leaf.0[..])).count();
@@ -221,13 +221,13 @@ async fn voters_cannot_be_linked_across_rounds_even_with_the_same_table_and_keys
 
 /// Founds a second round with the first one's definition, which carries over the keys of the registry and of device 1.
 fn found_second_round(mut world: World) -> World {
-    let records = world.entries.iter().filter_map(|(entry, _)| record_of(&Entry::from_bytes(entry).unwrap()));
+    let records = world.leaves.iter().filter_map(|leaf| record_of(&Entry::from_bytes(&leaf.entry).unwrap()));
     let records = records.filter(|record| record.kind == Kind::DefinitionPart as u16);
     let mut parts: Vec<_> = records.map(|record| DefinitionPart::from_bytes(&record.body).unwrap()).collect();
     let carry = |name, class, scope| {
         CarriedKey::new(public_key(&key(name)), class, scope, kinds_of(class).iter().map(|kind| *kind as u16).collect())
     };
-    let mut carried = CarriedKeys::new(*world.scribe.election(), world.entries.len() as u64, Digest([1; 32]));
+    let mut carried = CarriedKeys::new(*world.scribe.election(), world.leaves.len() as u64, Digest([1; 32]));
     carried.keys.push(carry("registry", HolderClass::Registry, Scope::Election));
     carried.keys.push(carry("device 1", HolderClass::Device, Scope::Unit(unit(1))));
     carried.keys.sort_by_key(|carried| carried.key);
@@ -241,7 +241,7 @@ fn found_second_round(mut world: World) -> World {
     world.trust = Trust::from_submission(genesis.clone(), Some(&election)).unwrap();
     world.scribe = RecordBuilder::new(election, Arc::new(OsEntropy));
     world.state = State::empty();
-    world.entries.clear();
+    world.leaves.clear();
     world.accept(genesis);
     for part in world.scribe.definition(&key("cec/record"), &parts).unwrap() {
         world.accept(part);
@@ -251,7 +251,7 @@ fn found_second_round(mut world: World) -> World {
 
 #[tokio::test]
 async fn keys_carried_into_the_second_round_work_until_they_are_revoked() {
-    let mut world = found_second_round(World::prepared());
+    let mut world = found_second_round(World::newest());
     let server = Server::start(&world, ROLL).await;
     let client = server.client(&world, "device 1");
     assert_eq!(home_station(ask(&client, 1, "device 1", VOTER).await), Some(1));
@@ -269,7 +269,7 @@ async fn keys_carried_into_the_second_round_work_until_they_are_revoked() {
 
 #[tokio::test]
 async fn a_replacement_device_takes_over_from_the_old_one() {
-    let mut world = found_second_round(World::prepared());
+    let mut world = found_second_round(World::newest());
     let server = Server::start(&world, ROLL).await;
     let request = Grant::new(HolderClass::Device, Scope::Unit(unit(1))).possess(world.scribe.election(), &key("spare"));
     let keys = [(public_key(&key("device 1")).id(), request)];

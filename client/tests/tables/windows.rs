@@ -19,7 +19,7 @@ fn saved_on_windows(text: &str) -> [Vec<u8>; 4] {
 
 #[test]
 fn a_checkpoint_saved_on_windows_is_verified() {
-    let world = World::prepared();
+    let world = World::newest();
     let folder = tempfile::tempdir().unwrap();
     let [copy, saved] = ["copy", "saved.txt"].map(|name| folder.path().join(name).display().to_string());
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
@@ -40,7 +40,7 @@ fn a_checkpoint_saved_on_windows_is_verified() {
 
 #[test]
 fn pins_policies_shares_and_proofs_saved_on_windows_are_read() {
-    let world = World::prepared();
+    let world = World::newest();
     let folder = tempfile::tempdir().unwrap();
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();

@@ -194,7 +194,7 @@ async fn backlog_is_sent_in_order_within_ten_seconds() {
 #[tokio::test(start_paused = true)]
 async fn receipts_arrive_within_ten_seconds_whichever_nodes_are_faulty() {
     let world = World::newest();
-    let id = world.ids[1];
+    let id = world.leaves[1].id;
     let receipt = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS)).receipt(1).to_bytes();
     let wait = Duration::from_secs(30);
     for letters in CLUSTERS {

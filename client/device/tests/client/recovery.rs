@@ -23,7 +23,7 @@ async fn records_that_a_recovery_moved_or_lost_are_submitted_again_and_get_recei
     assert!(device.stages().iter().all(|pending| matches!(pending.stage, DeliveryStage::Judged(_))));
 
     // The new epoch knows none of the records, and judges each one when it arrives.
-    let first_leaf = world.ids.len() as u64;
+    let first_leaf = world.leaves.len() as u64;
     node.judge_in(&Arc::new(std::sync::Mutex::new(world)));
     let mut delivered = Vec::new();
     let note = |record: &tamga_device::DeliveredRecord| {

@@ -287,7 +287,7 @@ impl Service {
             (submission.signed.id(), world.lock().unwrap(), self.0.verdicts.lock().unwrap());
         let judged = verdicts.entry(id).or_insert_with(|| {
             let verdict = world.submit(submission);
-            let leaf = LeafIndex::new(world.ids.len() as u64 - 1).unwrap();
+            let leaf = LeafIndex::new(world.leaves.len() as u64 - 1).unwrap();
             Judgement { leaf, time_ms: world.time_ms, verdict }
         });
         judged.clone()
@@ -325,7 +325,7 @@ fn document(world: &World, address: &str) -> Option<serde_json::Value> {
     let (path, query) = address.split_once('?').unwrap_or((address, ""));
     let parameter = |name: &str| query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='));
     let list = |is_listed: &dyn Fn(&Record) -> bool| {
-        let records = world.entries.iter().map(|(entry, _)| record_of(&Entry::from_bytes(entry).unwrap()));
+        let records = world.leaves.iter().map(|leaf| record_of(&Entry::from_bytes(&leaf.entry).unwrap()));
         let from = parameter("from").map_or(0, |from| from.parse().unwrap());
         let listed = records.enumerate().skip(from).filter(|(_, record)| record.as_ref().is_some_and(is_listed));
         json!({ "items": listed.map(|(leaf, _)| json!({ "leaf": leaf })).collect::<Vec<_>>() })
@@ -345,7 +345,7 @@ fn document(world: &World, address: &str) -> Option<serde_json::Value> {
                     "hand": recorded.protocols[1].as_ref().map(|hand| json!({ "blocked": hand.blocked })),
                 })
             });
-            let checkpoint = json!({ "size": world.entries.len(), "sequenced_ms": world.time_ms });
+            let checkpoint = json!({ "size": world.leaves.len(), "sequenced_ms": world.time_ms });
             Some(json!({ "checkpoint": checkpoint, "units": units.collect::<Vec<_>>() }))
         }
         _ => None,
