@@ -28,7 +28,7 @@ use tamga_site::moments::{COUNTING_INTERVAL_MS, KEPT_IN_MEMORY_MAX, Moments};
 use tamga_site::record_index::{Line, RecordIndex};
 use tamga_site::view::{Supplement, View, Views};
 use tamga_site::{Ledger, PublishedState, RoundAddress, SeenNode};
-use tamga_verify::stored::StoredFile;
+use tamga_verify::stored::{StoredError, StoredFile};
 
 const HOUR_MS: u64 = 3_600_000;
 /// The placeholder for the mirror's address in displayed commands, if `--address` is not given.
@@ -119,12 +119,13 @@ impl MirrorSite {
     }
 
     /// Loads the site's state as saved by earlier updates of the mirror. A new mirror starts with an empty state.
-    fn load(&mut self, opened: &VerifiedSource<'_>, before: Option<TreeSize>) {
+    fn load(&mut self, opened: &VerifiedSource<'_>, before: Option<TreeSize>) -> Result<(), StoredError> {
         if self.files.is_some() && before.is_some() {
-            return;
+            return Ok(());
         }
         // Damaged snapshots would put false figures on the pages, so the site is rebuilt without them.
-        let saved = StoredFile::new(&*self.disk, &self.file).read_json::<SavedState>().ok().flatten();
+        let file = StoredFile::new(&*self.disk, &self.file);
+        let saved = file.read_json::<SavedState>().or_else(|_| file.set_aside().map(|()| None))?;
         let saved = saved.filter(|_| before.is_some()).unwrap_or_default();
         let supplements = Arc::clone(self.views.supplements());
         let published = |SavedSnapshot { note, view, supplement }: SavedSnapshot| {
@@ -137,6 +138,7 @@ impl MirrorSite {
         saved.moments.into_iter().filter_map(published).for_each(|moment| self.moments.keep(&moment));
         self.shown = saved.shown.and_then(published);
         (self.files, self.has_admitted) = (Some(saved.written), saved.has_admitted);
+        Ok(())
     }
 
     /// After the Voting seal, writes the files that list the admitted voters. With these files, readers can look up
@@ -236,7 +238,7 @@ impl crate::mirror::SiteGenerator for MirrorSite {
         before: Option<TreeSize>,
         published: &[TreeSize],
     ) -> Result<Vec<TreeSize>, MirrorError> {
-        self.load(opened, before);
+        self.load(opened, before).map_err(VerifyError::Stored)?;
         let known = self.moments.all().last().map_or(0, |last| last.size);
         let mut sizes: BTreeSet<TreeSize> = BTreeSet::new();
         for (leaf, decides) in self.read(opened)? {

@@ -68,7 +68,7 @@ fn record_failure(inbox: &Inbox, error: &FilingError) -> Result<(), FilingError>
     // The next pass rebuilds a damaged report.
     let mut report: FilingReport = ledger_file(inbox, REPORT_FILE).read_json().ok().flatten().unwrap_or_default();
     report.failure = Some(in_all_languages(|language| language.translate_error(error)));
-    Ok(ledger_file(inbox, REPORT_FILE).write_json(&report)?)
+    Ok(ledger_file(inbox, REPORT_FILE).write_derived_json(&report)?)
 }
 
 /// Returns whether a served inbox's last pass has failed.

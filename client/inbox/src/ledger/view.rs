@@ -79,7 +79,7 @@ impl LedgerView {
     }
 
     pub(super) fn save(&self, inbox: &Inbox) -> Result<(), FilingError> {
-        Ok(ledger_file(inbox, VIEW_FILE).write_json(self)?)
+        Ok(ledger_file(inbox, VIEW_FILE).write_derived_json(self)?)
     }
 
     pub(crate) fn count_undecided(&self) -> usize {

@@ -1,10 +1,12 @@
 //! Finds damage in the mirror's own published files, which must not be blamed on its source.
 
 use super::{Mirror, MirrorError};
-use crate::source::{DirectorySource, Resource, Tree};
-use crate::stored::{StoredError, StoredFile};
+use crate::source::{DirectorySource, Resource, Tree, archive_sizes};
+use crate::stored::{StoredError, StoredFile, list_folder};
 use crate::verify::{VerifiedSource, VerifyError, prove};
-use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TreeHash, decode_bundle};
+use tamga_ledger::tree::{
+    Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TreeHash, TreeSize, decode_bundle,
+};
 
 impl Mirror {
     /// Opens the published copy, or returns `None` if the mirror is new.
@@ -46,6 +48,28 @@ impl Mirror {
             // A proof uses several higher tiles, and cannot tell which of them is wrong.
             _ => Err(StoredError::Damaged { path: self.folder.clone() }),
         }
+    }
+
+    /// Rebuilds the archive's index if it omits a checkpoint that the mirror has published, up to size `here`.
+    pub(super) fn repair_archive_index(&self, here: TreeSize) -> Result<(), StoredError> {
+        let index = self.published_file(Resource::ArchiveIndex);
+        let Some(bytes) = index.read()? else { return Ok(()) };
+        let listed = archive_sizes(&bytes).unwrap_or_default();
+        let names = list_folder(&*self.disk, &self.folder.join("checkpoints"))?;
+        let sizes = names.iter().filter_map(|name| TreeSize::new(name.parse::<u64>().ok()?).ok());
+        let mut sizes: Vec<TreeSize> = sizes.filter(|size| *size <= here).collect();
+        if sizes.iter().all(|size| listed.binary_search(size).is_ok()) {
+            return Ok(());
+        }
+        self.keep_damaged(Resource::ArchiveIndex)?;
+        sizes.sort_unstable();
+        let lines: String = sizes.iter().map(|size| format!("{size}\n")).collect();
+        index.write(lines.as_bytes())
+    }
+
+    /// Copies a damaged file to the work folder, because the published one may only hold verified files.
+    pub(super) fn keep_damaged(&self, resource: Resource) -> Result<(), StoredError> {
+        self.published_file(resource).keep_damaged_as(&self.work.join(resource.to_string())).map(drop)
     }
 
     pub(super) fn published_file(&self, resource: Resource) -> StoredFile<'_> {

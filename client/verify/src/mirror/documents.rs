@@ -27,7 +27,7 @@ impl Mirror {
     /// Notes the files that are still to come. Call this last, so that an interrupted update is repeated.
     pub(super) fn save_unavailable(&self, copied: &CopiedDocuments) -> Result<(), MirrorError> {
         let file = StoredFile::new(&*self.disk, self.work.join(UNAVAILABLE_FILE));
-        Ok(file.write_json(&copied.unavailable).map_err(VerifyError::Stored)?)
+        Ok(file.write_derived_json(&copied.unavailable).map_err(VerifyError::Stored)?)
     }
 
     /// Returns whether the source may now have a file that it lacked at the last update.

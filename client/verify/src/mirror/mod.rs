@@ -288,7 +288,10 @@ impl Mirror {
         // Entries that were audited but never published may not be on disk, so their new download must be audited.
         // A cache that cannot say how far it got is rebuilt too: the published checkpoint guards against a rewrite.
         if memory.entries().is_none_or(|entries| Some(entries) > here.map(TreeSize::get)) {
-            memory.discard().map_err(self.disk_error(&self.work.join("memory")))?;
+            memory.discard_or_set_aside().map_err(self.disk_error(&self.work.join("memory")))?;
+        }
+        if let Some(here) = here {
+            self.repair_archive_index(here).map_err(VerifyError::Stored)?;
         }
         let incoming = self.work.join("incoming");
         let base = here.map(|_| BaseCopy { folder: &self.folder });

@@ -74,7 +74,12 @@ impl Mirror {
         let there = self.folder.join(resource.to_string());
         match (self.disk.read(&there, resource.bytes_max() as u64), resource) {
             (Ok(old), Resource::Archived(_)) => match merge_signatures(&old, &bytes, trust) {
-                Some(more) => self.put(&resource.to_string(), &more),
+                Some(more) => {
+                    if trust.verify_checkpoint(&old).is_err() {
+                        self.keep_damaged(*resource).map_err(VerifyError::Stored)?;
+                    }
+                    self.put(&resource.to_string(), &more)
+                }
                 None => Ok(()),
             },
             (Ok(_), _) => Ok(()),
@@ -114,7 +119,7 @@ impl Mirror {
             self.disk.replace(&path, &note).map_err(self.disk_error(&path))?;
         }
         let memory = crate::verify::AuditCache::new(std::sync::Arc::clone(&self.disk), &self.work.join("memory"));
-        memory.discard().map_err(self.disk_error(&self.work))?;
+        memory.discard_or_set_aside().map_err(self.disk_error(&self.work))?;
         self.clear(&self.work.join("incoming"))
     }
 

@@ -132,6 +132,15 @@ impl<'a> StoredFile<'a> {
         self.write_checksummed(bytes)
     }
 
+    /// Like [`write_json`](Self::write_json), for a value that was derived again without reading the file. A damaged or
+    /// unreadable file is set aside first.
+    pub fn write_derived_json<T: Serialize + DeserializeOwned>(&self, value: &T) -> Result<(), StoredError> {
+        if self.read_json::<T>().is_err() {
+            self.set_aside()?;
+        }
+        self.write_json(value)
+    }
+
     /// Like [`write`](Self::write), but appends a checksum.
     pub fn write_checksummed(&self, mut bytes: Vec<u8>) -> Result<(), StoredError> {
         bytes.extend(compute_checksum(&bytes));
@@ -141,8 +150,14 @@ impl<'a> StoredFile<'a> {
     /// Copies the file to `NAME.damaged`, or to `NAME.2.damaged` and so on if that holds something else. Returns the
     /// copy's path, after which the file may be replaced, or `None` if there is no file.
     pub fn keep_damaged(&self) -> Result<Option<PathBuf>, StoredError> {
+        self.keep_damaged_as(&self.path)
+    }
+
+    /// Like [`keep_damaged`](Self::keep_damaged), with `name` as the copy's `NAME`.
+    pub(crate) fn keep_damaged_as(&self, name: &Path) -> Result<Option<PathBuf>, StoredError> {
         let Some(bytes) = Self::new(self.disk, &self.path).read()? else { return Ok(None) };
-        for copy in self.damaged_copies() {
+        let named = Self::new(self.disk, name);
+        for copy in named.damaged_copies() {
             match copy.read()? {
                 Some(earlier) if earlier != bytes => continue,
                 Some(_) => {}
@@ -155,7 +170,7 @@ impl<'a> StoredFile<'a> {
 
     /// Like [`keep_damaged`](Self::keep_damaged), but renames the file, which may therefore be large or unreadable.
     /// The caller syncs the folder.
-    pub(crate) fn set_aside(&self) -> Result<(), StoredError> {
+    pub fn set_aside(&self) -> Result<(), StoredError> {
         let folder = self.path.parent().unwrap_or_else(|| Path::new("."));
         let names = list_folder(self.disk, folder)?;
         let exists = |file: &Self| names.iter().any(|name| file.path.ends_with(name));

@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 use super::is_among;
 
 /// A mirror's pages and tables, which the mirror itself never reads.
-const PAGES: [&str; 6] = ["mirror/api/", "mirror/data/", "mirror/en/", "mirror/ky/", "mirror/ru/", "mirror/site/"];
+const PAGES: [&str; 7] =
+    ["mirror/index.html", "mirror/api/", "mirror/data/", "mirror/en/", "mirror/ky/", "mirror/ru/", "mirror/site/"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Damage {
@@ -63,7 +64,9 @@ impl DamagedFile {
             Some(bytes) => fs::read(path).is_ok_and(|now| now == *bytes),
             None => path.is_symlink(),
         };
-        holds_damage(&self.path) || holds_damage(Path::new(&format!("{}.damaged", self.path.display())))
+        // A mirror must not publish its damaged files.
+        let copy = format!("{}.damaged", self.path.display()).replace("/mirror/", "/mirror.work/");
+        holds_damage(&self.path) || holds_damage(Path::new(&copy))
     }
 }
 
@@ -97,7 +100,17 @@ impl<'a> Snapshot<'a> {
             number(path).is_some() && later.count() >= 2
         };
         let filled = self.contents.iter().filter(|(_, bytes)| !bytes.is_empty());
-        filled.map(|(path, _)| path.as_path()).filter(move |path| !is_among(path, &PAGES) && !is_old(path))
+        filled
+            .map(|(path, _)| path.as_path())
+            .filter(move |path| !is_among(path, &PAGES) && !is_old(path) && !self.is_spare_head(path))
+    }
+
+    /// Returns whether this is the slot that an audit cache writes next, and never reads.
+    fn is_spare_head(&self, path: &Path) -> bool {
+        let Some(slot) = path.file_name().and_then(|name| name.to_str()?.strip_prefix("head-")) else { return false };
+        let Some(index) = self.contents.get(&path.with_file_name("audit")) else { return false };
+        let (_, json) = str::from_utf8(index).unwrap().split_once('\n').unwrap();
+        serde_json::from_str::<serde_json::Value>(json).unwrap()["slot"].as_str().unwrap() != slot
     }
 
     pub(super) fn restore(&self) {

@@ -1,8 +1,8 @@
 //! Damages each role's files one at a time, and runs the real program on them.
 //!
 //! The program must show everything that it showed before, or name the file. It must never refute its honest source,
-//! and the damaged bytes must survive unless the file was rebuilt from the ledger. `TAMGA_DAMAGE_SEED` selects other
-//! files and positions.
+//! and the damaged bytes must survive. `TAMGA_DAMAGE_SEED` selects other files and positions, and
+//! `TAMGA_DAMAGE_FILES` limits a run to the paths that contain one of its comma-separated parts.
 
 mod files;
 mod importer;
@@ -23,7 +23,8 @@ struct Role<'a> {
     folders: &'a [&'a str],
     /// The files whose damage must be named even if the output is complete.
     essential: &'a [&'a str],
-    /// The files that may be overwritten if the output is complete, because they can be derived again.
+    /// The files that may be overwritten if the output is complete: tokens that each start replaces, notes that a crash
+    /// may tear, and published documents, of which no copy may outlive a takedown.
     rebuilt: &'a [&'a str],
     /// The files that people edit, where a change looks the same as damage. They are only made unreadable.
     edited: &'a [&'a str],
@@ -80,6 +81,9 @@ impl Campaign {
         let draw = || u32::from_be_bytes(random_bytes(&entropy)) as usize;
         let mut cases: Vec<_> = snapshot.files().flat_map(|file| Damage::ALL.map(|damage| (file, damage))).collect();
         cases.retain(|(file, damage)| *damage == Damage::Unreadable || !is_among(file, role.edited));
+        if let Ok(parts) = std::env::var("TAMGA_DAMAGE_FILES") {
+            cases.retain(|(file, _)| is_among(file, &parts.split(',').collect::<Vec<_>>()));
+        }
         for part in role.essential {
             assert!(snapshot.files().any(|file| is_among(file, &[part])), "no file is called {part}");
         }

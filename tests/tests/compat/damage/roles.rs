@@ -55,7 +55,7 @@ async fn check_auditor(campaign: &mut Campaign, site: &Site) {
         script: expect_output("--json results kg", "\"verified\""),
         folders: &["cache", "config"],
         essential: &["/checkpoint"],
-        rebuilt: &["cache/"],
+        rebuilt: &[],
         edited: &["trust.toml"],
     };
     campaign.check(site, &role).await;
@@ -88,7 +88,7 @@ async fn check_mirror(campaign: &mut Campaign, site: &Site) {
         script: expect_output("--json mirror source mirror --genesis kg", "\"verified\""),
         folders: &["mirror", "mirror.work"],
         essential: &["mirror/genesis", "/checkpoint$", "mirror/tile/entries/000.p/35"],
-        rebuilt: &["mirror"],
+        rebuilt: &["mirror/documents/"],
         edited: &[],
     };
     campaign.check(site, &role).await;
@@ -101,7 +101,7 @@ async fn check_holder(campaign: &mut Campaign) {
         script: expect_output("holders release small --folder holder-cec --yes --timeout 0", "1: open; ballots: 2"),
         folders: &["holder-cec"],
         essential: &["holder-cec/journal", "/checkpoint"],
-        rebuilt: &["/audit/"],
+        rebuilt: &[],
         edited: &[],
     };
     campaign.check(&site, &role).await;
@@ -159,7 +159,7 @@ async fn check_offices(campaign: &mut Campaign) {
             script: Script { command: &command, access: Access::Browser, pages: &pages },
             folders: &[folder],
             essential: &["office.json", "listing.json", "/outbox/", "/shared/"],
-            rebuilt: &["districts.json"],
+            rebuilt: &[],
             edited: &[".toml"],
         };
         role.script.run_intact(&site).await;
@@ -176,7 +176,7 @@ async fn check_inbox(campaign: &mut Campaign) {
         script: expect_output("--json inbox file inbox", "\"filed\": 1"),
         folders: &["inbox"],
         essential: &["inbox/journal$", "journal.json", "people.json", "connection.json", "/checkpoint"],
-        rebuilt: &["/audit/", "report.json", "view.json", ".synced"],
+        rebuilt: &[".synced"],
         edited: &[".toml"],
     };
     role.script.run_intact(&site).await;

@@ -71,7 +71,7 @@ pub(super) fn file_batch(
     pass.save_view(&plan)?;
     let (mut report, upload_failure) = pass.complete(plan, progress)?;
     pass.reveal_sample(&mut report.held)?;
-    ledger_file(inbox, REPORT_FILE).write_json(&report)?;
+    ledger_file(inbox, REPORT_FILE).write_derived_json(&report)?;
     upload_failure.map_or(Ok(report), |error| Err(error.into()))
 }
 

@@ -241,6 +241,14 @@ impl AuditCache {
         self.disk.sync_dir(&self.folder)
     }
 
+    /// Like [`discard`](Self::discard), but sets the files aside if the index is damaged.
+    pub(crate) fn discard_or_set_aside(&self) -> io::Result<()> {
+        if self.file().is_err_and(|why| why.is_damage()) {
+            self.set_aside()?;
+        }
+        self.discard()
+    }
+
     /// Makes the next save rewrite the cache's `journal` file from the start.
     pub(super) fn forget(&mut self) {
         self.mark = Mark::new();

@@ -14,7 +14,8 @@ use tamga_ledger::audit::{Auditor, Progress};
 use tamga_ledger::tree::TreeSize;
 
 /// Like [`super::audit_with_cache`], but also returns the state at an earlier ledger `size`. `earlier_cache` is a
-/// second audit cache with its own folder. It stores the earlier state that was requested most recently.
+/// second audit cache with its own folder. It stores the earlier state that was requested most recently. If it is
+/// damaged, its files are kept under other names.
 ///
 /// # Errors
 /// Fails in the same cases as [`super::audit`].
@@ -25,20 +26,24 @@ pub fn audit_as_of(
     size: TreeSize,
     progress: impl FnMut(u64, u64) + Send,
 ) -> Result<AuditOutcome, VerifyError> {
-    if earlier_cache.entries() == Some(size.get())
-        && let Ok(Some((state, ..))) = earlier_cache.load(ledger)
-        && extends_head(ledger, &state.head()).is_ok()
-    {
-        let audited = audit_cached(ledger, cache, None, progress)?;
-        return Ok(AuditOutcome { earlier: Some(state), ..audited });
-    }
+    let is_other_size = earlier_cache.entries().is_some_and(|entries| entries != size.get());
+    let loaded = if is_other_size { Ok(None) } else { earlier_cache.load(ledger) };
+    let may_save = match loaded {
+        Ok(Some((state, ..))) if state.head().size == size && extends_head(ledger, &state.head()).is_ok() => {
+            let audited = audit_cached(ledger, cache, None, progress)?;
+            return Ok(AuditOutcome { earlier: Some(state), ..audited });
+        }
+        Err(why) if why.is_damage() => earlier_cache.set_aside().is_ok(),
+        _ => true,
+    };
     let mut audited = if cache.entries().is_none_or(|entries| entries <= size.get()) {
         audit_cached(ledger, cache, Some(size), progress)?
     } else {
         cache.require_continuation(ledger)?;
         audit_keeping(ledger, Some(size), progress)?
     };
-    if audited.report.is_ledger_sound()
+    if may_save
+        && audited.report.is_ledger_sound()
         && let Some(state) = audited.earlier.take()
     {
         let auditor = Auditor::resumed(ledger.trust.clone(), state, Progress::default());
