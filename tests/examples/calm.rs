@@ -37,7 +37,7 @@ async fn main() -> ExitCode {
     let Arguments { minutes, sync_ms, busy } = Arguments::parse();
     let ground = Arc::new(FaultyGround::plain());
     let mut rehearsal =
-        Rehearsal::open_on(Plan { voters: 5_000, ..Plan::version_3(NODES) }, Arc::clone(&ground) as Arc<_>).await;
+        Rehearsal::open_on(Plan { voters: 5_000, ..Plan::with_nodes(NODES) }, Arc::clone(&ground) as Arc<_>).await;
     let delay = format!("inject=fdatasync,fsync:delay_exit={}", sync_ms * 1_000);
     let tracer = ["strace", "-D", "-f", "-qq", "--seccomp-bpf", "-o", "/dev/null", "-e", "trace=fdatasync,fsync", "-e"];
     let tracer: Vec<String> = tracer.into_iter().chain([delay.as_str()]).map(str::to_owned).collect();

@@ -108,8 +108,11 @@ impl<'a> Desk<'a> {
         let draft = self.path("keys.cbor");
         let requests: Vec<&str> = requests.iter().map(String::as_str).collect();
         let place = ["key", "draft", "--genesis", &self.genesis, "--out", &draft, &self.url];
-        self.tamga(&[&place[..], &requests[..]].concat()).await.ended_with(0);
-        let judged = self.sign_and_submit(&draft, &[self.path("organisations/org-1/record.key")]).await;
+        let is_joint = self.rehearsal.world.plan.rules >= 4;
+        let by: &[&str] = if is_joint { &["--by", "org-1", "--by", "org-2"] } else { &[] };
+        self.tamga(&[&place[..], &requests[..], by].concat()).await.ended_with(0);
+        let keys = ["org-1", "org-2"].map(|name| self.path(&format!("organisations/{name}/record.key")));
+        let judged = self.sign_and_submit(&draft, if is_joint { &keys[..] } else { &keys[..1] }).await;
         assert_eq!(judged["verdict"], "accepted", "{judged:#}");
     }
 

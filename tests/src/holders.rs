@@ -13,12 +13,19 @@ use tamga_platform::entropy::OsEntropy;
 
 const HOLDERS: usize = 3;
 
-/// Names the holders and submits their key tests, which the Roll seal requires.
-pub(crate) async fn appoint_holders(rehearsal: &Rehearsal) {
+/// Names the holders and submits their key tests, which the Roll seal requires. Their folders are `holder-1` and so on.
+///
+/// # Panics
+/// If a record is rejected.
+pub async fn appoint_holders(rehearsal: &Rehearsal) {
     let builder = &rehearsal.world.record_builder;
     let id = *rehearsal.world.trust.election_id();
     let organisations = &rehearsal.founded.organisations;
-    let keys: [HolderKeys; HOLDERS] = std::array::from_fn(|_| HolderKeys::generate(&OsEntropy));
+    let folders: [_; HOLDERS] = std::array::from_fn(|index| rehearsal.folder().join(format!("holder-{}", index + 1)));
+    let keys = folders.each_ref().map(|folder| {
+        std::fs::create_dir(folder).unwrap();
+        HolderKeys::create(&OsDisk, folder, None, &OsEntropy).unwrap()
+    });
     let holders = keys.iter().zip(organisations).map(|(keys, owner)| keys.card(&id, &owner.name).unwrap()).collect();
     let signers: Vec<&SigningKey> = organisations.iter().map(|one| &one.record).collect();
     let record = builder.write(Scope::Election, &signers, &Holders { threshold: 2, holders }).unwrap();
@@ -29,9 +36,8 @@ pub(crate) async fn appoint_holders(rehearsal: &Rehearsal) {
         audit(&VerifiedSource::open(&source, &id).unwrap(), |_, _| ()).unwrap().state
     });
     let state = state.await.unwrap();
-    for keys in keys {
-        let folder = tempfile::tempdir().unwrap();
-        let holder = Holder::open(keys, &state, Arc::new(OsDisk), folder.path()).unwrap();
+    for (keys, folder) in keys.into_iter().zip(&folders) {
+        let holder = Holder::open(keys, &state, Arc::new(OsDisk), folder).unwrap();
         rehearsal.accepted(&holder.key_test(builder, &state).unwrap()).await;
     }
 }

@@ -15,7 +15,8 @@
 //! | module | provides |
 //! |---|---|
 //! | [`world`] | everything outside the cluster: a small rehearsal election, its keys, voters and authors |
-//! | [`station`] | a station's count, and the records that it signs when it closes |
+//! | [`station`] | casts ballots at the demo's stations, and closes them |
+//! | [`holders`] | appoints the holders |
 //! | [`rehearsal`] | the cluster under test: starts, kills and restarts `tamga-node` processes |
 //! | [`load`] | stations that submit until they are stopped, and keep every promise |
 //! | [`copy`] | a copy of one node's published ledger, checked with third-party hash functions |
@@ -68,7 +69,7 @@ pub mod day;
 pub mod desk;
 pub mod drill;
 pub mod faults;
-mod holders;
+pub mod holders;
 pub mod http;
 pub mod load;
 pub mod page;

@@ -400,7 +400,7 @@ impl Rehearsal {
     pub async fn admit(&self, station: u32, voter: Voter) -> (Submission, Judgement) {
         let record = self.world.identification(station, voter);
         let judged = self.accepted(&record).await;
-        self.world.desk(station).cast(voter);
+        self.world.cast(station, voter);
         (record, judged)
     }
 

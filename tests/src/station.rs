@@ -1,73 +1,14 @@
-//! One station: the voters it admitted, the ballots in its boxes, and the records that its scanner and members sign
-//! when it closes.
+//! Casts a test's ballots at the demo's stations, and closes them under rules versions 1 to 3.
 
 use crate::world::{CELL_PAPERS_MIN, CONSTITUENCIES, POSITIONS, Voter, World, constituency_of, unit};
 use ed25519_dalek::SigningKey;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
-use tamga_client::author::{close_phase, lines_of};
-use tamga_client::counting::{BatchBuilder, CountsByConstituency, commit_cells};
-use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::{Maybe, Nonce};
-use tamga_ledger::kinds::{Basis, Body as _, Cell, Counters, Protocol};
-use tamga_ledger::sign;
+use tamga_ledger::ids::Nonce;
+use tamga_ledger::kinds::{Basis, Body as _, Protocol};
 use tamga_ledger::submission::Submission;
-use tamga_simulations::definition::{FORM, FORM_VERSION, form};
-use tamga_simulations::keys::AuthorKeys;
-pub use tamga_simulations::world::Sums;
-
-/// A simulated station: its identification device, ballot boxes and vote counts.
-#[derive(Debug)]
-pub struct Desk {
-    station: u32,
-    home: Option<u32>,
-    voters: AtomicU64,
-    boxes: Mutex<Boxes>,
-}
-
-#[derive(Debug)]
-struct Boxes {
-    builder: BatchBuilder,
-    pending: CountsByConstituency,
-    counted: CountsByConstituency,
-    counters: Counters,
-}
-
-impl Desk {
-    pub(crate) fn new(keys: &AuthorKeys, station: u32, home: u32, definition: &Definition) -> Self {
-        let boxes = Boxes {
-            builder: BatchBuilder::new(keys.unit_seed(station), definition).unwrap(),
-            pending: CountsByConstituency::new(),
-            counted: CountsByConstituency::new(),
-            counters: Counters::default(),
-        };
-        Self { station, home: (home != 0).then_some(home), voters: AtomicU64::new(0), boxes: Mutex::new(boxes) }
-    }
-
-    /// Advances the device's counter and returns the new value.
-    pub(crate) fn next_voter(&self) -> u64 {
-        self.voters.fetch_add(1, Ordering::Relaxed) + 1
-    }
-
-    /// Casts an admitted voter's ballot. The choice is derived from the voter's number.
-    pub fn cast(&self, voter: Voter) {
-        let mut boxes = self.boxes.lock().unwrap_or_else(PoisonError::into_inner);
-        let row = boxes.pending.entry(constituency_of(voter.home)).or_insert_with(|| vec![0; POSITIONS]);
-        row[voter.number as usize % POSITIONS] += 1;
-        let counters = &mut boxes.counters;
-        if voter.home == self.station {
-            counters.identified_local += 1;
-            counters.printed_own += 1;
-        } else {
-            counters.identified_remote += 1;
-            counters.printed_other += 1;
-        }
-        counters.slips += 1;
-        counters.signatures += 1;
-        counters.scanned += 1;
-    }
-}
+use tamga_simulations::definition::form;
+use tamga_simulations::world::StationStaff;
+pub use tamga_simulations::world::{Desk, Sums};
 
 /// The records that a station submits after its last voter, in order.
 #[derive(Debug)]
@@ -82,43 +23,37 @@ pub struct ClosingRecords {
     pub hand: Submission,
     /// The record that reveals the scanner's count for the station's constituency, if that count may be shown.
     pub opening: Option<Submission>,
-    /// The vote counts for the station's constituency by ballot position, if they may be shown.
-    pub own: Option<Vec<u64>>,
 }
 
 impl World {
+    /// Casts an admitted voter's ballot. The choice is derived from the voter's number.
+    pub(crate) fn cast(&self, station: u32, voter: Voter) {
+        let choice = voter.number as usize % POSITIONS;
+        self.desk(station).cast_for(constituency_of(voter.home), POSITIONS, choice, voter.home == station);
+    }
+
     /// Closes a station, and adds the openings (counts and blinding factors) of its hidden cells to `sums`.
     ///
     /// # Panics
     /// If it is closed twice.
     #[must_use]
     pub fn close(&self, station: u32, sums: &Sums) -> ClosingRecords {
-        let desk = self.desk(station);
-        let mut boxes = desk.boxes.lock().unwrap_or_else(PoisonError::into_inner);
-        let counted = std::mem::take(&mut boxes.pending);
-        let batch = boxes.builder.batch(&counted, true).unwrap();
-        boxes.counted = counted;
-        let members = self.keys.members(station);
-        let members: Vec<&SigningKey> = members.iter().collect();
-        let own = desk.home.and_then(|home| boxes.counted.get(&home)).cloned();
-        let own = own.filter(|counts| counts.iter().sum::<u64>() >= u64::from(CELL_PAPERS_MIN));
-        let machine = Protocol {
-            closing_salt: Maybe(Some(Nonce([9; 16]))),
-            ..self.protocol(desk, &boxes, Basis::Machine, own.clone(), Vec::new())
+        let staff = StationStaff {
+            builder: &self.record_builder,
+            trust: &self.trust,
+            definition: &self.definition,
+            form: &form(),
+            keys: &self.keys,
+            desk: self.desk(station),
+            list_total: self.list_total(station),
+            miscounts: None,
         };
-        let report = close_phase(self.list_total(station), boxes.counters, Some(machine.closing_digest()));
-        let cells = self.hand_cells(desk, &boxes, own.is_some(), sums);
-        let hand = self.protocol(desk, &boxes, Basis::Hand, own.clone(), cells);
-        let opening = own.as_ref().and_then(|_| boxes.builder.opening(desk.home?));
-        let unit = unit(station);
-        let form = form();
         ClosingRecords {
-            batch: self.record_builder.ballot_batch(&self.keys.scanner(station), unit, &batch).unwrap(),
-            report: self.record_builder.phase(&members, unit, &report).unwrap(),
-            machine: self.record_builder.protocol(&members, unit, &form, &machine, None).unwrap(),
-            hand: self.record_builder.protocol(&members, unit, &form, &hand, None).unwrap(),
-            opening: opening.map(|opening| self.record_builder.own_opening(&members, unit, &opening).unwrap()),
-            own,
+            batch: staff.batch(true).unwrap(),
+            report: staff.closing(Nonce([9; 16])).unwrap(),
+            machine: staff.machine_protocol().unwrap(),
+            hand: staff.hand_protocol(sums).unwrap(),
+            opening: staff.own_opening().unwrap(),
         }
     }
 
@@ -138,21 +73,6 @@ impl World {
         self.record_builder.protocol(&members, unit(station), &form(), &protocol, Some(entry.record_id())).unwrap()
     }
 
-    fn hand_cells(&self, desk: &Desk, boxes: &Boxes, own_shown: bool, sums: &Sums) -> Vec<Cell> {
-        let shown = desk.home.filter(|_| own_shown);
-        let mut counts = boxes.counted.clone();
-        if let Some(home) = shown {
-            counts.remove(&home);
-        }
-        let seed = self.keys.unit_seed(desk.station);
-        let (cells, openings) = commit_cells(&seed, 1, &self.definition, &counts, shown).unwrap();
-        for opening in &openings {
-            sums.add(opening).unwrap();
-            sums.add(&boxes.builder.opening(opening.constituency).unwrap()).unwrap();
-        }
-        cells
-    }
-
     /// Builds one opening record for each nationwide sum of hidden cells. Skips any sum that is not empty but has too
     /// few ballots to be published.
     ///
@@ -164,39 +84,5 @@ impl World {
         let openings = Basis::ALL.into_iter().flat_map(open);
         let shown = openings.filter(|opening| !(1..u64::from(CELL_PAPERS_MIN)).contains(&opening.papers()));
         shown.map(|opening| self.record_builder.remote_opening(&self.commission, &opening).unwrap()).collect()
-    }
-
-    fn protocol(&self, desk: &Desk, boxes: &Boxes, basis: Basis, own: Option<Vec<u64>>, cells: Vec<Cell>) -> Protocol {
-        let c = boxes.counters;
-        let own_papers = desk.home.and_then(|home| boxes.counted.get(&home)).map_or(0, |counts| counts.iter().sum());
-        let papers: u64 = boxes.counted.values().flatten().sum();
-        let counts = own.unwrap_or_default();
-        let invalid = counts.last().copied().unwrap_or(0);
-        let lines = lines_of(&form(), |code| match code {
-            "1" => u64::from(self.list_total(desk.station)),
-            "2" => u64::from(c.identified_local),
-            "3" => u64::from(c.identified_remote),
-            "4" => u64::from(c.printed_own),
-            "5" => u64::from(c.printed_other),
-            "7" => own_papers,
-            "8" => papers - own_papers,
-            "9" => invalid,
-            "10" => counts.iter().sum::<u64>() - invalid,
-            _ => 0,
-        });
-        Protocol {
-            form: FORM.to_owned(),
-            form_version: FORM_VERSION,
-            basis: basis as u8,
-            lines,
-            counts,
-            cells,
-            seals: Vec::new(),
-            present: self.keys.members(desk.station).iter().map(|key| sign::public_key(key).id()).collect(),
-            dissenting: Vec::new(),
-            explanation: 0,
-            scan: Maybe(None),
-            closing_salt: Maybe(None),
-        }
     }
 }

@@ -1,7 +1,7 @@
 //! A small rehearsal election and all parties outside its cluster: organisations, registry, stations and voters.
 //!
 //! Unlike in `tests/election`, the keys are stored in files and the polling hours are today's, because real programs
-//! read them. The founding, the keys, the cluster, the protocol form and the commission's sums are the demo's
+//! read them. The founding, the keys, the cluster, the stations' counts and the commission's sums are the demo's
 //! (`simulations/day`). This module only adds voters whom a test names one by one, where the demo draws a population.
 //!
 //! There are two constituencies, each with three candidates for two seats. Stations 1 and 2 belong to the first, and 3
@@ -11,8 +11,9 @@ use crate::station::Desk;
 use ed25519_dalek::SigningKey;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use tamga_client::author::{
-    DefinitionPlan, GenesisPlan, IdentificationFacts, Mode, RecordBuilder, open_phase, roll_seal,
+    AuthorError, DefinitionPlan, GenesisPlan, IdentificationFacts, Mode, RecordBuilder, open_phase, roll_seal,
 };
 use tamga_client::registry::{PersonalNumber, Registry, TagKeys};
 use tamga_ledger::definition::Definition;
@@ -56,8 +57,12 @@ pub struct Plan {
     pub checkpoint_interval_ms: u64,
     /// Whether the embargo lasts for the whole test. Otherwise it ends before the test starts.
     pub embargoed: bool,
+    /// Whether the closing time has already passed. Admissions are then flagged, but voting can be sealed at once.
+    pub after_hours: bool,
     /// The rules version.
     pub rules: u32,
+    /// Builds the election from the rules version and the default settings, which it may change.
+    pub blueprint: fn(u32, DefinitionPlan, GenesisPlan) -> Result<Blueprint, AuthorError>,
 }
 
 impl Plan {
@@ -65,7 +70,15 @@ impl Plan {
     /// Their embargo lasts while the polls are open.
     #[must_use]
     pub const fn with_nodes(nodes: u32) -> Self {
-        Self { nodes, voters: 50, checkpoint_interval_ms: 250, embargoed: false, rules: RULES_VERSION }
+        Self {
+            nodes,
+            voters: 50,
+            checkpoint_interval_ms: 250,
+            embargoed: false,
+            after_hours: false,
+            rules: RULES_VERSION,
+            blueprint: Blueprint::new,
+        }
     }
 
     /// Returns a plan under rules version 3, which needs no holders and no second organisation.
@@ -77,7 +90,7 @@ impl Plan {
     /// Returns a plan in which the units close and the Voting seal is recorded hours before the official closing time.
     /// It uses rules version 1, because version 2 flags early closings and rejects the seal.
     #[must_use]
-    pub const fn closing_early(nodes: u32) -> Self {
+    pub const fn version_1(nodes: u32) -> Self {
         Self { rules: 1, ..Self::with_nodes(nodes) }
     }
 }
@@ -112,6 +125,8 @@ pub struct World {
     pub registry: Registry,
     /// The stations in order, starting with station 1.
     pub desks: Vec<Desk>,
+    /// The number of identifications at each station so far.
+    device_counters: [AtomicU64; STATIONS.len()],
     /// The second record key that a registration needs since rules version 4.
     second_signer: Option<SigningKey>,
     parts: Vec<DefinitionPart>,
@@ -127,7 +142,8 @@ impl World {
     pub fn found(plan: Plan, folder: &Path) -> (Self, FoundedElection) {
         let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
         let now_ms = SystemClock.now_ms();
-        let blueprint = Blueprint::new(plan.rules, definition_plan(now_ms), genesis_plan(&plan, now_ms)).unwrap();
+        let blueprint =
+            (plan.blueprint)(plan.rules, definition_plan(&plan, now_ms), genesis_plan(&plan, now_ms)).unwrap();
         let names = (1..=plan.nodes).map(|id| format!("org-{id}")).map(|name| (name.clone(), title(&name)));
         let founded = found_with_organisations(blueprint, names, folder, &entropy).unwrap();
         (Self::new(plan, &founded, &entropy), founded)
@@ -138,6 +154,7 @@ impl World {
         let keys = AuthorKeys::new(&**entropy);
         let second = founded.organisations.get(1).filter(|_| plan.rules >= 4);
         let (registry_half, commission_half) = keys.tags();
+        let stations = founded.definition.stations().values();
         Self {
             plan,
             trust: Arc::new(founded.trust.clone()),
@@ -146,7 +163,8 @@ impl World {
             commission: founded.commission().unwrap().clone(),
             record_builder: RecordBuilder::new(election, Arc::clone(entropy)),
             registry: Registry::new(election, keys.registry(), Arc::clone(entropy)),
-            desks: STATIONS.map(|(station, home)| Desk::new(&keys, station, home, &founded.definition)).into(),
+            desks: stations.map(|station| Desk::new(&keys, station, &founded.definition).unwrap()).collect(),
+            device_counters: Default::default(),
             second_signer: second.map(|organisation| organisation.record.clone()),
             parts: founded.parts.clone(),
             tags: TagKeys::new(election, registry_half, commission_half),
@@ -267,7 +285,7 @@ impl World {
             home_station: voter.home,
             method,
             mode: if voter.home == station { Mode::Local } else { Mode::Remote },
-            device_counter: self.desk(station).next_voter(),
+            device_counter: self.device_counters[station as usize - 1].fetch_add(1, Ordering::Relaxed) + 1,
             attestation: Some(self.registry.attest(&attested, SystemClock.now_ms())),
         }
     }
@@ -289,7 +307,7 @@ fn title(text: &str) -> Title {
     Title { ky: text.to_owned(), ru: text.to_owned(), en: text.to_owned() }
 }
 
-fn definition_plan(now_ms: u64) -> DefinitionPlan {
+fn definition_plan(plan: &Plan, now_ms: u64) -> DefinitionPlan {
     let candidate = |position, sex| {
         let name = format!("Кандидат {position}");
         Candidate { position, name_ky: name.clone(), name_ru: name, sex }
@@ -300,13 +318,14 @@ fn definition_plan(now_ms: u64) -> DefinitionPlan {
         seats: 2,
         candidates: vec![candidate(1, 0), candidate(2, 1), candidate(3, 0)],
     };
+    let closes_ms = if plan.after_hours { now_ms - HOUR_MS } else { now_ms + 24 * HOUR_MS };
     let station = |(number, constituency): (u32, u32)| Station {
         number,
         station_kind: u8::from(constituency == 0),
         constituency,
         title: format!("Station {number}"),
-        opens_ms: now_ms - HOUR_MS,
-        closes_ms: now_ms + 24 * HOUR_MS,
+        opens_ms: closes_ms - 25 * HOUR_MS,
+        closes_ms,
         units: vec![1],
     };
     DefinitionPlan {

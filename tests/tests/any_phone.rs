@@ -16,7 +16,7 @@ use tamga_tests::{Plan, Rehearsal};
 async fn receipts_and_bundles_verify_without_webcrypto() {
     let scripts = Path::new(env!("CARGO_MANIFEST_DIR")).join("browser");
     let chromium = tools::chromium();
-    let rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
+    let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
     let act = LegalAct {
         number: "12/3".to_owned(),
         date: "2025-12-03".to_owned(),

@@ -19,7 +19,7 @@ use tonic::Code;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn api_serves_a_whole_election_day_with_pagination() {
-    let rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
+    let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
     let early = Stream::open(rehearsal.public(2), None).await;
     let day = day::pass(&rehearsal, false).await;
     let agreed = rehearsal.signed_by_all(2).await.checkpoint().size.get();
@@ -226,7 +226,7 @@ async fn what_is_new_is_told(address: SocketAddr, mut early: Stream) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rate_limited_client_is_told_when_to_retry() {
-    let mut rehearsal = Rehearsal::start(Plan::version_3(1)).await;
+    let mut rehearsal = Rehearsal::start(Plan::with_nodes(1)).await;
     rehearsal.published(1, 1).await;
     rehearsal.node(1).configure(|config| (config.limits.cost_per_second, config.limits.cost_burst) = (1, 25)).unwrap();
     rehearsal.node_mut(1).kill().await;
@@ -259,7 +259,7 @@ const CHECKS: &str = "not_a_server_error,status_code_conformance,content_type_co
 #[ignore = ".ci/run: needs Schemathesis"]
 async fn schemathesis_finds_no_answer_that_the_document_does_not_describe() {
     let tool = std::env::var("TAMGA_SCHEMATHESIS").unwrap_or_else(|_| "schemathesis".to_owned());
-    let mut rehearsal = Rehearsal::open(Plan::closing_early(1)).await;
+    let mut rehearsal = Rehearsal::open(Plan::version_1(1)).await;
     day::pass(&rehearsal, false).await;
     // The tool asks for receipts that will never be there, and would wait half a minute for each.
     rehearsal.node(1).configure(|config| config.limits.wait_ms_max = 100).unwrap();

@@ -27,7 +27,7 @@ fn folder() -> PathBuf {
 #[ignore = ".ci/run: needs Chromium and the npm packages"]
 async fn site_can_be_read_and_verified_in_a_browser() {
     let chromium = tools::chromium();
-    let rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
+    let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
     day::enter_equipment(&rehearsal).await;
     let nodes: Vec<String> = rehearsal.ids().map(|id| format!("http://{}", rehearsal.public(id))).collect();
     let pictures = Pictures { folder: rehearsal.folder() };

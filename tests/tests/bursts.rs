@@ -40,7 +40,7 @@ fn patient_client(rehearsal: &Rehearsal) -> DeviceClient {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_client_that_asks_for_batched_promises_gets_them() {
-    let rehearsal = Rehearsal::open(Plan { voters: 2 * VOTERS, ..Plan::version_3(3) }).await;
+    let rehearsal = Rehearsal::open(Plan { voters: 2 * VOTERS, ..Plan::with_nodes(3) }).await;
     let registry = rehearsal.world.trust.registry();
     for (index, asks) in [(0, false), (1, true)] {
         let client = patient_client(&rehearsal);
@@ -61,7 +61,7 @@ async fn only_a_client_that_asks_for_batched_promises_gets_them() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_invalid_record_gains_nothing_from_valid_neighbours() {
-    let rehearsal = Rehearsal::open(Plan { voters: 3 * VOTERS, ..Plan::version_3(3) }).await;
+    let rehearsal = Rehearsal::open(Plan { voters: 3 * VOTERS, ..Plan::with_nodes(3) }).await;
     let world = &rehearsal.world;
     let voter = |number| Voter { home: 4, number };
     let submit_in_burst = async |index, record| {

@@ -311,7 +311,7 @@ async fn the_cluster_starts(all: &[Organisation], id: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs promtool"]
 async fn promtool_accepts_the_metrics_and_the_alert_rules() {
-    let rehearsal = tamga_tests::Rehearsal::open(Plan::version_3(3)).await;
+    let rehearsal = tamga_tests::Rehearsal::open(Plan::with_nodes(3)).await;
     let answer = http::get(rehearsal.node(1).admin_address(), "/metrics").await.unwrap();
     let metrics = answer.text();
     assert!(metrics.contains("tamga_published_size"), "{metrics}");

@@ -24,7 +24,7 @@ use tamga_tests::{Plan, Rehearsal, http};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: slow"]
 async fn commission_runs_a_whole_election_day_from_the_command_line() {
-    let rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
+    let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
     let desk = Desk::new(&rehearsal);
     let a = desk.person("chair").await;
     let b = desk.person("secretary").await;
@@ -220,7 +220,7 @@ async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: slow"]
 async fn scanner_counts_are_committed_and_opened_from_the_command_line() {
-    let mut rehearsal = Rehearsal::start(Plan::closing_early(3)).await;
+    let mut rehearsal = Rehearsal::start(Plan::version_1(3)).await;
     let desk = Desk::new(&rehearsal);
     roll_sealed(&desk).await;
     let mut scanners = Vec::new();
@@ -529,7 +529,7 @@ async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
 /// another order. Sequence numbers that a stranger reserves and never uses block nobody.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_drafts_for_one_author_at_different_nodes_get_distinct_numbers() {
-    let rehearsal = Rehearsal::ready(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::ready(Plan::with_nodes(3)).await;
     let desk = Desk::new(&rehearsal);
     let commission = desk.path("organisations/org-1/record.key");
     let mut requests = Vec::new();
@@ -583,7 +583,7 @@ async fn concurrent_drafts_for_one_author_at_different_nodes_get_distinct_number
 /// the commission signs.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bad_key_is_reported_before_anybody_signs() {
-    let rehearsal = Rehearsal::ready(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::ready(Plan::with_nodes(3)).await;
     let desk = Desk::new(&rehearsal);
     let good = desk.person("good").await;
     let known = desk.person("known").await;
@@ -602,7 +602,8 @@ async fn bad_key_is_reported_before_anybody_signs() {
     let out = desk.path("bad.cbor");
     for (bad, why) in [(foreign, "for another election"), (twice, "registered")] {
         let draft = ["key", "draft", &desk.url, &sound, &bad, "--genesis", &desk.genesis, "--out", &out];
-        let refused = desk.tamga(&draft).await.ended_with(2).json();
+        let refused =
+            desk.tamga(&[&draft[..], &["--by", "org-1", "--by", "org-2"]].concat()).await.ended_with(2).json();
         let error = refused["error"].as_str().unwrap();
         assert!(error.contains(&bad) && error.contains(why) && !error.contains(&sound), "{error}");
         assert!(!std::path::Path::new(&out).exists());
@@ -614,7 +615,7 @@ async fn bad_key_is_reported_before_anybody_signs() {
 async fn commission_runs_election_day_with_the_commands_in_the_manual() {
     const PAGE: &str = "docs/guides/election-day.md";
     const OLDER: &str = "docs/guides/older-versions.md";
-    let rehearsal = Rehearsal::start(Plan::closing_early(3)).await;
+    let rehearsal = Rehearsal::start(Plan::version_1(3)).await;
     let world = &rehearsal.world;
     for record in [world.definition_records(), world.key_records(), world.roll_records()].concat() {
         rehearsal.accepted(&record).await;

@@ -46,6 +46,16 @@ async fn submit(desk: &Desk<'_>, by: &str, command: &[&str], details: &[&str]) -
     on_ledger(desk, &["record", "submit", &draft], &["--yes", "--key", &key(desk, by)]).await.ended_with(0)
 }
 
+/// Files an act whose photograph has a location. Returns the photograph's path and the output of `submit`.
+async fn file_act(desk: &Desk<'_>) -> (String, ProgramOutput) {
+    let original = desk.path("act.jpg");
+    fs::write(&original, photograph(b"\xff\xfe\0\x0842.87N", 1)).unwrap();
+    let act = ["--number", "1", "--date", "2025-12-05", "--issuer", "central", "--station", "1"];
+    let details = [&act[..], &["--document", &original, "annul"]].concat();
+    let submitted = submit(desk, "org-1", &["act", "draft"], &details).await;
+    (original, submitted)
+}
+
 async fn audit(desk: &Desk<'_>, place: &str) -> Value {
     desk.tamga(&["audit", place, "--genesis", &desk.genesis]).await.ended_with(0).json()["documents"].clone()
 }
@@ -60,16 +70,12 @@ async fn until_served(rehearsal: &Rehearsal, node: u32, file: &[u8]) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn filed_documents_survive_faults_reach_copies_and_can_be_taken_down() {
-    let mut rehearsal = Rehearsal::open(Plan::version_3(4)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(4)).await;
     let scan = photograph(b"", 1);
     let name = format!("documents/{}", digest_of(&scan));
     rehearsal.node_mut(4).kill().await;
     let desk = Desk::new(&rehearsal);
-    let original = desk.path("act.jpg");
-    fs::write(&original, photograph(b"\xff\xfe\0\x0842.87N", 1)).unwrap();
-    let act = ["--number", "1", "--date", "2025-12-05", "--issuer", "central", "--station", "1"];
-    let details = [&act[..], &["--document", &original, "annul"]].concat();
-    let submitted = submit(&desk, "org-1", &["act", "draft"], &details).await;
+    let (original, submitted) = file_act(&desk).await;
     for node in [1, 2, 3] {
         assert!(fs::read(rehearsal.data(node).join(&name)).is_ok_and(|file| file == scan), "{submitted:?}");
     }
@@ -86,6 +92,19 @@ async fn filed_documents_survive_faults_reach_copies_and_can_be_taken_down() {
     check_bundle(&desk, &original).await;
     check_complaint(&desk).await;
     check_copies(&desk, &name, &scan).await;
+    check_takedown(&desk, &name, digest_of(&scan)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn version_3_keeps_documents_beside_the_bundle_and_can_take_them_down() {
+    let rehearsal = Rehearsal::open(Plan::version_3(4)).await;
+    let desk = Desk::new(&rehearsal);
+    let scan = photograph(b"", 1);
+    let name = format!("documents/{}", digest_of(&scan));
+    let (original, _) = file_act(&desk).await;
+    until_served(&rehearsal, 1, &scan).await;
+    check_bundle(&desk, &original).await;
+    desk.tamga(&["mirror", &desk.url, &desk.path("mirror"), "--genesis", &desk.genesis]).await.ended_with(0);
     check_takedown(&desk, &name, digest_of(&scan)).await;
 }
 
@@ -172,10 +191,11 @@ async fn check_bundle(desk: &Desk<'_>, original: &str) {
     verify(&[original, "--ledger", &desk.url]).await.ended_with(0);
     verify(&[&forgery, "--ledger", &desk.url]).await.ended_with(1);
     verify(&[&bundle, "--document", &forgery]).await.ended_with(1);
-    // Earlier programs know this ledger's rules, so nothing may follow the bundle itself.
+    // If earlier programs know this ledger's rules, nothing may follow the bundle itself.
+    let is_separate = desk.rehearsal.world.plan.rules == 3;
     let plain = fs::read(&bundle).unwrap();
-    assert_eq!(CourtBundle::from_bytes(&plain).unwrap().to_bytes().len(), plain.len());
-    let documents = format!("{bundle}.documents");
+    assert_eq!(CourtBundle::from_bytes(&plain).unwrap().to_bytes().len() == plain.len(), is_separate);
+    let documents = if is_separate { format!("{bundle}.documents") } else { bundle.clone() };
     let mut altered = fs::read(&documents).unwrap();
     let in_image = altered.len() - 1_000;
     altered[in_image] ^= 2;

@@ -56,7 +56,7 @@ async fn strikes(rehearsal: &mut Rehearsal, crowd: &Crowd, victim: u32, failure:
 async fn a_failed_write_or_sync_stops_the_node_and_nothing_acknowledged_is_missing() {
     strace().unwrap();
     let ground = FaultyGround::plain();
-    let mut rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::version_3(3) }, Arc::new(ground)).await;
+    let mut rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::with_nodes(3) }, Arc::new(ground)).await;
     let crowd = Crowd::start(&rehearsal, 1);
     crowd.more(SOME).await;
     let failures = [
@@ -82,7 +82,7 @@ async fn a_failed_write_or_sync_stops_the_node_and_nothing_acknowledged_is_missi
 async fn failed_start_is_reported_and_the_next_start_loses_nothing() {
     strace().unwrap();
     let ground = Arc::new(FaultyGround::plain().tuned(CoreTuning::default()));
-    let mut rehearsal = Rehearsal::open_on(Plan::version_3(3), ground.clone()).await;
+    let mut rehearsal = Rehearsal::open_on(Plan::with_nodes(3), ground.clone()).await;
     let crowd = Crowd::start(&rehearsal, 2);
     crowd.more(SOME).await;
     let victim = rehearsal.leader(rehearsal.ids()).await % 3 + 1;

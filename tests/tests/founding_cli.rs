@@ -12,7 +12,7 @@ use tamga_tests::{Plan, Rehearsal};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn definition_and_roll_reach_the_ledger_by_command() {
-    let rehearsal = Rehearsal::start(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::start(Plan::with_nodes(3)).await;
     // Programs read a published state, and the first one takes a moment.
     rehearsal.agreed(rehearsal.ids()).await;
     let desk = Desk::new(&rehearsal);
@@ -129,6 +129,7 @@ async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
     // The commission's own program has used these numbers.
     let commission = desk.rehearsal.world.trust.election().organisations[0].record_key;
     desk.rehearsal.world.record_builder.resume(commission.id(), 100);
+    tamga_tests::holders::appoint_holders(desk.rehearsal).await;
     let sealed = desk.rehearsal.published(1, desk.rehearsal.applied(1).await).await;
     desk.rehearsal.accepted(&desk.rehearsal.world.roll_seal(&sealed.checkpoint().head())).await;
     // `roll amend` reads what is published.

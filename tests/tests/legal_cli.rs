@@ -50,7 +50,7 @@ async fn results(desk: &Desk<'_>, more: &[&str]) -> Value {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn command_line_shows_results_before_and_after_an_act() {
-    let mut rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::version_1(3)).await;
     let desk = Desk::new(&rehearsal);
     let act = ["--number", "12/3", "--date", "2025-12-05", "--issuer", "central"];
     let annulled = recorded(&desk, "act", "org-1", &[&act[..], &["--station", "1", "annul"]].concat()).await;

@@ -91,7 +91,7 @@ async fn mirror_of(note: String) -> SocketAddr {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cosigner_of_wrong_roots_is_named_by_every_node_and_the_program_confirms_it() {
-    let rehearsal = Rehearsal::open(Plan::version_3(4)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(4)).await;
     let honest = rehearsal.agreed(rehearsal.ids()).await;
     let note = forge_checkpoint(&rehearsal, honest.checkpoint(), &[2]);
     for node in [1, 3, 4] {
@@ -120,7 +120,7 @@ async fn a_cosigner_of_wrong_roots_is_named_by_every_node_and_the_program_confir
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn watcher_is_silent_for_honest_nodes_and_convicts_a_quorum_that_forks_the_ledger() {
-    let rehearsal = Rehearsal::open(Plan::version_3(4)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(4)).await;
     let old = rehearsal.agreed(rehearsal.ids()).await;
     rehearsal.admit(1, Voter { home: 1, number: 4 }).await;
     let honest = rehearsal.agreed(rehearsal.ids()).await;

@@ -153,7 +153,7 @@ async fn admitted(rehearsal: &Rehearsal, client: &DeviceClient, voter: Voter) ->
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn organisation_replaces_its_node_without_downtime() {
-    let mut rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     rehearsal.keep_addresses();
 
     // The new node starts before anybody has decided on it, and knows the address of one node only. It is not let in.
@@ -225,7 +225,7 @@ async fn organisation_replaces_its_node_without_downtime() {
 /// with a new id replaces it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_whose_disk_is_lost_never_comes_back_under_its_id_and_is_replaced() {
-    let mut rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let load = Load::begin(&rehearsal);
     load.more(SOME).await;
     let data = rehearsal.data(OLD);

@@ -121,7 +121,7 @@ fn size(answer: &Value) -> u64 {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs Python"]
 async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_not_audited() {
-    let rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
+    let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
     let mirror = rehearsal.folder().join("published");
     std::fs::create_dir(&mirror).unwrap();
     let (_server, server) = serve(&mirror).await;

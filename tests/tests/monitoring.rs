@@ -49,7 +49,7 @@ async fn wait_for_text(address: SocketAddr, path: &str, text: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn services_start_with_damaged_files_and_report_on_their_admin_ports() {
-    let rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let scratch = tempfile::tempdir().unwrap();
     let folder = scratch.path();
     // No registry runs here, so the enrolment service is not ready.
@@ -105,7 +105,7 @@ async fn wait_for_series(prometheus: SocketAddr, query: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs Prometheus and openssl"]
 async fn a_central_prometheus_sees_every_service_over_mutual_tls_and_notices_a_silent_machine() {
-    let rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let scratch = tempfile::tempdir().unwrap();
     let folder = scratch.path();
     let (_enrolment, enrolment) = serve(&rehearsal, folder, ENROLMENT, "enrolment.log").await;

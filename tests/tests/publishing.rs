@@ -39,7 +39,7 @@ async fn follower(rehearsal: &Rehearsal) -> u32 {
 async fn last_record_is_published_after_a_pause_without_further_records() {
     let tuning = CoreTuning { skew_withhold_ms: Some(LIMIT.as_millis() as u64), ..CoreTuning::default() };
     let ground = FaultyGround::plain().tuned(tuning);
-    let rehearsal = Rehearsal::open_on(Plan::version_3(3), Arc::new(ground)).await;
+    let rehearsal = Rehearsal::open_on(Plan::with_nodes(3), Arc::new(ground)).await;
     rehearsal.agreed(rehearsal.ids()).await;
     let paused = follower(&rehearsal).await;
     let awake: Vec<u32> = rehearsal.ids().filter(|id| *id != paused).collect();
@@ -117,7 +117,7 @@ async fn silent(rehearsal: &Rehearsal, node: u32, path: &str, keys: &[VerifierKe
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs Go"]
 async fn any_single_log_key_verifies_the_checkpoint_of_any_node() {
-    let rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     for number in 0..5 {
         rehearsal.admit(1, Voter { home: 1, number }).await;
     }

@@ -181,7 +181,7 @@ async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[AcknowledgedReco
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rolling_restart_fails_no_request() {
-    let mut rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     rehearsal.keep_addresses();
     let stations = Stations::begin(&rehearsal);
     // Restart the current leader twice, and every node at least once.
@@ -332,7 +332,7 @@ async fn the_programs_the_status_and_the_doctor_report_the_same_commit() {
     let commit = version.strip_prefix(concat!(env!("CARGO_PKG_VERSION"), "+"));
     assert_eq!(commit.map(str::len), Some(7), "{version}");
     assert_eq!(read_version(&program::tamga()).await, version);
-    let rehearsal = Rehearsal::start(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::start(Plan::with_nodes(3)).await;
     until("every node's version", async || {
         let found = software(&rehearsal, 1).await;
         if found == vec![Some(version.clone()); 3] { Ok(()) } else { Err(format!("{found:?}")) }

@@ -80,7 +80,9 @@ fn bad_submissions(world: &World) -> Vec<(&'static str, &'static str, Vec<u8>)> 
     let stranger = SigningKey::from_bytes(&random_bytes(&OsEntropy));
     let other = RecordBuilder::new(tamga_ledger::ids::ElectionId([9; 32]), Arc::new(OsEntropy));
     let opening = TotalOpening { basis: 0, constituency: 1, counts: vec![1; 5], blinding: Digest([0; 32]) };
-    let opening = world.record_builder.write(Scope::Constituency(1), &[&world.commission], &opening).unwrap();
+    let members = world.keys.members(1);
+    let members: Vec<&SigningKey> = members.iter().collect();
+    let opening = world.record_builder.write(Scope::Unit(facts.unit), &members, &opening).unwrap();
     let mut truncated = bytes.clone();
     truncated.pop();
     vec![
@@ -167,7 +169,7 @@ fn oversized(good: &Submission) -> Vec<u8> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn malformed_submissions_get_specific_refusal_codes_and_are_not_logged() {
-    let rehearsal = Rehearsal::open(Plan { embargoed: true, ..Plan::version_3(3) }).await;
+    let rehearsal = Rehearsal::open(Plan { embargoed: true, ..Plan::with_nodes(3) }).await;
     let before = size(&rehearsal).await;
     let promise_key = |node: u32| rehearsal.world.trust.node(node).map(|node| node.keys.promise_key);
     let mut texts: BTreeMap<&str, String> = BTreeMap::new();
@@ -210,7 +212,7 @@ async fn malformed_submissions_get_specific_refusal_codes_and_are_not_logged() {
 /// A correctly signed identification that breaks the rules is recorded as rejected, with its leaf and reason.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn identifications_without_a_valid_attestation_are_recorded_as_refused() {
-    let rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let world = Arc::clone(&rehearsal.world);
     let voter = |number| Voter { home: 1, number };
     let device = world.keys.device(1);
@@ -368,7 +370,7 @@ async fn ask_for_vote(channel: Channel, message: Vec<u8>) -> Result<Bytes, tonic
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn peer_port_accepts_only_nodes_with_their_own_certificates() {
-    let rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let before = size(&rehearsal).await;
     let trust = &rehearsal.world.trust;
     let pins = Pins::from_trust(trust);
@@ -423,7 +425,7 @@ async fn peer_port_accepts_only_nodes_with_their_own_certificates() {
 /// A node that is configured with keys that are not its own does not start, and says which key is wrong.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_with_another_nodes_keys_does_not_start() {
-    let rehearsal = Rehearsal::start(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::start(Plan::with_nodes(3)).await;
     let folder = rehearsal.folder();
     let file = folder.join("node-2").join("node.toml");
     let config = Config::load(&OsDisk, &file).unwrap();
@@ -475,7 +477,7 @@ async fn throw(address: SocketAddr, bytes: &[u8]) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn garbage_on_every_port_does_no_harm() {
-    let rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let before = size(&rehearsal).await;
     let noise: [u8; 4_096] = random_bytes(&OsEntropy);
     let preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";

@@ -21,7 +21,7 @@ use tamga_tests::copy::Copy;
 use tamga_tests::day::visits;
 use tamga_tests::program::{ProgramOutput, run, tamga, tamga_node};
 use tamga_tests::station::{ClosingRecords, Sums};
-use tamga_tests::world::{CONSTITUENCIES, STATIONS};
+use tamga_tests::world::{CONSTITUENCIES, STATIONS, constituency_of};
 use tamga_tests::{Plan, Rehearsal, http};
 
 struct Story {
@@ -59,11 +59,12 @@ impl Story {
         let sums = Sums::new(CONSTITUENCIES);
         let closings: Vec<ClosingRecords> = STATIONS.iter().map(|(station, _)| world.close(*station, &sums)).collect();
         let mut own = vec![vec![0_u64; 5]; 2];
-        for (closing, (_, constituency)) in closings.iter().zip(STATIONS) {
+        for (_, voter) in visits().into_iter().filter(|(station, voter)| *station == voter.home) {
+            own[constituency_of(voter.home) as usize - 1][voter.number as usize % 5] += 1;
+        }
+        for closing in &closings {
             self.submit(closing.batch.clone()).await;
             self.submit(closing.report.clone()).await;
-            let sums = own.get_mut((constituency as usize).wrapping_sub(1)).into_iter().flatten();
-            sums.zip(closing.own.iter().flatten()).for_each(|(sum, count)| *sum += count);
         }
         let leaves = visits().into_iter().map(|(_, voter)| world.tag(voter).roll_leaf()).collect();
         let seal = voting_seal(&self.head().await, tamga_client::author::admitted_root(leaves));
@@ -107,7 +108,7 @@ impl Story {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_whole_day_is_judged_published_and_verified_without_trusting_a_node() {
-    let rehearsal = Rehearsal::open(Plan::closing_early(3)).await;
+    let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
     let mut story = Story { rehearsal, records: Vec::new() };
     story.vote().await;
     let own = story.count().await;

@@ -67,7 +67,7 @@ impl TileReader for Tiles {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn served_tiles_proofs_and_checkpoints_match_other_implementations() {
-    let rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     // More than one full tile, so that there are two levels.
     let load = Load::begin(&rehearsal);
     load.more(300).await;

@@ -34,7 +34,7 @@ fn urls(rehearsal: &Rehearsal) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_alarm_reaches_the_webhook_the_command_and_the_exit_code_once() {
-    let rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
     let (hook, posted) = webhook().await;
@@ -85,7 +85,7 @@ async fn an_alarm_reaches_the_webhook_the_command_and_the_exit_code_once() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn watch_screen_shows_each_source_and_quits_on_a_key_press() {
-    let rehearsal = Rehearsal::open(Plan::version_3(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let folder = tempfile::tempdir().unwrap();
     let screen = folder.path().join("screen");
     let state = folder.path().join("state");

@@ -77,7 +77,8 @@ pub(super) struct Ballot {
 }
 
 impl Desk {
-    pub(super) fn new(keys: &AuthorKeys, station: &Station, definition: &Definition) -> Result<Self, CountingError> {
+    #[doc(hidden)]
+    pub fn new(keys: &AuthorKeys, station: &Station, definition: &Definition) -> Result<Self, CountingError> {
         let number = station.number;
         let boxes = Boxes {
             builder: BatchBuilder::new(keys.unit_seed(number), definition)?,
@@ -108,6 +109,12 @@ impl Desk {
 
     pub(super) fn boxes(&self) -> MutexGuard<'_, Boxes> {
         self.boxes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Casts a ballot that is counted as it was marked. `own` says whether the voter is on this station's roll.
+    #[doc(hidden)]
+    pub fn cast_for(&self, constituency: u32, positions: usize, choice: usize, own: bool) {
+        self.cast(&Ballot { constituency, positions, choice, counted_as: choice, own, spoiled_before: false });
     }
 
     pub(super) fn cast(&self, ballot: &Ballot) {

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `desk` | one station's device, ballot boxes and count |
 //! | `station_records` | the records that a station's members sign: reports, protocols and openings |
+//! | `staff` | the count and the protocols behind those records, which the end-to-end tests share |
 //! | `scans` | a picture of a station's paper protocol, and the record that names it |
 //! | `commission` | the nationwide sums that the commission opens under rules version 3 |
 //! | `organisations` | the records of rules version 4 that organisations and territorial commissions sign |
@@ -14,11 +15,14 @@ mod desk;
 mod organisations;
 mod paper_audit;
 mod scans;
+mod staff;
 mod station_records;
 
 pub use commission::Sums;
 pub use desk::{Desk, Device};
 pub use organisations::{HOLDERS, THRESHOLD};
+#[doc(hidden)]
+pub use staff::StationStaff;
 
 use crate::definition::{FORM, FORM_VERSION};
 use crate::keys::AuthorKeys;

@@ -1,0 +1,160 @@
+//! Turns the ballots in one station's boxes into signed records, for the demo and for the end-to-end tests.
+//!
+//! The simulated members only supply figures. The station program's own [`UnitRecords`] turns them into records.
+
+use super::desk::{Boxes, Desk};
+use super::{Sums, WorldError};
+use crate::definition::FORM;
+use crate::keys::AuthorKeys;
+use crate::population::hand_count;
+use crate::random::Randomness;
+use tamga_author::author::{RecordBuilder, close_phase};
+use tamga_author::counting::{CountsByConstituency, Opening};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::ids::{Maybe, Nonce};
+use tamga_ledger::kinds::{Body, Form, Protocol, ProtocolBasis};
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::submission::Submission;
+use tamga_ledger::trust::Trust;
+use tamga_station::filing::{UnitRecords, VoterFigures};
+use tamga_station::{Field, Figures};
+
+/// One station's members and scanner. [`World`](super::World) documents the methods of the same names.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct StationStaff<'a> {
+    pub builder: &'a RecordBuilder,
+    pub trust: &'a Trust,
+    pub definition: &'a Definition,
+    pub form: &'a Form,
+    pub keys: &'a AuthorKeys,
+    pub desk: &'a Desk,
+    /// The number of voters on the station's roll.
+    pub list_total: u32,
+    /// The source of human errors in the hand count, or `None` for an exact count.
+    pub miscounts: Option<&'a Randomness>,
+}
+
+#[doc(hidden)]
+impl StationStaff<'_> {
+    pub fn batch(&self, last: bool) -> Result<Submission, WorldError> {
+        let batch = self.desk.batch(last)?;
+        Ok(self.builder.ballot_batch(&self.keys.scanner(self.desk.unit.station), self.desk.unit, &batch)?)
+    }
+
+    pub fn closing(&self, salt: Nonce) -> Result<Submission, WorldError> {
+        let mut boxes = self.desk.boxes();
+        if self.desk.has_scanner() {
+            let (protocol, _) = self.fill_in_protocol(&boxes, &boxes.counted)?;
+            let basis = ProtocolBasis::Machine as u8;
+            let closing_salt = Maybe(Some(salt));
+            boxes.machine_protocol = Some(Protocol { basis, cells: Vec::new(), closing_salt, ..protocol });
+        }
+        let digest = boxes.machine_protocol.as_ref().map(Protocol::closing_digest);
+        self.sign(self.desk.unit, &close_phase(self.list_total, boxes.counters, digest))
+    }
+
+    pub fn machine_protocol(&self) -> Result<Submission, WorldError> {
+        let protocol = self.desk.boxes().machine_protocol.clone();
+        self.sign_protocol(&protocol.ok_or(WorldError::Order("a machine protocol before the final report"))?)
+    }
+
+    pub fn own_opening(&self) -> Result<Option<Submission>, WorldError> {
+        let boxes = self.desk.boxes();
+        let Some(home) = self.shown_constituency(&boxes) else { return Ok(None) };
+        let opening = boxes.builder.opening(home).ok_or(WorldError::Order("an opening before the last batch"))?;
+        self.sign(self.desk.unit, &opening.body()).map(Some)
+    }
+
+    pub fn hand_protocol(&self, sums: &Sums) -> Result<Submission, WorldError> {
+        let (protocol, openings) = self.count_by_hand()?;
+        for opening in &openings {
+            sums.add(opening)?;
+        }
+        let boxes = self.desk.boxes();
+        let shown = self.shown_constituency(&boxes);
+        for constituency in self.definition.constituencies().iter().filter(|one| Some(one.number) != shown) {
+            let opening = boxes.builder.opening(constituency.number);
+            sums.add(&opening.ok_or(WorldError::Order("a hand count before the last batch"))?)?;
+        }
+        Ok(protocol)
+    }
+
+    /// Has all members sign a record about `unit`.
+    pub(super) fn sign(&self, unit: UnitId, body: &impl Body) -> Result<Submission, WorldError> {
+        Ok(self.builder.write(
+            Scope::Unit(unit),
+            &self.keys.members(self.desk.unit.station).iter().collect::<Vec<_>>(),
+            body,
+        )?)
+    }
+
+    pub(super) fn filing(&self) -> UnitRecords<'_> {
+        UnitRecords::new(self.builder.election(), self.trust.election(), self.definition, self.desk.unit)
+    }
+
+    pub(super) fn voter_figures(&self, boxes: &Boxes) -> VoterFigures {
+        let counters = boxes.counters;
+        let served = [counters.identified_local, counters.identified_remote];
+        VoterFigures::new(Some(self.list_total), served, Some(counters))
+    }
+
+    /// Counts the ballots, and returns the signed protocol and the openings of its cells.
+    pub(super) fn count_by_hand(&self) -> Result<(Submission, Vec<Opening>), WorldError> {
+        let mut boxes = self.desk.boxes();
+        let mut counts = boxes.counted.clone();
+        if let Some(randomness) = self.miscounts
+            && let Some(own) = self.shown_constituency(&boxes).and_then(|home| counts.get_mut(&home))
+        {
+            *own = hand_count(randomness, self.desk.unit.station, own);
+        }
+        let (mut protocol, openings) = self.fill_in_protocol(&boxes, &counts)?;
+        protocol.seals = vec![format!("{:06}-C", self.desk.unit.station)];
+        let record = self.sign_protocol(&protocol)?;
+        boxes.hand_protocol = Some((record.signed.id(), protocol));
+        Ok((record, openings))
+    }
+
+    fn sign_protocol(&self, protocol: &Protocol) -> Result<Submission, WorldError> {
+        let members = self.keys.members(self.desk.unit.station);
+        Ok(self.builder.protocol(&members.iter().collect::<Vec<_>>(), self.desk.unit, self.form, protocol, None)?)
+    }
+
+    /// Returns the station's own constituency, if it has enough ballots for the counts to be published.
+    fn shown_constituency(&self, boxes: &Boxes) -> Option<u32> {
+        let ballots: u64 = boxes.counted.get(&self.desk.home?)?.iter().sum();
+        self.desk.home.filter(|_| ballots >= u64::from(self.trust.election().cell_papers_min))
+    }
+
+    /// Types `counts` into the station program, together with the lines that it cannot fill in itself.
+    fn fill_in_protocol(
+        &self,
+        boxes: &Boxes,
+        counts: &CountsByConstituency,
+    ) -> Result<(Protocol, Vec<Opening>), WorldError> {
+        let filing = self.filing();
+        let sheet = filing.sheet(self.form, counts.keys().copied());
+        let figure = |value: u64| u32::try_from(value).unwrap_or(u32::MAX);
+        let mut figures: Figures = self.voter_figures(boxes).known_lines(self.form);
+        for (line, value) in self.typed_lines(boxes, counts) {
+            figures.entry(Field { constituency: 0, place: line - 1 }).or_insert_with(|| figure(value));
+        }
+        for (&constituency, votes) in counts {
+            figures.extend((0..).zip(votes).map(|(place, votes)| (Field { constituency, place }, figure(*votes))));
+        }
+        Ok(filing.hand_protocol(&sheet, &figures, &self.keys.unit_seed(self.desk.unit.station))?)
+    }
+
+    /// Returns the number and value of each line that the members work out on paper.
+    fn typed_lines(&self, boxes: &Boxes, counts: &CountsByConstituency) -> Vec<(u32, u64)> {
+        let own_counts = self.desk.home.and_then(|home| counts.get(&home)).map_or(&[][..], Vec::as_slice);
+        let ballots: u64 = counts.values().flatten().sum();
+        let own: u64 = own_counts.iter().sum();
+        let invalid = own_counts.last().copied().unwrap_or(0);
+        if self.form.code == FORM {
+            return vec![(7, own), (8, ballots - own), (9, invalid), (10, own - invalid)];
+        }
+        let signatures = boxes.counters.signatures.into();
+        vec![(4, signatures), (5, boxes.counters.spoiled.into()), (6, ballots), (7, invalid), (8, own - invalid)]
+    }
+}
