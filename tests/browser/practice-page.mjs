@@ -31,9 +31,9 @@ process.on("exit", () => running?.kill());
 const startedMs = Date.now();
 export const step = (/** @type {string} */ what) => console.log(`${String(Math.round((Date.now() - startedMs) / 1000)).padStart(4)} s  ${what}`);
 
-/** Starts or resumes the election, and opens its page in Russian, which the other stories' steps expect. */
-export async function start() {
-  const child = spawn(program, ["--lang", "ru", "practice", "--folder", folder, "--no-browser"], { stdio: ["ignore", "pipe", "inherit"] });
+/** Starts or resumes the election, and opens its page in Russian, which the other stories' steps expect. @param {string[]} options */
+export async function start(...options) {
+  const child = spawn(program, ["--lang", "ru", "practice", "--folder", folder, "--no-browser", ...options], { stdio: ["ignore", "pipe", "inherit"] });
   running = child;
   let text = "";
   for await (const chunk of child.stdout.iterator({ destroyOnReturn: false })) {
@@ -79,6 +79,12 @@ export async function openTab(selector) {
   assert.match(await page.innerText("body"), /practice election|учебные выборы/i, `${page.url()} is not marked as practice`);
   return page;
 }
+
+/** Returns the sample voters that the page offers. */
+export const listVoters = () => hub.$$eval("#voters tbody tr", (rows) => rows.map((row) => ({
+  number: row.querySelector("code")?.textContent ?? "",
+  surname: row.querySelector("span")?.textContent?.split(" ")[0] ?? "",
+})));
 
 /** Takes a role without playing it yet. @param {string} role */
 export const takeRole = async (role) => (await openTab(`#take-${role}`)).close();

@@ -8,7 +8,8 @@ import { until } from "./founding.mjs";
 import { sendCopy } from "./inbox-phone.mjs";
 import { go, press } from "./keyboard.mjs";
 import {
-  awaitHub, awaitTurn, copyPapers, folder, hub, inspectHub, openTab, play, pressButton, runTamga, savePicture, start, step, stop, takeRole,
+  awaitHub, awaitTurn, copyPapers, folder, hub, inspectHub, listVoters, openTab, play, pressButton, runTamga, savePicture, start, step,
+  stop, takeRole,
 } from "./practice-page.mjs";
 import * as day from "./station-day.mjs";
 
@@ -57,10 +58,7 @@ async function playStationDay() {
   await pressButton("open");
   const station = await signReport("OwnOpening", OPEN);
   await awaitHub("#close");
-  const voters = await hub.$$eval("#voters tbody tr", (rows) => rows.map((row) => ({
-    number: row.querySelector("code")?.textContent ?? "",
-    surname: row.querySelector("span")?.textContent?.split(" ")[0] ?? "",
-  })));
+  const voters = await listVoters();
   await station.page.bringToFront();
   const answers = [];
   for (const voter of voters.slice(-3)) answers.push(await day.admitVoter(station, voter));
@@ -198,12 +196,21 @@ async function playFirstRound() {
   await auditRound();
 }
 
+async function checkRoundLinks() {
+  const page = await openTab("#first-site");
+  for (const origin of [site, new URL(page.url()).origin]) {
+    await press(page, "nav.rounds a:not([aria-current])");
+    assert.equal(new URL(page.url()).origin, origin);
+  }
+  await page.close();
+}
+
 async function playSecondRound() {
   step("the second round; the person keeps only the district, and takes the central commission");
   for (const role of ["station", "observers", "holder", "audit-board"]) await pressButton(`give-back-${role}`);
   await pressButton("second-round");
   await awaitRound();
-  await (await openTab("#first-site")).close();
+  await checkRoundLinks();
   await takeRole("centre");
   await pressButton("cause-protocol");
   await pressButton("open");
@@ -262,6 +269,11 @@ async function startAgain() {
   assert.notEqual(await hub.innerText("#election-id"), election);
   assert.equal(await hub.locator(".roles .taken, .troubles .active, #first-site").count(), 0);
   assert.equal(await countVoters(1001), 0);
+
+  step("the person switches to the parliamentary election");
+  await pressButton("switch");
+  await awaitRound();
+  assert.equal(await countVoters(1003), 0);
 }
 
 await play(async () => {

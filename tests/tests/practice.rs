@@ -78,6 +78,18 @@ fn a_folder_with_other_files_is_refused_and_left_untouched() {
 }
 
 #[test]
+fn presidential_folder_of_an_earlier_release_is_kept_when_the_parliament_is_asked_for() {
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path();
+    let _ = tamga_node();
+    let saved = r#"{"rounds":[],"is_second_round":false,"phase":"open","taken":[],"troubles":[],"clock_ms":0}"#;
+    std::fs::write(folder.join("practice.json"), saved).unwrap();
+    let line = "tamga practice --election parliament --folder . --no-browser";
+    expect_refusal(run(folder, false, line), "holds the other practice election");
+    assert_eq!(std::fs::read_to_string(folder.join("practice.json")).unwrap(), saved);
+}
+
+#[test]
 fn local_ledger_is_read_without_the_proxy_from_the_environment() {
     let folder = tempfile::tempdir().unwrap();
     let [ledger, proxy] = ["ledger", "proxy"].map(|name| (name, TcpListener::bind("127.0.0.1:0").unwrap()));
@@ -161,4 +173,10 @@ async fn one_person_plays_both_rounds_of_the_practice_election_and_takes_each_ro
 #[ignore = ".ci/run: needs Chromium and the npm packages"]
 async fn a_volunteers_mistyped_copy_is_corrected_and_shown_beside_the_falsified_protocol() {
     play("practice-volunteer.mjs").await;
+}
+
+#[tokio::test]
+#[ignore = ".ci/run: slow; needs Chromium and the npm packages"]
+async fn parliamentary_practice_election_elects_the_winners_of_the_paper_ballots() {
+    play("practice-parliament.mjs").await;
 }

@@ -1,5 +1,6 @@
 //! One round's nodes, and access to their ledger. All methods block.
 
+use crate::elections::ElectionKind;
 use crate::keys::Keys;
 use crate::programs::{Shell, run_task};
 use crate::progress::FoundedRound;
@@ -72,6 +73,7 @@ pub(crate) fn connect(
 
 /// A round's running nodes.
 pub(crate) struct Cluster {
+    pub(crate) kind: ElectionKind,
     pub(crate) shell: Shell,
     pub(crate) keys: Keys,
     pub(crate) founded: FoundedRound,
@@ -87,7 +89,7 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     /// Starts the nodes, and waits until they serve a checkpoint.
-    pub(crate) fn start(shell: Shell, keys: Keys, founded: FoundedRound) -> StepResult<Self> {
+    pub(crate) fn start(kind: ElectionKind, shell: Shell, keys: Keys, founded: FoundedRound) -> StepResult<Self> {
         // A port that is in use makes its node fail, with a better message.
         let ports = founded.ports.as_flattened().iter().filter_map(|port| ReservedPort::at(loopback(*port)).ok());
         let ports = ports.collect();
@@ -99,6 +101,7 @@ impl Cluster {
         })?;
         let client = connect(&trust, &founded.addresses(), DeviceOptions::default())?;
         Ok(Self {
+            kind,
             shell,
             keys,
             founded,

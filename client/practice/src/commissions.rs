@@ -2,11 +2,11 @@
 
 use crate::cluster::Cluster;
 use crate::keys::PASSPHRASE;
-use crate::people::{CENTRE, CONSTITUENCY, DISTRICT, DISTRICT_TERRITORY, OBSERVERS, UNIVERSITY};
+use crate::people::{CENTRE, DISTRICT, DISTRICT_TERRITORY, OBSERVERS, UNIVERSITY};
 use crate::round::Round;
 use crate::{StepResult, block_on};
 use std::collections::BTreeSet;
-use tamga_author::author::Draft;
+use tamga_author::author::{Draft, is_release_due};
 use tamga_author::drafting::{draft_stage_seal, draft_territorial_table};
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
 use tamga_ledger::kinds::{ActEffect, Basis, Case, CaseState, Issuer, LegalAct, Stage};
@@ -51,6 +51,21 @@ pub(crate) fn confirm_protocols(cluster: &Cluster, state: &State) -> StepResult 
     Ok(())
 }
 
+/// Returns whether the holders have a total to open now. Annulments can leave one that they must keep closed.
+pub(crate) fn awaits_holders(state: &State) -> bool {
+    let now_ms = SystemClock.now_ms();
+    let legal = state.legal_at(now_ms);
+    let is_due = |constituency| {
+        let latest = state.total_releases(constituency).last();
+        let first_set = state.next_release(constituency, &legal).ok().filter(|_| latest.is_none());
+        let is_refused =
+            first_set.is_some_and(|(set, order)| order.is_none() && state.is_narrowed_by_annulments(&set, &legal));
+        let is_under_way = latest.is_some_and(|release| release.opened.is_none());
+        is_under_way || (is_release_due(state, constituency, &legal) && !is_refused)
+    };
+    state.may_release(now_ms).is_ok() && state.definition().constituencies().iter().any(|one| is_due(one.number))
+}
+
 /// Has an organisation's holder start to release the totals. It finishes once a second holder has joined in.
 pub(crate) fn start_release(cluster: &Cluster, holder: &str) -> StepResult {
     let line = format!("tamga holders release {} --folder holder-{holder} --yes", cluster.founded.url());
@@ -62,7 +77,8 @@ pub(crate) fn start_release(cluster: &Cluster, holder: &str) -> StepResult {
 pub(crate) fn release_totals(cluster: &Cluster) -> StepResult {
     start_release(cluster, UNIVERSITY)?;
     start_release(cluster, CENTRE)?;
-    cluster.shell.finish(&format!("release-{CENTRE}"))
+    cluster.shell.finish(&format!("release-{CENTRE}"))?;
+    cluster.state().map(drop)
 }
 
 /// Returns the undecided complaints that are for the district commission, or else those that are for the central one.
@@ -91,9 +107,15 @@ pub(crate) fn dismiss_cases(cluster: &Cluster, state: &State, for_district: bool
     Ok(())
 }
 
+/// Returns the constituency of a territory's stations. No territory of a practice election spans two.
+fn constituency_of(state: &State, territory: u32) -> u32 {
+    let definition = state.definition();
+    definition.stations_in(territory).first().map_or(0, |station| definition.shown_constituency(*station))
+}
+
 /// Returns whether a territory has a summary table that matches its protocols.
 pub(crate) fn has_current_table(state: &State, territory: u32) -> bool {
-    state.territorial_table(territory, CONSTITUENCY).is_some_and(|table| {
+    state.territorial_table(territory, constituency_of(state, territory)).is_some_and(|table| {
         let check = check_territorial_table(state, &table.body, &state.legal());
         check.void_sources.is_empty() && check.lines.is_empty() && check.counts.is_empty() && check.uncovered.is_empty()
     })
@@ -108,7 +130,8 @@ pub(crate) fn sign_table(cluster: &Cluster, territory: u32) -> StepResult {
     let key = cluster.keys.load_encrypted(if territory == DISTRICT_TERRITORY { DISTRICT } else { CENTRE })?;
     let form = state.definition().forms().values().next().ok_or("the election has no form")?;
     let builder = cluster.builder()?;
-    let (draft, _) = draft_territorial_table(&builder, &state, territory, CONSTITUENCY, form, &[public_key(&key)])?;
+    let constituency = constituency_of(&state, territory);
+    let (draft, _) = draft_territorial_table(&builder, &state, territory, constituency, form, &[public_key(&key)])?;
     cluster.publish(&[draft.sign(&[&key])?])
 }
 

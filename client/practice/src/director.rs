@@ -2,9 +2,10 @@
 
 use crate::CLOCK_FILE;
 use crate::cluster::{Cluster, SITE_NODE, node_name, start_node};
+use crate::elections::ElectionKind;
 use crate::founding::{MINUTE_MS, delete_folder, found, link_site};
 use crate::keys::{Keys, PASSPHRASE};
-use crate::people::{DISTRICT_TERRITORY, OWN_STATION, SCANNER_STATION};
+use crate::people::{DISTRICT_TERRITORY, OWN_STATION, SCANNER_STATION, UNIVERSITY};
 use crate::programs::Shell;
 use crate::progress::Progress;
 use crate::roles::{Role, Trouble};
@@ -46,7 +47,8 @@ pub(crate) struct Activity {
     /// The step that the person has left to the computer.
     pub(crate) delegated: Option<Step>,
     pub(crate) failure: Option<String>,
-    pub(crate) wants_restart: bool,
+    /// The election that the person wants in place of this one.
+    pub(crate) replacement: Option<ElectionKind>,
 }
 
 /// Plays the election until it is stopped.
@@ -96,8 +98,9 @@ impl Practice {
 
 /// Does whatever is due, and returns whether the day has moved on.
 fn advance(practice: &Practice) -> StepResult<bool> {
-    if practice.activity.lock().wants_restart {
-        restart(practice)?;
+    let replacement = practice.activity.lock().replacement;
+    if let Some(kind) = replacement {
+        restart(practice, kind)?;
     }
     let progress = practice.progress.get();
     let Some(round) = practice.round().filter(|round| progress.is_current(round)) else {
@@ -156,7 +159,7 @@ fn take_step(practice: &Practice, step: Step, progress: &Progress, round: &Round
 }
 
 /// Answers what a person has done, for the roles that they have not taken: signs the drafts that wait for a second
-/// signature, works offline, recounts, and checks the volunteer's copies.
+/// signature, works offline, recounts, opens further sums, and checks the volunteer's copies.
 fn do_chores(practice: &Practice, progress: &Progress, round: &Round, state: &State) -> StepResult {
     let is_automatic = |role: Role| !progress.taken.contains(&role);
     if is_automatic(Role::Station) {
@@ -183,6 +186,12 @@ fn do_chores(practice: &Practice, progress: &Progress, round: &Round, state: &St
             block_on(office.console.play_signer(PASSPHRASE))?;
         }
     }
+    if progress.has_released() && commissions::awaits_holders(state) {
+        match is_automatic(Role::Holder) {
+            true => commissions::release_totals(&round.cluster)?,
+            false => commissions::start_release(&round.cluster, UNIVERSITY)?,
+        }
+    }
     if is_automatic(Role::Volunteer) {
         round.observers.stop(&round.cluster);
         return Ok(());
@@ -205,13 +214,13 @@ fn start_round(practice: &Practice, progress: &Progress) -> StepResult<Round> {
     let cluster = if let Some(founded) = progress.rounds.get(number - 1) {
         practice.show_setup(SetupStage::Nodes);
         shell.election = Some(founded.election);
-        Cluster::start(shell, Keys::new(keys_folder), founded.clone())?
+        Cluster::start(progress.kind, shell, Keys::new(keys_folder), founded.clone())?
     } else {
         practice.show_setup(SetupStage::Ceremony);
         if first.is_none() {
             delete_folder(&keys_folder)?;
         }
-        let cluster = found(practice, shell, Keys::new(keys_folder), first)?;
+        let cluster = found(practice, progress.kind, shell, Keys::new(keys_folder), first)?;
         practice.progress.update(|progress| progress.rounds.push(cluster.founded.clone()))?;
         cluster
     };
@@ -227,11 +236,11 @@ fn start_round(practice: &Practice, progress: &Progress) -> StepResult<Round> {
     Round::start(cluster, &practice.is_cut)
 }
 
-/// Forgets the election, so that the first round is founded again.
-fn restart(practice: &Practice) -> StepResult {
+/// Forgets the election, so that the first round of `kind` is founded.
+fn restart(practice: &Practice, kind: ElectionKind) -> StepResult {
     *practice.round.lock() = None;
     practice.programs.stop_where(|_| true);
-    practice.progress.update(|progress| *progress = Progress::default())?;
+    practice.progress.update(|progress| *progress = Progress::new(kind))?;
     practice.is_cut.send_replace(false);
     delete_folder(&practice.shell(2).folder)?;
     *practice.activity.lock() = Activity::default();

@@ -2,16 +2,15 @@
 
 use crate::cluster::{Cluster, SITE_NODE, loopback, node_name};
 use crate::director::SetupStage;
+use crate::elections::ElectionKind;
 use crate::keys::{Keys, PASSPHRASE};
-use crate::people::{
-    self, CENTRE, DISTRICT, DISTRICT_TERRITORY, HOLDERS, OBSERVERS, ORGANISATIONS, STATIONS, UNIVERSITY, VOTERS,
-};
+use crate::people::{self, CENTRE, DISTRICT, DISTRICT_TERRITORY, HOLDERS, OBSERVERS, ORGANISATIONS, UNIVERSITY};
 use crate::programs::{Shell, run_task};
 use crate::progress::FoundedRound;
-use crate::{Practice, StepResult, paper_audit, station};
+use crate::{Practice, StepResult, enrolment, paper_audit};
 use std::io;
 use std::path::Path;
-use tamga_author::author::{Grant, roll_seal, with_version_4_kinds};
+use tamga_author::author::{Grant, roll_seal};
 use tamga_keys::Passphrase;
 use tamga_ledger::kinds::{HolderClass, Title, territory_scope};
 use tamga_ledger::record::Scope;
@@ -48,6 +47,7 @@ drain_ms = 500
 /// attempt. `first` is the first round, if this is the second.
 pub(crate) fn found(
     practice: &Practice,
+    kind: ElectionKind,
     mut shell: Shell,
     keys: Keys,
     first: Option<&FoundedRound>,
@@ -63,7 +63,7 @@ pub(crate) fn found(
     } else {
         ORGANISATIONS.iter().try_for_each(|name| keys.create_organisation(name))?;
         std::fs::create_dir_all(&folder)?;
-        std::fs::write(folder.join("election.toml"), include_str!("../data/election.toml").replace("DAY", &day))?;
+        std::fs::write(folder.join("election.toml"), kind.write_definition(&day)?)?;
     }
     practice.progress.advance_clock(midnight_ms + 7 * HOUR_MS)?;
     let reserved = ReservedPort::several(3 * ORGANISATIONS.len())?;
@@ -76,7 +76,7 @@ pub(crate) fn found(
     if let Some(first) = first {
         link_site(&shell, &founded, first)?;
     }
-    let cluster = Cluster::start(shell, keys, founded)?;
+    let cluster = Cluster::start(kind, shell, keys, founded)?;
 
     practice.show_setup(SetupStage::Roll);
     cluster.run(|tasks| {
@@ -93,7 +93,7 @@ pub(crate) fn found(
     for organisation in [UNIVERSITY, OBSERVERS] {
         board.create(organisation, &Passphrase::new(PASSPHRASE))?;
     }
-    let state = cluster.wait_for("the roll and the holders' key tests", is_ready_for_roll_seal)?;
+    let state = cluster.wait_for("the roll and the holders' key tests", |state| is_ready_for_roll_seal(kind, state))?;
     cluster.record(Scope::Election, &[CENTRE], &roll_seal(&state.head()))?;
     Ok(cluster)
 }
@@ -117,8 +117,8 @@ pub(crate) fn delete_folder(folder: &Path) -> io::Result<()> {
     }
 }
 
-fn is_ready_for_roll_seal(state: &State) -> bool {
-    state.check_holders_ready().is_ok() && STATIONS.iter().all(|(station, _)| state.roll(*station).is_some())
+fn is_ready_for_roll_seal(kind: ElectionKind, state: &State) -> bool {
+    state.check_holders_ready().is_ok() && kind.stations().all(|station| state.roll(station).is_some())
 }
 
 /// Creates the nodes' folders, and has every organisation sign the genesis record. Gives the shell the election's id.
@@ -152,24 +152,19 @@ fn hold_ceremony(shell: &mut Shell, keys: &Keys, ports: &[[u16; 3]; 4]) -> StepR
 /// Registers the keys of the registry, the district commission and every station.
 fn register_keys(cluster: &Cluster) -> StepResult {
     let keys = &cluster.keys;
-    let mut owners = vec![
+    let owners = [
         (HolderClass::Registry, Scope::Election, keys.load_unencrypted("registry")?),
         (HolderClass::Territorial, territory_scope(DISTRICT_TERRITORY), keys.load_encrypted(DISTRICT)?),
     ];
-    for (number, _) in STATIONS {
-        owners.push((HolderClass::Device, Scope::Unit(station::unit_of(number)), station::device_key(keys, number)?));
-        let members = station::member_keys(keys, number)?;
-        owners.extend(members.into_iter().map(|key| (HolderClass::Member, Scope::Station(number), key)));
-    }
     let grants =
         owners.iter().map(|(class, scope, key)| Grant::new(*class, *scope).possess(&cluster.founded.election, key));
-    let grants: Vec<_> = grants.map(with_version_4_kinds).collect();
+    let grants: Vec<_> = grants.chain(enrolment::enrol_stations(cluster)?).collect();
     let signers = cluster.organisation_keys(&[CENTRE, UNIVERSITY])?;
     cluster.publish(&cluster.builder()?.register_keys_jointly(&signers.iter().collect::<Vec<_>>(), &grants)?)
 }
 
 fn submit_roll(cluster: &Cluster) -> StepResult {
-    std::fs::write(cluster.path("voters.csv"), VOTERS)?;
+    std::fs::write(cluster.path("voters.csv"), cluster.kind.voters_table())?;
     cluster.run(|tasks| {
         tasks.import_roll(RollImport {
             table: cluster.path("voters.csv"),

@@ -1,7 +1,7 @@
 //! The practice election behind `tamga practice` (docs/guides/practice.md). Nothing here is part of the API.
 //!
-//! It is a small presidential election on the real programs. One page moves the day on, and links to each role's real
-//! pages. The day is a list of steps. The director plays each step, or waits if a person has taken its role.
+//! It is a small presidential or parliamentary election on the real programs. One page moves the day on, and links to
+//! each role's real pages. The day is a list of steps. The director plays each step, or waits if a person has its role.
 //!
 //! ```text
 //! page ─► progress ◄─ director ─► step ─► round ─► stations, consoles ─► child processes
@@ -17,9 +17,11 @@
 //! | `round` | a running round's services and pages |
 //! | `cluster`, `programs` | a round's nodes and ledger, and the child processes |
 //! | `station`, `relay` | the stations' desks, and the connection that can be cut |
+//! | `enrolment` | the enrolment service, and what the stations send to it |
 //! | `commissions`, `paper_audit` | the records of the commissions, the holders and the audit boards |
 //! | `volunteer` | the observers' inbox and its typists |
-//! | `people`, `keys` | the sample voters with their ballots, and everybody's keys |
+//! | `elections`, `ballots` | each election's definition and voters, and the ballots in the boxes |
+//! | `people`, `keys` | the parties, and everybody's keys |
 //! | `page` | the practice election's own page |
 //!
 //! Every step can be repeated, so a stop at any moment loses nothing. A round whose set-up was interrupted is deleted
@@ -27,9 +29,12 @@
 
 #![doc(hidden)]
 
+mod ballots;
 mod cluster;
 mod commissions;
 mod director;
+mod elections;
+mod enrolment;
 mod founding;
 mod keys;
 mod page;
@@ -43,6 +48,8 @@ mod round;
 mod station;
 mod steps;
 mod volunteer;
+
+pub use elections::ElectionKind;
 
 use director::Activity;
 use parking_lot::{Condvar, Mutex};
@@ -79,6 +86,12 @@ pub enum PracticeError {
     /// The folder holds something else.
     #[error("{0} holds other files, or a damaged practice election. Delete it, or choose another one with --folder")]
     OtherFiles(PathBuf),
+    /// The folder holds another election than the one that was asked for.
+    #[error(
+        "{0} holds the other practice election. Leave out --election and switch on its page, or choose another folder \
+         with --folder"
+    )]
+    OtherElection(PathBuf),
     /// Another process holds the folder's lock.
     #[error("the practice election in {0} is already running. Stop it, or choose another folder with --folder")]
     Running(PathBuf),
@@ -105,11 +118,11 @@ pub struct Practice {
 
 impl Practice {
     /// Opens or creates the practice election in `folder`, and puts this process into practice mode for good. `tamga`
-    /// is the path of that program.
+    /// is the path of that program. Without a `kind`, the folder's election continues, and a new one is presidential.
     ///
     /// # Errors
-    /// Fails if `tamga-node` is missing, or if the folder is in use or holds other files.
-    pub fn open(folder: &Path, tamga: &Path) -> Result<Arc<Self>, PracticeError> {
+    /// Fails if `tamga-node` is missing, or if the folder is in use or holds other files or another election.
+    pub fn open(folder: &Path, tamga: &Path, kind: Option<ElectionKind>) -> Result<Arc<Self>, PracticeError> {
         let node = tamga.with_file_name("tamga-node");
         if !node.is_file() {
             return Err(PracticeError::NoNode);
@@ -117,13 +130,13 @@ impl Practice {
         OsDisk.create_dir_all(folder)?;
         let folder = std::path::absolute(folder)?;
         // This is checked before the lock file is created, so that a wrong folder stays untouched.
-        Progress::read(&folder)?;
+        Progress::read(&folder, kind)?;
         let lock = OsDisk.lock(&folder.join(LOCK_FILE)).map_err(|error| match error.kind() {
             io::ErrorKind::WouldBlock => PracticeError::Running(folder.clone()),
             _ => error.into(),
         })?;
         tamga_platform::practice::enter(&folder.join(CLOCK_FILE));
-        let progress = SavedProgress::resume(&folder)?;
+        let progress = SavedProgress::resume(&folder, kind)?;
         Ok(Arc::new(Self {
             programs: Arc::default(),
             tamga: tamga.to_owned(),

@@ -4,7 +4,7 @@ use crate::StepResult;
 use crate::cluster::Cluster;
 use crate::founding::MINUTE_MS;
 use crate::keys::generate;
-use crate::people::{CONSTITUENCY, OBSERVERS, ORGANISATIONS, OWN_STATION, SCANNER_STATION, UNIVERSITY};
+use crate::people::{OBSERVERS, ORGANISATIONS, OWN_STATION, SCANNER_STATION, UNIVERSITY};
 use crate::progress::SavedProgress;
 use crate::round::{BOARD_PROGRAM, Round};
 use crate::station::unit_of;
@@ -35,9 +35,11 @@ pub(crate) fn board_keys(cluster: &Cluster) -> KeyFolder {
 /// Records the audit's plan and rolls the dice. Does nothing if no outcome is decided, since there is none to confirm.
 pub(crate) fn plan_and_roll(cluster: &Cluster, progress: &SavedProgress) -> StepResult {
     let state = cluster.state()?;
-    if state.paper_audits().is_empty() && certain_results(&state).iter().any(CertainResult::is_decided) {
+    let decided = certain_results(&state).into_iter().filter(CertainResult::is_decided);
+    let constituencies: Vec<u32> = decided.map(|result| result.constituency).collect();
+    if state.paper_audits().is_empty() && !constituencies.is_empty() {
         let roll_ms = SystemClock.now_ms() + ROLL_AFTER_MS;
-        let plan = AuditPlan { constituencies: vec![CONSTITUENCY], risk_limit_ppm: RISK_LIMIT_PPM, roll_ms };
+        let plan = AuditPlan { constituencies, risk_limit_ppm: RISK_LIMIT_PPM, roll_ms };
         let keys = cluster.organisation_keys(&ORGANISATIONS)?;
         let signers: Vec<_> = keys.iter().map(public_key).collect();
         let draft = cluster.builder()?.audit_plan_with(&signers, &plan, default_method(&state))?;
@@ -65,7 +67,11 @@ pub(crate) fn unit_for_person(state: &State) -> Option<UnitId> {
     }
     let pending = required_counts(state);
     let mut units = [SCANNER_STATION, OWN_STATION].into_iter().map(unit_of);
-    units.find(|unit| state.has_shown_counts(*unit) && pending.iter().any(|count| count.unit == *unit))
+    let needs_own_pile_only =
+        |count: &PendingCount| count.piles == [state.definition().shown_constituency(count.unit.station)];
+    units.find(|unit| {
+        state.has_shown_counts(*unit) && pending.iter().any(|count| count.unit == *unit && needs_own_pile_only(count))
+    })
 }
 
 /// Builds the records in which an organisation gives its member of a board these rights.
@@ -119,13 +125,13 @@ pub(crate) fn count_pending(round: &Round, state: &State) -> StepResult<bool> {
     for task in &pending {
         let station = round.station(task.unit.station).ok_or("the audit drew an unknown station")?;
         let audit = state.paper_audit(&task.plan).ok_or("the audit has no plan")?;
-        let is_shown = audit.frozen.units.get(&task.unit).is_some_and(|frozen| task.piles.contains(&frozen.shown));
+        let shown = audit.frozen.units.get(&task.unit).map_or(0, |frozen| frozen.shown);
+        let hidden = task.piles.iter().copied().filter(|pile| *pile != shown);
         let count = AuditCount {
             plan: task.plan,
             condition: BallotCondition::Intact as u8,
-            counts: if is_shown { station.paper_counts() } else { Vec::new() },
-            // Only the automatic stations hide their counts, and they never falsify them.
-            mismatches: Vec::new(),
+            counts: if task.piles.contains(&shown) { station.own_counts() } else { Vec::new() },
+            mismatches: hidden.filter(|pile| station.has_miscounted(*pile)).collect(),
             line: station.majority_base().unwrap_or(0).into(),
         };
         counts

@@ -1,5 +1,6 @@
 //! The saved state of a practice election, and its clock.
 
+use crate::elections::ElectionKind;
 use crate::roles::{Role, Trouble};
 use crate::round::Round;
 use crate::steps::{Phase, Step};
@@ -34,6 +35,8 @@ pub(crate) struct FoundedRound {
 /// How far the election has come, and what the person has chosen.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Progress {
+    #[serde(default)]
+    pub(crate) kind: ElectionKind,
     pub(crate) rounds: Vec<FoundedRound>,
     pub(crate) is_second_round: bool,
     /// The part of the day that the person has asked for.
@@ -46,17 +49,24 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    /// Reads the progress in `folder`, or returns that of a new election if the folder is empty.
-    pub(crate) fn read(folder: &Path) -> Result<Self, PracticeError> {
+    pub(crate) fn new(kind: ElectionKind) -> Self {
+        Self { kind, ..Self::default() }
+    }
+
+    /// Reads the progress in `folder`, or returns that of a new election if the folder is empty. Fails if `kind` is
+    /// given, and the folder holds another election.
+    pub(crate) fn read(folder: &Path, kind: Option<ElectionKind>) -> Result<Self, PracticeError> {
         let other_files = || PracticeError::OtherFiles(folder.to_owned());
         let names = OsDisk.list(folder)?;
         if names.iter().any(|name| name == FILE) {
-            return serde_json::from_slice(&OsDisk.read(&folder.join(FILE), FILE_BYTES_MAX)?)
-                .map_err(|_| other_files());
+            let bytes = OsDisk.read(&folder.join(FILE), FILE_BYTES_MAX)?;
+            let saved: Self = serde_json::from_slice(&bytes).map_err(|_| other_files())?;
+            let is_wanted = kind.is_none_or(|kind| kind == saved.kind);
+            return is_wanted.then_some(saved).ok_or_else(|| PracticeError::OtherElection(folder.to_owned()));
         }
         // A crash during the first save leaves a temporary file.
         let is_empty = names.iter().all(|name| name == LOCK_FILE || name.strip_suffix(".new") == Some(FILE));
-        is_empty.then(Self::default).ok_or_else(other_files)
+        is_empty.then(|| Self::new(kind.unwrap_or_default())).ok_or_else(other_files)
     }
 
     /// Returns the number of the current round, from 1.
@@ -80,6 +90,11 @@ impl Progress {
         self.last_step >= Some(Step::OthersCount)
     }
 
+    /// Returns whether the holders' own step is over, so that only an act can give them more to open.
+    pub(crate) fn has_released(&self) -> bool {
+        self.last_step >= Some(Step::Release)
+    }
+
     pub(crate) fn is_round_over(&self) -> bool {
         Step::after(self.last_step).is_none()
     }
@@ -93,8 +108,8 @@ pub(crate) struct SavedProgress {
 
 impl SavedProgress {
     /// Reads the progress, and sets the clock to where it stopped. Time does not pass while the program is stopped.
-    pub(crate) fn resume(folder: &Path) -> Result<Self, PracticeError> {
-        let progress = Progress::read(folder)?;
+    pub(crate) fn resume(folder: &Path, kind: Option<ElectionKind>) -> Result<Self, PracticeError> {
+        let progress = Progress::read(folder, kind)?;
         if progress.clock_ms > 0 {
             set_clock(progress.clock_ms.saturating_add(RESUME_AHEAD_MS))?;
         }

@@ -1,4 +1,4 @@
-//! A connection that can be cut, between the person's station and a node or the registry.
+//! A connection that can be cut, between the person's station and a node or a service.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};

@@ -3,6 +3,7 @@
 //! To add a role, add a variant to [`Role`] and [`Role::ALL`]; the compiler asks for its card. If it has pages of its
 //! own, add a [`Place`], which `Round::visit` opens. If the day must wait for it, give it a step in `steps`.
 
+use crate::elections::ElectionKind;
 use crate::people::{CENTRE, DISTRICT, OBSERVERS};
 use serde::{Deserialize, Serialize};
 use tamga_words::Language;
@@ -40,7 +41,6 @@ pub(crate) struct RoleCard {
     /// The role's name in addresses.
     pub(crate) id: &'static str,
     pub(crate) title: &'static str,
-    pub(crate) description: &'static str,
     /// The pages on which the role is played, and the path of the first one.
     pub(crate) start: (Place, &'static str),
 }
@@ -74,7 +74,7 @@ impl Role {
             Self::AuditBoard => ("audit-board", (Place::AuditBoard, "")),
             Self::Court => ("court", (Place::CourtReport, "")),
         };
-        RoleCard { id, title: self.title(language), description: self.description(language), start }
+        RoleCard { id, title: self.title(language), start }
     }
 
     const fn title(self, language: Language) -> &'static str {
@@ -91,7 +91,7 @@ impl Role {
         }
     }
 
-    const fn description(self, language: Language) -> &'static str {
+    pub(crate) const fn description(self, kind: ElectionKind, language: Language) -> &'static str {
         match self {
             Self::Voter => language.say("Follow the turnout and the results, and find your station's protocol."),
             Self::Station => language.say("Open station 1001, admit voters, count the ballots and sign the protocol."),
@@ -103,7 +103,14 @@ impl Role {
             Self::Volunteer => {
                 language.say("Send the observers a picture of a protocol, and find it on the public site.")
             }
-            Self::Holder => language.say("Open the sum of three villages whose own counts are too small to publish."),
+            Self::Holder => match kind {
+                ElectionKind::President => {
+                    language.say("Open the sum of three villages whose own counts are too small to publish.")
+                }
+                ElectionKind::Parliament => {
+                    language.say("Open each constituency's total of remote ballots, and watch a seat change hands.")
+                }
+            },
             Self::AuditBoard => {
                 language.say("Count a station's paper ballots again, and see whether its protocol is true.")
             }

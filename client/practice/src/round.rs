@@ -1,10 +1,12 @@
-//! A round whose services are running: the registry, the stations' desks, the consoles, and everybody's pages.
+//! A round whose services are running: the registry, the enrolment service, the stations' desks, the consoles, and
+//! everybody's pages.
 
 use crate::cluster::{Cluster, connect};
+use crate::enrolment::{Enrolment, keep_reporting};
 use crate::founding::TAG_KEYS;
-use crate::people::{CENTRE, DISTRICT, MEMBERS, OBSERVERS, ORGANISATIONS, OWN_STATION, SCANNER_STATION, STATIONS};
+use crate::people::{CENTRE, DISTRICT, MEMBERS, OBSERVERS, ORGANISATIONS, OWN_STATION, SCANNER_STATION};
 use crate::roles::Place;
-use crate::station::{Station, device_key, member_key_names, member_keys, unit_of};
+use crate::station::{Station, device_key, folder_of, member_key_names, member_keys, unit_of};
 use crate::volunteer::Observers;
 use crate::{StepResult, block_on, relay, retry};
 use axum::Router;
@@ -44,12 +46,13 @@ pub(crate) struct Office {
     address: String,
 }
 
-/// The addresses through which a station reaches the nodes and the registry.
+/// The addresses through which a station reaches the nodes, the registry and the enrolment service.
 #[derive(Clone)]
 struct Connections {
     nodes: [SocketAddr; 4],
     registry: SocketAddr,
     registry_key: Digest,
+    enrolment: SocketAddr,
 }
 
 pub(crate) struct Round {
@@ -72,21 +75,21 @@ impl Round {
     pub(crate) fn start(cluster: Cluster, is_cut: &watch::Sender<bool>) -> StepResult<Self> {
         let mut tasks = JoinSet::new();
         cluster.state()?;
-        let direct = start_registry(&cluster)?;
+        let (direct, enrolment) = start_services(&cluster)?;
         let mut relayed = direct.clone();
-        for address in relayed.nodes.iter_mut().chain([&mut relayed.registry]) {
+        for address in relayed.nodes.iter_mut().chain([&mut relayed.registry, &mut relayed.enrolment]) {
             let (relay, serve) = block_on(relay::bind(*address, is_cut.subscribe()))?;
             tasks.spawn(serve);
             *address = relay;
         }
-        let own_station = open_station(&cluster, OWN_STATION, &direct, &relayed, &mut tasks)?;
-        let others = STATIONS.iter().filter(|(number, _)| *number != OWN_STATION);
-        let others = others.map(|(number, _)| open_station(&cluster, *number, &direct, &direct, &mut tasks));
+        let own_station = open_station(&cluster, &enrolment, OWN_STATION, &direct, &relayed, &mut tasks)?;
+        let others = cluster.kind.stations().filter(|number| *number != OWN_STATION);
+        let others = others.map(|number| open_station(&cluster, &enrolment, number, &direct, &direct, &mut tasks));
         let other_stations = others.collect::<StepResult<_>>()?;
         let station_address = serve_station(&cluster, &own_station, &mut tasks)?;
         let mut offices = BTreeMap::new();
         for party in ORGANISATIONS.into_iter().chain([DISTRICT]) {
-            offices.insert(party, open_office(&cluster, party, &mut tasks)?);
+            offices.insert(party, open_office(&cluster, &enrolment, party, &mut tasks)?);
         }
         let court_report = Arc::default();
         let court_address = serve_report(Arc::clone(&court_report), &mut tasks)?;
@@ -160,27 +163,32 @@ fn start_server(tasks: &mut JoinSet<()>) -> StepResult<ServerHandle> {
     Ok(handle)
 }
 
-fn start_registry(cluster: &Cluster) -> StepResult<Connections> {
+/// Starts the registry and the enrolment service.
+fn start_services(cluster: &Cluster) -> StepResult<(Connections, Enrolment)> {
     let files = "--key ../keys/registry/record.key --voters voters.csv --folder registry";
     let site = cluster.founded.url();
     let line = format!("tamga registry serve roll {site} {files} {TAG_KEYS} --requests-per-minute 600");
     let registry = cluster.shell.serve("registry", &line, "registry")?;
     let (address, key) = registry.split_once('#').ok_or("the registry printed no key")?;
     let registry_key = serde_json::from_value(key.into())?;
-    Ok(Connections { nodes: cluster.founded.addresses(), registry: address.parse()?, registry_key })
+    let enrolment = Enrolment::start(cluster, Some(&cluster.shell.serve("registry", &line, "enrolment")?))?;
+    enrolment.send_requests(cluster)?;
+    let nodes = cluster.founded.addresses();
+    Ok((Connections { nodes, registry: address.parse()?, registry_key, enrolment: enrolment.address }, enrolment))
 }
 
 /// Opens a station's desk, which uses the `daily` connections. Its voter list is downloaded through the `direct` ones,
 /// so that the station also starts while its connection is cut.
 fn open_station(
     cluster: &Cluster,
+    enrolment: &Enrolment,
     number: u32,
     direct: &Connections,
     daily: &Connections,
     tasks: &mut JoinSet<()>,
 ) -> StepResult<Station> {
     let election = cluster.founded.election;
-    let folder = cluster.shell.folder.join(format!("station-{number}"));
+    let folder = folder_of(cluster, number);
     let key = device_key(&cluster.keys, number)?;
     let identity = TlsIdentity::open(&OsDisk, &folder)?;
     let connect_registry = |connections: &Connections, key: &SigningKey| {
@@ -197,7 +205,7 @@ fn open_station(
         definition: cluster.last_state().definition().as_ref().clone(),
         client: connect(&cluster.trust, &daily.nodes, PATIENCE)?,
         attestor: Some(Arc::new(connect_registry(daily, &key)?)),
-        key,
+        key: key.clone(),
         pack: Some(list),
         disk: Arc::new(OsDisk),
         clock: Arc::new(SystemClock),
@@ -206,7 +214,9 @@ fn open_station(
     let desk = Arc::new(Desk::open(&folder, plan)?);
     let delivering = Arc::clone(&desk);
     tasks.spawn(async move { delivering.keep_delivering().await });
-    Ok(Station { desk, members: member_keys(&cluster.keys, number)? })
+    let service = enrolment.connect_station(number, daily.enrolment)?;
+    tasks.spawn(keep_reporting(Arc::clone(&desk), service, election, key));
+    Ok(Station { kind: cluster.kind, desk, members: member_keys(&cluster.keys, number)? })
 }
 
 /// Serves a station's pages, and returns their start address.
@@ -229,7 +239,7 @@ fn serve_station(cluster: &Cluster, station: &Station, tasks: &mut JoinSet<()>) 
     Ok(server.address())
 }
 
-fn open_office(cluster: &Cluster, party: &str, tasks: &mut JoinSet<()>) -> StepResult<Office> {
+fn open_office(cluster: &Cluster, enrolment: &Enrolment, party: &str, tasks: &mut JoinSet<()>) -> StepResult<Office> {
     let nodes = cluster.founded.addresses();
     let console = Console::open(ConsolePlan {
         election: cluster.founded.election,
@@ -237,7 +247,7 @@ fn open_office(cluster: &Cluster, party: &str, tasks: &mut JoinSet<()>) -> StepR
         connect: Box::new(move |trust| {
             connect(trust, &nodes, DeviceOptions::default()).map_err(|error| error.to_message())
         }),
-        service: None,
+        service: Some(enrolment.connect_console(cluster, party)?),
         keys: vec![cluster.keys.read_file(party)?],
         folder: cluster.shell.folder.join(format!("console-{party}")),
         disk: Arc::new(OsDisk),

@@ -3,13 +3,18 @@
 //! They use the same [`Desk`] as the station's pages, so they continue from wherever a person has left off. Each action
 //! does nothing if it has been done.
 
+use crate::ballots::{FIRST_ROUND_MARKS, SECOND_ROUND_MARKS, count_pile, parliament_marks};
+use crate::cluster::Cluster;
+use crate::elections::ElectionKind;
 use crate::keys::Keys;
-use crate::people::{self, CONSTITUENCY, MEMBERS, OWN_STATION, STATIONS};
+use crate::people::{MEMBERS, OWN_STATION};
 use crate::{StepResult, block_on};
 use ed25519_dalek::SigningKey;
+use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_author::author::{close_phase, open_phase, phase};
-use tamga_ledger::kinds::{Constituency, Counters, MemberRole, Phase, StationPhase};
+use tamga_author::counting::CountsByConstituency;
+use tamga_ledger::kinds::{Counters, MemberRole, Phase, StationPhase};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::{Signer, public_key};
 use tamga_station::{Desk, DeskAnswer, Field, Figures, ReportOutcome, Sheet};
@@ -21,6 +26,10 @@ const RECOUNTED: u32 = 3;
 
 pub(crate) const fn unit_of(station: u32) -> UnitId {
     UnitId { station, unit: 1 }
+}
+
+pub(crate) fn folder_of(cluster: &Cluster, station: u32) -> PathBuf {
+    cluster.path(&format!("station-{station}"))
 }
 
 pub(crate) fn device_key(keys: &Keys, station: u32) -> StepResult<SigningKey> {
@@ -39,6 +48,7 @@ pub(crate) fn member_keys(keys: &Keys, station: u32) -> StepResult<Vec<SigningKe
 }
 
 pub(crate) struct Station {
+    pub(crate) kind: ElectionKind,
     pub(crate) desk: Arc<Desk>,
     pub(crate) members: Vec<SigningKey>,
 }
@@ -46,6 +56,11 @@ pub(crate) struct Station {
 impl Station {
     pub(crate) fn number(&self) -> u32 {
         self.desk.unit().station
+    }
+
+    /// Returns the constituency whose counts the station shows.
+    pub(crate) fn constituency(&self) -> u32 {
+        self.desk.definition().shown_constituency(self.number())
     }
 
     /// Returns the number of the seal on the ballot box.
@@ -83,11 +98,34 @@ impl Station {
         }
     }
 
-    /// Returns the true counts of the paper ballots, by ballot position.
-    pub(crate) fn paper_counts(&self) -> Vec<u64> {
+    /// Returns the true counts of the station's own pile of ballots, and of the visitors' pile if there is one.
+    pub(crate) fn paper_counts(&self) -> CountsByConstituency {
         let definition = self.desk.definition();
-        let positions = definition.constituency(CONSTITUENCY).map_or(0, Constituency::positions);
-        people::count_box(self.counters().signatures, positions, definition.is_second_round())
+        let counters = self.counters();
+        let mut counts = CountsByConstituency::new();
+        for ballot in definition.constituencies() {
+            let is_own = ballot.number == self.constituency();
+            let (marks, ballots) = match self.kind {
+                ElectionKind::President if definition.is_second_round() => {
+                    (SECOND_ROUND_MARKS.to_vec(), counters.signatures)
+                }
+                ElectionKind::President => (FIRST_ROUND_MARKS.to_vec(), counters.signatures),
+                // There are two constituencies, so all visitors have the same ballot.
+                ElectionKind::Parliament => (
+                    parliament_marks(self.number(), ballot.number),
+                    if is_own { counters.printed_own } else { counters.printed_other },
+                ),
+            };
+            if is_own || ballots > 0 {
+                counts.insert(ballot.number, count_pile(&marks, ballots, ballot.positions()));
+            }
+        }
+        counts
+    }
+
+    /// Returns the true counts of the station's own pile, by ballot position.
+    pub(crate) fn own_counts(&self) -> Vec<u64> {
+        self.paper_counts().remove(&self.constituency()).unwrap_or_default()
     }
 
     /// Returns the base of a majority, which an audit board counts too. A second round needs no majority, and has none.
@@ -96,19 +134,23 @@ impl Station {
     }
 
     /// Returns the protocol's figures that the members must count, because the desk does not know them.
-    pub(crate) fn counted_figures(counts: &[u64]) -> Figures {
-        let ballots: u64 = counts.iter().sum();
-        let invalid = counts.last().copied().unwrap_or(0);
-        // These are lines 4, 6, 7 and 8 of the form kg-president-rehearsal.
-        let lines = [(3, ballots), (5, ballots), (6, invalid), (7, ballots - invalid)];
-        let lines = lines.map(|(place, figure)| (Field { constituency: 0, place }, figure));
-        let votes = counts.iter().zip(0..).map(|(count, place)| (Field { constituency: CONSTITUENCY, place }, *count));
-        lines.into_iter().chain(votes).map(|(field, figure)| (field, u32::try_from(figure).unwrap_or(0))).collect()
+    pub(crate) fn counted_figures(&self, counts: &CountsByConstituency) -> Figures {
+        let own = counts.get(&self.constituency()).map_or(&[][..], Vec::as_slice);
+        let ballots: u64 = own.iter().sum();
+        let remote = counts.values().flatten().sum::<u64>() - ballots;
+        let invalid = own.last().copied().unwrap_or(0);
+        // The lines of kg-president-rehearsal and of kg-2025-rehearsal, by their numbers.
+        let lines = match self.kind {
+            ElectionKind::President => [(4, ballots), (6, ballots), (7, invalid), (8, ballots - invalid)],
+            ElectionKind::Parliament => [(7, ballots), (8, remote), (9, invalid), (10, ballots - invalid)],
+        };
+        let lines = lines.map(|(line, figure)| (Field { constituency: 0, place: line - 1 }, to_figure(figure)));
+        lines.into_iter().chain(list_votes(counts)).collect()
     }
 
     /// Returns all figures of the protocol that has these counts.
-    fn fill_in(&self, sheet: &Sheet<'_>, counts: &[u64]) -> Figures {
-        self.desk.known_figures(sheet).into_iter().chain(Self::counted_figures(counts)).collect()
+    fn fill_in(&self, sheet: &Sheet<'_>, counts: &CountsByConstituency) -> Figures {
+        self.desk.known_figures(sheet).into_iter().chain(self.counted_figures(counts)).collect()
     }
 
     /// Returns the figures of the paper protocol on the station's wall. They are true even if the filed ones are not.
@@ -131,14 +173,14 @@ impl Station {
 
     /// Admits every `waves`-th voter of those who come by themselves, starting with number `wave`.
     pub(crate) fn admit_voters(&self, wave: usize, waves: usize) -> StepResult {
-        let coming = STATIONS.iter().find(|(station, _)| *station == self.number()).map_or(0, |(_, coming)| *coming);
-        for voter in people::roll(self.number()).into_iter().take(coming).skip(wave).step_by(waves) {
+        let groups = [self.kind.own_voters(self.number()), self.kind.visitors(self.number())];
+        for voter in groups.iter().flat_map(|voters| voters.iter().skip(wave).step_by(waves)) {
             match block_on(self.desk.identify(&voter.number.parse()?, FINGERPRINT)) {
                 answer if answer.is_ballot() => block_on(self.desk.ballot_given())?,
                 answer @ (DeskAnswer::NoLine | DeskAnswer::NoAnswer | DeskAnswer::Disk(_)) => {
                     return Err(format!("station {}: {answer:?}", self.number()).into());
                 }
-                // The voter has already voted, or a person has suspended or closed the station.
+                // The voter has voted or is a visitor at an offline desk, or a person has stopped the voting.
                 _ => {}
             }
         }
@@ -160,13 +202,13 @@ impl Station {
         }
         block_on(self.desk.ballot_given())?;
         if self.desk.has_scanner() {
-            block_on(self.desk.report_scanner_counts(&self.signers(), [(CONSTITUENCY, self.paper_counts())].into()))?;
+            block_on(self.desk.report_scanner_counts(&self.signers(), self.paper_counts()))?;
         }
         self.report(&close_phase(self.roll_size(), self.counters(), None))
     }
 
     /// Types the protocol twice and signs it. Discards whatever a person has typed but not signed.
-    pub(crate) fn sign_protocol(&self, counts: &[u64]) -> StepResult {
+    pub(crate) fn sign_protocol(&self, counts: &CountsByConstituency) -> StepResult {
         let desk = &self.desk;
         if desk.day().count.is_some_and(|count| count.is_signed() && count.refusal == 0) {
             return Ok(());
@@ -192,6 +234,14 @@ impl Station {
         self.sign_protocol(&self.paper_counts())
     }
 
+    /// Returns whether the figures that the members have typed for a constituency differ from its paper ballots.
+    pub(crate) fn has_miscounted(&self, constituency: u32) -> bool {
+        let cast = |figures: Figures| -> Figures {
+            figures.into_iter().filter(|(field, votes)| field.constituency == constituency && *votes > 0).collect()
+        };
+        cast(self.desk.day().count.unwrap_or_default().figures()) != cast(list_votes(&self.paper_counts()))
+    }
+
     /// Whether the ledger has the station's protocol, and everything that goes with it.
     pub(crate) fn has_delivered(&self) -> bool {
         let desk = &self.desk;
@@ -199,7 +249,7 @@ impl Station {
     }
 
     fn roll_size(&self) -> u32 {
-        u32::try_from(people::roll(self.number()).len()).unwrap_or(0)
+        u32::try_from(self.kind.roll(self.number()).len()).unwrap_or(0)
     }
 
     fn signers(&self) -> Vec<&dyn Signer> {
@@ -209,6 +259,19 @@ impl Station {
     fn report(&self, report: &StationPhase) -> StepResult {
         check_outcome(block_on(self.desk.report(&self.signers(), report))?)
     }
+}
+
+/// Returns the votes as the figures of a form.
+pub(crate) fn list_votes(counts: &CountsByConstituency) -> Figures {
+    let mut figures = Figures::new();
+    for (&constituency, pile) in counts {
+        figures.extend((0..).zip(pile).map(|(place, votes)| (Field { constituency, place }, to_figure(*votes))));
+    }
+    figures
+}
+
+fn to_figure(count: u64) -> u32 {
+    u32::try_from(count).unwrap_or(0)
 }
 
 fn check_outcome(outcome: ReportOutcome) -> StepResult {

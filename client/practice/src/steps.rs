@@ -2,11 +2,11 @@
 
 use crate::commissions::{self, has_current_table, open_cases};
 use crate::founding::{HOUR_MS, MINUTE_MS};
-use crate::people::{self, CONSTITUENCY, DISTRICT_TERRITORY, OWN_STATION, SCANNER_STATION, UNIVERSITY};
+use crate::people::{DISTRICT_TERRITORY, OWN_STATION, SCANNER_STATION, UNIVERSITY};
 use crate::roles::{Role, Trouble};
 use crate::round::Round;
 use crate::station::Station;
-use crate::{Practice, StepResult, for_each_at_once, paper_audit};
+use crate::{Practice, StepResult, ballots, block_on, for_each_at_once, paper_audit};
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 use tamga_device::DeliveryStage;
@@ -15,6 +15,8 @@ use tamga_ledger::state::State;
 
 /// The number of groups in which the voters come: one before each announcement of the turnout.
 const WAVES: usize = 6;
+/// How long after its closing time a station closes. It holds its protocol back for a minute after the embargo.
+const AFTER_CLOSING_MS: u64 = 2 * MINUTE_MS;
 
 /// A part of the day. Each but the first is started by a button.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -37,6 +39,7 @@ pub(crate) enum Step {
     EveningVoters,
     OthersClose,
     OwnClosing,
+    ExtendedClose,
     OthersCount,
     OwnProtocol,
     Delivery,
@@ -54,13 +57,14 @@ pub(crate) enum Step {
 }
 
 impl Step {
-    const ALL: [Self; 20] = [
+    const ALL: [Self; 21] = [
         Self::OthersOpen,
         Self::OwnOpening,
         Self::MorningVoters,
         Self::EveningVoters,
         Self::OthersClose,
         Self::OwnClosing,
+        Self::ExtendedClose,
         Self::OthersCount,
         Self::OwnProtocol,
         Self::Delivery,
@@ -119,7 +123,7 @@ impl Step {
             Self::OwnClosing => own.desk.day().is_closed(),
             Self::OwnProtocol => own.desk.day().count.is_some_and(|count| count.is_recorded()),
             Self::VotingSeal => state.seal(Stage::Voting).is_some(),
-            Self::Release => state.opened_total(CONSTITUENCY).is_some(),
+            Self::Release => !commissions::awaits_holders(state),
             Self::DistrictCases => open_cases(state, true).is_empty(),
             Self::CentralCases => open_cases(state, false).is_empty(),
             Self::DistrictTable => has_current_table(state, DISTRICT_TERRITORY),
@@ -144,18 +148,15 @@ impl Step {
         let own = &round.own_station;
         match self {
             Self::OthersOpen => {
-                set_time(practice, round, 8, 0)?;
+                set_hour(practice, round, 8)?;
                 for_each_at_once(&round.other_stations, Station::open_polls)?;
             }
             Self::OwnOpening => own.open_polls()?,
             Self::MorningVoters => admit_voters(practice, round, 0..WAVES / 2)?,
             Self::EveningVoters => admit_voters(practice, round, WAVES / 2..WAVES)?,
-            Self::OthersClose => {
-                // Stations hold their protocols back for a minute after the embargo.
-                set_time(practice, round, 20, 2)?;
-                for_each_at_once(&round.other_stations, Station::close_polls)?;
-            }
+            Self::OthersClose => close_on_time(practice, round)?,
             Self::OwnClosing => own.close_polls()?,
+            Self::ExtendedClose => close_extended(practice, round)?,
             Self::OthersCount => count_other_stations(practice, round)?,
             Self::OwnProtocol => return own.sign_protocol(&own.paper_counts()).map(|()| false),
             Self::Delivery => {
@@ -179,8 +180,12 @@ impl Step {
     }
 }
 
-/// Moves the clock forward to a time of election day.
-fn set_time(practice: &Practice, round: &Round, hour: u64, minute: u64) -> StepResult {
+/// Moves the clock forward to an hour of election day.
+fn set_hour(practice: &Practice, round: &Round, hour: u64) -> StepResult {
+    set_time(practice, round, round.cluster.founded.midnight_ms + hour * HOUR_MS)
+}
+
+fn set_time(practice: &Practice, round: &Round, time_ms: u64) -> StepResult {
     // A node has promised to publish each record within a minute, and a jump before that would break its promise.
     let is_cut = *practice.is_cut.borrow();
     let connected = round.stations().filter(|station| !is_cut || station.number() != OWN_STATION);
@@ -188,12 +193,12 @@ fn set_time(practice: &Practice, round: &Round, hour: u64, minute: u64) -> StepR
     let judged = records.filter(|waiting| matches!(waiting.stage, DeliveryStage::Judged(_)));
     let judged: Vec<_> = judged.map(|waiting| waiting.record).collect();
     round.cluster.wait_for("the stations' records", |state| judged.iter().all(|id| state.leaf_of(id).is_some()))?;
-    Ok(practice.progress.advance_clock(round.cluster.founded.midnight_ms + hour * HOUR_MS + minute * MINUTE_MS)?)
+    Ok(practice.progress.advance_clock(time_ms)?)
 }
 
 fn admit_voters(practice: &Practice, round: &Round, waves: Range<usize>) -> StepResult {
     for wave in waves {
-        set_time(practice, round, 9 + 2 * wave as u64, 0)?;
+        set_hour(practice, round, 9 + 2 * wave as u64)?;
         for_each_at_once(&round.stations().collect::<Vec<_>>(), |station| {
             if station.number() != OWN_STATION {
                 return station.admit_voters(wave, WAVES);
@@ -208,12 +213,38 @@ fn admit_voters(practice: &Practice, round: &Round, waves: Range<usize>) -> Step
     Ok(())
 }
 
+/// Closes the automatic stations whose voting no act has extended. Then moves on to the person's closing time.
+fn close_on_time(practice: &Practice, round: &Round) -> StepResult {
+    let own = &round.own_station;
+    let closes_ms = own.desk.station().closes_ms;
+    set_time(practice, round, closes_ms + AFTER_CLOSING_MS)?;
+    for_each_at_once(&round.other_stations, |station| {
+        block_on(station.desk.catch_up())?;
+        if station.desk.closes_ms() > closes_ms { Ok(()) } else { station.close_polls() }
+    })?;
+    // A station whose connection is cut does not hear of an extension, and closes on time.
+    if !*practice.is_cut.borrow() {
+        block_on(own.desk.catch_up())?;
+    }
+    set_time(practice, round, own.desk.closes_ms() + AFTER_CLOSING_MS)
+}
+
+/// Closes each remaining station at its own time, because an earlier closing would be flagged.
+fn close_extended(practice: &Practice, round: &Round) -> StepResult {
+    let mut open: Vec<_> = round.other_stations.iter().filter(|station| !station.desk.day().is_closed()).collect();
+    open.sort_by_key(|station| station.desk.closes_ms());
+    open.into_iter().try_for_each(|station| {
+        set_time(practice, round, station.desk.closes_ms() + AFTER_CLOSING_MS)?;
+        station.close_polls()
+    })
+}
+
 fn count_other_stations(practice: &Practice, round: &Round) -> StepResult {
     let is_falsified = practice.progress.get().troubles.contains(&Trouble::Protocol);
     for_each_at_once(&round.other_stations, |station| {
         let mut counts = station.paper_counts();
         if is_falsified && station.number() == SCANNER_STATION {
-            people::falsify(&mut counts);
+            counts.entry(station.constituency()).and_modify(|own| ballots::falsify(own));
         }
         station.sign_protocol(&counts)
     })

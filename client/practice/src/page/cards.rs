@@ -1,13 +1,17 @@
 //! The sections that offer the roles, the passphrase with the sample voters, and the trouble.
 
 use super::View;
+use crate::elections::{ElectionKind, Voter};
 use crate::keys::PASSPHRASE;
-use crate::people::{OWN_STATION, SCANNER_STATION, roll};
+use crate::people::{OWN_STATION, SCANNER_STATION};
 use crate::roles::{Role, Trouble};
 use maud::{Markup, html};
+use tamga_words::Language;
 
 /// The number of the station's own voters who are offered as samples. They are the last on its roll.
 const OWN_SAMPLES: usize = 3;
+/// A station in the other parliamentary constituency, where some of the person's voters vote.
+const DISTANT_STATION: u32 = 4001;
 
 pub(super) fn render_roles(view: &View) -> Markup {
     let language = view.language;
@@ -34,7 +38,7 @@ fn render_role(view: &View, role: Role) -> Markup {
                     (card.title)
                 }
             }
-            p { (card.description) }
+            p { (role.description(view.progress.kind, language)) }
             @if is_taken {
                 p.badge { (language.say("You play this role")) }
                 @if role == Role::Court {
@@ -46,13 +50,33 @@ fn render_role(view: &View, role: Role) -> Markup {
     }
 }
 
+/// Returns the voters whom a person can identify, each with a note on what is special about them.
+fn list_samples(kind: ElectionKind, language: Language) -> Vec<(Voter, &'static str)> {
+    let last_of = |station| kind.roll(station).last().copied();
+    let others = match kind {
+        ElectionKind::President => vec![
+            (last_of(SCANNER_STATION), language.say("A visitor from station 1002")),
+            (kind.roll(SCANNER_STATION).first().copied(), language.say("Has voted at station 1002, and tries again")),
+        ],
+        ElectionKind::Parliament => vec![
+            (last_of(DISTANT_STATION), language.say("A visitor from constituency 2, who gets its ballot")),
+            (
+                last_of(SCANNER_STATION),
+                language.say("Belongs to station 1002 in this constituency, and must vote there"),
+            ),
+            (
+                kind.visitors(DISTANT_STATION).first().copied(),
+                language.say("Has voted at station 4001, and tries again"),
+            ),
+        ],
+    };
+    let own = kind.roll(OWN_STATION).into_iter().rev().take(OWN_SAMPLES);
+    let own = own.map(|voter| (voter, language.say("On this station's list")));
+    own.chain(others.into_iter().filter_map(|(voter, note)| Some((voter?, note)))).collect()
+}
+
 pub(super) fn render_supplies(view: &View) -> Markup {
     let language = view.language;
-    let own = roll(OWN_STATION);
-    let own = own.iter().rev().take(OWN_SAMPLES).map(|voter| (voter, language.say("On this station's list")));
-    let neighbours = roll(SCANNER_STATION);
-    let visitor = neighbours.last().map(|voter| (voter, language.say("A visitor from station 1002")));
-    let repeater = neighbours.first().map(|voter| (voter, language.say("Has voted at station 1002, and tries again")));
     html! {
         section #supplies aria-labelledby="supplies-title" {
             h2 #supplies-title { (language.say("Passphrase and sample voters")) }
@@ -65,7 +89,7 @@ pub(super) fn render_supplies(view: &View) -> Markup {
                         p { code #election-id { (round.cluster.founded.election) } }
                     }
                 }
-                table #voters {
+                table #voters data-live {
                     caption { (language.say("Voters who wait for you at station 1001")) }
                     thead {
                         tr {
@@ -74,7 +98,7 @@ pub(super) fn render_supplies(view: &View) -> Markup {
                         }
                     }
                     tbody {
-                        @for (voter, note) in own.chain(visitor).chain(repeater) {
+                        @for (voter, note) in list_samples(view.progress.kind, language) {
                             tr {
                                 td { code { (voter.number) } }
                                 td { span lang="ru" { (voter.name) } small { (note) } }

@@ -1,7 +1,9 @@
 //! The section that moves the day on, and says what is happening and whose turn it is.
 
 use super::{View, papers};
+use crate::commissions::awaits_holders;
 use crate::director::SetupStage;
+use crate::elections::ElectionKind;
 use crate::progress::Progress;
 use crate::roles::{Role, Trouble};
 use crate::round::Round;
@@ -84,12 +86,15 @@ pub(super) fn render(view: &View) -> Markup {
     let progress = &view.progress;
     let next = DayButton::next(view);
     let time = BishkekTime::new(SystemClock.now_ms());
-    let buttons = DayButton::ALL.into_iter().filter(|button| button.phase().is_some() || !progress.is_second_round);
+    let has_rounds = progress.kind == ElectionKind::President;
+    let has_next_round = has_rounds && !progress.is_second_round;
+    let buttons = DayButton::ALL.into_iter().filter(|button| button.phase().is_some() || has_next_round);
     html! {
         section aria-labelledby="day-title" {
             div #day-heading .heading data-live {
                 h2 #day-title {
-                    @if progress.is_second_round { (language.say_as("practice", "Second round")) }
+                    @if !has_rounds { (language.say("Election day")) }
+                    @else if progress.is_second_round { (language.say_as("practice", "Second round")) }
                     @else { (language.say_as("practice", "First round")) }
                 }
                 @if view.round.is_some() {
@@ -121,6 +126,9 @@ fn render_now(view: &View) -> Markup {
     let language = view.language;
     let step = view.progress.current_step();
     let is_cut = view.round.is_some() && view.progress.troubles.contains(&Trouble::Connection);
+    let is_holder_awaited = view.progress.has_released()
+        && view.progress.taken.contains(&Role::Holder)
+        && view.round.as_ref().is_some_and(|round| awaits_holders(&round.cluster.last_state()));
     html! {
         @match (&view.round, view.turn(), step) {
             (None, ..) => div.now.busy data-now="setup" {
@@ -132,6 +140,14 @@ fn render_now(view: &View) -> Markup {
                 p.headline { (describe_step(step, language)) }
             },
             (Some(round), None, None) => (render_pause(view, round)),
+        }
+        @if is_holder_awaited {
+            div.now.turn {
+                p { (describe_task(Step::Release, Role::Holder, language)) }
+                a #further-sum .button href=(view.url("/role/holder")) target="_blank" {
+                    (language.say("Open the page"))
+                }
+            }
         }
         @if is_cut && matches!(step, Some(Step::OwnProtocol | Step::Delivery)) {
             div.now.problem {
@@ -159,6 +175,9 @@ fn render_turn(view: &View, round: &Round, step: Step, role: Role) -> Markup {
     html! {
         div.now.turn data-now="turn" data-role=(card.id) data-step=(format!("{step:?}")) {
             p.headline { (say!(language, "Your turn: {role}", role = card.title)) }
+            @if step == Step::OwnClosing && round.own_station.desk.has_scanner() {
+                p { (language.say("First enter the scanner's report. The closing form links to its page.")) }
+            }
             p { (describe_task(step, role, language)) }
             (papers::render(round, step, language))
             div.actions {
@@ -198,6 +217,9 @@ fn render_pause(view: &View, round: &Round) -> Markup {
     html! {
         div.now data-now=(state) {
             p.headline { (headline) }
+            @if progress.phase == Phase::Count && progress.kind == ElectionKind::Parliament {
+                (render_deputies(round, language))
+            }
             p { (advice) }
             p.links {
                 a #site href=(round.cluster.founded.url() + &url(language, "/")) target="_blank" {
@@ -218,8 +240,14 @@ fn describe_outcome(round: &Round, language: Language) -> String {
     let assessment = assess(&state);
     let result = assessment.contests.first().map(|contest| &contest.result);
     let winner = result.and_then(|result| result.elected.first());
-    let outcome = if let Some(winner) = winner {
-        let name = papers::name_position(state.definition(), winner.position, language);
+    let outcome = if round.cluster.kind == ElectionKind::Parliament {
+        let is_filled = assessment.contests.iter().all(|contest| contest.result.outcome == Outcome::Elected);
+        match is_filled {
+            true => language.say("The deputies are elected.").to_owned(),
+            false => language.say("Some seats are not filled. The public site says why.").to_owned(),
+        }
+    } else if let Some((result, winner)) = result.zip(winner) {
+        let name = papers::name_position(state.definition(), result.constituency, winner.position, language);
         say!(language, "{name} is elected President.", name)
     } else if result.is_some_and(|result| result.outcome == Outcome::SecondRound) {
         language.say("Nobody has a majority, so a second round is needed.").to_owned()
@@ -229,6 +257,24 @@ fn describe_outcome(round: &Round, language: Language) -> String {
     match terms::warning(assessment.standing(), language) {
         Some(warning) => format!("{outcome} {warning}."),
         None => outcome,
+    }
+}
+
+/// Lists each constituency's elected candidates, in order of votes.
+fn render_deputies(round: &Round, language: Language) -> Markup {
+    let state = round.cluster.last_state();
+    let definition = state.definition();
+    let assessment = assess(&state);
+    let results = assessment.contests.iter().map(|contest| &contest.result);
+    html! {
+        ul #deputies {
+            @for result in results.filter(|result| !result.elected.is_empty()) {
+                @let number = result.constituency;
+                @let elected = result.elected.iter();
+                @let names = elected.map(|one| papers::name_position(definition, number, one.position, language));
+                li { (papers::name_ballot(definition, number, language)) ": " (names.collect::<Vec<_>>().join(", ")) }
+            }
+        }
     }
 }
 
@@ -245,7 +291,7 @@ const fn describe_step(step: Step, language: Language) -> &'static str {
     match step {
         Step::OthersOpen | Step::OwnOpening => language.say("The stations are opening…"),
         Step::MorningVoters | Step::EveningVoters => language.say("Voters are arriving…"),
-        Step::OthersClose | Step::OwnClosing => language.say("The stations are closing…"),
+        Step::OthersClose | Step::OwnClosing | Step::ExtendedClose => language.say("The stations are closing…"),
         Step::OthersCount | Step::OwnProtocol | Step::Delivery => {
             language.say("The stations are counting and sending their protocols…")
         }

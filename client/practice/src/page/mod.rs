@@ -4,15 +4,18 @@
 //! |---|---|
 //! | `day` | the buttons that move the day on, and what is happening now |
 //! | `papers` | the figures that a person would read from paper during their turn |
+//! | `choice` | the buttons that start another election |
 //! | `cards` | the roles, the sample voters and the trouble |
 //! | `volunteer` | the protocol that the volunteer sends, and the progress of their copy |
 
 mod cards;
+mod choice;
 mod day;
 mod papers;
 mod volunteer;
 
 use crate::director::Activity;
+use crate::elections::ElectionKind;
 use crate::progress::Progress;
 use crate::roles::{Place, Role, Trouble};
 use crate::round::{COURT_FILE, Round};
@@ -39,7 +42,7 @@ pub(crate) fn router(practice: Arc<Practice>) -> Router {
         .route("/{language}", get(show))
         .route("/{language}/day/{button}", post(move_on))
         .route("/{language}/delegate", post(delegate))
-        .route("/{language}/restart", post(restart))
+        .route("/{language}/restart/{election}", post(restart))
         .route("/{language}/role/{role}", get(take_role).post(give_back_role))
         .route("/{language}/trouble/{trouble}/{switch}", post(switch_trouble))
         .route("/{language}/effect/{trouble}/{index}", get(show_effect))
@@ -59,9 +62,9 @@ struct View {
 
 impl View {
     fn new(practice: &Practice, language: Language) -> Self {
-        let progress = practice.progress.get();
         let activity = practice.activity.lock().clone();
-        let round = practice.round().filter(|round| progress.is_current(round) && !activity.wants_restart);
+        let progress = activity.replacement.map_or_else(|| practice.progress.get(), Progress::new);
+        let round = practice.round().filter(|round| progress.is_current(round));
         Self { language, progress, activity, round }
     }
 
@@ -97,12 +100,7 @@ async fn show(State(practice): Shared, PageLanguage(language): PageLanguage) -> 
     let view = View::new(&practice, language);
     let main = html! {
         h1 { (language.say("Practice election")) }
-        p.lead {
-            (language.say(
-                "Run a small presidential election on this computer, with the real programs. Take any role you \
-                 like. The computer plays all the others, and nothing you do here can cause harm."
-            ))
-        }
+        (choice::render_introduction(&view))
         p #gone .notice.bad role="alert" hidden {
             (language.say("The practice election has stopped. Run tamga practice again to continue."))
         }
@@ -121,11 +119,7 @@ async fn show(State(practice): Shared, PageLanguage(language): PageLanguage) -> 
                     folder = practice.folder.display()
                 ))
             }
-            details {
-                summary { (language.say("Start again from the beginning")) }
-                @let label = language.say("Delete this election and start a new one");
-                (view.render_button("restart", "/restart", label, true))
-            }
+            (choice::render_restart(&view))
         }
         script src="/practice.js" defer {}
     };
@@ -166,8 +160,15 @@ async fn delegate(State(practice): Shared, PageLanguage(language): PageLanguage)
     respond(&practice, language, Ok(()), "")
 }
 
-async fn restart(State(practice): Shared, PageLanguage(language): PageLanguage) -> Response {
-    practice.activity.lock().wants_restart = true;
+async fn restart(
+    State(practice): Shared,
+    PageLanguage(language): PageLanguage,
+    Path((_, id)): Path<(String, String)>,
+) -> Response {
+    let Some(kind) = ElectionKind::ALL.into_iter().find(|kind| kind.id() == id) else {
+        return StatusCode::NOT_FOUND.into_response();
+    };
+    practice.activity.lock().replacement = Some(kind);
     respond(&practice, language, Ok(()), "")
 }
 

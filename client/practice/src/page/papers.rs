@@ -1,10 +1,10 @@
 //! The figures that a person would read from paper during their turn: seals, counters and counted ballots.
 
+use crate::elections::ElectionKind;
 use crate::keys::PASSPHRASE;
 use crate::paper_audit::unit_for_person;
-use crate::people::CONSTITUENCY;
 use crate::round::Round;
-use crate::station::Station;
+use crate::station::{Station, list_votes};
 use crate::steps::Step;
 use maud::{Markup, html};
 use tamga_ledger::definition::Definition;
@@ -16,11 +16,17 @@ pub(super) struct Row {
     name: String,
     label: String,
     value: String,
+    /// The title of the part of the paper that has this figure, or nothing if the paper has a single part.
+    part: String,
 }
 
 impl Row {
     fn new(name: &str, label: &str, value: &impl ToString) -> Self {
-        Self { name: name.to_owned(), label: label.to_owned(), value: value.to_string() }
+        Self { name: name.to_owned(), label: label.to_owned(), value: value.to_string(), part: String::new() }
+    }
+
+    fn in_part(self, title: &str) -> Self {
+        Self { part: title.to_owned(), ..self }
     }
 }
 
@@ -31,6 +37,7 @@ pub(super) fn render(round: &Round, step: Step, language: Language) -> Markup {
             Row::new("seals", language.say("Seal on the ballot box"), &own.box_seal()),
             Row::new("equipment", language.say("Serial number of the computer"), &own.serial_number()),
         ],
+        Step::OwnClosing if own.desk.has_scanner() => list_scanner_and_counters(own, language),
         Step::OwnClosing => list_counters(own, language),
         Step::OwnProtocol => list_protocol(own, language),
         Step::BoardCount => {
@@ -42,10 +49,17 @@ pub(super) fn render(round: &Round, step: Step, language: Language) -> Markup {
         _ => Vec::new(),
     };
     html! {
-        dl.papers {
-            (render_rows(&rows))
-            // The holder's key has no passphrase.
-            @if step != Step::Release { div { dt { (language.say("Passphrase")) } dd.secret { (PASSPHRASE) } } }
+        div.parts {
+            @for part in rows.chunk_by(|one, next| one.part == next.part) {
+                div {
+                    @if !part[0].part.is_empty() { p.part { (part[0].part) } }
+                    dl.papers { (render_rows(part)) }
+                }
+            }
+        }
+        // The holder's key has no passphrase.
+        @if step != Step::Release {
+            dl.papers { div { dt { (language.say("Passphrase")) } dd.secret { (PASSPHRASE) } } }
         }
     }
 }
@@ -54,9 +68,14 @@ pub(super) fn render_rows(rows: &[Row]) -> Markup {
     html! { @for row in rows { div { dt { (row.label) } dd data-field=(row.name) { (row.value) } } } }
 }
 
+/// Returns the title of a constituency.
+pub(super) fn name_ballot(definition: &Definition, constituency: u32, language: Language) -> &str {
+    definition.constituency(constituency).map_or("", |one| language.select(&one.title.ky, &one.title.ru, &one.title.en))
+}
+
 /// Names a ballot position, counted from 1, as the forms do.
-pub(super) fn name_position(definition: &Definition, position: u32, language: Language) -> &str {
-    let candidates = definition.constituency(CONSTITUENCY).map_or(&[][..], |constituency| &constituency.candidates);
+pub(super) fn name_position(definition: &Definition, constituency: u32, position: u32, language: Language) -> &str {
+    let candidates = definition.constituency(constituency).map_or(&[][..], |ballot| &ballot.candidates);
     match candidates.iter().find(|candidate| candidate.position == position) {
         Some(candidate) => language.select(&candidate.name_ky, &candidate.name_ru, &candidate.name_ru),
         None if position as usize == candidates.len() + 1 => language.say("Against all"),
@@ -66,47 +85,70 @@ pub(super) fn name_position(definition: &Definition, position: u32, language: La
 
 fn list_counters(station: &Station, language: Language) -> Vec<Row> {
     let counters = station.counters();
-    vec![
-        Row::new("printed_own", language.say("Ballots printed for this station's voters"), &counters.printed_own),
-        Row::new(
-            "printed_other",
+    let [own, other] = match station.kind {
+        ElectionKind::President => [
+            language.say("Ballots printed for this station's voters"),
             language.say("Ballots printed for voters of other stations"),
-            &counters.printed_other,
-        ),
+        ],
+        ElectionKind::Parliament => {
+            [language.say("Ballots printed, own constituency"), language.say("Ballots printed, other constituencies")]
+        }
+    };
+    vec![
+        Row::new("printed_own", own, &counters.printed_own),
+        Row::new("printed_other", other, &counters.printed_other),
         Row::new("spoiled", language.say("Ballots spoiled and replaced"), &counters.spoiled),
         Row::new("slips", language.say("Slips kept"), &counters.slips),
         Row::new("signatures", language.say("Signatures on the paper list"), &counters.signatures),
     ]
 }
 
+fn list_scanner_and_counters(station: &Station, language: Language) -> Vec<Row> {
+    let total = language.say("Total ballots, as the scanner's report states");
+    let mut rows = list_figures(station, list_votes(&station.paper_counts()), language);
+    rows.push(Row::new("total", total, &station.counters().scanned).in_part(language.say("The scanner's counts")));
+    rows.extend(list_counters(station, language).into_iter().map(|row| row.in_part(language.say("Close the polls"))));
+    rows
+}
+
+/// Lists a form's figures. The visitors' pile is typed by ballot number, and only for positions that have votes.
 pub(super) fn list_figures(station: &Station, figures: Figures, language: Language) -> Vec<Row> {
     let definition = station.desk.definition();
     let lines = definition.forms().values().next().map_or(&[][..], |form| &form.lines);
+    let has_one_ballot = definition.constituencies().len() == 1;
     let to_row = |(Field { constituency, place }, figure): (Field, u32)| {
-        let label = match lines.get(place as usize).filter(|_| constituency == 0) {
-            Some(line) => format!("{}. {}", line.code, language.select(&line.title.ky, &line.title.ru, &line.title.en)),
-            None => name_position(definition, place + 1, language).to_owned(),
-        };
-        Row::new(&format!("f{constituency}-{place}"), &label, &figure)
+        let name = format!("f{constituency}-{place}");
+        if let Some(line) = lines.get(place as usize).filter(|_| constituency == 0) {
+            let title = language.select(&line.title.ky, &line.title.ru, &line.title.en);
+            return Some(Row::new(&name, &format!("{}. {title}", line.code), &figure));
+        }
+        let position = place + 1;
+        let label = name_position(definition, constituency, position, language);
+        let part = if has_one_ballot { "" } else { name_ballot(definition, constituency, language) };
+        match constituency == station.constituency() {
+            true => Some(Row::new(&name, label, &figure).in_part(part)),
+            false => (figure > 0).then(|| Row::new(&name, &format!("{position}. {label}"), &figure).in_part(part)),
+        }
     };
-    figures.into_iter().map(to_row).collect()
+    figures.into_iter().filter_map(to_row).collect()
 }
 
 fn list_protocol(station: &Station, language: Language) -> Vec<Row> {
-    let mut rows = list_figures(station, Station::counted_figures(&station.paper_counts()), language);
+    let mut rows = list_figures(station, station.counted_figures(&station.paper_counts()), language);
     rows.push(Row::new("seals", language.say("Seal on the packed ballots"), &station.bag_seal()));
     rows
 }
 
 fn list_bag(station: &Station, language: Language) -> Vec<Row> {
-    let counts = station.paper_counts();
+    let counts = station.own_counts();
+    let constituency = station.constituency();
     let mut rows = vec![Row::new("station", language.say_as("role", "Polling station"), &station.number())];
     for (count, position) in counts.iter().zip(1..) {
-        let label = name_position(station.desk.definition(), position, language);
-        rows.push(Row::new(&format!("votes-{CONSTITUENCY}-{position}"), label, count));
+        let label = name_position(station.desk.definition(), constituency, position, language);
+        rows.push(Row::new(&format!("votes-{constituency}-{position}"), label, count));
     }
     let total: u64 = counts.iter().sum();
-    rows.push(Row::new(&format!("total-{CONSTITUENCY}"), language.say("Ballots in the bag"), &total));
+    rows.push(Row::new(&format!("total-{constituency}"), language.say("Ballots in the bag"), &total));
     rows.extend(
         station.majority_base().map(|base| Row::new("line", language.say("Signatures on the paper list"), &base)),
     );

@@ -1,10 +1,13 @@
 //! Arguments of `tamga practice`.
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 use std::path::PathBuf;
 
 #[derive(Debug, Args)]
 pub(crate) struct PracticeArgs {
+    /// The election to practise. Default: the one in the folder, or else president.
+    #[arg(long, value_enum)]
+    pub(crate) election: Option<ElectionName>,
     /// The folder that keeps the practice election between runs. Default: "practice" in the user's settings folder.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: Option<PathBuf>,
@@ -14,4 +17,10 @@ pub(crate) struct PracticeArgs {
     /// Only print the address, without opening a browser.
     #[arg(long)]
     pub(crate) no_browser: bool,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum ElectionName {
+    President,
+    Parliament,
 }

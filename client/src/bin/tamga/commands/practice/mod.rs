@@ -4,14 +4,14 @@ pub(super) mod args;
 
 use crate::support::error::{CliResult, library_error, usage_error};
 use crate::support::output::Output;
-use args::PracticeArgs;
+use args::{ElectionName, PracticeArgs};
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::paths::config_folder;
 use tamga_platform::process::{open_browser, stop_requested};
-use tamga_practice::Practice;
+use tamga_practice::{ElectionKind, Practice};
 use tamga_web::LocalServer;
 use tamga_words::say;
 
@@ -26,7 +26,11 @@ pub(crate) fn run(arguments: &PracticeArgs, output: &Output) -> CliResult {
     let folder =
         folder.ok_or_else(|| usage_error!("cli.practice_folder", "choose a folder for the election with --folder"))?;
     let tamga = std::env::current_exe().map_err(library_error)?;
-    let practice = Practice::open(&folder, &tamga).map_err(library_error)?;
+    let kind = arguments.election.map(|name| match name {
+        ElectionName::President => ElectionKind::President,
+        ElectionName::Parliament => ElectionKind::Parliament,
+    });
+    let practice = Practice::open(&folder, &tamga, kind).map_err(library_error)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
     let served = runtime.block_on(serve(&practice, &folder, arguments, output));
     practice.stop();
