@@ -87,7 +87,7 @@ fn a_real_election_is_not_founded_until_its_placeholders_are_filled() {
     desk.write("m.csv", &format!("{members}2;Мисалов В;\n"));
     assert_prints(&desk.tamga(&import), 0, &["Appointed members: 7; seats per station: from 3 to 4"]);
     let plan = read_folder(&desk, "e");
-    let limits = [StationLimits::new(0, 4, 1, 3_000), StationLimits::new(2, 3, 1, 3_000)];
+    let limits = [StationLimits::new(0, 4, 2, 3_000), StationLimits::new(2, 3, 2, 3_000)];
     assert_eq!(plan.definition().station_limits(), limits);
     assert_eq!(plan.definition().constituencies()[0].title.en, "Constituency No 1");
     assert_prints(&desk.tamga(&import[..7]), 1, &["commissions are placeholders", "Errors: 1"]);

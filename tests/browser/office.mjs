@@ -105,14 +105,28 @@ const commission = named(offices, "cec");
 await byName(ORGANISATIONS, (name) => take(named(offices, name), "keys", { ky: name, ru: name, en: name, ...repeated(named(offices, name)) }));
 await inspect(commission, "", "define");
 const [, rules = ""] = await commission.until("", /name="rules"[^>]*>([^<]*)/);
+const membersAt = (/** @type {number} */ index) =>
+  ["Айгуль", "Бермет", "Чолпон"].map((name) => `${["Абдиева", "Бакирова", "Жумаева", "Кадырова", "Маматова"][index]} ${name}`);
+const appointed = file("УИК;ФИО;Должность", ...STATIONS.flatMap((station, index) => membersAt(index).map((name, seat) => `${station};${name};${ROLES[seat]}`)));
 const definition = {
-  ...pastHours(), ky: "Президентти шайлоо", ru: "Выборы Президента", en: "Election of the President", origin: "president.example.org", seats: 3,
+  ...pastHours(), ky: "Президентти шайлоо", ru: "Выборы Президента", en: "Election of the President", origin: "president.example.org", members: appointed,
   rules: rules.replaceAll("&quot;", '"').replace("checkpoint_interval_ms = 1000", `checkpoint_interval_ms = ${INSTALLED ? 1000 : 200}`),
   candidates: file("ФИО;Пол;Очередность регистрации;Примечание", "Асанов Азамат;м;2;врач", "Бекова Айгуль;ж;3;", "Исаков Данияр;м;1;"),
   stations: file("УИК;Адрес;Область;ТИК;АСУ;Вид;Часовой пояс", "1001;Бишкек, школа № 5;Город Бишкек;Ленинская;нет;;", "1002;Бишкек, лицей № 9;Город Бишкек;Ленинская;нет;;",
     "5001;Сары-Таш, школа;Ошская область;Алайская;нет;;", "5002;Гульча, школа;Ошская область;Алайская;нет;;",
     "9001;Дакка, посольство;;;нет;за рубежом;+06:00"),
 };
+// The definition can change until everybody has signed, so the commission tries a parliament first.
+const [heading, ...rows] = (await definition.stations.text()).trim().split("\n");
+const parliament = {
+  ...pastHours(), election: "parliament", version: "usual", origin: "kenesh.example.org",
+  candidates: file("Округ;ФИО;Пол;Очередность регистрации", "1;Асанов Азамат;м;2", "1;Бекова Айгуль;ж;3", "1;Исаков Данияр;м;1",
+    "2;Алиева Чолпон;ж;1", "2;Жээнбаев Тилек;м;2", "2;Эсенов Кубат;м;3"),
+  stations: file(`${heading};Округ`, ...rows.map((row, index) => `${row};${[1, 1, 2, 2, ""][index]}`)),
+};
+reads(await attempt(commission, "define", parliament), "Choose a file.");
+reads(await take(commission, "define", { ...parliament, members: appointed }), "rules version 6", "Constituency No 2", "seats: 3 (a majority is 2)");
+await host.until("", /value="district-\d+">[^<]*Алайская/);
 reads(await attempt(commission, "define", definition), "What does each of them hold?");
 reads(await take(commission, "define", { ...definition, "candidates-column": "ignore=Примечание" }), "columns that were not read: Примечание");
 const territories = await Promise.all(["Ленинская", "Алайская"].map(async (title) => (await host.until("", new RegExp(`value="(district-\\d+)">[^<]*${title}`)))[1] ?? ""));
@@ -280,9 +294,6 @@ await inspect(host, "", "server");
 await inspect(registry, "", "registry");
 
 step("the stations enrol");
-const membersAt = (/** @type {number} */ index) =>
-  ["Айгуль", "Бермет", "Чолпон"].map((name) => `${["Абдиева", "Бакирова", "Жумаева", "Кадырова", "Маматова"][index]} ${name}`);
-const appointed = file("УИК;ФИО;Должность", ...STATIONS.flatMap((station, index) => membersAt(index).map((name, seat) => `${station};${name};${ROLES[seat]}`)));
 await first.central.post("/enrolment/import", { table: appointed });
 await first.university.post("/appointments", { table: appointed });
 const sheets = await first.central.get("/enrolment/sheets");

@@ -3,9 +3,7 @@
 use super::super::party::Item;
 use super::super::write;
 use super::round::{Round, clear, read, read_text, render_output};
-use super::template::{
-    DEFAULT_RULES_VERSION, PARLIAMENT, PRESIDENT, Template, complete_rules, find_version, has_one_round,
-};
+use super::template::{PARLIAMENT, PRESIDENT, Template, complete_rules, find_version, has_one_round};
 use super::{Card, Status, Step};
 use maud::{Markup, html};
 use std::collections::BTreeMap;
@@ -38,6 +36,8 @@ static DECREE: TableField = TableField::new("decree");
 static PROTOCOL_FORM: TableField = TableField::new("form");
 
 const FORM_FILE: &str = "protocol-form.toml";
+/// The choice that takes the rules version from the kind of election.
+const USUAL_VERSION: &str = "usual";
 const FILES_MAX: usize = 64;
 /// The time between two official announcements of turnout.
 const ANNOUNCE_EVERY_MINUTES: usize = 120;
@@ -95,23 +95,24 @@ fn show(round: &Round<'_>, form: &FormData) -> Card {
 fn render_contest(round: &Round<'_>, form: &FormData) -> Markup {
     let language = round.language;
     let field = |control, name, label| round.field(DEFINE.id, control, name, label, form);
-    let choice = |name: &str, label: &str, options: [(&str, &str); 2]| {
-        let options = options.map(|(value, title)| (value.to_owned(), title.to_owned()));
-        FormField::radios(name, label, options.into()).id(&[DEFINE.id, name].join("-")).state(form)
+    let choice = |name: &str, label: &str, options: &[(&str, &str)]| {
+        let options = options.iter().map(|&(value, title)| (value.to_owned(), title.to_owned()));
+        FormField::radios(name, label, options.collect()).id(&[DEFINE.id, name].join("-")).state(form)
     };
     let kinds = [
         (PRESIDENT.id, language.say("Election of the President")),
         (PARLIAMENT.id, language.say("Election of deputies")),
     ];
     let versions = [
-        (DEFAULT_RULES_VERSION, language.say("Version 5: released")),
-        ("6", language.say("Version 6: handles recounts better, but may still change")),
+        (USUAL_VERSION, language.say("Usual: version 5 for a president, version 6 for deputies")),
+        ("5", language.say("Version 5: released")),
+        ("6", language.say("Version 6: counts late and corrected remote votes, but may still change")),
     ];
     let members = field(FormField::file, "members", language.say("Table of appointed members"))
         .hint(language.say("Each station gets a seat for each of its members. Their names are not published."));
     html! {
-        (choice("election", language.say("Kind of election"), kinds).value(PRESIDENT.id))
-        (choice("version", language.say("Version of the ledger's rules"), versions).value(DEFAULT_RULES_VERSION))
+        (choice("election", language.say("Kind of election"), &kinds).value(PRESIDENT.id))
+        (choice("version", language.say("Version of the ledger's rules"), &versions).value(USUAL_VERSION))
         div.fields {
             (field(FormField::text, "ky", language.say("Title in Kyrgyz")))
             (field(FormField::text, "ru", language.say("Title in Russian")))
@@ -123,8 +124,6 @@ fn render_contest(round: &Round<'_>, form: &FormData) -> Markup {
         (CANDIDATES.render(field(FormField::file, "candidates", language.say("Table of candidates")), form, language))
         (STATIONS.render(field(FormField::file, "stations", language.say("Table of stations")), form, language))
         (MEMBERS.render(members, form, language))
-        (field(FormField::number, "seats", language.say("Seats in a station's commission"))
-            .hint(language.say("Only without that table, if every station has the same number of members.")))
         div.fields {
             (field(FormField::number, "abroad-desks", language.say("Most desks at a station abroad"))
                 .value(ABROAD_DESKS))
@@ -211,22 +210,20 @@ fn read_optional(form: &mut FormData, name: &str, language: Language) -> Option<
     if form.text(name).is_empty() { None } else { form.number(name, language) }
 }
 
-/// Returns the typed rules and legal choices, with the chosen version and the seats of every station.
-fn read_rules(form: &mut FormData, template: &Template, has_members: bool, language: Language) -> Option<String> {
-    let seats = read_optional(form, "seats", language);
-    if seats.is_some() == has_members {
-        form.reject("seats", language.say("Give either the table of appointed members or this number."));
-        // Otherwise a kept table could never be exchanged for the number.
-        MEMBERS.forget(form);
-    }
+/// Returns the typed rules and legal choices, with the chosen version and any seats that all stations share.
+fn read_rules(form: &mut FormData, template: &Template, seats: Option<u32>, language: Language) -> Option<String> {
     let rules = match form.text(template.rules_field) {
         "" => template.format_rules(),
         typed => typed.to_owned(),
     };
     let stated = find_version(&rules);
-    if !form.has("version") {
-        form.set("version", stated.as_deref().unwrap_or(DEFAULT_RULES_VERSION));
-    } else if stated.is_some_and(|stated| stated != form.text("version")) {
+    if matches!(form.text("version"), "" | USUAL_VERSION) {
+        let version = stated.or_else(|| find_version(&template.read_file(MAIN_FILE)));
+        // The definition's own check reports a version that is out of range.
+        let version = version.and_then(|version| version.parse().ok()).unwrap_or(0);
+        return Some(complete_rules(&rules, version, seats));
+    }
+    if stated.is_some_and(|stated| stated != form.text("version")) {
         form.reject("version", language.say("The rules below state another version. Delete that line."));
     }
     Some(complete_rules(&rules, form.number("version", language)?, seats))
@@ -266,14 +263,15 @@ fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> 
     let template = if form.text("election") == PARLIAMENT.id { &PARLIAMENT } else { &PRESIDENT };
     let candidates = CANDIDATES.read(form, &OsDisk, &locate_columns(round, "candidates"), language);
     let stations = STATIONS.read(form, &OsDisk, &locate_columns(round, "stations"), language);
-    let has_members = MEMBERS.has_file(form);
-    let members = has_members.then(|| MEMBERS.read(form, &OsDisk, &locate_columns(round, "members"), language));
+    // The page has no such field, but a script for an earlier release sends it in place of the appointments.
+    let seats = if MEMBERS.has_file(form) { None } else { read_optional(form, "seats", language) };
+    let members = seats.is_none().then(|| MEMBERS.read(form, &OsDisk, &locate_columns(round, "members"), language));
     let protocol_form = PROTOCOL_FORM.read_file(form);
     let act = DECREE.read_file(form).unwrap_or_default().bytes;
     if act.is_empty() {
         form.reject("decree", language.say("Choose a file."));
     }
-    let rules = read_rules(form, template, has_members, language);
+    let rules = read_rules(form, template, seats, language);
     let abroad = LimitsAbroad {
         desks: read_optional(form, "abroad-desks", language),
         voters_max: read_optional(form, "abroad-voters", language),
@@ -423,7 +421,7 @@ mod tests {
         let mut form = FormData::default();
         let fields = [("origin", "kenesh.example"), ("day", "2027-11-28"), ("number", "1"), ("date", "2027-09-30")];
         fields.into_iter().chain([("version", version)]).for_each(|(name, text)| form.set(name, text));
-        let rules = read_rules(&mut form, &PARLIAMENT, true, Language::En)?;
+        let rules = read_rules(&mut form, &PARLIAMENT, None, Language::En)?;
         let head = format_head(&form, &PARLIAMENT, (480, 1_200), PARLIAMENT.protocol_form, "decree");
         let territories = PRESIDENT.read_file(TERRITORIES_FILE);
         for (name, text) in [(MAIN_FILE, head + &rules), (TERRITORIES_FILE, territories), ("decree", "Act".into())] {
@@ -453,11 +451,11 @@ mod tests {
     #[test]
     fn a_parliament_takes_its_seats_from_the_appointments_and_has_no_second_round() {
         let folder = tempfile::tempdir().unwrap();
-        for version in [5, 6] {
-            let plan = define_parliament(folder.path(), &version.to_string(), [11, 7, 11]).unwrap();
+        for (choice, version) in [("5", 5), ("6", 6), (USUAL_VERSION, 6)] {
+            let plan = define_parliament(folder.path(), choice, [11, 7, 11]).unwrap();
             let definition = plan.definition();
             assert_eq!(plan.rules_version(), version);
-            let limits = [(0, 11, 1, 3_000), (2, 7, 1, 3_000), (3, 11, 4, 9_000)];
+            let limits = [(0, 11, 2, 3_000), (2, 7, 2, 3_000), (3, 11, 4, 9_000)];
             let limits =
                 limits.map(|(station, seats, desks, voters)| StationLimits::new(station, seats, desks, voters));
             assert_eq!(definition.station_limits(), limits);

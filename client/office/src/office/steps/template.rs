@@ -3,8 +3,6 @@
 use tamga_author::election::{DefinitionSource as _, shipped_election};
 use tamga_workflows::support::definition::MAIN_FILE;
 
-/// The rules version that the form starts with. Version 6 may still change.
-pub(super) const DEFAULT_RULES_VERSION: &str = "5";
 /// Replaces the built-in definition's placeholder.
 const BALLOT_DESIGN: &str =
     r#"ballot_design = "one design for each constituency, with the candidates in the definition's order""#;
@@ -15,7 +13,7 @@ pub(super) struct Template {
     pub(super) id: &'static str,
     /// The name of the form's field with this kind's rules.
     pub(super) rules_field: &'static str,
-    /// The built-in definition whose rules and legal choices the form starts with.
+    /// The built-in definition whose rules version, rules and legal choices the form starts with.
     code: &'static str,
     /// The code of the built-in protocol form.
     pub(super) protocol_form: &'static str,
@@ -37,7 +35,7 @@ pub(super) static PRESIDENT: Template = Template {
 pub(super) static PARLIAMENT: Template = Template {
     id: "parliament",
     rules_field: "parliament-rules",
-    code: "kg-2025-parliament-v5",
+    code: "kg-2025-parliament-v6",
     protocol_form: "kg-2025-rehearsal",
     titles: [
         "Жогорку Кеңештин депутаттарын шайлоо",
@@ -54,7 +52,7 @@ impl Template {
         bytes.and_then(|bytes| String::from_utf8(bytes).ok()).unwrap_or_default()
     }
 
-    /// Returns the rules and legal choices, without the version and the seats, which have fields of their own.
+    /// Returns the rules and legal choices, without the version and the seats, which come from other fields.
     pub(super) fn format_rules(&self) -> String {
         let main = self.read_file(MAIN_FILE);
         let lines = main.lines().skip_while(|line| *line != "[rules]").take_while(|line| *line != "[[constituency]]");
