@@ -248,7 +248,7 @@ fn list_districts(round: &Round<'_>) -> Result<Vec<Role>, Failure> {
     let territories = plan.definition().territories().iter();
     let districts: Vec<Role> =
         territories.map(|one| Role::District { territory: one.number, title: one.title.ru.clone() }).collect();
-    stored(&cache).write_json(&(packed.digest.to_string(), &districts)).map_err(library_error)?;
+    stored(&cache).write_derived_json(&(packed.digest.to_string(), districts.clone())).map_err(library_error)?;
     Ok(districts)
 }
 
