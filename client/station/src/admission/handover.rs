@@ -91,9 +91,11 @@ impl Admission {
         let is_complete = file.is_partial.is_none() || self.context.number() == 1;
         self.import(file, true)?;
         self.take_over(desk, Handover::WithFile).await?;
-        if is_complete {
-            self.context.update_spare(|spare| spare.unread_offline = None).map_err(DeskError::from)?;
-        }
+        // The paper list may still have more voters, for example if that computer was restored from a backup.
+        let [own, other] = self.context.day().before.unwrap_or_default();
+        let is_explained = is_complete && own == 0 && other == 0;
+        let unread = self.context.spare().unread_offline.filter(|_| !is_explained).map(|offline| offline.min(own));
+        self.context.update_spare(|spare| spare.unread_offline = unread).map_err(DeskError::from)?;
         Ok(true)
     }
 

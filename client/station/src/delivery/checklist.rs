@@ -80,7 +80,7 @@ impl Delivery {
 
     fn lacks_scanner_counts(&self) -> bool {
         let scanner = self.context.scanner_count();
-        if scanner.is_signed() {
+        if scanner.is_signed() || scanner.is_too_late() {
             return scanner.rejection().is_some();
         }
         let day = self.context.day();
@@ -140,6 +140,7 @@ impl Delivery {
                 && (is_withheld || scanner.opening.is_none_or(|opening| !opening.is_pending()));
         }
         day.has_scanner_failed(self.context.unit())
+            || scanner.is_too_late()
             || self.context.last_known_batches().is_some_and(|batches| batches.is_complete)
     }
 

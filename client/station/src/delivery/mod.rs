@@ -93,7 +93,9 @@ impl Delivery {
             // stop the desk from reading.
             let _ = self.deliver().await;
             let due = read.is_none_or(|read| read.elapsed() > READ_EVERY);
-            if due && self.context.catch_up().await.is_ok() {
+            // The voters are only counted while no record is in flight, and a restored desk must learn their number.
+            let is_counted = || self.context.waiting().is_empty() || !self.admission.has_forgotten_voters();
+            if due && self.context.catch_up().await.is_ok() && is_counted() {
                 read = Some(Instant::now());
             }
             sleep(DELIVER_EVERY).await;

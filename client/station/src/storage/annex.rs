@@ -10,6 +10,8 @@ use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 use tamga_author::counting::CountsByConstituency;
 use tamga_ledger::ids::{RecordId, RollLeaf};
+use tamga_ledger::verdict::Refusal;
+use tamga_words::frozen_text;
 
 /// The state that is stored alongside the station journal: scanner counts, filed cases and the hand-over of hidden
 /// counts.
@@ -88,6 +90,11 @@ impl ScannerCount {
     /// Whether the counts have been signed by the members and not rejected by the ledger. If so, the counts are final.
     pub(crate) fn is_signed(&self) -> bool {
         self.batch.as_ref().is_some_and(|batch| batch.rejection.is_none())
+    }
+
+    /// Whether the batch arrived after the Voting seal, so that signing it again cannot help.
+    pub(crate) fn is_too_late(&self) -> bool {
+        self.rejection() == Some(&frozen_text(Refusal::StageClosed.text()))
     }
 
     /// Whether the ledger has accepted the batch.

@@ -1,4 +1,4 @@
-//! What desk 1 shares with a spare computer, and what each of them knows about a takeover.
+//! The data that desk 1 shares with a spare computer, and the state of a takeover.
 
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};

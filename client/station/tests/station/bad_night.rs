@@ -72,6 +72,22 @@ async fn offline_admissions_of_a_restored_station_reach_the_ledger() {
 }
 
 #[tokio::test]
+async fn restored_station_that_closes_offline_reports_the_voters_on_its_paper_list() {
+    let mut town = open_town().await;
+    admit_and_forget(&mut town, &VOTERS[..2]).await;
+    let desk = Arc::new(town.desk());
+    assert_eq!(ask(&desk, VOTERS[2]).await, OWN);
+    desk.ballot_given().await.unwrap();
+    town.cut(true);
+    report(&desk, &phase(Phase::OfflineStart)).await;
+    set_time(&town, EMBARGO_MS);
+    let (host, _folder) = serve_shared(Arc::clone(&desk), &["chair", "secretary"]).await;
+    let closing = format!("{}&box2=used&different=yes{SIGNED}", ONE_VOTER.replace("=1", "=3"));
+    Browser::open(&host).await.post("/en/day", &closing).await;
+    assert_eq!((desk.day().admitted(), desk.day().counters.unwrap().identified_local), ([1, 0], 3));
+}
+
+#[tokio::test]
 async fn station_continues_without_a_restart_wherever_the_disk_fills_up() {
     let mut stops = 0;
     for free_bytes in (0..1_500).step_by(100) {

@@ -227,6 +227,20 @@ async fn spare_is_not_told_to_switch_off_until_the_first_computers_voters_arrive
 }
 
 #[tokio::test]
+async fn file_with_fewer_voters_than_the_paper_list_leaves_the_total_and_the_warning() {
+    let town = prepared_town().await;
+    fail_while_offline(&town).await;
+    let spare = Computer::start_spare(&town).await;
+    spare.take_over("own=3&other=1&offline=3").await;
+    let first = Computer::start(town.desk(), &MEMBERS).await;
+    first.desk.catch_up().await.unwrap();
+    spare.read_day_from(&first).await;
+    let page = spare.browser.get(DAY).await;
+    assert!(page.contains(PAPER_LIST) && page.contains("7 of 10 voters left"), "{page}");
+    assert_eq!(spare.desk.day().admitted(), [3, 1]);
+}
+
+#[tokio::test]
 async fn spare_can_work_offline_although_the_first_computer_has_reported_that() {
     let town = prepared_town().await;
     fail_while_offline(&town).await;

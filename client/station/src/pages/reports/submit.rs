@@ -60,6 +60,11 @@ pub(in crate::pages) async fn sign_report(
     if kind == Phase::Open {
         body.roles = roles(&keys);
     }
+    if kind == Phase::Close && day.is_offline() && site.desk().admission().has_forgotten_voters() {
+        // Only the paper list has every voter, and late admissions count only as far as this report states them.
+        let own = body.counters.signatures.saturating_sub(body.counters.identified_remote);
+        body.counters.identified_local = body.counters.identified_local.max(own);
+    }
     // If the nodes are slow, people press the button again while the first report is still in flight.
     require_next(kind, &site.desk().day(), form, language)?;
     if let Some(desks) = desks {
