@@ -230,7 +230,11 @@ impl Disk for WatchedFolder {
     }
 
     fn remove(&self, path: &Path) -> io::Result<()> {
-        self.disk.remove(path).inspect_err(|error| self.note_write_failure(path, error))
+        self.disk.remove(path).inspect_err(|error| {
+            if error.kind() != io::ErrorKind::NotFound {
+                self.note_write_failure(path, error);
+            }
+        })
     }
 
     fn sync_dir(&self, folder: &Path) -> io::Result<()> {
@@ -257,5 +261,20 @@ impl Disk for WatchedFolder {
             self.disk.replace(path, bytes)
         };
         replace().inspect_err(|error| self.note_write_failure(path, error))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tamga_platform::clock::SystemClock;
+    use tamga_platform::disk::OsDisk;
+
+    #[test]
+    fn removing_an_absent_file_is_not_a_failed_write() {
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = WatchedFolder::new(temporary.path().to_owned(), Arc::new(OsDisk), Arc::new(SystemClock)).unwrap();
+        assert!(folder.remove(&temporary.path().join("absent")).is_err() && folder.take_warnings().is_empty());
+        assert!(folder.remove(temporary.path()).is_err() && !folder.take_warnings().is_empty());
     }
 }
