@@ -3,6 +3,7 @@
 use crate::cards::{Desk, Ran, assert_prints};
 use serde_json::Value;
 use tamga_client::author::DraftSet;
+use tamga_client::counting::{AuditCode, UnitSeed};
 use tamga_client::election::import::find_other_ballots_line;
 use tamga_client::election::{FormFile, shipped_form};
 use tamga_ledger::definition::{VisitorCounts, Visitors};
@@ -220,6 +221,59 @@ fn votes_for_other_constituencies_are_committed_proven_and_never_shown() {
         assert!(verdict.is_accepted(), "{verdict:?}");
     }
     assert!(world.state.unproven_cells(unit(4)).is_empty() && world.state.unproven_cells(unit(1)).is_empty());
+}
+
+#[test]
+fn second_organisation_finds_other_hidden_votes_by_typing_them_with_the_audit_code() {
+    let (commission, world) = Commission::parliamentary();
+    let genesis = &commission.genesis;
+    let code = AuditCode::new(&UnitSeed::new([5; 32]), &world.state.election_id(), unit(1));
+    let heading = HEADING.replace("УИК", "УИК;Ballot constituency");
+    let table =
+        |own: &str, remote: &str| format!("{heading}\n1;;90;31;1;30;{own};4;1;1\n1;2;90;31;1;30;{remote};0;0;0\n");
+    let paper = table("15;10", "2;1");
+    commission.desk.write("codes/1-1.txt", &format!("\u{feff}{}\r\n", code.to_text().to_uppercase()));
+    assert_prints(&commission.enter(&paper, "--audit-codes codes"), 0, &["1 draft"]);
+    let drafted = protocols_in(&read_drafts(&commission, "drafts/protocols.drafts"));
+    assert_eq!(drafted[0].cells[0].commitment, code.commit(2, &[2, 1, 0, 0, 0]).unwrap(), "the station's commitment");
+
+    let compare = |table: &str, options: &str| {
+        commission.desk.write("second.csv", table);
+        let files = "copy second.csv --scans scans --compare drafts/protocols.drafts";
+        commission.run(&format!("protocols enter {files} --genesis {genesis} {options}"))
+    };
+    let codes = "--audit-codes codes";
+    assert_prints(&compare(&paper, codes), 0, &["1/1      the draft matches"]);
+    assert_prints(&compare(&table("15;10", "1;2"), codes), 1, &["other hidden votes"]);
+    assert_prints(&compare(&table("10;15", "2;1"), codes), 1, &["other figures"]);
+    assert_prints(&compare(&paper, ""), 2, &["--audit-codes"]);
+    commission.desk.write("codes/1-1.txt", &code.to_text()[5..]);
+    assert_prints(&compare(&paper, codes), 2, &["audit code of unit 1/1"]);
+}
+
+#[test]
+fn identical_recount_keeps_its_cells_and_proves_only_what_is_unproven() {
+    let (_, mut world) = Commission::parliamentary();
+    let code = AuditCode::new(&UnitSeed::new([5; 32]), &world.state.election_id(), unit(1));
+    let heading = HEADING.replace("УИК", "УИК;Ballot constituency");
+    let table = format!("{heading}\n1;;90;31;1;30;15;10;4;1;1\n1;2;90;31;1;30;2;1;0;0;0\n");
+    let mut cells = Vec::new();
+    // The first protocol's proof is never sent.
+    for (sequence, drafted, sent) in [(100, 2, 1), (110, 2, 2), (120, 1, 1)] {
+        let commission = Commission::from_world(&Plan4::new(), &world, &[("1.pdf", "home")]);
+        commission.desk.write("codes/1-1.txt", &code.to_text());
+        assert!(commission.enter(&table, "--replace").err.contains("without --audit-codes"));
+        assert_prints(&commission.enter(&table, "--replace --audit-codes codes"), 0, &["1 draft"]);
+        let set = read_drafts(&commission, "drafts/protocols.drafts");
+        assert_eq!(set.drafts().len(), drafted);
+        for (draft, sequence) in set.drafts().iter().take(sent).zip(sequence..) {
+            let draft = draft.clone().with_sequence(sequence).unwrap();
+            let verdict = world.submit(&draft.sign(&[&record_key(1), &record_key(2)]).unwrap());
+            assert!(verdict.is_accepted(), "{verdict:?}");
+        }
+        cells.push(protocols_in(&set).remove(0).cells);
+    }
+    assert!(cells[0] == cells[1] && cells[0] == cells[2] && world.state.unproven_cells(unit(1)).is_empty());
 }
 
 #[test]

@@ -15,7 +15,7 @@ use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::{Draft, Share};
-use tamga_ledger::kinds::{Body as _, HolderClass, KeyRegistration, Kind};
+use tamga_ledger::kinds::{Body as _, HolderClass, KeyRegistration, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_platform::disk::Disk;
@@ -66,11 +66,13 @@ pub(super) fn sign_record(
 ) -> CliResult {
     if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, disk)? {
         warn_of_unchecked_keys(set.drafts(), output);
+        warn_of_hidden_votes(set.drafts(), output);
         check_before_signing(set.drafts(), arguments.ledger.as_deref(), disk, output)?;
         return sign_set(family, &set, arguments, disk, output);
     }
     let draft = read_draft(disk, &arguments.draft)?;
     warn_of_unchecked_keys(std::slice::from_ref(&draft), output);
+    warn_of_hidden_votes(std::slice::from_ref(&draft), output);
     check_before_signing(std::slice::from_ref(&draft), arguments.ledger.as_deref(), disk, output)?;
     let language = output.language();
     let wording = pinned_wording(&draft.record().election, &**disk, language);
@@ -98,6 +100,20 @@ fn warn_of_unchecked_keys(drafts: &[Draft], output: &Output) {
         output.print_notice(output.language().say(
             "Warning: this draft does not show whose keys these are. Compare them with the signed key forms, or sign \
              in a console.",
+        ));
+    }
+}
+
+/// Warns the organisations that sign a transcription together. A draft has only commitments to its hidden votes.
+fn warn_of_hidden_votes(drafts: &[Draft], output: &Output) {
+    let records = drafts.iter().map(Draft::record);
+    let joint = records.filter(|record| record.kind == Kind::Protocol as u16 && record.signers.len() > 1);
+    let protocols = joint.filter_map(|record| Protocol::from_record(record).ok());
+    let transcribed = protocols.filter(|protocol| protocol.basis == ProtocolBasis::Transcribed as u8);
+    if transcribed.flat_map(|protocol| protocol.cells).any(|cell| cell.papers > 0) {
+        output.print_notice(output.language().say(
+            "Warning: this draft does not show its hidden votes. Unless you typed them, check them with tamga \
+             protocols enter --compare, or sign in a console.",
         ));
     }
 }

@@ -31,12 +31,10 @@ use axum::routing::get;
 use maud::{Markup, html};
 use std::collections::BTreeSet;
 use tamga_author::author::{AuthorError, Draft};
-use tamga_author::counting::{Opening, ShareRecipients};
-use tamga_ledger::commitment::commit;
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
+use tamga_author::counting::ShareRecipients;
+use tamga_ledger::ids::{Maybe, RecordId};
 use tamga_ledger::kinds::{Basis, Form, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::remote::CellStatus;
 use tamga_ledger::state::UnitStatus;
 use tamga_station::filing::UnitRecords;
 use tamga_station::form::{
@@ -45,9 +43,9 @@ use tamga_station::form::{
 use tamga_station::pages::kit::{FormData, FormField};
 use tamga_station::{Field, Figures};
 use tamga_words::say;
+use tamga_workflows::record::draft::proofs::is_proven;
+use tamga_workflows::record::draft::protocol::BY_DECISION;
 
-/// The reason that a transcription gives for replacing a protocol: a commission's decision.
-const BY_DECISION: u32 = 4;
 /// The checkbox that confirms piles which disagree with the protocol's lines or with the ledger.
 const AS_WRITTEN: &str = "as-written";
 
@@ -290,13 +288,6 @@ impl<'a> Sheet<'a> {
         self.render(form, language.say("Both typings agree"), &content)
     }
 
-    /// Returns whether the ledger already has this very cell with a valid proof. It accepts only a few proofs for each.
-    fn is_proven(&self, opening: &Opening) -> bool {
-        let commitment = Digest(commit(&opening.counts, &opening.blinding).to_bytes());
-        let in_force = self.page.state().hidden_cell_in_force(self.unit, opening.constituency);
-        in_force.is_some_and(|cell| cell.commitment == commitment && cell.status == CellStatus::Proven)
-    }
-
     /// Drafts the protocol, and the proofs of its hidden cells.
     fn read_drafts(&self, form: &mut FormData) -> Option<Vec<Draft>> {
         let page = self.page;
@@ -320,7 +311,7 @@ impl<'a> Sheet<'a> {
         let built = self.records.transcribed_protocol(self.protocol.sheet(), &figures, &code);
         let (mut protocol, mut openings) =
             built.map_err(|error| form.reject("", page.language.translate_error(&error))).ok()?;
-        openings.retain(|opening| !self.is_proven(opening));
+        openings.retain(|opening| !is_proven(page.state(), self.unit, opening));
         let signers = signers?;
         protocol.scan = Maybe(Some(scan::store(page, form, self.unit, &protocol, &signers)?));
         let earlier = page.state().unit(self.unit).and_then(|unit| unit.protocol(Basis::Hand));

@@ -16,6 +16,8 @@ use tamga_ledger::entry::Payload;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::remote::CellStatus;
+use tamga_ledger::state::State;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::{VerifiedSource, prove};
@@ -58,6 +60,14 @@ pub fn draft_protocol_proofs(
         });
     }
     draft_proofs(unit, &openings, signers, opened, output)
+}
+
+/// Returns whether the ledger already has this very cell with a valid proof. It accepts only a few proofs for each.
+#[must_use]
+pub fn is_proven(state: &State, unit: UnitId, opening: &Opening) -> bool {
+    let commitment = commit(&opening.counts, &opening.blinding).to_bytes();
+    let in_force = state.hidden_cell_in_force(unit, opening.constituency);
+    in_force.is_some_and(|cell| cell.commitment.0 == commitment && cell.status == CellStatus::Proven)
 }
 
 /// Drafts new proofs for a protocol that is already in the ledger, from its seed and its hidden counts.

@@ -21,6 +21,9 @@ use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
 
+/// The reason that a transcription gives for replacing a protocol: a commission's decision.
+pub const BY_DECISION: u32 = 4;
+
 /// Returns the protocol form with this code and version. If there is none, the error message lists the election's
 /// forms.
 pub(super) fn find_form<'a>(definition: &'a Definition, code: &str, version: u32) -> Result<&'a Form, Failure> {

@@ -8,6 +8,7 @@ use axum::extract::{FromRequest as _, Request};
 use std::sync::Arc;
 use tamga_author::counting::{AuditCode, UnitSeed};
 use tamga_keys::Key;
+use tamga_ledger::commitment::commit;
 use tamga_ledger::kinds::Cell;
 use tamga_test_election::version_4::{Plan4, members, protocol_4};
 use tamga_test_election::{EMBARGO_MS, World, record_key, unit};
@@ -199,4 +200,22 @@ fn transcription_must_account_for_the_visitors_in_the_ledger() {
     let (differing, agreed) = submit(&first, &[("pile-2", "3=3")]);
     assert!(agreed.is_none() && differing.error("pile-2").is_some());
     assert_eq!(submit(&differing, &[("pile-2", "3=3")]).1, Some(true));
+}
+
+/// A station types its scanner's counts once and its protocol twice, in the form that the console shares.
+#[test]
+fn station_with_visitors_from_every_constituency_fills_in_at_most_330_fields() {
+    let plan = tamga_author::election::ElectionPlan::from_shipped("kg-2025-parliament-v5").unwrap();
+    let definition = plan.definition();
+    let form = definition.forms().values().find(|form| form.code == "kg-2025-rehearsal").unwrap();
+    let own = definition.constituencies().iter().max_by_key(|one| one.positions());
+    let others: Vec<_> = definition.constituencies().iter().filter(|one| Some(*one) != own).collect();
+    assert_eq!(others.len(), 29);
+    let sheet = tamga_station::Sheet { form, own, others };
+    let protocol = ProtocolForm::new(definition, sheet, FieldNames::Station, tamga_words::Language::En);
+    let [scanner, typing] = [protocol.vote_groups(), protocol.groups()].map(|groups| {
+        let inputs = protocol.render_groups(&groups, &Prefill::default(), &FormData::default());
+        inputs.into_string().matches("<input").count()
+    });
+    assert!(scanner > 29 && scanner + 2 * typing <= 330, "{scanner} + 2 × {typing}");
 }

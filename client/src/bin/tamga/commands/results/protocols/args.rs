@@ -106,13 +106,24 @@ pub(crate) struct ProtocolsEnterArgs {
     /// A folder for the secret files that open the protocols' cells.
     #[arg(long, value_name = "DIR")]
     pub(crate) secrets: Option<PathBuf>,
+    /// The folder of audit codes from the stations' secret sheets, for units with hidden votes. For example, 12-1.txt
+    /// is for station 12, unit 1.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) audit_codes: Option<PathBuf>,
+    /// Replace the hand protocols that these units already have, as after a recount.
+    #[arg(long)]
+    pub(crate) replace: bool,
+    /// Draft nothing, but compare the table with this file of another organisation's drafts. Exits with 1 if they
+    /// differ.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["out", "submit_with", "secrets"])]
+    pub(crate) compare: Option<PathBuf>,
     /// A signer; the first is the author. Default: the commission alone. Rules version 4 also needs a second
     /// organisation.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) by: Vec<String>,
     /// A folder for the drafts.
-    #[arg(long, value_name = "DIR")]
-    pub(crate) out: PathBuf,
+    #[arg(long, value_name = "DIR", required_unless_present = "compare")]
+    pub(crate) out: Option<PathBuf>,
     /// The first draft's record number, for use without a node. It must exceed every number that the commission has
     /// used.
     #[arg(long, value_name = "N")]

@@ -8,10 +8,13 @@
 //! is only that file, because it also holds the proofs, and there are no parts.
 
 use super::args::ProtocolsEnterArgs;
+use super::second_typing::{compare_with_drafts, read_audit_code};
+use crate::support::audit::require_audit;
 use crate::support::documents::DocumentFile;
 use crate::support::error::{CliResult, Failure, draft_error, library_error, read_error, usage_error, write_error};
 use crate::support::files::write_file;
 use crate::support::keys::load_record_key;
+use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{has_rules_4, read_acts_for_recounts, record_builder, require_definition, select_form};
 use crate::support::output::{Output, advance};
 use crate::support::preview::{assign_sequences, preview_drafts};
@@ -20,13 +23,13 @@ use crate::support::signers::{require_second_signer, signers_or_commission};
 use crate::support::source::open_source;
 use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::author::{Draft, DraftSet, SET_BYTES_MAX, check_protocol};
-use tamga_client::counting::Opening;
-use tamga_client::drafting::DraftError;
+use tamga_client::counting::{AuditCode, Opening};
+use tamga_client::drafting::{DraftError, collect_hidden_counts};
 use tamga_client::election::import::{
     HiddenCounts, ImportError, RowFault, ScanDigest, TypedProtocol, check_complete, find_doubtful_rows,
     find_missing_ballots, find_other_ballots_line, find_scans,
@@ -34,15 +37,15 @@ use tamga_client::election::import::{
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::{Form, Kind, Protocol};
+use tamga_ledger::kinds::{Basis, Form, Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 use tamga_workflows::record::day_args::{BasisName, FiguresArgs, ProtocolArgs};
 use tamga_workflows::record::draft::counts::create_seed_if_missing;
-use tamga_workflows::record::draft::proofs::draft_protocol_proofs;
-use tamga_workflows::record::draft::protocol::{build_protocol, explain_broken_protocol};
+use tamga_workflows::record::draft::proofs::{draft_protocol_proofs, is_proven};
+use tamga_workflows::record::draft::protocol::{BY_DECISION, build_protocol, explain_broken_protocol};
 use tamga_workflows::record::family::CommandFamily;
 use tamga_workflows::record::sets::sign_and_send;
 
@@ -86,7 +89,12 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     if definition.is_protocols_only() {
         return Err(usage_error!("cli.use_publish", "on this ledger, tables are filed with tamga protocols publish"));
     }
-    require_second_signer(&opened, &signers)?;
+    if arguments.compare.is_none() {
+        require_second_signer(&opened, &signers)?;
+    }
+    if (arguments.audit_codes.is_some() || arguments.compare.is_some()) && !has_rules_4(&opened) {
+        return Err(usage_error!("cli.no_audit_codes", "--audit-codes and --compare need rules version 4 or later"));
+    }
     if arguments.secrets.is_none() && !has_rules_4(&opened) {
         return Err(usage_error!(
             "cli.secrets_missing",
@@ -111,30 +119,60 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     }
     let scans = read_scans(&typed.protocols, &definition, arguments, disk, output)?;
     require_confirmation((&typed.protocols, &hidden, &scans), (&definition, form), arguments, output)?;
+    let transcribe = |one: &TypedProtocol, scan: Digest| {
+        let remote = hidden.get(&one.row).cloned().unwrap_or_default();
+        transcribe(one, remote, scan, arguments, (&opened, &definition, form), disk, output)
+    };
+    if let Some(drafts) = &arguments.compare {
+        let mut bodies = BTreeMap::new();
+        for (one, (_, scan)) in typed.protocols.iter().zip(&scans) {
+            bodies.insert(one.unit, transcribe(one, *scan)?.0);
+        }
+        return compare_with_drafts(drafts, &bodies, disk, output);
+    }
+    // The command line requires this folder unless it compares.
+    let out = &arguments.out.clone().unwrap_or_default();
     let load = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase, output);
     let keys = arguments.submit_with.iter().map(load).collect::<Result<Vec<_>, _>>()?;
     let reserving_key = arguments.reserve_with.as_ref().map(load).transpose()?;
-    for folder in std::iter::once(&arguments.out).chain(&arguments.secrets) {
+    for folder in std::iter::once(out).chain(&arguments.secrets) {
         disk.create_dir_all(folder).map_err(|error| write_error(folder, error))?;
     }
     let acts = read_acts_for_recounts(&opened, output)?;
+    let state = if arguments.replace { Some(require_audit(NAME, &opened, output.language(), output)?.1) } else { None };
     let mut drafts = Vec::new();
+    let mut without_code = Vec::new();
     let bar = output.progress("reading");
     for (done, (one, (_, scan))) in (1..).zip(typed.protocols.iter().zip(&scans)) {
-        let remote = hidden.get(&one.row).cloned().unwrap_or_default();
-        let (body, openings) = transcribe(one, remote, *scan, arguments, (&opened, &definition, form), disk, output)?;
+        let (mut body, mut openings) = transcribe(one, *scan)?;
+        if !openings.is_empty() && arguments.audit_codes.is_none() {
+            without_code.push(one.unit);
+        }
+        let replaced = state.as_ref().and_then(|state| Some(state.unit(one.unit)?.protocol(Basis::Hand)?.id));
+        body.explanation = replaced.map_or(0, |_| BY_DECISION);
+        openings.retain(|opening| state.as_ref().is_none_or(|state| !is_proven(state, one.unit, opening)));
         let protocol = record_builder(&opened).draft(Scope::Unit(one.unit), &signers, &body).map_err(library_error)?;
         let protocol =
             protocol.with_recount_order(opened.trust.election(), &acts, SystemClock.now_ms()).map_err(library_error)?;
+        // The proofs come first, because a correction gets none for an unchanged cell that its station never proved.
         let proofs = draft_protocol_proofs(&protocol, openings, &signers, &opened, output)?;
+        let protocol = replaced.into_iter().try_fold(protocol, Draft::superseding).map_err(library_error)?;
         drafts.extend(std::iter::once(protocol).chain(proofs));
         advance(&bar, done, rows as u64);
     }
     bar.finish_and_clear();
+    if !without_code.is_empty() && (arguments.replace || arguments.secrets.is_none()) {
+        output.print_notice(&say!(
+            output.language(),
+            "Warning: without --audit-codes, these units' hidden votes will match neither their secret sheets nor \
+             their earlier protocols: {units}",
+            units = abbreviate_list(&without_code)
+        ));
+    }
     ensure_drafts_fit(&drafts)?;
     let numbering = (arguments.sequence, reserving_key.as_ref().or(keys.first()));
     let set = DraftSet::new(assign_sequences(&opened, drafts, numbering, output)?).map_err(library_error)?;
-    let file = arguments.out.join(SET_FILE);
+    let file = out.join(SET_FILE);
     for (name, _) in &scans {
         DocumentFile::read(disk, &arguments.scans.join(name), arguments.own_sheets)?.keep(&file, disk, output)?;
     }
@@ -155,7 +193,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     for ((one, (scan, scan_digest)), (draft, outlook)) in typed.protocols.iter().zip(scans).zip(protocols) {
         let mut path = entered.file.clone();
         if !has_rules_4(&opened) {
-            path = unit_file(&arguments.out, one.unit, "cbor");
+            path = unit_file(out, one.unit, "cbor");
             write_file(disk, &path, draft.bytes())?;
         }
         entered.drafts.push(DraftFileView {
@@ -279,6 +317,26 @@ fn require_confirmation(
     Err(failure)
 }
 
+/// Returns the audit code of a unit that has hidden votes, or `None` if the unit is to get a new one.
+fn find_audit_code(
+    unit: UnitId,
+    arguments: &ProtocolsEnterArgs,
+    opened: &VerifiedSource<'_>,
+    disk: &dyn Disk,
+) -> Result<Option<AuditCode>, Failure> {
+    match &arguments.audit_codes {
+        Some(folder) => {
+            read_audit_code(&unit_file(folder, unit, "txt"), opened.trust.election_id(), unit, disk).map(Some)
+        }
+        None if arguments.compare.is_some() => Err(usage_error!(
+            "cli.audit_codes_missing",
+            "unit {unit} has hidden votes, which can only be compared with --audit-codes",
+            unit = unit.to_string()
+        )),
+        None => Ok(None),
+    }
+}
+
 /// Builds one unit's protocol, with its `remote` counts for other constituencies. Also returns the counts and blinding
 /// factors of the cells that need a cell proof.
 fn transcribe(
@@ -330,7 +388,14 @@ fn transcribe(
         explanation: 0,
     };
     let scope = Scope::Unit(one.unit);
-    let (mut body, openings) = build_protocol(&protocol, scope, opened, known, disk)?;
+    let (mut body, mut openings) = build_protocol(&protocol, scope, opened, known, disk)?;
+    if !openings.is_empty()
+        && let Some(code) = find_audit_code(one.unit, arguments, opened, &**disk)?
+    {
+        let shown = Some(home).filter(|_| !body.counts.is_empty());
+        let counts = collect_hidden_counts(&protocol.remote, shown).map_err(draft_error)?;
+        (body.cells, openings) = code.hide_cells(known, &counts, shown).map_err(library_error)?;
+    }
     body.scan = Maybe(Some(scan));
     // A signed paper protocol is recorded as it is. The ledger flags it and excludes it from the totals.
     if let Err(error) = check_protocol(form, &body) {

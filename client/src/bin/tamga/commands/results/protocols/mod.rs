@@ -9,6 +9,7 @@ mod publish;
 mod publish_args;
 mod rehearse;
 mod scans;
+mod second_typing;
 mod template;
 
 use crate::support::error::CliResult;

@@ -8,12 +8,13 @@ use crate::support::output::Output;
 use serde::Serialize;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{DraftSet, SET_BYTES_MAX};
 use tamga_client::verify::FailureKind;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Kind, Protocol};
-use tamga_ledger::record::Scope;
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::disk::Disk;
 
 #[derive(Serialize)]
@@ -26,15 +27,7 @@ struct RecordedScan<'a> {
 
 pub(super) fn run(arguments: &ProtocolsScansArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let ProtocolsScansArgs { drafts, scans } = arguments;
-    let no_protocols = || {
-        usage_error!(
-            "cli.no_drafted_protocols",
-            "{path} is not a file of drafted protocols: give the protocols.drafts that tamga protocols enter wrote",
-            path = drafts.display()
-        )
-    };
-    let set = DraftSet::from_bytes(&read_file(disk, drafts, SET_BYTES_MAX as u64)?).ok_or_else(no_protocols)?;
-    let set = set.map_err(|error| invalid_file(drafts, error))?;
+    let protocols = read_drafted_protocols(drafts, disk)?;
     let mut names = disk.list(scans).map_err(|error| read_error(scans, error))?;
     names.retain(|name| name.starts_with(|letter: char| letter.is_ascii_digit()) && !scans.join(name).is_dir());
     names.sort_unstable();
@@ -49,14 +42,10 @@ pub(super) fn run(arguments: &ProtocolsScansArgs, disk: &Arc<dyn Disk>, output: 
         }
     }
     let mut recorded = Vec::new();
-    for record in set.drafts().iter().map(|draft| draft.record()).filter(|one| one.kind == Kind::Protocol as u16) {
-        let Scope::Unit(unit) = record.scope else { continue };
-        let digest = Protocol::from_record(record).map_err(|error| invalid_file(drafts, error))?.scan.0;
+    for (unit, protocol) in protocols {
+        let digest = protocol.scan.0;
         let files = digest.and_then(|digest| files.get(&digest.0)).map_or(&[][..], Vec::as_slice);
         recorded.push(RecordedScan { unit: unit.to_string(), digest, files });
-    }
-    if recorded.is_empty() {
-        return Err(no_protocols());
     }
     let is_complete = recorded.iter().all(|scan| !scan.files.is_empty());
     output.print("protocols", if is_complete { "found" } else { "faults" }, &json!({ "scans": recorded }), || {
@@ -67,4 +56,23 @@ pub(super) fn run(arguments: &ProtocolsScansArgs, disk: &Arc<dyn Disk>, output: 
         recorded.iter().map(describe).collect()
     });
     if is_complete { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
+}
+
+/// Returns the protocols in a file of drafts, of which there is at least one.
+pub(super) fn read_drafted_protocols(drafts: &Path, disk: &Arc<dyn Disk>) -> Result<Vec<(UnitId, Protocol)>, Failure> {
+    let no_protocols = || {
+        usage_error!(
+            "cli.no_drafted_protocols",
+            "{path} is not a file of drafted protocols: give the protocols.drafts that tamga protocols enter wrote",
+            path = drafts.display()
+        )
+    };
+    let set = DraftSet::from_bytes(&read_file(disk, drafts, SET_BYTES_MAX as u64)?).ok_or_else(no_protocols)?;
+    let set = set.map_err(|error| invalid_file(drafts, error))?;
+    let mut protocols = Vec::new();
+    for record in set.drafts().iter().map(|draft| draft.record()).filter(|one| one.kind == Kind::Protocol as u16) {
+        let Scope::Unit(unit) = record.scope else { continue };
+        protocols.push((unit, Protocol::from_record(record).map_err(|error| invalid_file(drafts, error))?));
+    }
+    if protocols.is_empty() { Err(no_protocols()) } else { Ok(protocols) }
 }
