@@ -34,6 +34,7 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
             numbers = join(&annulled)
         ));
     }
+    warnings.extend(describe_unconfirmed_admissions(state, language));
     if let Some(status) = describe_unconfirmed_audit(state, language) {
         warnings.push(say!(language, "The paper audit has not confirmed the outcome: {status}", status));
     }
@@ -70,6 +71,15 @@ fn describe_unsent_records(state: &State, language: Language) -> Option<String> 
             units = join(&units)
         )
     })
+}
+
+/// Names the units whose late admissions two organisations can still confirm, if there are any.
+#[must_use]
+pub fn describe_unconfirmed_admissions(state: &State, language: Language) -> Option<String> {
+    let open = state.definition().units().filter(|unit| state.is_open_to_late_admissions(Scope::Unit(*unit)));
+    let units: Vec<UnitId> = open.filter(|unit| state.late_admissions(*unit).to_confirm().is_some()).collect();
+    (!units.is_empty())
+        .then(|| say!(language, "These units have unconfirmed late admissions: {units}.", units = join(&units)))
 }
 
 fn join(items: &[impl ToString]) -> String {
@@ -120,6 +130,15 @@ pub const fn confirmation_notice(language: Language) -> &'static str {
     language.say(
         "By signing, you attest that you have checked the ballots and the signed voter list, and that this protocol \
          agrees with both. Comparing it with the paper protocol is not enough.",
+    )
+}
+
+/// Returns what the signers of an act that confirms late admissions attest.
+#[must_use]
+pub const fn late_admissions_notice(language: Language) -> &'static str {
+    language.say(
+        "By signing, you attest that the signed voter list has as many voters as the unit reports, and that each voter \
+         who is said to have voted twice has signed both lists. The station could have invented these admissions.",
     )
 }
 

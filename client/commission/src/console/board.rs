@@ -40,6 +40,7 @@ pub(super) enum StationProblem {
     NoMajority,
     ProtocolBlocked,
     ProtocolMissing,
+    LateAdmissions,
     AuditDiffers,
     FiguresDiffer,
     ProtocolFlagged,
@@ -60,6 +61,7 @@ impl StationProblem {
             Self::NotClosed => "not-closed",
             Self::ProtocolBlocked => "protocol-blocked",
             Self::ProtocolMissing => "protocol-missing",
+            Self::LateAdmissions => "late-admissions",
             Self::AuditDiffers => "audit-differs",
             Self::FiguresDiffer => "figures-differ",
             Self::ProtocolFlagged => "protocol-flagged",
@@ -80,6 +82,7 @@ impl StationProblem {
             Self::NotClosed => language.say_as("board", "Not closed"),
             Self::ProtocolBlocked => language.say_as("board", "Protocol blocked"),
             Self::ProtocolMissing => language.say_as("board", "Protocol missing"),
+            Self::LateAdmissions => language.say("Late admissions"),
             Self::AuditDiffers => language.say_as("board", "Paper audit calls for a recount"),
             Self::FiguresDiffer => language.say("Figures need a second look"),
             Self::ProtocolFlagged => language.say_as("board", "Protocol flagged"),
@@ -279,10 +282,14 @@ impl Survey<'_> {
     fn unit_problems(&self, id: UnitId) -> Vec<StationProblem> {
         let state = self.state;
         let is_over = self.now_ms >= state.closing_hour_ms(id, &self.legal);
+        let late = state.late_admissions(id);
+        let has_late = !late.unconfirmed.is_empty() || !late.unsigned.is_empty();
+        let late =
+            (has_late && state.is_open_to_late_admissions(Scope::Unit(id))).then_some(StationProblem::LateAdmissions);
         let Some(unit) = state.unit(id).filter(|unit| unit.status != UnitStatus::NotOpened) else {
             // A mobile box that never left must be declared unused, or the Voting seal is flagged.
             let is_forgotten = id.is_mobile() && is_over && state.is_due(id, Basis::Hand);
-            return is_forgotten.then_some(StationProblem::NotClosed).into_iter().collect();
+            return is_forgotten.then_some(StationProblem::NotClosed).into_iter().chain(late).collect();
         };
         let is_closed = unit.status == UnitStatus::Closed;
         let is_finished = is_closed && (state.last_batch_is_in(unit) || state.closed_by_commission(id).is_some());
@@ -293,9 +300,18 @@ impl Survey<'_> {
             (StationProblem::Suspended, unit.status == UnitStatus::Suspended),
             (StationProblem::Offline, unit.offline && !is_closed),
             (StationProblem::NotClosed, is_over && !is_finished),
-            (StationProblem::ProtocolBlocked, protocol.is_some_and(|one| one.blocked)),
+            (
+                StationProblem::ProtocolBlocked,
+                protocol.is_some_and(|one| one.blocked) || has_unconfirmed_pile(state, id),
+            ),
             (StationProblem::ProtocolMissing, is_missing || state.awaits_recount(id, &self.legal)),
         ];
-        found.into_iter().filter_map(|(problem, applies)| applies.then_some(problem)).collect()
+        found.into_iter().filter_map(|(problem, applies)| applies.then_some(problem)).chain(late).collect()
     }
+}
+
+/// Returns whether one of the unit's hidden cells stays out of its total until the protocol is confirmed.
+pub(super) fn has_unconfirmed_pile(state: &State, unit: UnitId) -> bool {
+    let protocol = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand));
+    protocol.is_some_and(|one| one.cells.keys().any(|number| state.cell_awaits_confirmation(unit, *number)))
 }

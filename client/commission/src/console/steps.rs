@@ -3,7 +3,7 @@
 use super::board::enrolled_stations;
 use super::names::{self, abbreviate};
 use super::servers::{Health, ServerKind, ServerStatus};
-use crate::warnings::describe_unconfirmed_audit;
+use crate::warnings::{describe_unconfirmed_admissions, describe_unconfirmed_audit};
 use std::collections::BTreeMap;
 use tamga_author::author::{Lack, lacking};
 use tamga_author::drafting::{check_seal_allowed, describe_prerequisite};
@@ -72,14 +72,15 @@ pub(super) fn find_current(steps: &[Step]) -> Option<usize> {
     steps.iter().position(|step| !step.is_done && !step.is_optional)
 }
 
-/// Groups the steps, each with its position. Open complaints have deadlines, so they are due at any stage.
+/// Groups the steps, each with its position. Open complaints and late admissions are due at any stage.
 pub(super) fn group_steps(steps: &[Step]) -> BTreeMap<StepGroup, Vec<(usize, &Step)>> {
     let current = find_current(steps).unwrap_or(steps.len());
     let mut groups = BTreeMap::<StepGroup, Vec<_>>::new();
     for (index, step) in steps.iter().enumerate() {
+        let is_urgent = matches!(step.id, "cases" | "late-admissions") && !step.blockers.is_empty();
         let group = if step.is_done {
             StepGroup::Done
-        } else if index == current || (step.id == "cases" && !step.blockers.is_empty() && current < steps.len()) {
+        } else if index == current || (is_urgent && current < steps.len()) {
             StepGroup::Due
         } else if index < current {
             StepGroup::Optional
@@ -276,11 +277,15 @@ impl Planner<'_> {
         let Self { state, language, .. } = self;
         let protocols = self.missing_protocols();
         let totals = self.totals(protocols.is_empty());
-        let mut steps = vec![
-            Step::new("protocols", language.say("Stations send their protocols"), protocols).with_page(""),
-            totals,
-            self.cases(),
-        ];
+        let mut steps =
+            vec![Step::new("protocols", language.say("Stations send their protocols"), protocols).with_page("")];
+        if let Some(units) = describe_unconfirmed_admissions(state, language) {
+            // Invented admissions must stay unconfirmed, so the election cannot wait for this step.
+            let step = Step::new("late-admissions", language.say("Confirm late admissions"), [units]);
+            steps.push(Step { is_optional: true, ..step.with_page("") });
+        }
+        // A complaint may end in an annulment, whose ballots are hard to take out of an opened total.
+        steps.extend([self.cases(), totals]);
         if !state.definition().territories().is_empty() {
             steps
                 .push(Step::new("tables", language.say("Sign the summary tables"), self.tables()).with_page("/tables"));

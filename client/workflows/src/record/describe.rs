@@ -3,7 +3,7 @@
 use super::family::CommandFamily;
 use crate::support::error::{Failure, usage_error};
 use crate::support::preview::DraftOutlook;
-use crate::warnings::confirmation_notice;
+use crate::warnings::{confirmation_notice, late_admissions_notice};
 use serde::Serialize;
 use tamga_author::author::{BrokenRelation, Draft, rotation_word, sealed_in_words, time_in_words};
 use tamga_labels::{ballot, places};
@@ -73,6 +73,10 @@ fn describe_act(scope: Scope, act: &LegalAct, wording: TextOptions) -> String {
             format!("{effect}\n  {}", confirmation_notice(language))
         }
         ActEffect::OpenSum => format!("{place}: {}", language.say("orders a further sum of hidden ballots")),
+        ActEffect::ConfirmAdmissions { admissions } => {
+            let effect = language.say("confirms late admissions");
+            format!("{place}: {effect}: {admissions}\n  {}", late_admissions_notice(language))
+        }
     };
     let issuer = Issuer::from_number(act.issuer);
     let issuer = issuer.map_or(language.say("unknown issuer"), |issuer| issuer_word(issuer, language));

@@ -185,6 +185,12 @@ pub enum ActKind {
     /// Order the holders to open a further sum of a constituency's late, annulled and corrected hidden ballots. A
     /// quorum of organisations signs (rules version 6).
     OpenSum,
+    /// Confirm that a unit's admissions from after the Voting seal agree with its signed voter list. Two organisations
+    /// sign (rules version 6).
+    ConfirmAdmissions {
+        /// The number of late admissions, including those that are already confirmed.
+        admissions: u32,
+    },
 }
 
 #[derive(Debug, Args)]

@@ -54,6 +54,7 @@ pub const fn anomaly_label(kind: AnomalyKind, language: Language) -> &'static st
         AnomalyKind::KeysReplaced => language.say("replacement of keys"),
         AnomalyKind::Resolved => language.say("flags that later entries have resolved"),
         AnomalyKind::OtherSigners => language.say("corrections by entirely different signers"),
+        AnomalyKind::AfterVotingSeal => language.say("records that arrived after the Voting seal"),
         AnomalyKind::OtherRefused => language.say("other rejected records"),
         AnomalyKind::OtherFlagged => language.say("other flags"),
     }

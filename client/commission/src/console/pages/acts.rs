@@ -4,7 +4,7 @@ use super::super::names;
 use super::fields::{self, Cosigners, read_choice, read_time, time_field, with_blank};
 use super::page::Page;
 use super::{Routes, act_groups, documents, paper_audit};
-use crate::warnings::confirmation_notice;
+use crate::warnings::{confirmation_notice, late_admissions_notice};
 use axum::extract::{Path, Query};
 use axum::response::Response;
 use axum::routing::get;
@@ -32,6 +32,7 @@ enum ActKind {
     Extend,
     RaiseCapacity,
     Confirm,
+    ConfirmAdmissions,
     OpenSum,
     Strike,
     Withdraw,
@@ -43,7 +44,7 @@ enum ActKind {
 }
 
 /// Lists the kinds of legal act as (kind, last segment of its web form's URL, translated title).
-const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 14] {
+const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 15] {
     [
         (ActKind::Annul, "annul", language.say("Annul a vote")),
         (ActKind::Recount, "recount", language.say("Order a recount")),
@@ -51,6 +52,7 @@ const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 14
         (ActKind::Extend, "extend", language.say("Extend the voting")),
         (ActKind::RaiseCapacity, "raise-capacity", language.say("Raise a unit's limit on ballots")),
         (ActKind::Confirm, "confirm", language.say("Confirm a protocol")),
+        (ActKind::ConfirmAdmissions, "confirm-admissions", language.say("Confirm late admissions")),
         (ActKind::OpenSum, "open-sum", language.say("Order a further sum")),
         (ActKind::Strike, "strike", language.say("Disqualify a candidate")),
         (ActKind::Withdraw, "withdraw", language.say("Record a candidate's withdrawal")),
@@ -69,8 +71,9 @@ impl ActKind {
 
     const fn cosigners(self) -> Cosigners {
         match self {
-            Self::RaiseCapacity | Self::Confirm => Cosigners::Required,
+            Self::RaiseCapacity | Self::Confirm | Self::ConfirmAdmissions => Cosigners::Required,
             Self::OpenSum => Cosigners::Quorum,
+            Self::Elect | Self::Cancel | Self::Suspend => Cosigners::Optional,
             _ => Cosigners::OnlyForQuorum,
         }
     }
@@ -87,8 +90,20 @@ impl ActKind {
                 let units = page.definition().units();
                 units.filter(|unit| unconfirmed_protocol(page, *unit).is_some()).map(Scope::Unit).collect()
             }
+            Self::ConfirmAdmissions => {
+                let units = page.definition().units();
+                units
+                    .filter(|unit| page.state().late_admissions(*unit).to_confirm().is_some())
+                    .map(Scope::Unit)
+                    .collect()
+            }
             _ => Vec::new(),
         }
+    }
+
+    /// Returns whether the act confirms a unit's records. It takes effect at once, and there may be no unit to choose.
+    const fn is_confirmation(self) -> bool {
+        matches!(self, Self::Confirm | Self::ConfirmAdmissions)
     }
 
     /// Returns whether one act of this kind can cover all stations of a territory.
@@ -101,6 +116,9 @@ impl ActKind {
         match self {
             Self::Confirm => page.state().rules() >= 5,
             Self::OpenSum => page.state().rules() >= 6 && page.state().holders().is_some(),
+            Self::ConfirmAdmissions => {
+                page.definition().units().any(|unit| page.state().is_open_to_late_admissions(Scope::Unit(unit)))
+            }
             Self::AuditRecounts => !paper_audit::list_recounts(page).is_empty(),
             _ => true,
         }
@@ -219,7 +237,7 @@ fn render_form(page: &Page, slug: &str, form: &FormData) -> Response {
                             .value(Issuer::Central as u8).state(form))
                         (FormField::number("issuer_number", language.say("Issuer's number, if any")).state(form))
                     }
-                    @if kind != ActKind::Confirm {
+                    @if !kind.is_confirmation() {
                         (time_field("effective", language.say("Takes effect at, if not at once"), form, page))
                     }
                     (FormField::checkbox("final", language.say("The act is final and cannot be appealed")).state(form))
@@ -244,7 +262,7 @@ fn render_effect_fields(page: &Page, kind: ActKind, form: &FormData) -> Markup {
     let constituencies =
         constituencies.map(|one| (one.number.to_string(), names::title(&one.title, language).to_owned()));
     html! {
-        @if !places.is_empty() || kind == ActKind::Confirm { (fields::render_place(page, form, &places)) }
+        @if !places.is_empty() || kind.is_confirmation() { (fields::render_place(page, form, &places)) }
         @if kind.covers_territories() { (act_groups::render_territory(page, form)) }
         @for (index, label) in labels.iter().enumerate() {
             (FormField::select(&format!("candidate{index}"), label, candidates.clone()).state(form))
@@ -261,6 +279,7 @@ fn render_effect_fields(page: &Page, kind: ActKind, form: &FormData) -> Markup {
             }
             ActKind::AuditRecounts => { (paper_audit::render_recount_choices(page, form)) }
             ActKind::Confirm => { p.hint { (confirmation_notice(language)) } }
+            ActKind::ConfirmAdmissions => { p.hint { (late_admissions_notice(language)) } }
             _ => {}
         }
     }
@@ -303,7 +322,7 @@ fn read_candidates(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(S
 fn read_effect(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope, ActEffect)> {
     let language = page.language;
     let places = kind.places(page);
-    let (scope, mut positions) = match places.is_empty() && kind != ActKind::Confirm {
+    let (scope, mut positions) = match places.is_empty() && !kind.is_confirmation() {
         true => read_candidates(page, kind, form)?,
         false => (fields::read_place(page, form, &places)?, Vec::new()),
     };
@@ -321,6 +340,10 @@ fn read_effect(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope
         ActKind::Confirm => {
             let Scope::Unit(unit) = scope else { return None };
             ActEffect::Confirm { protocol: unconfirmed_protocol(page, unit)? }
+        }
+        ActKind::ConfirmAdmissions => {
+            let Scope::Unit(unit) = scope else { return None };
+            ActEffect::ConfirmAdmissions { admissions: page.state().late_admissions(unit).to_confirm()? }
         }
         ActKind::Strike => ActEffect::Strike { position: *positions.first()? },
         ActKind::Withdraw => ActEffect::Withdraw { position: *positions.first()? },
@@ -445,6 +468,32 @@ mod tests {
         assert!(render_form(&page, "confirm", &form).status().is_success());
         let (earlier, _folder) = open_page(&counted(4, &[9, 3, 0, 0, 0]));
         assert!(render_form(&earlier, "confirm", &form).status().is_client_error());
+    }
+
+    #[test]
+    fn late_admissions_lead_from_the_stations_page_to_a_confirmation() {
+        use super::super::{describe::render_act, late_admissions::render_status};
+        use tamga_test_election::{World, late, version_4::legal_act};
+        let mut world = World::sealed_without_courier(&late::plan(6));
+        (2..6).for_each(|number| assert!(world.identify_offline(1, 1, number).is_accepted()));
+        let status = |world: &World| render_status(&open_page(world).0, unit(1)).into_string();
+        let unsigned = status(&world);
+        assert!(unsigned.contains("not signed for: 4.") && !unsigned.contains("/acts/new"), "{unsigned}");
+        assert!(world.close_by_majority(6).is_accepted());
+        let signed = status(&world);
+        assert!(signed.contains("admissions: 4; possible double votes: 1"), "{signed}");
+        assert!(signed.contains("/acts/new/confirm-admissions?place=1-1"), "{signed}");
+
+        let (page, _folder) = open_page(&world);
+        let mut form: FormData = [("place".to_owned(), "1-1".to_owned())].into_iter().collect();
+        assert!(render_form(&page, "confirm-admissions", &form).status().is_success());
+        let (scope, effect) = read_effect(&page, ActKind::ConfirmAdmissions, &mut form).unwrap();
+        let act = legal_act("1", Issuer::Central, effect);
+        let review = render_act(&page, scope, &act).into_string();
+        assert!([">2<", ">4<", "also admitted at", ">1<"].iter().all(|words| review.contains(words)), "{review}");
+        assert!(world.by_organisations(&[1, 2], scope, &act).is_accepted());
+        let confirmed = status(&world);
+        assert!(confirmed.contains("admissions: 4; double votes: 1") && !confirmed.contains("/acts/new"));
     }
 
     #[test]

@@ -207,6 +207,7 @@ fn describe_effect(page: &Page, scope: Scope, effect: &ActEffect) -> Option<Stri
         ActEffect::Lot { order: positions } | ActEffect::Elect { positions } => {
             positions.iter().map(name).collect::<Vec<_>>().join(", ")
         }
+        ActEffect::ConfirmAdmissions { admissions } => admissions.to_string(),
         ActEffect::Extend { until_ms } => page.time(*until_ms),
         ActEffect::Succeed { vacated, successor } => format!("{} → {}", name(vacated), name(successor)),
         ActEffect::RaiseCapacity { constituency, ballots } => {
@@ -243,6 +244,9 @@ pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
         @if let (ActEffect::Confirm { protocol }, Scope::Unit(unit)) = (&act.effect, scope) {
             p.notice id="attestation" { (confirmation_notice(language)) }
             (render_confirmed_protocol(page, unit, protocol))
+        }
+        @if let (ActEffect::ConfirmAdmissions { admissions }, Scope::Unit(unit)) = (&act.effect, scope) {
+            (super::late_admissions::render_confirmation(page, unit, *admissions))
         }
     }
 }

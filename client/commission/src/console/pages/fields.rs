@@ -21,6 +21,8 @@ pub(super) enum Cosigners {
     /// No other signer is needed if the author is a commission. Other organisations can sign instead of the commission
     /// if they form a quorum.
     OnlyForQuorum,
+    /// Like `OnlyForQuorum`, but a commission may add signers, because some records of this kind need them.
+    Optional,
     /// Under rules version 4, a second organisation must sign.
     Required,
     /// The signers must form a quorum of organisations.
@@ -48,9 +50,15 @@ pub(super) fn render_cosigners(page: &Page, form: &FormData, cosigners: Cosigner
     let language = page.language;
     let error = form.error("with");
     html! {
-        @if cosigners.are_needed(page) {
+        @if cosigners.are_needed(page) || cosigners == Cosigners::Optional {
             fieldset {
                 legend { (language.say("Who else signs")) }
+                @if !cosigners.are_needed(page) {
+                    p.hint {
+                        (language.say("Usually nobody. A court's declaration for an undecided seat needs a quorum, and \
+                             undoing an act that several organisations signed may need them again."))
+                    }
+                }
                 @for (index, (name, title, _)) in other_organisations(page).iter().enumerate() {
                     label.choice.inline {
                         input type="checkbox" name="with" value=(name)
@@ -81,7 +89,8 @@ pub(super) fn read_author(page: &Page, form: &mut FormData) -> Option<PublicKey>
 /// Returns the record's signers, starting with its author.
 pub(super) fn read_signers(page: &Page, form: &mut FormData, cosigners: Cosigners) -> Option<Vec<PublicKey>> {
     let mut signers = vec![read_author(page, form)?];
-    if !cosigners.are_needed(page) {
+    let has_added = cosigners == Cosigners::Optional && form.has("with");
+    if !cosigners.are_needed(page) && !has_added {
         return Some(signers);
     }
     let chosen = other_organisations(page).into_iter().filter(|(name, ..)| form.all("with").contains(&name.as_str()));

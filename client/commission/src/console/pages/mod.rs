@@ -5,7 +5,7 @@
 //! | `page` | what every handler needs: the audited state, whose console this is, and the layout |
 //! | `board`, `station` | the live board, and one station's page |
 //! | `accounts` | the assessment: a station's accounts side by side, and the evidence for signers |
-//! | `station_file` | delivers the file that a courier brings from a station |
+//! | `station_file`, `late_admissions` | delivers a courier's file; its admissions after the Voting seal |
 //! | `import` | publishes the commission's export on a ledger of protocols |
 //! | `enrolment` | the members' table, the sheets, and the stations' requests |
 //! | `acts`, `cases`, `tables`, `keys` | lists of those records, and the forms that draft them |
@@ -36,6 +36,7 @@ mod fields;
 mod import;
 mod key_forms;
 mod keys;
+mod late_admissions;
 mod next;
 mod notices;
 mod overview;

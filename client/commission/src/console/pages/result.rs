@@ -14,19 +14,20 @@ use tamga_ledger::assessment::{Step, assess_under};
 use tamga_ledger::kinds::{ActEffect, Basis, Constituency, Kind, LegalAct, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Legal, RecordedAct};
-use tamga_ledger::tally::{CertainResult, Outcome, Remedy, Shares};
+use tamga_ledger::tally::{CertainResult, Outcome, Reason, Remedy, Shares};
 use tamga_verify::report::describe_outcome;
 use tamga_words::say;
 
 /// Renders the current election result. Renders nothing until the Voting seal has been recorded.
 pub(super) fn render_current(page: &Page) -> Markup {
-    let (mut results, evidence) = assess_results(page, &page.state().legal_at(page.now_ms));
+    let legal = page.state().legal_at(page.now_ms);
+    let (mut results, evidence) = assess_results(page, &legal);
     results.retain(|result| !matches!(result.outcome, Outcome::Voting | Outcome::NoVote));
     html! {
         @if !results.is_empty() {
             section id="result" {
                 h2 { (page.language.say("Result")) }
-                @for result in &results { (render_result(page, result, &evidence)) }
+                @for result in &results { (render_result(page, result, &evidence, &legal)) }
                 (render_unconfirmed(page, &results, &evidence))
                 @let revision = results.first().and_then(|result| ballot::describe_revision(result, page.language));
                 @if let Some(revision) = revision { p.hint { (revision) } }
@@ -62,8 +63,8 @@ fn render_unconfirmed(page: &Page, results: &[CertainResult], evidence: &Evidenc
     }
 }
 
-/// Shows how the legal acts in `drafts` would change the result. For each affected constituency, it renders the result
-/// before and after.
+/// Shows how the legal acts in `drafts` would change the result. Only changed counts and outcomes are shown, because
+/// one station's remote ballots touch nearly every constituency.
 pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
     let language = page.language;
     let state = page.state();
@@ -85,7 +86,10 @@ pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
     let effective_ms = proposed.iter().map(|one| one.act.effective_ms).fold(page.now_ms, u64::max);
     let (before, evidence_before) = assess_results(page, &state.legal_at(effective_ms));
     let (after, evidence_after) = assess_results(page, &state.legal_with(&proposed, effective_ms));
-    let changed: Vec<_> = before.iter().zip(&after).filter(|(before, after)| before != after).collect();
+    let evidence = [&evidence_before, &evidence_after];
+    let pairs = before.iter().zip(&after).map(|(now, after)| [now, after]);
+    let changed: Vec<_> =
+        pairs.filter(|pair| pair[0].counts != pair[1].counts || changes_outcome(*pair, evidence)).collect();
     let note = proposed.iter().find_map(|one| match original_act(page, one).act.effect {
         ActEffect::RaiseCapacity { .. } => Some(
             language
@@ -94,6 +98,10 @@ pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
         ActEffect::Confirm { .. } => {
             Some(language.say("A confirmation may decide whether a protocol counts. That effect is not shown here."))
         }
+        ActEffect::ConfirmAdmissions { .. } => Some(language.say(
+            "Confirmed admissions count in the turnout, and may decide whether a protocol's ballots are certain. That \
+             effect is not shown here.",
+        )),
         ActEffect::OpenSum => Some(language.say(
             "The result changes when the holders open the sum. They do so only if a seat is undecided, and enough \
              ballots have changed.",
@@ -106,8 +114,74 @@ pub(super) fn render_effect(page: &Page, drafts: &[&Draft]) -> Markup {
             @if let Some(note) = note {
                 p { (note) }
             } @else if changed.is_empty() { p { (language.say("The counts and the outcome stay the same.")) } }
-            @for (before, after) in changed {
-                (render_comparison(page, [before, after], [&evidence_before, &evidence_after]))
+            @if count_annulled_in_totals(&after) > count_annulled_in_totals(&before) {
+                (render_annulled_in_totals(page, &after))
+            }
+            @for pair in changed { (render_comparison(page, pair, evidence)) }
+            @for one in &proposed {
+                @if let ActEffect::Elect { positions } = &one.act.effect {
+                    @for result in after.iter().filter(|result| one.scope == Scope::Constituency(result.constituency)) {
+                        p.declared { (describe_declared(page, result, positions)) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns whether two results differ in who wins or may still win, or in whether that is disputed.
+fn changes_outcome(results: [&CertainResult; 2], evidence: [&EvidenceSummary; 2]) -> bool {
+    let [now, after] = [0, 1].map(|index| {
+        let result = results[index];
+        let certain = [&result.elected, &result.advancing]
+            .map(|candidates| candidates.iter().map(|one| one.position).collect::<BTreeSet<_>>());
+        let standing = evidence[index].contest(result.constituency).map(|contest| contest.standing);
+        (result.outcome, result.second_round, certain, &result.contenders, &result.calculation, standing)
+    });
+    now != after
+}
+
+fn count_annulled_in_totals(results: &[CertainResult]) -> u64 {
+    let causes = results.iter().flat_map(|result| &result.bound.causes);
+    causes.filter(|cause| cause.reason == Reason::AnnulledInTotal).map(|cause| cause.ballots).sum()
+}
+
+fn render_annulled_in_totals(page: &Page, results: &[CertainResult]) -> Markup {
+    let language = page.language;
+    let ballots = count_annulled_in_totals(results);
+    html! {
+        @if ballots > 0 {
+            p.waits { (say!(language, "Ballots of annulled stations that are still in the total: {ballots}", ballots)) }
+        }
+    }
+}
+
+/// Names the candidates whom an act declares elected, and says how that compares with the result.
+fn describe_declared(page: &Page, result: &CertainResult, positions: &[u32]) -> String {
+    let language = page.language;
+    let definition = page.definition();
+    let name = |position: &u32| names::candidate(definition, result.constituency, *position, language);
+    let winners = positions.iter().map(name).collect::<Vec<_>>().join(", ");
+    let comparison = if result.advisory || matches!(result.outcome, Outcome::TotalsOnly | Outcome::UnknownRule) {
+        return winners;
+    } else if result.winners().as_deref() == Some(positions) {
+        language.say("as computed")
+    } else if result.is_consistent_with(definition, positions) {
+        language.say("consistent with the ledger")
+    } else {
+        language.say("NOT as computed")
+    };
+    format!("{winners} ({comparison})")
+}
+
+/// Links to the order for a further sum, if one could decide a seat.
+fn render_further_sum(page: &Page, result: &CertainResult) -> Markup {
+    let would_help = !result.is_decided() && result.bound.causes.iter().any(|cause| cause.remedy == Remedy::Order);
+    let place = places::to_query(page, Scope::Constituency(result.constituency));
+    html! {
+        @if would_help && page.territory().is_none() && page.state().seal(Stage::Archive).is_none() {
+            a.button.quiet.screen href=(page.url(&format!("/acts/new/open-sum?place={place}"))) {
+                (page.language.say("Order a further sum"))
             }
         }
     }
@@ -197,7 +271,7 @@ fn render_outcome(
 }
 
 /// Renders a constituency's outcome, its candidates in order of votes, and the figures behind their shares.
-fn render_result(page: &Page, result: &CertainResult, evidence: &EvidenceSummary) -> Markup {
+fn render_result(page: &Page, result: &CertainResult, evidence: &EvidenceSummary, legal: &Legal) -> Markup {
     let language = page.language;
     let definition = page.definition();
     let Some(constituency) = definition.constituency(result.constituency) else { return html! {} };
@@ -210,6 +284,14 @@ fn render_result(page: &Page, result: &CertainResult, evidence: &EvidenceSummary
     let turnout = result.turnout;
     html! {
         div.verdict { (render_outcome(page, constituency, result, evidence)) }
+        @if let Some((leaf, positions)) = legal.declared.get(&result.constituency) {
+            p.declared {
+                (language.say("declared elected by the act in entry")) " " (leaf) ": "
+                strong { (describe_declared(page, result, positions)) }
+            }
+        }
+        (render_annulled_in_totals(page, std::slice::from_ref(result)))
+        (render_further_sum(page, result))
         table.wide.bars {
             caption { (names::title(&constituency.title, language)) }
             thead { tr {
@@ -254,27 +336,34 @@ fn render_comparison(page: &Page, [now, after]: [&CertainResult; 2], evidence: [
     let language = page.language;
     let definition = page.definition();
     let Some(constituency) = definition.constituency(now.constituency) else { return html! {} };
+    let title = names::title(&constituency.title, language);
+    let rows = now.counts.iter().zip(&after.counts).enumerate().filter(|(_, (count, changed))| count != changed);
     html! {
-        table.wide {
-            caption { (names::title(&constituency.title, language)) }
-            thead { tr {
-                th { (BallotKind::new(definition, constituency.number).column(language)) }
-                th.n { (language.say("Now")) }
-                th.n { (language.say("After the act")) }
-            } }
-            tbody { @let rows = now.counts.iter().zip(&after.counts).enumerate();
-            @for (index, (count, changed)) in rows.filter(|row| ballot::is_listed(definition, constituency, row.0)) {
-                tr {
-                    th scope="row" { (names::ballot_row(definition, now.constituency, index, language)) }
-                    td.n { (count) }
-                    td.n.waits[changed != count] { (changed) }
-                }
-            } }
+        @if now.counts == after.counts { h3 { (title) } } @else {
+            table.wide {
+                caption { (title) }
+                thead { tr {
+                    th { (BallotKind::new(definition, constituency.number).column(language)) }
+                    th.n { (language.say("Now")) }
+                    th.n { (language.say("After the act")) }
+                } }
+                tbody { @for (index, (count, changed)) in rows {
+                    tr {
+                        th scope="row" { (names::ballot_row(definition, now.constituency, index, language)) }
+                        td.n { (count) }
+                        td.n.waits { (changed) }
+                    }
+                } }
+            }
         }
-        dl {
-            dt { (language.say("Now")) } dd { (render_outcome(page, constituency, now, evidence[0])) }
-            dt { (language.say("After the act")) }
-            dd { strong { (render_outcome(page, constituency, after, evidence[1])) } }
+        @if changes_outcome([now, after], evidence) {
+            dl {
+                dt { (language.say("Now")) } dd { (render_outcome(page, constituency, now, evidence[0])) }
+                dt { (language.say("After the act")) }
+                dd { strong { (render_outcome(page, constituency, after, evidence[1])) } }
+            }
+        } @else {
+            p { (language.say("The outcome stays the same.")) }
         }
     }
 }

@@ -1,15 +1,16 @@
 //! Tests the pages from which an election is run: the overview, the result, the search and *What is next*.
 
+use super::super::board::{StationProblem, rank_stations};
+use super::super::names;
 use super::super::progress::{Progress, find_hour_ends};
 use super::super::steps::list_steps;
-use super::super::{board::rank_stations, names};
 use super::tests::{counted, open_page};
 use super::{places, result};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::record::Scope;
 use tamga_station::pages::kit::FormData;
 use tamga_test_election::version_4::Plan4;
-use tamga_test_election::{NOON_MS, World};
+use tamga_test_election::{NOON_MS, World, late};
 use tamga_words::Language;
 
 #[test]
@@ -72,6 +73,7 @@ fn enrolment_precedes_the_roll_seal_and_a_seal_closes_all_earlier_steps() {
     let ids: Vec<&str> =
         list_steps(&World::defined_4(&Plan4::new()).state, 0, Language::En).iter().map(|step| step.id).collect();
     assert!(ids.windows(2).any(|pair| pair == ["enrolment", "seal-roll"]), "{ids:?}");
+    assert!(ids.windows(2).any(|pair| pair == ["cases", "totals"]), "{ids:?}");
 
     // Three stations never open, which must not keep "Stations open the polls" as the next step.
     let mut world = World::open_4(&Plan4::new(), &[1]);
@@ -80,4 +82,13 @@ fn enrolment_precedes_the_roll_seal_and_a_seal_closes_all_earlier_steps() {
     let steps = list_steps(&world.state, world.time_ms, Language::En);
     assert_eq!(steps.iter().find(|step| !step.is_done && !step.is_optional).map(|step| step.id), Some("protocols"));
     assert!(steps.iter().any(|step| step.id == "totals" && !step.is_done));
+}
+
+#[test]
+fn board_lists_late_admissions_of_closed_and_of_unopened_stations() {
+    let mut world = World::sealed_without_courier(&late::plan(6));
+    assert!(world.identify_offline(1, 1, 3).is_accepted() && world.identify_offline(2, 2, 0).is_accepted());
+    let rows = rank_stations(&world.state, &BTreeMap::new(), None, None, world.time_ms);
+    let listed = rows.iter().filter(|row| row.problems.contains(&StationProblem::LateAdmissions));
+    assert_eq!(listed.map(|row| row.station.number).collect::<BTreeSet<_>>(), BTreeSet::from([1, 2]));
 }

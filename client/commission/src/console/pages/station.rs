@@ -1,11 +1,11 @@
 //! One station: its members, units and keys, and what the commission can do about it.
 
-use super::super::board::rank_stations;
+use super::super::board::{has_unconfirmed_pile, rank_stations};
 use super::super::names;
 use super::board::{describe_contact, fetch_live, render_phone, render_status};
 use super::fields::{Cosigners, read_choice, read_signers, render_cosigners, with_blank};
 use super::page::Page;
-use super::{Routes, accounts, keys};
+use super::{Routes, accounts, keys, late_admissions};
 use crate::service::{Appointee, Board, EnrolmentState};
 use axum::extract::Path;
 use axum::response::Response;
@@ -168,6 +168,7 @@ fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Markup {
             }
         }
         (render_block(page, id))
+        (late_admissions::render_status(page, id))
         (render_flags(page, id, flags))
         @if status == UnitStatus::NotOpened && page.is_commission() && state.rules() >= 4 {
             form method="post" action=(action) {
@@ -193,30 +194,34 @@ fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Markup {
     }
 }
 
-/// Explains why a unit's protocol is blocked, and offers a confirmation if that would make it count.
+/// Explains why a unit's protocol or hidden votes do not count, and offers a confirmation if that would help.
 pub(super) fn render_block(page: &Page, unit: UnitId) -> Markup {
     let language = page.language;
-    let Some(reason) = page.state().block_reason(unit) else { return html! {} };
+    let reason = page.state().block_reason(unit);
     let text = match reason {
-        BlockReason::AboveCapacity { ballots, capacity, .. } => say!(
+        None if !has_unconfirmed_pile(page.state(), unit) => return html! {},
+        None => language
+            .say("Hidden votes of this protocol are left out of the total: it has more ballots than the ledger allows.")
+            .to_owned(),
+        Some(BlockReason::AboveCapacity { ballots, capacity, .. }) => say!(
             language,
             "This protocol is not counted: it has more ballots ({ballots}) than the voters admitted here allow \
              ({capacity}).",
             ballots,
             capacity
         ),
-        BlockReason::AboveCeiling { voters, ceiling } => say!(
+        Some(BlockReason::AboveCeiling { voters, ceiling }) => say!(
             language,
             "This protocol is not counted: more voters were admitted here ({voters}) than the ceiling ({ceiling}).",
             voters,
             ceiling
         ),
-        BlockReason::ImposedKeys => language
+        Some(BlockReason::ImposedKeys) => language
             .say("This protocol is not counted: its majority depends on keys that organisations gave the station.")
             .to_owned(),
         _ => language.say("This protocol is not counted: a hard control relation does not hold.").to_owned(),
     };
-    let can_be_confirmed = page.state().rules() >= 5 && reason != BlockReason::HardRelation;
+    let can_be_confirmed = page.state().rules() >= 5 && reason != Some(BlockReason::HardRelation);
     let remedy = if can_be_confirmed { "confirmation" } else { "correction" };
     let place = super::places::to_query(page, Scope::Unit(unit));
     html! {

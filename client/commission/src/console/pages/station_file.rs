@@ -2,14 +2,14 @@
 //!
 //! The file is encrypted to the nodes and its records are already signed, so any console can deliver it.
 
-use super::Routes;
 use super::page::Page;
+use super::{Routes, late_admissions};
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use tamga_device::proto::DeliverFileReply;
 use tamga_ledger::courier::CourierFile;
-use tamga_ledger::record::UnitId;
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::pages::kit::{FormData, FormField, error_notice, notice};
 use tamga_words::say;
 
@@ -72,14 +72,24 @@ fn render_report(page: &Page, unit: UnitId, report: &DeliverFileReply) -> Markup
     );
     html! {
         section #report data-finished=(report.is_finished()) {
-            @if report.is_finished() {
-                (notice(language.say("The file has been delivered.")))
-            } @else {
+            @if !report.is_finished() {
                 (error_notice(language.say("Part of the file is not delivered yet. Keep it, and deliver it again later.")))
+            } @else if *rejected > 0 {
+                (error_notice(language.say("The ledger rejected records from this file. Keep the file and the \
+                     station's papers, and check the station's page.")))
+            } @else {
+                (notice(language.say("The file has been delivered.")))
             }
             p { (counts) }
             @for reason in [&report.obstacle, &report.rejection].into_iter().filter(|reason| !reason.is_empty()) {
                 p.waits { (language.translate_error(reason)) }
+            }
+            @if *accepted > 0 && page.state().is_open_to_late_admissions(Scope::Unit(unit)) {
+                p.waits #late {
+                    (language.say("The voting is already sealed, so admissions from this file count only after two \
+                         organisations confirm them. They appear on the station's page within a minute."))
+                }
+                (late_admissions::render_link(page, unit))
             }
             p {
                 a href=(page.url(&format!("/stations/{}", unit.station))) {
@@ -87,5 +97,31 @@ fn render_report(page: &Page, unit: UnitId, report: &DeliverFileReply) -> Markup
                 }
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::open_page;
+    use super::*;
+    use tamga_test_election::{World, late, unit};
+
+    #[test]
+    fn report_never_calls_a_rejected_file_delivered_and_offers_the_confirmation() {
+        let render = |rules, rejected| {
+            let (page, _folder) = open_page(&World::sealed_without_courier(&late::plan(rules)));
+            let mut reply = DeliverFileReply::default();
+            reply.records = 5;
+            reply.rejected = rejected;
+            reply.accepted = 5 - reply.rejected;
+            render_report(&page, unit(1), &reply).into_string()
+        };
+        let late = render(6, 0);
+        assert!(late.contains("has been delivered") && late.contains("confirm-admissions?place=1-1"), "{late}");
+        let lost = render(5, 4);
+        assert!(
+            lost.contains("rejected records") && !lost.contains("delivered") && !lost.contains("confirm"),
+            "{lost}"
+        );
     }
 }

@@ -1,5 +1,6 @@
 //! Tests what the pages tell a signer.
 
+use super::super::steps::{StepGroup, group_steps, list_steps};
 use super::super::tests::{open_console, plan_with_seats};
 use super::next::render_seal_warnings;
 use super::page::Page;
@@ -11,7 +12,7 @@ use tamga_ledger::kinds::{ActEffect, Basis, Body, HolderClass, Issuer, KeyRegist
 use tamga_ledger::record::Scope;
 pub(super) use tamga_test_election::doubts::counted;
 use tamga_test_election::version_4::{Plan4, legal_act, member_kinds};
-use tamga_test_election::{World, doubts, key, public, record_key, title, unit};
+use tamga_test_election::{World, doubts, key, late, public, record_key, title, unit};
 use tamga_words::Language;
 use tempfile::TempDir;
 
@@ -58,6 +59,22 @@ fn station_page_says_why_a_protocol_is_blocked_and_offers_a_confirmation() {
 }
 
 #[test]
+fn station_page_offers_to_confirm_a_pile_that_is_left_out_of_its_total() {
+    let mut plan = Plan4::new();
+    plan.founding.rules = 6;
+    let mut world = World::open_4(&plan, &[1]);
+    world.admit(1, 1, 0..12);
+    world.close_4(1, [12, 0]);
+    assert!(world.seal_voting_4().is_accepted());
+    assert!(world.count_4(1, &[9, 3, 0, 0, 0], &[(2, [18, 0, 0, 0, 0])]).is_accepted());
+    let render = |world: &World| super::station::render_block(&open_page(world).0, unit(1)).into_string();
+    let held = render(&world);
+    assert!(held.contains("left out of the total") && held.contains("/acts/new/confirm?place=1-1"), "{held}");
+    doubts::confirm(&mut world, 1);
+    assert_eq!(render(&world), "");
+}
+
+#[test]
 fn voting_seal_shows_the_voters_and_the_units_that_may_have_unsent_records() {
     let mut world = World::open_4(&Plan4::new(), &[1, 2]);
     world.admit(1, 1, 0..3);
@@ -67,6 +84,39 @@ fn voting_seal_shows_the_voters_and_the_units_that_may_have_unsent_records() {
     assert!(render(&world).contains("Voters admitted: 7<") && !render(&world).contains("unsent"));
     assert!(world.by_organisations(&[1], Scope::Unit(unit(2)), &UnitClosure { reason: 2 }).is_accepted());
     assert!(render(&world).contains("may have unsent records: 2/1."));
+}
+
+#[test]
+fn unconfirmed_late_admissions_are_due_and_the_last_seals_warn_of_them() {
+    let mut world = World::sealed_without_courier(&late::plan(6));
+    let is_raised = |world: &World| {
+        let steps = list_steps(&world.state, world.time_ms, Language::En);
+        let is_due = group_steps(&steps)[&StepGroup::Due].iter().any(|(_, step)| step.id == "late-admissions");
+        let warnings = render_seal_warnings(&open_page(world).0, Stage::Archive).into_string();
+        [is_due, warnings.contains("unconfirmed late admissions: 1/1.")]
+    };
+    assert!(world.identify_offline(1, 1, 3).is_accepted() && world.close_by_majority(3).is_accepted());
+    assert_eq!(is_raised(&world), [true; 2]);
+    let act = legal_act("1", Issuer::Central, ActEffect::ConfirmAdmissions { admissions: 1 });
+    assert!(world.by_organisations(&[1, 2], Scope::Unit(unit(1)), &act).is_accepted());
+    assert_eq!(is_raised(&world), [false; 2]);
+}
+
+#[test]
+fn preview_of_an_annulment_shows_only_the_counts_that_change() {
+    let mut world = World::open_4(&Plan4::new(), &[1]);
+    world.admit(1, 1, 0..12);
+    world.admit(1, 3, 0..2);
+    world.close_4(1, [12, 2]);
+    assert!(world.seal_voting_4().is_accepted());
+    assert!(world.count_4(1, &[9, 0, 3, 0, 0], &[(2, [1, 1, 0, 0, 0])]).is_accepted());
+    let (page, _folder) = open_page(&world);
+    let act = legal_act("1", Issuer::Court, ActEffect::Annul);
+    let draft = page.builder().draft(Scope::Station(1), &[public(&record_key(1))], &act).unwrap();
+    let preview = result::render_effect(&page, &[&draft]).into_string();
+    // The second constituency only loses two uncounted ballots, and both wait for their other stations.
+    assert_eq!(["<table", "scope=\"row\"", "<dl"].map(|tag| preview.matches(tag).count()), [1, 2, 0], "{preview}");
+    assert!(preview.contains(">9<") && preview.contains("The outcome stays the same."), "{preview}");
 }
 
 #[test]
@@ -122,7 +172,7 @@ fn the_second_signer_is_warned_of_surplus_keys_and_of_a_missing_majority() {
 fn a_ledger_of_protocols_has_its_own_steps_and_turnout_and_names_stations_by_code() {
     let mut world = tamga_test_election::protocols::ProtocolsPlan::new().found();
     assert!(world.publish(1, &[50, 30, 10, 0, 2]).is_accepted());
-    let steps = super::super::steps::list_steps(&world.state, world.time_ms, Language::En);
+    let steps = list_steps(&world.state, world.time_ms, Language::En);
     let next = steps.iter().find(|step| !step.is_done).unwrap();
     assert_eq!(next.blockers, ["No hand protocol: D1/02, D2/01, D2/02"]);
     let (page, _folder) = open_page(&world);

@@ -28,6 +28,7 @@ use tamga_author::author::{Draft, TypedTime};
 use tamga_author::drafting::{act_effective_ms, acts_to_record};
 use tamga_ledger::documents::Secrecy;
 use tamga_ledger::ids::Maybe;
+use tamga_ledger::irregularities::takes_late_admissions;
 use tamga_ledger::kinds::{ActEffect, Case, CaseState, Issuer, Kind, LegalAct, Stage, VotingSeal};
 use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -64,6 +65,10 @@ fn build_effect(
             return Err(usage_error!("cli.sum_needs_rules_6", "a further sum needs version 6 of the rules"));
         }
         ActKind::OpenSum => ActEffect::OpenSum,
+        ActKind::ConfirmAdmissions { .. } if !takes_late_admissions(opened.trust.election()) => {
+            return Err(usage_error!("cli.late_needs_rules_6", "late admissions need version 6 of the rules"));
+        }
+        ActKind::ConfirmAdmissions { admissions } => ActEffect::ConfirmAdmissions { admissions: *admissions },
         ActKind::Lot { order } => ActEffect::Lot { order: order.iter().map(find).collect::<Result<_, _>>()? },
         ActKind::Extend { until } => ActEffect::Extend { until_ms: resolve_extension(*until, scope, opened)? },
         ActKind::Elect { positions } => {
@@ -107,7 +112,8 @@ pub(crate) fn draft_act(
     let commission: Vec<String> = commission_names(&opened);
     let by = if arguments.by.is_empty() { &commission } else { &arguments.by };
     let signers = organisation_record_keys(&opened, by)?;
-    let needs_two = matches!(effect, ActKind::RaiseCapacity { .. } | ActKind::Confirm { .. });
+    let needs_two =
+        matches!(effect, ActKind::RaiseCapacity { .. } | ActKind::Confirm { .. } | ActKind::ConfirmAdmissions { .. });
     if needs_two {
         require_second_signer(&opened, &signers)?;
     }

@@ -18,7 +18,7 @@ use constituency::ConstituencySection;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
-use tamga_client::report::notes::{ScannerHold, hides_large_cell};
+use tamga_client::report::notes::{ScannerHold, describe_note, hides_large_cell};
 use tamga_client::report::{
     Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, explain_withheld, is_single_office,
     issuer_word, step_lines, surviving_copies,
@@ -28,6 +28,7 @@ use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::places::{unit_code, unit_codes};
 use tamga_labels::{ballot, counting, publication};
 use tamga_ledger::definition::{Definition, StationLabel};
+use tamga_ledger::irregularities::{UnitNote, late_admission_notes};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{CertainResult, Coverage, Reason, Shares};
 use tamga_ledger::tree::TreeSize;
@@ -57,6 +58,9 @@ struct ResultsOutput {
     /// The units that hide counts which are large enough to be shown, in ascending order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     counts_hidden: Vec<UnitId>,
+    /// The admissions that arrived after the Voting seal, in ascending order of unit.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    late_admissions: Vec<LateUnit>,
     /// The code of each station number.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     stations: Vec<StationLabel>,
@@ -66,6 +70,13 @@ struct ResultsOutput {
 struct HeldScanner {
     unit: UnitId,
     reason: ScannerHold,
+}
+
+#[derive(Serialize)]
+struct LateUnit {
+    unit: UnitId,
+    #[serde(flatten)]
+    note: UnitNote,
 }
 
 /// The vote shares used to determine whether a candidate has the required majority.
@@ -168,6 +179,8 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
     let held_scanners =
         units().filter_map(|unit| Some(HeldScanner { unit, reason: ScannerHold::find(&state, unit)? })).collect();
     let counts_hidden = units().filter(|unit| hides_large_cell(&state, *unit)).collect();
+    let late_admissions =
+        units().flat_map(|unit| late_admission_notes(&state, unit).map(move |note| LateUnit { unit, note })).collect();
     let content = ResultsOutput {
         checkpoint,
         size,
@@ -178,6 +191,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
         surviving_copies,
         held_scanners,
         counts_hidden,
+        late_admissions,
         stations: state.definition().station_labels().to_vec(),
     };
     output.print_verified("results", &content, || {
@@ -236,6 +250,9 @@ fn format_results(
     } else {
         super::published::format_turnout(results, language)
     };
+    for LateUnit { unit, note } in &content.late_admissions {
+        let _ = writeln!(text, "{}: {}\n", unit_code(definition, *unit), describe_note(definition, *note, language));
+    }
     let tally = &results.tally;
     let blocked = match tally.blocked.len() {
         0 => String::new(),
