@@ -6,11 +6,11 @@ mod real;
 mod recount;
 mod tables;
 
+use crate::page_client::start_service;
 use serde_json::{Value, json};
 use std::process::Stdio;
 use tamga_tests::page::Reader;
 use tamga_tests::program::{ProgramOutput, tamga, tamga_node};
-use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
 const GUIDE: &str = "docs/guides/publish-protocols.md";
@@ -69,15 +69,8 @@ impl Computer {
 
     /// Starts a service, and returns the JSON with which it announces itself.
     async fn serve(&mut self, line: &str) -> Value {
-        let mut child = self.command(line).spawn().unwrap();
-        let mut output = BufReader::new(child.stdout.take().unwrap());
-        let mut text = String::new();
-        while !text.ends_with("\n}\n") {
-            assert!(output.read_line(&mut text).await.unwrap() > 0, "{line}: {text}");
-        }
+        let (child, announcement) = start_service(self.command(line)).await;
         self.services.push(child);
-        let announcement: Value = serde_json::from_str(&text).unwrap();
-        assert_eq!(announcement["outcome"], "serving", "{text}");
         announcement
     }
 

@@ -5,6 +5,7 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+mod after_the_seal;
 mod any_phone;
 mod api;
 mod browser;
@@ -41,6 +42,7 @@ mod observers;
 mod office;
 mod one_voter;
 mod outage_drill;
+mod page_client;
 mod pages;
 mod paper_audit;
 mod paper_protocols;

@@ -1,53 +1,20 @@
 //! The same import in the commission's console, through its forms.
 
 use super::{Computer, KEY, SAMPLE, add_up, correct_sample};
-use std::net::SocketAddr;
-use tamga_tests::http;
-use tamga_tests::wait::{GENEROUS, until};
+use crate::page_client::PageClient;
 
-pub(super) struct ConsoleClient {
-    address: SocketAddr,
-    cookie: String,
-}
-
-impl ConsoleClient {
-    pub(super) async fn open(url: &str) -> Self {
-        let (host, path) = url.trim_start_matches("http://").split_once('/').unwrap();
-        let address = host.parse().unwrap();
-        let answer = http::get(address, &format!("/{path}")).await.unwrap();
-        Self { address, cookie: answer.header("set-cookie").unwrap().split(';').next().unwrap().to_owned() }
-    }
-
+impl PageClient {
     pub(super) async fn wait_for(&self, text: &str) {
         self.wait_for_page("/en/import", text).await;
-    }
-
-    pub(super) async fn wait_for_page(&self, path: &str, text: &str) -> String {
-        until(text, async || {
-            let page = http::ask(self.address, "GET", path, &[("Cookie", &self.cookie)]).await.unwrap();
-            if page.text().contains(text) { Ok(page.text().to_owned()) } else { Err(page.text().to_owned()) }
-        })
-        .await
     }
 
     async fn post(&self, path: &str, fields: &[(&str, &str)]) -> String {
         self.submit(path, fields).await.text().to_owned()
     }
 
-    pub(super) async fn submit(&self, path: &str, fields: &[(&str, &str)]) -> http::Answer {
-        let part = |(name, value): &(&str, &str)| {
-            let file = if *name == "table" { "; filename=\"export.csv\"" } else { "" };
-            format!("--part\r\nContent-Disposition: form-data; name=\"{name}\"{file}\r\n\r\n{value}\r\n")
-        };
-        let body = fields.iter().map(part).collect::<String>() + "--part--\r\n";
-        let origin = format!("http://{}", self.address);
-        let headers =
-            [("Content-Type", "multipart/form-data; boundary=part"), ("Cookie", &self.cookie), ("Origin", &origin)];
-        http::send(self.address, ("POST", path), &headers, body.as_bytes(), GENEROUS).await.unwrap()
-    }
-
     pub(super) async fn review(&self, table: &str, option: (&str, &str)) -> String {
-        self.post("/en/import", &[("table", table), ("count", "hand"), option]).await
+        let answer = self.upload("/en/import", &[("count", "hand"), option], &[("table", table.as_bytes())]).await;
+        answer.text().to_owned()
     }
 
     pub(super) async fn sign(&self, review: &str) -> String {
@@ -61,7 +28,7 @@ async fn console_publishes_only_the_reviewed_table_and_remembers_its_columns() {
     let mut computer = Computer::new();
     computer.start_rehearsal(SAMPLE, "--rule majority").await;
     let served = computer.serve(&format!("commission demo --folder console --key {KEY} --no-browser")).await;
-    let console = ConsoleClient::open(served["address"].as_str().unwrap()).await;
+    let console = PageClient::open(served["address"].as_str().unwrap()).await;
     console.wait_for("Table of results").await;
 
     let renamed = SAMPLE.replace("Ulguev", "<U>");

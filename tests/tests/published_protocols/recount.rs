@@ -1,7 +1,7 @@
 //! Follows a recount under rules version 6 from the commands and the console to the public site.
 
-use super::console::ConsoleClient;
 use super::{Computer, KEY, run_to_end};
+use crate::page_client::PageClient;
 use serde_json::{Value, json};
 use std::net::SocketAddr;
 use tamga_tests::http;
@@ -45,7 +45,7 @@ impl PublicSite {
 }
 
 /// Drafts a court's act in the console, and signs it with the first `keys` keys. Returns what the signers read.
-async fn sign_act(console: &ConsoleClient, kind: &str, fields: &[(&str, &str)], keys: usize) -> String {
+async fn sign_act(console: &PageClient, kind: &str, fields: &[(&str, &str)], keys: usize) -> String {
     let common = [("date", "2027-01-26"), ("issuer", "5"), ("text", kind)];
     let answer = console.submit(&format!("/en/acts/new/{kind}"), &[&common, fields].concat()).await;
     let item = answer.header("location").unwrap_or_else(|| panic!("{}", answer.text()));
@@ -107,7 +107,7 @@ async fn assert_scanner_is_answered(computer: &Computer, site: &PublicSite, leaf
 
 async fn repeat_in_the_console(computer: &mut Computer, site: &PublicSite) {
     let line = format!("commission demo --folder console --key {KEY} --key {SECOND_KEY} --no-browser");
-    let console = ConsoleClient::open(computer.serve(&line).await["address"].as_str().unwrap()).await;
+    let console = PageClient::open(computer.serve(&line).await["address"].as_str().unwrap()).await;
     console.wait_for("Table of results").await;
     sign_act(&console, "recount", &[("number", "4"), ("place", "1")], 1).await;
     console.sign(&console.review(&build_table(201), ("recounted", "1")).await).await;
