@@ -1,4 +1,5 @@
-//! Voting continues through outages, and nobody's admission is forgotten. See [`tamga_tests::drill`].
+//! Voting continues through outages, no admission is forgotten, and the winners are those of the paper ballots.
+//! See [`tamga_tests::drill`].
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -8,6 +9,7 @@ use std::sync::Mutex;
 use tamga_tests::Voter;
 use tamga_tests::drill;
 use tamga_tests::drill::check::{Finding, Identification, LedgerReport, Outcome, Visit, check_desks, check_ledger};
+use tamga_tests::drill::paper::{PublishedResult, check_result};
 use tamga_tests::drill::schedule::Part::{Node, Registry, Station};
 use tamga_tests::drill::schedule::{Episode, Fault, Schedule};
 use tamga_tests::faults::needs::{mounts, namespaces};
@@ -18,33 +20,28 @@ async fn run_drill(schedule: &Schedule) -> String {
     drill::run(schedule).await
 }
 
-fn recovery_schedule() -> Schedule {
+fn schedule_every_fault() -> Schedule {
     let episodes = [
-        Episode::Outage(vec![(Registry(1), Fault::SlowClock), (Node(1), Fault::Hung), (Node(5), Fault::Stale)]),
+        Episode::Outage(vec![
+            (Registry(1), Fault::Stale),
+            (Registry(2), Fault::Dead),
+            (Node(1), Fault::Hung),
+            (Station(1), Fault::FastClock),
+        ]),
         Episode::Recovery { hours: 2 },
-        Episode::Outage(vec![(Registry(2), Fault::Revoked), (Station(1), Fault::Dead), (Station(3), Fault::FullDisk)]),
+        Episode::Outage(vec![
+            (Registry(2), Fault::Revoked),
+            (Station(1), Fault::SlowClock),
+            (Station(3), Fault::FullDisk),
+        ]),
     ];
     Schedule::from_episodes(1001, &episodes)
 }
 
-fn services_schedule() -> Schedule {
-    let episodes = [
-        Episode::Outage(vec![(Node(1), Fault::FullDisk), (Station(1), Fault::FastClock), (Station(3), Fault::CutOff)]),
-        Episode::Outage(vec![(Registry(1), Fault::Stale), (Registry(2), Fault::Dead), (Node(2), Fault::FastClock)]),
-    ];
-    Schedule::from_episodes(1002, &episodes)
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 #[ignore = ".ci/run: needs root and libfaketime"]
-async fn stations_keep_voting_through_a_long_cluster_recovery() {
-    println!("{}", run_drill(&recovery_schedule()).await);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-#[ignore = ".ci/run: needs root and libfaketime"]
-async fn stations_keep_voting_without_the_registry_or_the_network() {
-    println!("{}", run_drill(&services_schedule()).await);
+async fn parliament_is_elected_as_on_paper_despite_every_fault() {
+    println!("{}", run_drill(&schedule_every_fault()).await);
 }
 
 fn read_setting(name: &str, default: u64) -> u64 {
@@ -67,7 +64,7 @@ fn run_seed(seed: u64) -> bool {
 
 #[test]
 #[ignore = ".ci/release: 50 seeds; needs root and libfaketime"]
-fn stations_keep_voting_through_seeded_outages() {
+fn parliament_is_elected_as_on_paper_despite_seeded_outages() {
     let first = read_setting("TAMGA_DRILL_FIRST", 1);
     let seeds = Mutex::new(first..first + read_setting("TAMGA_DRILL_SEEDS", 50));
     let take_seed = || seeds.lock().unwrap().next();
@@ -82,9 +79,8 @@ fn stations_keep_voting_through_seeded_outages() {
 }
 
 #[test]
-fn short_drills_inject_every_fault() {
-    let schedules = [recovery_schedule(), services_schedule()];
-    let faults: BTreeSet<Fault> = schedules.iter().flat_map(Schedule::faults).map(|(_, fault)| fault).collect();
+fn single_drill_injects_every_fault() {
+    let faults: BTreeSet<Fault> = schedule_every_fault().faults().map(|(_, fault)| fault).collect();
     assert_eq!(faults, BTreeSet::from(Fault::ALL));
 }
 
@@ -107,6 +103,27 @@ fn each_seed_always_gives_the_same_schedule() {
     for seed in 0..1_000 {
         assert_eq!(Schedule::from_seed(seed), Schedule::from_seed(seed));
     }
+}
+
+#[test]
+fn drill_checker_rejects_a_result_that_differs_from_the_paper() {
+    // Three men lead, so a woman gets the last seat. The women are tied, and number 2 registered first.
+    let paper = [9, 3, 8, 7, 3, 1, 0];
+    let exact = PublishedResult { counts: paper, missing: 0, excess: 0, elected: [1, 2, 3].into(), is_decided: true };
+    let check = |change: fn(&mut PublishedResult)| {
+        let mut result = exact.clone();
+        change(&mut result);
+        check_result(&paper, &result)
+    };
+    assert_eq!(check(|_| ()), Ok(()));
+    assert_violation(check(|result| result.elected = [1, 3, 4].into()), "a loser is elected");
+    assert_violation(check(|result| result.elected = [1, 3, 5].into()), "a loser is elected");
+    assert_violation(check(|result| result.elected = [1, 3].into()), "a winner is left out");
+    assert_violation(check(|result| result.counts[0] -= 1), "votes are lost");
+    assert_violation(check(|result| result.counts[6] += 1), "votes are invented");
+    let counts = [9, 2, 8, 7, 4, 1, 0];
+    let bounded = PublishedResult { counts, missing: 1, excess: 1, elected: [1].into(), is_decided: false };
+    assert_eq!(check_result(&paper, &bounded), Ok(()));
 }
 
 const HOME: u32 = 1;

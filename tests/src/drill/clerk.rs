@@ -1,4 +1,4 @@
-//! Uses a station's pages over HTTP, as its staff do in a browser.
+//! Uses the pages of a station or a console over HTTP, as their staff do in a browser.
 
 use super::election::personal_number;
 use crate::http::{self, Answer};
@@ -10,9 +10,10 @@ use tamga_ledger::kinds::Phase;
 /// The first letters of every voter's surname, "Аса", encoded for a form.
 const SURNAME_START: &str = "%D0%90%D1%81%D0%B0";
 /// The form fields with which all three members sign.
-const SIGNERS: &str = "signs0=yes&signs1=yes&signs2=yes";
+pub(super) const SIGNERS: &str = "signs0=yes&signs1=yes&signs2=yes";
+const FORM: &str = "application/x-www-form-urlencoded";
 
-/// A browser session on a station's pages.
+/// A browser session on a program's pages.
 #[derive(Debug)]
 pub(super) struct Clerk {
     address: SocketAddr,
@@ -27,8 +28,18 @@ pub(super) struct DeskReply {
     id: String,
 }
 
+/// The notices on the desk's page before the next voter.
+#[derive(Debug)]
+pub(super) struct DeskNotices {
+    pub(super) is_offline: bool,
+    /// Whether it asks the members to sign "Connection restored".
+    pub(super) is_connection_back: bool,
+    /// Whether the clerk must first look for the voter's signature.
+    pub(super) needs_paper_list: bool,
+}
+
 impl Clerk {
-    /// Opens the address that the station program printed.
+    /// Opens the address that the program printed.
     pub(super) async fn open(url: &str) -> Self {
         let (host, path) = url.trim_start_matches("http://").split_once('/').unwrap();
         let address = host.parse().unwrap();
@@ -37,23 +48,53 @@ impl Clerk {
         Self { address, cookie: cookie.unwrap_or_else(|| panic!("no cookie: {answer:?}")).to_owned() }
     }
 
-    async fn send(&self, method: &str, path: &str, form: &str) -> Answer {
+    async fn send(&self, method: &str, path: &str, media: &str, body: &[u8]) -> Answer {
         let origin = format!("http://{}", self.address);
-        let headers =
-            [("Cookie", &*self.cookie), ("Origin", &origin), ("Content-Type", "application/x-www-form-urlencoded")];
-        let answer = http::send(self.address, (method, path), &headers, form.as_bytes(), GENEROUS).await;
+        let headers = [("Cookie", &*self.cookie), ("Origin", &origin), ("Content-Type", media)];
+        let answer = http::send(self.address, (method, path), &headers, body, GENEROUS).await;
         let answer = answer.unwrap_or_else(|error| panic!("the station does not answer {method} {path}: {error}"));
         assert!(answer.status < 500, "{method} {path}: {}: {}", answer.status, answer.text());
         answer
     }
 
-    async fn fetch_page(&self, path: &str) -> String {
-        self.send("GET", path, "").await.text().to_owned()
+    pub(super) async fn fetch_page(&self, path: &str) -> String {
+        self.send("GET", path, FORM, &[]).await.text().to_owned()
     }
 
     /// Submits a form, and returns the page that the browser shows next.
     async fn submit(&self, path: &str, form: &str) -> String {
-        let answer = self.send("POST", path, form).await;
+        self.follow(self.send("POST", path, FORM, form.as_bytes()).await).await
+    }
+
+    /// Like [`submit`](Self::submit), but requires the next page to contain `expected`.
+    pub(super) async fn submit_expecting(&self, path: &str, form: &str, expected: &str) -> String {
+        let page = self.submit(path, form).await;
+        assert!(page.contains(expected), "{path} does not answer {form} with {expected}: {}", read_text(&page));
+        page
+    }
+
+    /// Submits a form with the fields `step` and `file`, and returns the next page.
+    pub(super) async fn upload(&self, path: &str, step: &str, file: &[u8]) -> String {
+        let field = "--next-field\r\nContent-Disposition: form-data; name=";
+        let head = format!("{field}\"step\"\r\n\r\n{step}\r\n{field}\"file\"; filename=\"file\"\r\n\r\n");
+        let body = [head.as_bytes(), file, b"\r\n--next-field--\r\n"].concat();
+        self.follow(self.send("POST", path, "multipart/form-data; boundary=next-field", &body).await).await
+    }
+
+    pub(super) async fn download(&self, method: &str, path: &str, form: &str) -> Vec<u8> {
+        let answer = self.send(method, path, FORM, form.as_bytes()).await;
+        assert!(answer.header("content-disposition").is_some(), "{path} gives no file: {}", read_text(answer.text()));
+        answer.body
+    }
+
+    /// Returns the text of the first element on a page that has this attribute.
+    pub(super) async fn read_element(&self, path: &str, attribute: &str) -> String {
+        let page = self.fetch_page(path).await;
+        let text = page.split_once(attribute).and_then(|(_, rest)| rest.split(['>', '<']).nth(1));
+        text.unwrap_or_else(|| panic!("{path} has no {attribute}: {}", read_text(&page))).to_owned()
+    }
+
+    async fn follow(&self, answer: Answer) -> String {
         match answer.header("location") {
             Some(next) => self.fetch_page(next).await,
             None => answer.text().to_owned(),
@@ -66,11 +107,11 @@ impl Clerk {
         let mut page = self.submit("/en", &format!("number={number}")).await;
         // If the registry cannot check the surname, the page asks for the number again.
         for _ in 0..2 {
-            let Some(pending) = find_value(&page, r#"name="voter" value=""#) else { break };
+            let Some(pending) = find_field(&page, "voter") else { break };
             page = self.submit("/en/confirm", &format!("voter={pending}&letters={SURNAME_START}&again={number}")).await;
         }
         let name = find_value(&page, r#"data-answer=""#).unwrap_or_else(|| panic!("no answer on the page: {page}"));
-        let id = find_value(&page, r#"name="answer" value=""#).unwrap_or_default();
+        let id = find_field(&page, "answer").unwrap_or_default();
         DeskReply { name: name.to_owned(), id: id.to_owned() }
     }
 
@@ -83,9 +124,11 @@ impl Clerk {
     /// Has the members open the polls.
     pub(super) async fn open_polls(&self, list_total: u32) {
         // The offline list differs from the roll, so the members must confirm the figure.
-        let form = format!("phase={}&{SIGNERS}&list_total={list_total}&different=yes", Phase::Open as u8);
-        let page = self.submit("/en/day", &form).await;
-        assert!(page.contains("· open"), "the polls did not open: {page}");
+        let form = format!(
+            "phase={}&{SIGNERS}&list_total={list_total}&desks=1&equipment=PC-1&different=yes",
+            Phase::Open as u8
+        );
+        self.submit_expecting("/en/day", &form, "· open").await;
     }
 
     /// Has the members sign "Work offline" or "Connection restored".
@@ -98,18 +141,32 @@ impl Clerk {
         self.submit("/en/day/allowance", &format!("allowance=yes&{SIGNERS}")).await;
     }
 
-    pub(super) async fn is_offline(&self) -> bool {
-        self.fetch_page("/en").await.contains("· open, offline")
+    pub(super) async fn read_notices(&self) -> DeskNotices {
+        let page = self.fetch_page("/en").await;
+        DeskNotices {
+            is_offline: page.contains("· open, offline"),
+            is_connection_back: page.contains("The connection seems to be back"),
+            needs_paper_list: page.contains(r#"id="paper-list""#),
+        }
     }
 
-    /// Returns whether the page asks the members to sign "Connection restored".
-    pub(super) async fn is_connection_back(&self) -> bool {
-        self.fetch_page("/en").await.contains("The connection seems to be back")
-    }
-
+    /// Returns whether the checklist no longer waits for a receipt. It may still name a rejected record.
     pub(super) async fn has_all_receipts(&self) -> bool {
-        self.fetch_page("/en/finish").await.contains(r#"class="done"><strong>Get a receipt for every record"#)
+        let page = self.fetch_page("/en/finish").await;
+        let task = "<strong>Get a receipt for every record</strong>";
+        page.contains(task) && !page.contains(&format!(r#"todo">{task}<span"#))
     }
+}
+
+/// Returns a page without its markup, for the message of a failure.
+pub(super) fn read_text(page: &str) -> String {
+    let texts = page.split('<').filter_map(|piece| Some(piece.split_once('>')?.1));
+    texts.flat_map(str::split_whitespace).collect::<Vec<_>>().join(" ")
+}
+
+/// Returns the value of the first hidden field with this name.
+pub(super) fn find_field<'a>(page: &'a str, name: &str) -> Option<&'a str> {
+    find_value(page, &format!(r#"name="{name}" value=""#))
 }
 
 /// Returns the text between `prefix` and the next quotation mark.

@@ -1,23 +1,27 @@
-//! The drill's election: its records up to the Roll seal, the files that its programs need, and the records that the
+//! The drill's election: its definition, keys and rolls, the files that its programs need, and the records that the
 //! commission and the registry submit during the day.
 
-use super::schedule::{LATE_VOTERS, ORDINARY_VOTERS, REMOVED_VOTERS, STATIONS};
+use super::paper::{IS_WOMAN, REGISTRATION_ORDER, SEATS};
+use super::schedule::{ALL_STATIONS, CONSTITUENCIES, LATE_VOTERS, ORDINARY_VOTERS, REMOVED_VOTERS};
 use crate::Rehearsal;
-use crate::holders::appoint_holders;
-use crate::world::Voter;
+use crate::world::{Voter, unit};
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::ops::Range;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
-use tamga_client::author::{Grant, RollChange};
+use tamga_client::author::{AuthorError, DefinitionPlan, GenesisPlan, Grant, RollChange};
+use tamga_client::election::ElectionPlan;
 use tamga_client::registry::{CommissionKey, PersonalNumber, RegistryKey, TagKeys};
+use tamga_ledger::definition::{ExtraParts, StationLimits};
 use tamga_ledger::ids::{RollLeaf, Tag};
 use tamga_ledger::kinds::{AmendmentBasis, HolderClass, RotationReason};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_ledger::submission::Submission;
+use tamga_simulations::blueprint::Blueprint;
+use tamga_simulations::keys::MEMBERS;
 
 /// The options that name the files with the two halves of the tag key.
 pub(super) const TAG_KEY_OPTIONS: &str = "--registry-key registry.tag --commission-key commission.tag";
@@ -25,6 +29,45 @@ const REGISTRY_HALF: [u8; 32] = [0x11; 32];
 const COMMISSION_HALF: [u8; 32] = [0x22; 32];
 /// The number of keys for the registry's instances, including spares to replace revoked ones.
 const INSTANCE_KEYS: u8 = 8;
+const SPARE_KEY: [u8; 32] = [0x33; 32];
+/// More records than the commands of one drill draft for the commission before the polls close.
+const DRAFTED_BY_COMMANDS: u64 = 20;
+/// The stations that have a ballot scanner. Their members type its counts.
+pub(super) const WITH_SCANNER: [u32; 2] = [1, 4];
+/// The length of election day. Neither a long recovery nor a fast clock reaches its end.
+pub(super) const VOTING_S: u32 = 6 * 3_600;
+
+/// Turns the rehearsal's election into a small copy of the shipped parliamentary one, with its law and gender rule.
+pub(super) fn define(rules: u32, mut plan: DefinitionPlan, genesis: GenesisPlan) -> Result<Blueprint, AuthorError> {
+    let shipped = ElectionPlan::from_shipped("kg-2025-parliament-v6").unwrap();
+    plan = DefinitionPlan { stations: plan.stations, forms: plan.forms, ..shipped.file().definition.clone() };
+    plan.constituencies.truncate(CONSTITUENCIES.len());
+    for constituency in &mut plan.constituencies {
+        constituency.seats = SEATS as u32;
+        constituency.candidates.truncate(IS_WOMAN.len());
+        constituency.candidates.iter_mut().zip(IS_WOMAN).for_each(|(one, is_woman)| one.sex = is_woman.into());
+    }
+    for station in &mut plan.stations {
+        let is_ordinary = CONSTITUENCIES.contains(&station.number);
+        station.constituency = if is_ordinary { station.number } else { 0 };
+        station.station_kind = u8::from(!is_ordinary);
+        station.closes_ms = station.opens_ms + u64::from(VOTING_S) * 1_000;
+    }
+    let mut choices = shipped.definition().extra_parts().choices.unwrap();
+    choices.registration_order = vec![REGISTRATION_ORDER.to_vec(); CONSTITUENCIES.len()];
+    let mut extra = ExtraParts::default();
+    extra.choices = Some(choices);
+    extra.station_limits = vec![StationLimits::new(0, MEMBERS, 2, 3_000)];
+    extra.without_scanner = ALL_STATIONS.into_iter().filter(|one| !WITH_SCANNER.contains(one)).map(unit).collect();
+    let mut blueprint = Blueprint::new(rules, plan.clone(), genesis)?;
+    (blueprint.parts, blueprint.definition) = plan.into_all_parts(None, &extra)?;
+    Ok(blueprint)
+}
+
+/// Returns the number of voters on a station's paper list.
+pub(super) fn list_total(station: u32) -> u32 {
+    if CONSTITUENCIES.contains(&station) { ORDINARY_VOTERS.end } else { 0 }
+}
 
 /// The keys and rolls of the drill's election.
 #[derive(Debug)]
@@ -47,24 +90,27 @@ fn list_voters(home: u32, numbers: Range<u32>) -> impl Iterator<Item = Voter> {
 }
 
 impl Election {
-    /// Submits everything up to the Roll seal, and writes the tables and keys into the rehearsal's folder.
-    pub(super) async fn prepare(rehearsal: &Rehearsal) -> Self {
+    /// Submits the definition, keys and rolls, and writes the tables and keys into the rehearsal's folder.
+    pub(super) async fn prepare(rehearsal: &Rehearsal, station_with_spare: u32) -> Self {
         let world = &rehearsal.world;
         let id = *world.trust.election_id();
         let mut election = Self {
             tags: TagKeys::new(id, RegistryKey::new(REGISTRY_HALF), CommissionKey::new(COMMISSION_HALF)),
-            roll_sizes: STATIONS.map(|station| (station, REMOVED_VOTERS.end as usize)).into(),
+            roll_sizes: CONSTITUENCIES.map(|station| (station, REMOVED_VOTERS.end as usize)).into(),
             instance_keys: BTreeMap::new(),
             spare_keys: (1..=INSTANCE_KEYS).map(|byte| SigningKey::from_bytes(&[byte; 32])).collect(),
         };
         let mut grants = vec![world.keys.registry_grant(&id)];
         let instance_grant = |key| Grant::new(HolderClass::Registry, Scope::Election).possess(&id, key);
         grants.extend(election.spare_keys.iter().map(instance_grant));
-        grants.extend(STATIONS.iter().flat_map(|station| world.keys.station_grants(&id, *station)));
+        grants.extend(ALL_STATIONS.iter().flat_map(|station| world.keys.station_grants(&id, *station)));
+        grants.retain(|grant| grant.class != HolderClass::Scanner as u8);
+        let spare = Grant::new(HolderClass::Device, Scope::Unit(unit(station_with_spare)));
+        grants.push(spare.possess(&id, &SigningKey::from_bytes(&SPARE_KEY)));
         let signers = [&world.commission, &rehearsal.founded.organisations[1].record];
         let mut records = world.definition_records();
         records.extend(world.record_builder.register_keys_jointly(&signers, &grants).unwrap());
-        for station in STATIONS {
+        for station in CONSTITUENCIES {
             let roll = election.roll_leaves(list_voters(station, 0..REMOVED_VOTERS.end));
             records.extend(world.record_builder.roll(world.registry.key(), station, 1, roll).unwrap());
             let removed = election.roll_leaves(list_voters(station, REMOVED_VOTERS));
@@ -73,9 +119,6 @@ impl Election {
         for record in &records {
             rehearsal.accepted(record).await;
         }
-        appoint_holders(rehearsal).await;
-        let head = rehearsal.published(1, rehearsal.applied(1).await).await.checkpoint().head();
-        rehearsal.accepted(&world.roll_seal(&head)).await;
         rehearsal.agreed(rehearsal.ids()).await;
         write_files(rehearsal);
         election
@@ -91,7 +134,7 @@ impl Election {
 
     /// Returns the voter who has this tag.
     pub(super) fn find_voter(&self, tag: &Tag) -> Option<Voter> {
-        let mut voters = STATIONS.into_iter().flat_map(|station| list_voters(station, 0..LATE_VOTERS.end));
+        let mut voters = CONSTITUENCIES.into_iter().flat_map(|station| list_voters(station, 0..LATE_VOTERS.end));
         voters.find(|voter| self.tag(*voter) == *tag)
     }
 
@@ -122,6 +165,8 @@ impl Election {
         let commission = &rehearsal.world.commission;
         let keys = [public_key(&self.instance_keys[&instance]).id()];
         let builder = &rehearsal.world.record_builder;
+        let author = public_key(commission).id();
+        builder.resume(author, builder.last_used(&author) + DRAFTED_BY_COMMANDS);
         let draft = builder.revoke_keys(&[public_key(commission)], &keys, RotationReason::Compromised).unwrap();
         rehearsal.accepted(&draft.sign(&[commission]).unwrap()).await;
     }
@@ -131,7 +176,7 @@ impl Election {
 fn write_files(rehearsal: &Rehearsal) {
     let folder = rehearsal.folder();
     let write_table = |name: &str, column: &str, end: u32, value: fn(Voter) -> String| {
-        let voters = STATIONS.into_iter().flat_map(|station| list_voters(station, ORDINARY_VOTERS.start..end));
+        let voters = CONSTITUENCIES.into_iter().flat_map(|station| list_voters(station, ORDINARY_VOTERS.start..end));
         let rows: Vec<String> = voters.map(|voter| format!("{},{}", personal_number(voter), value(voter))).collect();
         std::fs::write(folder.join(name), format!("pin,{column}\n{}\n", rows.join("\n"))).unwrap();
     };
@@ -142,8 +187,9 @@ fn write_files(rehearsal: &Rehearsal) {
     write_secret(&folder.join("commission.tag"), "", &COMMISSION_HALF);
     let world = &rehearsal.world;
     write_key(&folder.join("lists.key"), world.registry.key());
-    for station in STATIONS {
-        write_key(&folder.join(format!("device-{station}.key")), &world.keys.device(station));
+    write_key(&folder.join("spare.key"), &SigningKey::from_bytes(&SPARE_KEY));
+    for station in ALL_STATIONS {
+        write_key(&folder.join(format!("station-{station}.key")), &world.keys.device(station));
         for (number, key) in world.keys.members(station).iter().enumerate() {
             write_key(&folder.join(format!("member-{station}-{number}.key")), key);
         }

@@ -1,8 +1,9 @@
 //! Starts the drill's nodes, registry instances and stations, each with its own clock and network links.
 
 use super::clerk::Clerk;
-use super::election::{Election, TAG_KEY_OPTIONS};
-use super::schedule::{Fault, Health, ORDINARY_VOTERS, Part, REGISTRIES, STATIONS, Schedule};
+use super::commission::Signers;
+use super::election::{Election, TAG_KEY_OPTIONS, define, list_total};
+use super::schedule::{ALL_STATIONS, CONSTITUENCIES, Fault, Health, Part, REGISTRIES, STATIONS, Schedule};
 use super::service::Service;
 use crate::faults::clocks::Clocks;
 use crate::faults::directory::read_address;
@@ -22,24 +23,29 @@ use tamga_platform::port::ReservedPort;
 const NODE_DISK_MIB: u32 = 64;
 const SERVICE_DISK_MIB: u32 = 16;
 /// The highest number that [`link_end`] returns.
-const LINK_ENDS: u32 = 10;
+const LINK_ENDS: u32 = 12;
 
 /// Every process of a drill, and the means to break it. The fields are dropped in order, so processes end before their
 /// disks and folders are removed.
 #[derive(Debug)]
 pub(super) struct Machines {
     pub(super) services: BTreeMap<Part, Service>,
+    /// The spare computer, and after its takeover the computer that it replaced.
+    pub(super) idle_computer: Option<Service>,
     /// The file systems of the services whose disk will be filled.
     pub(super) disks: BTreeMap<Part, SmallDisk>,
     pub(super) ground: Arc<FaultyGround>,
     pub(super) rehearsal: Rehearsal,
     pub(super) clocks: Clocks,
+    /// The wrapper command for a clock that always shows the right time.
+    pub(super) operator_clock: Vec<String>,
     pub(super) links: Links,
     pub(super) election: Election,
     pub(super) health: Health,
     /// The size of the ledger after the last amendment of the roll.
     pub(super) amended_size: u64,
-    proxies: Vec<Proxies>,
+    /// The proxies through which each part reaches the others.
+    proxies: Vec<(Part, Proxies)>,
     registry_ports: BTreeMap<u32, ReservedPort>,
 }
 
@@ -54,9 +60,9 @@ pub(super) const fn link_end(part: Part) -> u32 {
 
 fn node_tuning() -> CoreTuning {
     CoreTuning {
-        heartbeat_ms: Some(300),
-        election_ms_min: Some(1_500),
-        election_ms_max: Some(3_000),
+        heartbeat_ms: Some(500),
+        election_ms_min: Some(2_000),
+        election_ms_max: Some(4_000),
         raft_segment_bytes: Some(1 << 20),
         disk_reserve_bytes: Some(8 << 20),
         ledger_reserve_bytes: Some(8 << 20),
@@ -65,8 +71,8 @@ fn node_tuning() -> CoreTuning {
 }
 
 impl Machines {
-    /// Starts the nodes, and prepares an election under rules version 5. Network namespaces and small disks
-    /// are only set up if the schedule needs them.
+    /// Starts the nodes, and prepares the election. Network namespaces and small disks are only set up if the
+    /// schedule needs them.
     pub(super) async fn start_cluster(schedule: &Schedule) -> Self {
         let full_disks = schedule.faults().filter(|(_, fault)| *fault == Fault::FullDisk);
         let full_disks: Vec<Part> = full_disks.map(|(part, _)| part).collect();
@@ -83,7 +89,12 @@ impl Machines {
         let mut clocks = Clocks::new();
         (1..=schedule.nodes).for_each(|id| ground.trace(id, &clocks.wrap(&Part::Node(id).to_string())));
         let ground = Arc::new(ground);
-        let plan = Plan { rules: 5, embargoed: true, ..Plan::with_nodes(schedule.nodes) };
+        let plan = Plan {
+            blueprint: define,
+            checkpoint_interval_ms: 1_000,
+            embargoed: true,
+            ..Plan::with_nodes(schedule.nodes)
+        };
         let rehearsal = Rehearsal::start_on(plan, ground.clone()).await;
         for node in &rehearsal.cluster.nodes {
             // Stations must find a restarted node again. In a namespace, it does not listen on the address they dial.
@@ -97,7 +108,9 @@ impl Machines {
             disks.entry(part).or_insert_with(|| SmallDisk::mount(&folder, SERVICE_DISK_MIB).unwrap());
         }
         Self {
-            election: Election::prepare(&rehearsal).await,
+            election: Election::prepare(&rehearsal, schedule.mishaps.replaced).await,
+            idle_computer: None,
+            operator_clock: clocks.wrap("operator"),
             services: BTreeMap::new(),
             disks,
             ground,
@@ -111,16 +124,21 @@ impl Machines {
         }
     }
 
-    /// Starts the registry instances and the stations, and opens the polls.
+    /// Seals the roll, starts the registry instances and the stations, and opens the polls.
     pub(super) async fn open_polls(&mut self) {
+        self.appoint_holders().await;
+        self.record("seal roll", Signers::Commission).await;
         let genesis = self.genesis_option();
         self.run_tamga(&format!("roll import roll.csv {genesis} {TAG_KEY_OPTIONS} --out roll")).await.ended_with(0);
         for instance in REGISTRIES {
             self.start_registry(instance).await;
         }
-        for station in STATIONS {
-            self.start_station(station).await;
-            self.open_pages(station).await.open_polls(ORDINARY_VOTERS.end).await;
+        for station in ALL_STATIONS {
+            let part = Part::Station(station);
+            let members = [0, 1, 2].map(|number| format!("--member member{number}=member-{station}-{number}.key"));
+            let computer = self.start_computer(station, &part.to_string(), &members.join(" ")).await;
+            self.services.insert(part, computer);
+            self.open_pages(station).await.open_polls(list_total(station)).await;
         }
     }
 
@@ -135,19 +153,24 @@ impl Machines {
             sources.join(" --follow "),
             self.registry_ports[&instance].address(),
         );
-        self.start_service(part, &arguments).await;
+        let service = self.start_service(part, &part.to_string(), &arguments).await;
+        self.services.insert(part, service);
     }
 
-    async fn start_station(&mut self, station: u32) {
+    /// Starts the station program with the folder and the key called `name`.
+    pub(super) async fn start_computer(&mut self, station: u32, name: &str, more_options: &str) -> Service {
         let part = Part::Station(station);
-        let device = format!("--folder {part} --key device-{station}.key --station {station}");
-        self.run_tamga(&format!("station card {device} --out {part}.card")).await.ended_with(0);
-        let pack = format!(
-            "registry pack lists.csv --names names.csv {} {TAG_KEY_OPTIONS} --key lists.key --card {part}.card \
-             --out {part}.pack",
-            self.genesis_option()
-        );
-        self.run_tamga(&pack).await.ended_with(0);
+        let mut device = format!("--folder {name} --key {name}.key --station {station}");
+        if CONSTITUENCIES.contains(&station) {
+            self.run_tamga(&format!("station card {device} --out {name}.card")).await.ended_with(0);
+            let pack = format!(
+                "registry pack lists.csv --names names.csv {} {TAG_KEY_OPTIONS} --key lists.key --card {name}.card \
+                 --out {name}.pack",
+                self.genesis_option()
+            );
+            self.run_tamga(&pack).await.ended_with(0);
+            device = format!("{device} --pack {name}.pack");
+        }
 
         let nodes = self.connect_to_nodes(part).await;
         let mut options: Vec<String> = nodes.iter().map(|(id, address)| format!("--node {id}={address}")).collect();
@@ -162,48 +185,56 @@ impl Machines {
         if station != STATIONS[0] {
             options.reverse();
         }
-        options.extend((0..3).map(|number| format!("--member member{number}=member-{station}-{number}.key")));
-        let arguments = format!("station run http://{} {device} --pack {part}.pack {}", nodes[&1], options.join(" "));
-        self.start_service(part, &arguments).await;
+        let source = nodes[&self.health.nodes[0]];
+        let arguments = format!("station run http://{source} {device} {} {more_options}", options.join(" "));
+        self.start_service(part, name, &arguments).await
+    }
+
+    /// Kills a service for good, and drops whatever it sent into a cut link.
+    pub(super) async fn destroy(&mut self, part: Part) {
+        self.services.remove(&part).unwrap().kill().await;
+        self.proxies.retain(|(caller, _)| *caller != part);
     }
 
     /// Returns the address at which `caller` reaches each node.
     async fn connect_to_nodes(&mut self, caller: Part) -> BTreeMap<u32, SocketAddr> {
-        let targets = self.rehearsal.ids().map(|id| (id, self.rehearsal.public(id))).collect();
+        let targets = self.health.nodes.iter().map(|&id| (id, self.rehearsal.public(id))).collect();
         self.connect(caller, &targets).await
     }
 
     async fn connect(&mut self, caller: Part, targets: &BTreeMap<u32, SocketAddr>) -> BTreeMap<u32, SocketAddr> {
         let proxies = Proxies::for_caller(link_end(caller), targets, &self.links).await.unwrap();
         let addresses = proxies.addresses().clone();
-        self.proxies.push(proxies);
+        self.proxies.push((caller, proxies));
         addresses
     }
 
-    async fn start_service(&mut self, part: Part, arguments: &str) {
-        let arguments = format!("{arguments} {}", self.genesis_option());
-        let command = self.build_command(&part.to_string(), &tamga(), &arguments);
-        let log = self.rehearsal.folder().join(format!("{part}.log"));
-        self.services.entry(part).or_insert(Service::new(command, &log)).restart().await;
+    async fn start_service(&mut self, part: Part, name: &str, arguments: &str) -> Service {
+        let clock = self.clocks.wrap(&part.to_string());
+        let command = self.build_command(&clock, &tamga(), &format!("{arguments} {}", self.genesis_option()));
+        let mut service = Service::new(command, &self.rehearsal.folder().join(format!("{name}.log")));
+        service.restart().await;
+        service
     }
 
-    /// Returns the command that runs a program in the rehearsal's folder, on the clock called `clock`.
-    fn build_command(&mut self, clock: &str, program: &Path, arguments: &str) -> Vec<String> {
-        let mut command = vec!["env".to_owned(), "-C".to_owned(), self.rehearsal.folder().display().to_string()];
-        command.extend(self.clocks.wrap(clock));
+    /// Returns the command that runs a program in the rehearsal's folder, inside a clock's wrapper command.
+    pub(super) fn build_command(&self, clock: &[String], program: &Path, arguments: &str) -> Vec<String> {
+        let folder = self.rehearsal.folder().display();
+        let mut command = vec!["env".to_owned(), format!("--chdir={folder}"), format!("XDG_CACHE_HOME={folder}")];
+        command.extend_from_slice(clock);
         command.push(program.display().to_string());
         command.extend(arguments.split_whitespace().chain(["--json", "--lang", "en"]).map(str::to_owned));
         command
     }
 
     /// Runs a program to its end in the rehearsal's folder, on a clock that shows the right time.
-    pub(super) async fn run_program(&mut self, program: &Path, arguments: &str) -> ProgramOutput {
-        let command = self.build_command("operator", program, arguments);
+    pub(super) async fn run_program(&self, program: &Path, arguments: &str) -> ProgramOutput {
+        let command = self.build_command(&self.operator_clock, program, arguments);
         let arguments: Vec<&str> = command[1..].iter().map(String::as_str).collect();
         run(PathBuf::from(&command[0]), &arguments).await
     }
 
-    pub(super) async fn run_tamga(&mut self, arguments: &str) -> ProgramOutput {
+    pub(super) async fn run_tamga(&self, arguments: &str) -> ProgramOutput {
         self.run_program(&tamga(), arguments).await
     }
 
@@ -220,9 +251,12 @@ impl Machines {
         self.services[&Part::Registry(instance)].announced("admin").parse().unwrap()
     }
 
-    /// Returns the log file of every part.
-    pub(super) fn logs(&self) -> impl Iterator<Item = (Part, &Path)> {
-        let nodes = self.rehearsal.cluster.nodes.iter().map(|node| (Part::Node(node.id), node.log.as_path()));
-        nodes.chain(self.services.iter().map(|(part, service)| (*part, service.log.as_path())))
+    /// Returns the name and the log file of every program that has run, except the commands.
+    pub(super) fn logs(&self) -> impl Iterator<Item = (String, PathBuf)> {
+        let nodes = self.rehearsal.cluster.nodes.iter().map(|node| (Part::Node(node.id).to_string(), node.log.clone()));
+        let files = std::fs::read_dir(self.rehearsal.folder()).into_iter().flatten().flatten();
+        nodes.chain(
+            files.filter_map(|file| Some((file.file_name().to_str()?.strip_suffix(".log")?.to_owned(), file.path()))),
+        )
     }
 }

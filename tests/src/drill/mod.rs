@@ -1,36 +1,49 @@
-//! The outage drill: real stations serve voters through two registry instances and a cluster, while any of them break.
+//! The outage drill: a parliamentary election on the real programs, from opening to the result, while any of them
+//! break.
 //!
 //! It checks this promise. A voter on a station's own list gets a ballot whatever else is down, unless the desk knows
 //! that they have voted. A visitor can vote whenever a healthy majority and one healthy registry instance are
-//! reachable. Online, nobody is admitted twice, and every offline duplicate shows in the audit.
+//! reachable. Online, nobody is admitted twice, and every offline duplicate shows in the audit. The result
+//! never names a candidate who lost on paper, and in the end it names every winner.
 //!
 //! | module | purpose |
 //! |---|---|
-//! | [`schedule`] | turns a seed into faults and voters |
+//! | [`schedule`], `mishaps` | turn a seed into faults, voters and court decisions |
 //! | [`check`] | the promise, as a function of the visits and the ledger |
+//! | [`paper`] | the ballots, and who wins by them |
 //! | `election` | the election's records, tables and keys |
 //! | `machines`, `service` | start the processes |
 //! | `outages` | breaks and repairs them, and recovers the cluster |
-//! | `clerk` | uses a station's pages |
-//! | `evening` | the final audit |
+//! | `computers` | restores a station's computer, and replaces it with the spare |
+//! | `clerk`, `count` | use a station's pages |
+//! | `commission` | runs the commands of the organisations and the holders |
+//! | `night` | leads from the closing of the polls to the Results seal |
+//! | `audit` | reads the public site, and audits the ledger |
 //!
-//! A seed fixes the steps, but not the timing of the processes, so a failure may need several runs to recur.
+//! A seed fixes the steps, but not the timing of the processes, so a failure may need several runs to recur. Set
+//! `TAMGA_DRILL_STORY` to print each step as it is taken.
 
+mod audit;
 pub mod check;
 mod clerk;
+mod commission;
+mod computers;
+mod count;
 mod election;
-mod evening;
 mod machines;
+mod mishaps;
+mod night;
 mod outages;
+pub mod paper;
 pub mod schedule;
 mod service;
 
-use crate::wait::GENEROUS;
+use crate::wait::{GENEROUS, until};
 use crate::world::Voter;
 use check::{Outcome, Visit, check_desks, check_ledger};
 use machines::Machines;
 use schedule::{Fault, ORDINARY_VOTERS, Part, REMOVED_VOTERS, Schedule, Step};
-use std::fmt::Write as _;
+use std::fmt::{Debug, Write as _};
 use std::time::Duration;
 use tamga_client::station::PATIENCE;
 use tamga_ledger::kinds::Phase;
@@ -38,6 +51,19 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// How long a clerk waits before typing a number again.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
+const POLL_EVERY: Duration = Duration::from_millis(200);
+
+/// Like [`until`], but asks less often. Many drills share a machine, and most of what they wait for takes seconds.
+async fn wait_for<T, E: Debug>(what: &str, mut ask: impl AsyncFnMut() -> Result<T, E>) -> T {
+    until(what, async || {
+        let answer = ask().await;
+        if answer.is_err() {
+            sleep(POLL_EVERY).await;
+        }
+        answer
+    })
+    .await
+}
 
 /// Runs a drill, and returns a line that sums it up.
 ///
@@ -53,16 +79,18 @@ pub async fn run(schedule: &Schedule) -> String {
         waiting: Vec::new(),
         story: String::new(),
     };
+    drill.log(&format!("{:?}", schedule.mishaps));
     drill.machines.open_polls().await;
-    for step in schedule.steps.iter().chain([&Step::Settle]) {
+    for step in &schedule.steps {
         drill.take_step(*step).await;
     }
+    let orders = drill.establish_result(&schedule.mishaps).await;
     drill.machines.assert_no_alarm().await;
     let ledger = drill.machines.audit().await;
     check_ledger(&drill.visits, &ledger).unwrap_or_else(|violation| panic!("{violation}"));
     let count = |outcome: Outcome| drill.visits.iter().filter(|visit| visit.outcome == outcome).count();
     format!(
-        "{} faults, {} visits, {} ballots online and {} offline, {} duplicates, {} s",
+        "{} faults, {} visits, {} ballots online and {} offline, {} duplicates, {orders} ordered sums, {} s",
         schedule.faults().count(),
         drill.visits.len(),
         count(Outcome::Ballot),
@@ -84,7 +112,11 @@ struct Drill {
 
 impl Drill {
     fn log(&mut self, line: &str) {
-        writeln!(self.story, "{:6.1} s  {line}", self.began.elapsed().as_secs_f32()).unwrap();
+        let line = format!("{:6.1} s  {line}", self.began.elapsed().as_secs_f32());
+        if std::env::var_os("TAMGA_DRILL_STORY").is_some() {
+            eprintln!("{:>4}: {line}", self.seed);
+        }
+        writeln!(self.story, "{line}").unwrap();
     }
 
     async fn take_step(&mut self, step: Step) {
@@ -104,6 +136,12 @@ impl Drill {
             }
             Step::Settle => machines.settle().await,
             Step::Recover { lost, hours } => machines.recover(lost, hours).await,
+            Step::WorkOffline(station) => machines.open_pages(station).await.sign_report(Phase::OfflineStart).await,
+            Step::BackUp(station) => machines.back_up(station).await,
+            Step::Restore(station) => machines.restore(station).await,
+            Step::PrepareSpare(station) => machines.prepare_spare(station).await,
+            Step::TakeOver(station) => machines.take_over(station, &self.visits).await,
+            Step::RescueAdmissions(station) => machines.rescue_admissions(station).await,
             Step::Repair => {
                 machines.repair_all().await;
                 for (station, voter) in std::mem::take(&mut self.waiting) {
@@ -135,19 +173,24 @@ impl Drill {
             self.machines.repair(part).await;
         }
         let has_connection = self.machines.health.has_connection(station);
+        let has_signed = self.visits.iter().any(|one| (one.station, one.voter) == (station, voter) && one.has_ballot());
         let give_up_at = Instant::now() + GENEROUS;
         loop {
             let clerk = self.machines.open_pages(station).await;
-            if has_connection && clerk.is_connection_back().await {
+            let mut notices = clerk.read_notices().await;
+            if notices.needs_paper_list && has_signed {
+                return Outcome::TurnedAway("paper-list".to_owned());
+            }
+            if has_connection && notices.is_connection_back {
                 self.log("    the members sign \"Connection restored\"");
                 clerk.sign_report(Phase::OfflineEnd).await;
+                notices = clerk.read_notices().await;
             }
-            let is_offline = clerk.is_offline().await;
             let asked_at = Instant::now();
             let reply = clerk.identify(voter).await;
             // If the registry denies an own voter and the nodes stay silent too, the desk goes by its list alone.
             let may_be_denied = voter.home == station && !ORDINARY_VOTERS.contains(&voter.number);
-            let is_offline = is_offline || (may_be_denied && asked_at.elapsed() >= PATIENCE.deadline);
+            let is_offline = notices.is_offline || (may_be_denied && asked_at.elapsed() >= PATIENCE.deadline);
             self.log(&format!("    {}{}", reply.name, if is_offline { " (offline)" } else { "" }));
             let has_full_disk = self.machines.health.faults.get(&part) == Some(&Fault::FullDisk);
             match reply.name.as_str() {
@@ -158,7 +201,7 @@ impl Drill {
                 _ if Instant::now() > give_up_at => return Outcome::TurnedAway(reply.name),
                 // The members cannot sign a report on a full disk either.
                 "disk" | "no-line" | "no-answer" | "only-own" | "offline-limit" if has_full_disk => {
-                    self.log("    the staff free the disk and restart the program");
+                    self.log("    the staff free the disk");
                     self.machines.repair(part).await;
                 }
                 "no-line" | "no-answer" if voter.home == station => clerk.sign_report(Phase::OfflineStart).await,

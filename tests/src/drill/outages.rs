@@ -1,16 +1,15 @@
 //! Breaks the drill's machines, and repairs them as the guides tell an operator to.
 
 use super::machines::{Machines, link_end};
-use super::schedule::{Fault, Part, REGISTRIES, STATIONS};
+use super::schedule::{ALL_STATIONS, Fault, Part, REGISTRIES};
+use super::wait_for;
 use crate::faults::signals::send_to_process;
 use crate::faults::small_disk::SmallDisk;
 use crate::http;
 use crate::program::tamga_node;
-use crate::wait::until;
 use rustix::process::Signal;
 use std::io;
 use std::time::Duration;
-use tamga_ledger::sign::public_key;
 
 const HOUR_S: i64 = 3_600;
 /// How far a wrong clock is off. The rehearsal's attestations last one hour.
@@ -52,7 +51,6 @@ impl Machines {
         }
         let needs_restart = match (part, fault) {
             (Part::Node(id), Fault::FullDisk) => self.rehearsal.node_mut(id).ended_within(EXIT_WITHIN).await.is_some(),
-            (Part::Station(_), Fault::FullDisk) => true,
             (Part::Registry(instance), Fault::Revoked) => {
                 self.election.issue_instance_key(self.rehearsal.folder(), instance);
                 true
@@ -71,7 +69,7 @@ impl Machines {
             self.repair(Part::Node(id)).await;
         }
         self.wait_for_nodes().await;
-        for part in REGISTRIES.map(Part::Registry).into_iter().chain(STATIONS.map(Part::Station)) {
+        for part in REGISTRIES.map(Part::Registry).into_iter().chain(ALL_STATIONS.map(Part::Station)) {
             self.repair(part).await;
         }
         self.wait_for_amendments().await;
@@ -86,7 +84,7 @@ impl Machines {
     /// Waits until every healthy registry instance has read the last amendment of the roll.
     pub(super) async fn wait_for_amendments(&self) {
         for instance in REGISTRIES.into_iter().filter(|instance| self.health.is_healthy(Part::Registry(*instance))) {
-            until("a registry instance to read an amendment", async || {
+            wait_for("a registry instance to read an amendment", async || {
                 let metrics = http::found(self.registry_admin(instance), "/metrics").await;
                 let size = metrics.text().lines().find_map(|line| line.strip_prefix("tamga_registry_ledger_size "));
                 let size = size.and_then(|size| size.parse::<u64>().ok());
@@ -115,10 +113,6 @@ impl Machines {
         }
         let merge = format!("record merge epoch.cbor {} --out epoch.record", list(|id| format!("epoch-{id}.json")));
         self.run_tamga(&merge).await.ended_with(0);
-        // The draft may have used the commission's next sequence number.
-        let builder = &self.rehearsal.world.record_builder;
-        let commission = public_key(&self.rehearsal.world.commission).id();
-        builder.resume(commission, builder.last_used(&commission) + 1);
 
         self.rehearsal.power_cut().await;
         self.clocks.skip(i64::from(hours) * HOUR_S).await;
@@ -140,14 +134,14 @@ impl Machines {
         std::fs::copy(folder.join(format!("organisations/org-{node}/standby.key")), next.join("standby.key")).unwrap();
     }
 
-    async fn kill(&mut self, part: Part) {
+    pub(super) async fn kill(&mut self, part: Part) {
         match part {
             Part::Node(id) => self.rehearsal.node_mut(id).kill().await,
             _ => self.services.get_mut(&part).unwrap().kill().await,
         }
     }
 
-    async fn restart(&mut self, part: Part) {
+    pub(super) async fn restart(&mut self, part: Part) {
         match part {
             Part::Node(id) => self.rehearsal.node_mut(id).restart().unwrap(),
             _ => self.services.get_mut(&part).unwrap().restart().await,

@@ -1,12 +1,19 @@
 //! Turns a seed into the steps of a drill: what breaks, and who comes to vote meanwhile.
 
-use crate::world::Voter;
+use super::mishaps::Mishaps;
+use crate::world::{CELL_PAPERS_MIN, Voter};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 use tamga_simulations::random::{Draws, Randomness};
 
-/// The stations that run the station program. They are in different constituencies, so each serves the other's voters.
+/// The constituencies. Each has one ordinary station, with the same number.
+pub(super) const CONSTITUENCIES: [u32; 3] = [1, 2, 3];
+/// The ordinary stations, and two that serve only remote voters.
+pub(super) const ALL_STATIONS: [u32; 5] = [1, 2, 3, 4, 5];
+/// The number of voters whom the silent station admits after it has lost its connection.
+pub(super) const LATE_ADMISSIONS: usize = 3;
+/// The stations that serve voters during the outages. Each also serves the other's voters.
 pub const STATIONS: [u32; 2] = [1, 3];
 /// The registry's instances.
 pub const REGISTRIES: [u32; 2] = [1, 2];
@@ -29,7 +36,7 @@ pub enum Part {
     Node(u32),
     /// One of the [`REGISTRIES`].
     Registry(u32),
-    /// The computer of one of the [`STATIONS`].
+    /// The computer of a station.
     Station(u32),
 }
 
@@ -118,6 +125,15 @@ pub(super) enum Step {
     },
     /// Repairs every part. Visitors who were asked to wait then come back.
     Repair,
+    /// The members of this station sign "Work offline".
+    WorkOffline(u32),
+    BackUp(u32),
+    Restore(u32),
+    PrepareSpare(u32),
+    /// This station's computer dies, and its spare takes over.
+    TakeOver(u32),
+    /// The dead computer is repaired, and the spare reads its file.
+    RescueAdmissions(u32),
 }
 
 /// The cluster's nodes, and the parts that are broken now.
@@ -160,10 +176,11 @@ pub struct Schedule {
     pub(super) seed: u64,
     pub(super) nodes: u32,
     pub(super) steps: Vec<Step>,
+    pub(super) mishaps: Mishaps,
 }
 
 impl Schedule {
-    /// Draws three episodes and their voters. Every third seed has a recovery.
+    /// Draws three episodes, their voters and the mishaps. Every third seed has a recovery.
     #[must_use]
     pub fn from_seed(seed: u64) -> Self {
         let has_recovery = seed.is_multiple_of(3);
@@ -176,15 +193,17 @@ impl Schedule {
             };
             planner.add_episode(&episode);
         }
+        planner.add_evening();
         planner.schedule
     }
 
-    /// Takes the episodes as given, and draws only their voters. There are three nodes, or five for a recovery.
+    /// Takes the episodes as given, and draws the rest. There are three nodes, or five for a recovery.
     #[must_use]
     pub fn from_episodes(seed: u64, episodes: &[Episode]) -> Self {
         let has_recovery = episodes.iter().any(|episode| matches!(episode, Episode::Recovery { .. }));
         let mut planner = Planner::new(seed, has_recovery);
         episodes.iter().for_each(|episode| planner.add_episode(episode));
+        planner.add_evening();
         planner.schedule
     }
 
@@ -215,9 +234,9 @@ impl Planner {
         let voters_of = |home| (0..LATE_VOTERS.end).map(move |number| Voter { home, number });
         Self {
             draws: Randomness::new(seed).stream("outage drill"),
-            schedule: Schedule { seed, nodes, steps: Vec::new() },
+            schedule: Schedule { seed, nodes, steps: Vec::new(), mishaps: Mishaps::from_seed(seed) },
             health: Health::new(nodes),
-            remaining: STATIONS.into_iter().flat_map(voters_of).collect(),
+            remaining: CONSTITUENCIES.into_iter().flat_map(voters_of).collect(),
             voted: Vec::new(),
             has_had_crowd: false,
         }
@@ -263,11 +282,78 @@ impl Planner {
             Episode::Outage(faults) => self.add_outage(faults),
             Episode::Recovery { hours } => self.add_recovery(*hours),
         }
-        self.health.faults.clear();
-        self.schedule.steps.push(Step::Repair);
+        self.add_repair();
         // The ledger and the desks must remember who voted during the episode.
         let recent = self.voted[voted_before..].to_vec();
         self.add_repeats(&recent);
+    }
+
+    fn add_repair(&mut self) {
+        self.health.faults.clear();
+        self.schedule.steps.push(Step::Repair);
+    }
+
+    /// Adds the last hours of voting, in which one computer is restored, one dies and one falls silent.
+    fn add_evening(&mut self) {
+        let Mishaps { restored, replaced, silent, .. } = self.schedule.mishaps;
+        self.add_restoration(restored);
+        self.add_takeover(replaced);
+        // A court cannot have a smaller pile opened.
+        for (station, home) in ALL_STATIONS.into_iter().flat_map(|at| CONSTITUENCIES.map(|home| (at, home))) {
+            let pile = self.voted.iter().filter(|(voter, at)| (*at, voter.home) == (station, home)).count();
+            self.add_new_voters(station, home, (CELL_PAPERS_MIN as usize).saturating_sub(pile));
+        }
+        self.schedule.steps.push(Step::Settle);
+        self.add_disconnection(silent);
+        let late = self.add_new_voters(silent, silent, LATE_ADMISSIONS);
+        self.add_visit(other_station(silent), late[0].0);
+    }
+
+    fn add_restoration(&mut self, station: u32) {
+        self.schedule.steps.push(Step::BackUp(station));
+        let mut voted = self.add_new_voters(station, other_station(station), 1);
+        voted.extend(self.add_new_voters(station, station, 2));
+        self.schedule.steps.extend([Step::Settle, Step::Restore(station)]);
+        if self.draws.below(2) == 0 {
+            self.add_disconnection(station);
+        }
+        voted.extend(self.add_new_voters(station, station, 2));
+        self.add_reconnection(station, &voted);
+    }
+
+    fn add_takeover(&mut self, station: u32) {
+        self.schedule.steps.extend([Step::PrepareSpare(station), Step::Settle]);
+        let is_offline = self.draws.below(2) == 0;
+        if is_offline {
+            self.add_disconnection(station);
+        }
+        let mut voted = self.add_new_voters(station, station, 2);
+        self.schedule.steps.extend((!is_offline).then_some(Step::Settle));
+        self.schedule.steps.push(Step::TakeOver(station));
+        self.schedule.steps.extend(is_offline.then_some(Step::WorkOffline(station)));
+        self.add_visit(station, voted[0].0);
+        voted.extend(self.add_new_voters(station, station, 2));
+        self.schedule.steps.extend(is_offline.then_some(Step::RescueAdmissions(station)));
+        self.add_reconnection(station, &voted);
+    }
+
+    fn add_disconnection(&mut self, station: u32) {
+        self.add_fault(Part::Station(station), Fault::CutOff);
+        self.schedule.steps.push(Step::WorkOffline(station));
+    }
+
+    /// Sends a visitor, for whom the station must go online, and then has some of these voters try again.
+    fn add_reconnection(&mut self, station: u32, voted: &[(Voter, u32)]) {
+        self.add_repair();
+        self.add_new_voters(station, other_station(station), 1);
+        self.add_repeats(voted);
+    }
+
+    /// Sends `count` voters of `home` to a station, and returns each with that station.
+    fn add_new_voters(&mut self, station: u32, home: u32, count: usize) -> Vec<(Voter, u32)> {
+        let voters: Vec<_> = (0..count).map(|_| (self.take_voter(home, &ORDINARY_VOTERS), station)).collect();
+        voters.iter().for_each(|(voter, _)| self.add_visit(station, *voter));
+        voters
     }
 
     fn add_fault(&mut self, part: Part, fault: Fault) {
@@ -305,10 +391,7 @@ impl Planner {
             self.add_visit(station, voter);
         }
         if !std::mem::replace(&mut self.has_had_crowd, true) {
-            for _ in 0..CROWD {
-                let voter = self.take_voter(station, &ORDINARY_VOTERS);
-                self.add_visit(station, voter);
-            }
+            self.add_new_voters(station, station, CROWD);
         }
     }
 
@@ -373,5 +456,5 @@ impl Planner {
 }
 
 const fn other_station(station: u32) -> u32 {
-    STATIONS[0] + STATIONS[1] - station
+    if station == STATIONS[0] { STATIONS[1] } else { STATIONS[0] }
 }

@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use tokio::process::{Child, Command};
 
-/// A registry instance or a station program. It is killed when this value is dropped.
+/// A registry instance, a station program or a console. It is killed when this value is dropped.
 #[derive(Debug)]
 pub(super) struct Service {
     command: Vec<String>,
-    pub(super) log: PathBuf,
+    log: PathBuf,
     child: Option<Child>,
     /// The JSON object that the program printed at its last start.
     announcement: Value,

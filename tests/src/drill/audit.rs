@@ -1,10 +1,11 @@
-//! The end of a drill: checks that no part raises an alarm, audits a downloaded copy, and reads the public site.
+//! Checks that no part raises an alarm, audits a downloaded copy, and reads the public site.
 
 use super::check::{Finding, Identification, LedgerReport};
 use super::machines::Machines;
-use super::schedule::{REGISTRIES, STATIONS};
+use super::schedule::{ALL_STATIONS, Part, REGISTRIES};
+use super::wait_for;
 use crate::http;
-use crate::wait::until;
+use futures::future::join_all;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,24 +16,66 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::store::{Confidential, Options, Store};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::LeafIndex;
-use tamga_ledger::verdict::{FlagCode, Verdict};
+use tamga_ledger::verdict::{FlagKind, Verdict};
 use tamga_platform::disk::OsDisk;
 
 impl Machines {
     /// Waits until the running stations have all their receipts, and the nodes have published everything.
     pub(super) async fn settle(&self) {
-        for station in STATIONS {
+        for station in ALL_STATIONS {
             let clerk = self.open_pages(station).await;
             let what = format!("the receipts of station {station}");
-            until(&what, async || clerk.has_all_receipts().await.then_some(()).ok_or("some are missing")).await;
+            wait_for(&what, async || clerk.has_all_receipts().await.then_some(()).ok_or("some are missing")).await;
         }
         self.rehearsal.agreed(self.health.nodes.clone()).await;
     }
 
-    /// Asserts that every repaired part is back at work, and that none has panicked or accuses another.
+    /// Waits until the node that commands read has published every record so far, and returns their number.
+    pub(super) async fn wait_for_publication(&self) -> u64 {
+        let applied = join_all(self.health.nodes.iter().map(|id| self.rehearsal.applied(*id))).await;
+        let size = applied.into_iter().max().unwrap();
+        wait_for("a checkpoint", async || {
+            let published = self.rehearsal.checkpoint(self.health.nodes[0]).await?.checkpoint().size.get();
+            if published >= size { Ok(size) } else { Err(format!("{published} of {size}")) }
+        })
+        .await
+    }
+
+    /// Reads a node's public API, once that covers every record so far.
+    pub(super) async fn read_api(&self, path: &str) -> Value {
+        let size = self.wait_for_publication().await;
+        wait_for("the site to reach the published size", async || {
+            let answer = http::found(self.rehearsal.public(self.health.nodes[0]), path).await.json();
+            let shown = answer["checkpoint"]["size"].as_u64();
+            if shown >= Some(size) { Ok(answer) } else { Err(shown) }
+        })
+        .await
+    }
+
+    pub(super) async fn wait_until_closed(&self, station: u32) {
+        wait_for("a closing report", async || {
+            let status = self.read_api(&format!("/api/v1/units/{station}")).await["units"][0]["status"].take();
+            if status == "closed" { Ok(()) } else { Err(status) }
+        })
+        .await;
+    }
+
+    /// Checks that every repaired registry instance is back at work, and then stops it for the night.
+    pub(super) async fn stop_registries(&mut self) {
+        for instance in REGISTRIES {
+            wait_for("every registry instance to be ready", async || {
+                let answer = http::get(self.registry_admin(instance), "/readyz").await.unwrap();
+                if answer.status == 200 { Ok(()) } else { Err(format!("instance {instance}: {}", answer.text())) }
+            })
+            .await;
+            self.kill(Part::Registry(instance)).await;
+        }
+    }
+
+    /// Asserts that every repaired node is back at work, and that no part has panicked or accuses another.
     pub(super) async fn assert_no_alarm(&self) {
         for id in &self.health.nodes {
-            until("every node to cosign", async || {
+            wait_for("every node to cosign", async || {
                 let cosigner = self.rehearsal.status(*id).await?["cosigner"].take();
                 if cosigner == "signing" { Ok(()) } else { Err(format!("node {id}: {cosigner}")) }
             })
@@ -40,13 +83,6 @@ impl Machines {
             let evidence = std::fs::read_dir(self.rehearsal.data(*id).join("evidence")).into_iter().flatten();
             let evidence: Vec<_> = evidence.map(|entry| entry.unwrap().file_name()).collect();
             assert!(evidence.is_empty(), "node {id} holds evidence against an honest party: {evidence:?}");
-        }
-        for instance in REGISTRIES {
-            until("every registry instance to be ready", async || {
-                let answer = http::get(self.registry_admin(instance), "/readyz").await.unwrap();
-                if answer.status == 200 { Ok(()) } else { Err(format!("instance {instance}: {}", answer.text())) }
-            })
-            .await;
         }
         for (part, log) in self.logs() {
             let log = std::fs::read(log).unwrap();
@@ -62,25 +98,20 @@ impl Machines {
         let audited = self.run_tamga(&format!("audit copy {genesis}")).await.ended_with(0).json();
         let size = audited["checkpoint"]["size"].as_u64().unwrap();
         let reported_duplicates = list_duplicates(&self.run_tamga(&format!("anomalies copy {genesis}")).await.json());
-        let turnout = self.read_turnout(node, size).await;
+        let turnout = self.read_turnout(node).await;
         LedgerReport { identifications: self.read_identifications(node, size).await, reported_duplicates, turnout }
     }
 
-    /// Returns the number of voters on a node's front page, once its site has reached the audited size.
-    async fn read_turnout(&self, node: u32, size: u64) -> u64 {
-        let address = self.rehearsal.public(node);
-        until("the site to reach the audited size", async || {
-            let shown = http::found(address, "/api/v1/turnout").await.json()["checkpoint"]["size"].as_u64();
-            if shown >= Some(size) { Ok(()) } else { Err(shown) }
-        })
-        .await;
-        let page = http::found(address, "/en/").await;
+    /// Returns the number of voters on a node's front page.
+    async fn read_turnout(&self, node: u32) -> u64 {
+        self.read_api("/api/v1/turnout").await;
+        let page = http::found(self.rehearsal.public(node), "/en/").await;
         let figures = page.text().split_once(" voters on the roll</span>").and_then(|(text, _)| text.rsplit_once('>'));
         let turnout = figures.and_then(|(_, figures)| figures.split(' ').next()?.parse().ok());
         turnout.unwrap_or_else(|| panic!("no turnout on the front page: {}", page.text()))
     }
 
-    /// Reads the identifications from a node's files, because no copy names the voters before the Voting seal.
+    /// Reads the identifications from a node's files, because no copy says which voter each of them names.
     async fn read_identifications(&mut self, node: u32, size: u64) -> Vec<Identification> {
         self.rehearsal.node_mut(node).kill().await;
         let folder = self.rehearsal.data(node).join("ledger");
@@ -102,10 +133,9 @@ impl Machines {
 }
 
 fn classify(verdict: &Verdict) -> Finding {
+    let duplicates = [FlagKind::OfflineCollision, FlagKind::PossibleDoubleVote].map(FlagKind::number);
     match verdict {
-        Verdict::Accepted(flags) if flags.iter().any(|flag| flag.code == FlagCode::OfflineCollision as u16) => {
-            Finding::Collision
-        }
+        Verdict::Accepted(flags) if flags.iter().any(|flag| duplicates.contains(&flag.code)) => Finding::Collision,
         Verdict::Accepted(_) => Finding::Admission,
         Verdict::Refused(_) => Finding::Rejection,
     }
@@ -115,6 +145,7 @@ fn classify(verdict: &Verdict) -> Finding {
 fn list_duplicates(output: &Value) -> BTreeSet<u64> {
     let groups = output["anomalies"]["groups"].as_array().unwrap_or_else(|| panic!("no anomalies in {output}"));
     let findings = groups.iter().flat_map(|group| group["findings"].as_array().unwrap());
-    let duplicates = findings.filter(|finding| finding["code"] == "offline-collision");
+    let duplicates = findings
+        .filter(|finding| matches!(finding["code"].as_str(), Some("offline-collision" | "possible-double-vote")));
     duplicates.map(|finding| finding["leaf"].as_u64().unwrap()).collect()
 }
