@@ -72,7 +72,7 @@ fn parliament_is_elected_as_on_paper_despite_seeded_outages() {
     // A drill mostly waits for timeouts, so several can share a core.
     let failed: BTreeSet<u64> = std::thread::scope(|scope| {
         let jobs: Vec<_> =
-            (0..read_setting("TAMGA_DRILL_JOBS", 4).max(1)).map(|_| scope.spawn(find_failures)).collect();
+            (0..read_setting("TAMGA_DRILL_JOBS", 8).max(1)).map(|_| scope.spawn(find_failures)).collect();
         jobs.into_iter().flat_map(|job| job.join().unwrap()).collect()
     });
     assert!(failed.is_empty(), "these seeds failed: {failed:?}");

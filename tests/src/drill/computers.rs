@@ -56,7 +56,7 @@ impl Machines {
     }
 
     /// Starts the replaced computer for long enough to carry its unsent admissions to the spare.
-    pub(super) async fn rescue_admissions(&mut self, station: u32) {
+    pub(super) async fn rescue_admissions(&mut self, station: u32, was_restored: bool) {
         let mut first = self.idle_computer.take().unwrap();
         first.restart().await;
         let clerk = Clerk::open(first.announced("address")).await;
@@ -64,6 +64,7 @@ impl Machines {
         let file = clerk.download("GET", "/en/day/file", "").await;
         first.kill().await;
         let page = self.open_pages(station).await.upload("/en/spare", "day", &file).await;
-        assert!(!page.contains(r#"id="paper-list""#), "{}", read_text(&page));
+        // A restored computer has forgotten some voters, so only the paper list has them all.
+        assert_eq!(page.contains(r#"id="paper-list""#), was_restored, "{}", read_text(&page));
     }
 }

@@ -141,7 +141,7 @@ impl Drill {
             Step::Restore(station) => machines.restore(station).await,
             Step::PrepareSpare(station) => machines.prepare_spare(station).await,
             Step::TakeOver(station) => machines.take_over(station, &self.visits).await,
-            Step::RescueAdmissions(station) => machines.rescue_admissions(station).await,
+            Step::RescueAdmissions { station, was_restored } => machines.rescue_admissions(station, was_restored).await,
             Step::Repair => {
                 machines.repair_all().await;
                 for (station, voter) in std::mem::take(&mut self.waiting) {

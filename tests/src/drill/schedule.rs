@@ -133,7 +133,10 @@ pub(super) enum Step {
     /// This station's computer dies, and its spare takes over.
     TakeOver(u32),
     /// The dead computer is repaired, and the spare reads its file.
-    RescueAdmissions(u32),
+    RescueAdmissions {
+        station: u32,
+        was_restored: bool,
+    },
 }
 
 /// The cluster's nodes, and the parts that are broken now.
@@ -333,7 +336,8 @@ impl Planner {
         self.schedule.steps.extend(is_offline.then_some(Step::WorkOffline(station)));
         self.add_visit(station, voted[0].0);
         voted.extend(self.add_new_voters(station, station, 2));
-        self.schedule.steps.extend(is_offline.then_some(Step::RescueAdmissions(station)));
+        let was_restored = station == self.schedule.mishaps.restored;
+        self.schedule.steps.extend(is_offline.then_some(Step::RescueAdmissions { station, was_restored }));
         self.add_reconnection(station, &voted);
     }
 
