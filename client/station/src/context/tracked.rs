@@ -12,7 +12,6 @@ use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_words::frozen_text;
 
 impl UnitContext {
     /// Signs a record about this unit. The caller must save it in the annex, the part of the station journal that holds
@@ -43,18 +42,17 @@ impl UnitContext {
             Verdict::Accepted(_) => self.update_tracked(id, |record| {
                 record.leaf = Some(judged.leaf.get());
                 record.rejection = None;
+                record.refusal = None;
             }),
             Verdict::Refused(Refusal::SmallCell) if self.withhold_refused_opening(id)? => Ok(()),
-            Verdict::Refused(refusal) => self.reject_tracked(id, refusal.text().to_owned()),
+            Verdict::Refused(refusal) => {
+                self.update_tracked(id, |record| record.reject(refusal.text(), Some(refusal.number())))
+            }
         }
     }
 
     pub(crate) fn reject_tracked(&self, id: &RecordId, reason: String) -> io::Result<()> {
-        self.update_tracked(id, |record| {
-            // A cluster recovery can reverse a verdict that has no receipt yet.
-            record.leaf = None;
-            record.rejection = Some(frozen_text(&reason));
-        })
+        self.update_tracked(id, |record| record.reject(&reason, None))
     }
 
     fn update_tracked(&self, id: &RecordId, change: impl FnOnce(&mut TrackedRecord)) -> io::Result<()> {

@@ -11,7 +11,6 @@ use std::collections::BTreeSet;
 use tamga_author::counting::CountsByConstituency;
 use tamga_ledger::ids::{RecordId, RollLeaf};
 use tamga_ledger::verdict::Refusal;
-use tamga_words::frozen_text;
 
 /// The state that is stored alongside the station journal: scanner counts, filed cases and the hand-over of hidden
 /// counts.
@@ -94,7 +93,7 @@ impl ScannerCount {
 
     /// Whether the batch arrived after the Voting seal, so that signing it again cannot help.
     pub(crate) fn is_too_late(&self) -> bool {
-        self.rejection() == Some(&frozen_text(Refusal::StageClosed.text()))
+        self.batch.as_ref().is_some_and(|batch| batch.refusal == Some(Refusal::StageClosed.number()))
     }
 
     /// Whether the ledger has accepted the batch.

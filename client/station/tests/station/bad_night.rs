@@ -205,6 +205,25 @@ async fn station_that_was_offline_all_day_gives_late_admissions() {
 }
 
 #[tokio::test]
+async fn scanner_counts_that_come_after_the_voting_seal_leave_no_open_task() {
+    let town = Town::from_world(world(6, true, LegalChoices::default(), Vec::new())).await;
+    let desk = town.desk();
+    vote(&town, &desk).await;
+    report(&desk, &phase(Phase::OfflineStart)).await;
+    town.cut(true);
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    browser.post("/en/scanner", &format!("{TYPED}&total=4")).await;
+    close(&browser, &browser.get("/en/day").await).await;
+    set_time(&town, EMBARGO_MS + 60_000);
+    seal_without_station(&town);
+    town.cut(false);
+    wait_for(&browser, "The ledger lacks the scanner's counts").await;
+    browser.protocol(FIGURES).await;
+    wait_for(&browser, "Call the commission before you switch off").await;
+}
+
+#[tokio::test]
 async fn replacement_computer_reports_that_the_scanners_counts_are_lost() {
     let town = Town::from_world(world(5, true, LegalChoices::default(), Vec::new())).await;
     let desk = town.desk();
