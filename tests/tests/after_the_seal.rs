@@ -25,14 +25,14 @@ const STILL_IN_TOTAL: &str = "Ballots of annulled stations that are still in the
 const CONSISTENT: &str = "(consistent with the ledger)";
 
 /// An election whose closing time has passed. Each organisation has a console, and the commission's comes first.
-struct Evening {
+struct ClosedElection {
     services: Vec<Child>,
     consoles: Vec<PageClient>,
     site: PageClient,
     rehearsal: Rehearsal,
 }
 
-impl Evening {
+impl ClosedElection {
     async fn start() -> Self {
         let rehearsal = Rehearsal::open(Plan { after_hours: true, ..Plan::with_nodes(3) }).await;
         let site = PageClient::open(&format!("http://{}/en/", rehearsal.public(1))).await;
@@ -209,7 +209,7 @@ async fn open_totals(holders: &[PageClient], heading: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: slow"]
 async fn late_couriers_admissions_count_once_two_organisations_confirm_them() {
-    let evening = Evening::start().await;
+    let evening = ClosedElection::start().await;
     let world = &evening.rehearsal.world;
     let commission = &evening.consoles[0];
     // Station 1 admits four voters offline. One of them also votes at station 3, as does one of their neighbours.
@@ -254,7 +254,7 @@ async fn late_couriers_admissions_count_once_two_organisations_confirm_them() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: slow"]
 async fn second_organisation_decrypts_the_scan_and_types_the_hidden_votes() {
-    let evening = Evening::start().await;
+    let evening = ClosedElection::start().await;
     let commission = &evening.consoles[0];
     let second = &evening.consoles[1];
     evening.vote_and_close(5, 1, &[0, 2, 7]).await;
@@ -297,7 +297,7 @@ async fn second_organisation_decrypts_the_scan_and_types_the_hidden_votes() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: slow"]
 async fn court_gets_a_further_sum_or_declares_the_winners_below_the_minimum() {
-    let mut evening = Evening::start().await;
+    let mut evening = ClosedElection::start().await;
     // Candidate 2 has the woman's seat. Candidate 3 beats candidate 1 by 7 to 4, with four votes from station 5.
     evening.vote_and_count(1, 1, &[0, 5, 2, 1, 6, 11, 16, 21]).await;
     evening.vote_and_count(2, 2, &[1, 6, 11]).await;
@@ -343,7 +343,7 @@ async fn court_gets_a_further_sum_or_declares_the_winners_below_the_minimum() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: slow"]
 async fn station_page_explains_a_blocked_protocol_and_its_button_unblocks_it() {
-    let evening = Evening::start().await;
+    let evening = ClosedElection::start().await;
     let world = &evening.rehearsal.world;
     let closing = evening.vote_and_close(1, 1, &[0, 1, 5]).await;
     // The station's computer is lost, so two organisations give its members new keys.

@@ -138,7 +138,7 @@ pub const fn confirmation_notice(language: Language) -> &'static str {
 pub const fn late_admissions_notice(language: Language) -> &'static str {
     language.say(
         "By signing, you attest that the signed voter list has as many voters as the unit reports, and that each voter \
-         who is said to have voted twice has signed both lists. The station could have invented these admissions.",
+         who is reported to have voted twice has signed both lists. The station could have invented these admissions.",
     )
 }
 

@@ -67,7 +67,7 @@ pub fn count_double_votes(admissions: &[LateAdmission]) -> u64 {
     admissions.iter().filter(|one| one.first_leaf.is_some()).count() as u64
 }
 
-/// What the state keeps of a unit's late admissions.
+/// A unit's late admissions, as the state keeps them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct LateRegister {

@@ -43,7 +43,7 @@ fn batched_promises(promises: &[Promise]) -> Vec<Value> {
 
 pub fn vectors(day: &Day) -> Value {
     let election = day.world.state.election_id();
-    let first = sign_genesis(&crate::kit::election_1()).to_bytes();
+    let first = sign_genesis(&election_1()).to_bytes();
     let mut all = Vec::new();
     let batch = Batch {
         version: 1,

@@ -64,7 +64,7 @@ impl Clerk {
     }
 }
 
-/// Returns the form fields for the votes: one for each position of the own ballot, and one for each other pile.
+/// Returns the form fields for the votes: one for each position of the home ballot, and one for each other pile.
 fn encode_votes(ballots: &BallotBox) -> String {
     let mut fields = Vec::new();
     let mut others = Vec::new();

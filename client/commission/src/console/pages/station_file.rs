@@ -76,7 +76,7 @@ fn render_report(page: &Page, unit: UnitId, report: &DeliverFileReply) -> Markup
                 (error_notice(language.say("Part of the file is not delivered yet. Keep it, and deliver it again later.")))
             } @else if *rejected > 0 {
                 (error_notice(language.say("The ledger rejected records from this file. Keep the file and the \
-                     station's papers, and check the station's page.")))
+                     station's documents, and check the station's page.")))
             } @else {
                 (notice(language.say("The file has been delivered.")))
             }
