@@ -83,7 +83,7 @@ impl Drill {
     }
 
     /// Delivers and confirms the silent station's admissions. Its connection then returns, and it sends them again.
-    async fn receive_courier(&mut self, station: u32, file: &[u8]) {
+    async fn receive_courier(&self, station: u32, file: &[u8]) {
         self.machines.deliver_courier_file(station, file).await;
         let expected = json!([{
             "unit": { "station": station, "unit": 1 },

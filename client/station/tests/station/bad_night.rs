@@ -208,6 +208,7 @@ async fn station_that_was_offline_all_day_gives_late_admissions() {
 async fn scanner_counts_that_come_after_the_voting_seal_leave_no_open_task() {
     let town = Town::from_world(world(6, true, LegalChoices::default(), Vec::new())).await;
     let desk = town.desk();
+    desk.catch_up().await.unwrap();
     vote(&town, &desk).await;
     report(&desk, &phase(Phase::OfflineStart)).await;
     town.cut(true);
