@@ -436,6 +436,14 @@ fn the_journal_stops_a_second_sum_after_the_ledger_has_lost_the_first_release() 
     election.disk.replace(path, &journal).unwrap();
     assert!(matches!(election.open_holder(1), Err(ShareHolderError::JournalDamaged(_))));
     assert!(matches!(election.open_holder(4), Err(ShareHolderError::NotAHolder)));
+
+    // A damaged key is still a valid key. Its own file must be named, whatever the journal looks like.
+    for (signing, share_seed, file) in [(904, 1, "record.key"), (901, 4, "share.key"), (901, 2, "share.key")] {
+        let keys = HolderKeys::new(Key::Memory(Box::new(key(signing))), &[share_seed; 32]);
+        let folder = Path::new("/holder1");
+        let opened = Holder::open(keys, &election.world.state, Arc::new(election.disk.clone()), folder);
+        assert!(matches!(opened, Err(ShareHolderError::KeyDiffers(path)) if path == folder.join(file)), "{file}");
+    }
 }
 
 #[test]

@@ -34,6 +34,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use tamga_keys::{Purpose, SHARE_KEY_FILE};
 use tamga_ledger::hidden::{HiddenError, HolderSet, Share};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Body;
@@ -54,6 +55,11 @@ pub enum ShareHolderError {
     /// The Holders record in force does not list this holder's keys.
     #[error("these are not the keys of any holder that the ledger names")]
     NotAHolder,
+    /// The ledger names only one of this holder's two keys. The path is that of the other key's file.
+    #[error(
+        "the key in {0} differs from the one that the ledger names for this holder: restore the file from a backup"
+    )]
+    KeyDiffers(PathBuf),
     /// The record is not a CellProof that the audited ledger has accepted.
     #[error("record {0} is not an accepted proof of hidden counts")]
     UnknownProof(RecordId),
@@ -105,10 +111,17 @@ impl Holder {
     /// # Errors
     /// [`ShareHolderError`] if the ledger does not name these keys, or the journal cannot be used.
     pub fn open(keys: HolderKeys, state: &State, disk: Arc<dyn Disk>, folder: &Path) -> Result<Self, ShareHolderError> {
+        // The share key authenticates the journal, so with a damaged key an intact journal would look damaged.
+        match find_numbers(&keys, state)? {
+            (None, None) => return Err(ShareHolderError::NotAHolder),
+            (None, Some(_)) => return Err(ShareHolderError::KeyDiffers(folder.join(Purpose::Record.file()))),
+            (by_signing_key, by_share_key) if by_signing_key != by_share_key => {
+                return Err(ShareHolderError::KeyDiffers(folder.join(SHARE_KEY_FILE)));
+            }
+            _ => {}
+        }
         let journal = HolderJournal::open(disk, folder, state.election_id(), keys.file_key("journal"))?;
-        let holder = Self { keys, journal, shares: BTreeMap::new(), faults: BTreeMap::new(), answers: Vec::new() };
-        holder.number(state)?;
-        Ok(holder)
+        Ok(Self { keys, journal, shares: BTreeMap::new(), faults: BTreeMap::new(), answers: Vec::new() })
     }
 
     /// Returns the holder's keys.
@@ -122,8 +135,7 @@ impl Holder {
     /// # Errors
     /// [`ShareHolderError::NotAHolder`] unless the record has both of this holder's keys.
     pub fn number(&self, state: &State) -> Result<u8, ShareHolderError> {
-        let by_share_key = holder_set(state)?.number_of(&self.keys.secret().encryption_key());
-        let by_signing_key = state.holder_number(&self.keys.signer().public_key().id());
+        let (by_signing_key, by_share_key) = find_numbers(&self.keys, state)?;
         by_signing_key.filter(|_| by_share_key == by_signing_key).ok_or(ShareHolderError::NotAHolder)
     }
 
@@ -152,6 +164,12 @@ impl Holder {
         let signature = draft.share_with(signer)?;
         Ok(draft.merge(&[signature])?)
     }
+}
+
+/// Returns the numbers of the holders for whom the ledger names the signing key and the share key.
+fn find_numbers(keys: &HolderKeys, state: &State) -> Result<(Option<u8>, Option<u8>), ShareHolderError> {
+    let by_share_key = holder_set(state)?.number_of(&keys.secret().encryption_key());
+    Ok((state.holder_number(&keys.signer().public_key().id()), by_share_key))
 }
 
 fn holder_set(state: &State) -> Result<HolderSet, ShareHolderError> {

@@ -100,7 +100,7 @@ async fn check_holder(campaign: &mut Campaign) {
     let role = Role {
         script: expect_output("holders release small --folder holder-cec --yes --timeout 0", "1: open; ballots: 2"),
         folders: &["holder-cec"],
-        essential: &["holder-cec/journal", "/checkpoint"],
+        essential: &["holder-cec/journal", "/checkpoint", ".key"],
         rebuilt: &[],
         edited: &[],
     };
