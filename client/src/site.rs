@@ -6,7 +6,7 @@
 //! historical ones stay as they are. A process that keeps running between updates can also skip rendering unchanged
 //! pages.
 
-use crate::mirror::{MirrorError, Put};
+use crate::mirror::{MirrorError, PageWriter, Put};
 use crate::verify::{VerifiedSource, VerifyError};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -143,17 +143,18 @@ impl MirrorSite {
 
     /// After the Voting seal, writes the files that list the admitted voters. With these files, readers can look up
     /// their tag without revealing it to the server.
-    fn write_admitted(&mut self, state: &State, put: &mut Put<'_>) -> Result<(), MirrorError> {
+    fn write_admitted(&mut self, state: &State, writer: &mut dyn PageWriter) -> Result<(), MirrorError> {
         // Without the identifications' confidential bodies, the state's set is incomplete and its root differs.
         if self.has_admitted || self.admitted_root.is_none_or(|root| root != state.admitted_root()) {
             return Ok(());
         }
         let Some(buckets) = Buckets::from_rows(state.admitted()) else { return Ok(()) };
         for (address, bytes) in buckets.files() {
-            put(&address, &bytes)?;
+            writer.put(&address, &bytes)?;
         }
         // Write this file last, because pages request it first.
-        put("api/v1/admitted", buckets.summary(&self.record_index.now()).to_string().as_bytes())?;
+        writer.flush()?;
+        writer.put("api/v1/admitted", buckets.summary(&self.record_index.now()).to_string().as_bytes())?;
         self.has_admitted = true;
         Ok(())
     }
@@ -262,7 +263,16 @@ impl crate::mirror::SiteGenerator for MirrorSite {
         self.documents = documents;
     }
 
-    fn write(&mut self, opened: &VerifiedSource<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError> {
+    fn write(&mut self, opened: &VerifiedSource<'_>, state: &State, mut put: &mut Put<'_>) -> Result<u64, MirrorError> {
+        self.write_batched(opened, state, &mut put)
+    }
+
+    fn write_batched(
+        &mut self,
+        opened: &VerifiedSource<'_>,
+        state: &State,
+        writer: &mut dyn PageWriter,
+    ) -> Result<u64, MirrorError> {
         let latest = Arc::new(PublishedState::new(&opened.checkpoint, self.views.compute(state)));
         self.moments.reach(&latest);
         if self.follows_decision {
@@ -283,9 +293,11 @@ impl crate::mirror::SiteGenerator for MirrorSite {
             moments: Arc::clone(&self.moments),
             is_mirror: true,
         });
-        self.write_admitted(state, put)?;
+        self.write_admitted(state, writer)?;
         let mut files = self.files.take().unwrap_or_default().with_other_round(self.other_round.clone());
-        let written_pages = files.write(&site, &latest, &self.address, put)?;
+        let written_pages = files.write(&site, &latest, &self.address, |address, bytes| writer.put(address, bytes))?;
+        // The saved digests say that the pages are on disk.
+        writer.flush()?;
         self.shown = Some(latest);
         self.save(files, &site)?;
         Ok(written_pages)

@@ -238,6 +238,46 @@ fn incrementally_updated_mirror_matches_one_built_from_scratch() {
     assert!(compared > 100, "{compared}");
 }
 
+/// A mirror that keeps running continues its audit from memory, and catches up if another process has moved on.
+#[test]
+fn running_mirror_publishes_the_same_files_as_separate_runs() {
+    let days = days();
+    let [first, second, last] = &days.moments[..] else { panic!("three moments") };
+    let separate = TestMirror::new(days.election);
+    for source in [first, second, last] {
+        separate.update(source).unwrap();
+    }
+    for is_shared in [false, true] {
+        let place = TestMirror::new(days.election);
+        let running = place.mirror(Arc::new(OsDisk));
+        running.update(first, |_, _, _| {}).unwrap();
+        if is_shared { place.update(second) } else { running.update(second, |_, _, _| {}) }.unwrap();
+        running.update(last, |_, _, _| {}).unwrap();
+        assert!(place.files() == separate.files());
+        assert_eq!(place.audited(), separate.audited());
+    }
+}
+
+#[test]
+fn work_folder_may_be_on_another_file_system() {
+    let days = days();
+    let source = days.moments.last().unwrap();
+    let reference = TestMirror::new(days.election);
+    reference.update(source).unwrap();
+    let place = TestMirror::new(days.election);
+    let other = tempfile::tempdir_in(find_other_file_system(place.root.path())).unwrap();
+    Mirror::new(Arc::new(OsDisk), &place.folder(), other.path(), days.election).update(source, |_, _, _| {}).unwrap();
+    assert!(place.files() == reference.files());
+}
+
+/// Returns a folder that is on another device than `folder`.
+fn find_other_file_system(folder: &Path) -> &'static str {
+    use std::os::unix::fs::MetadataExt as _;
+    let device = |path: &Path| std::fs::metadata(path).map(|found| found.dev()).ok();
+    let is_other = |other: &&str| device(Path::new(other)).is_some_and(|other| Some(other) != device(folder));
+    ["/dev/shm", env!("CARGO_TARGET_TMPDIR")].into_iter().find(is_other).expect("/dev/shm is a file system of its own")
+}
+
 /// How a file is falsified.
 type Change = fn(&Resource, &mut Vec<u8>);
 

@@ -7,6 +7,7 @@
 //! | `damage` | tells damage in the published files from a false source |
 //! | `documents` | copies the public files that records name |
 //! | `layered` | a view of the published files together with the newly downloaded ones |
+//! | `page_writer` | writes the pages in concurrent batches |
 //! | `publish` | moves files into place and cleans up |
 //! | `site` | [`SiteGenerator`]: generates the HTML pages; `tamga` uses it to write the same site as nodes |
 //! | `pages` | superseded: the plain pages that [`Mirror::update`] still writes |
@@ -24,10 +25,14 @@
 mod damage;
 mod documents;
 mod layered;
+mod page_writer;
 pub(crate) mod pages;
 mod publish;
 mod site;
 
+use page_writer::BatchWriter;
+#[doc(hidden)]
+pub use page_writer::PageWriter;
 use pages::LANGUAGES;
 use site::PlainSite;
 pub use site::{Put, SiteGenerator};
@@ -48,7 +53,7 @@ use crate::verify::{
 use layered::LayeredSource;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use tamga_ledger::audit::Report;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Stage;
@@ -191,6 +196,8 @@ pub struct Mirror {
     folder: PathBuf,
     work: PathBuf,
     pinned: ElectionId,
+    /// The audit cache with the state of the last successful update, which the next one then need not load.
+    last_audit: Mutex<Option<AuditCache>>,
 }
 
 impl Mirror {
@@ -198,7 +205,7 @@ impl Mirror {
     /// prepared in `work`. Neither folder has to exist yet.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, folder: &Path, work: &Path, pinned: ElectionId) -> Self {
-        Self { disk, folder: folder.to_owned(), work: work.to_owned(), pinned }
+        Self { disk, folder: folder.to_owned(), work: work.to_owned(), pinned, last_audit: Mutex::default() }
     }
 
     /// Brings the mirror up to date with the source's checkpoint. `progress` is called with the current stage, the work
@@ -284,10 +291,13 @@ impl Mirror {
                 memory_unused: None,
             });
         }
-        let mut memory = AuditCache::new(Arc::clone(&self.disk), &self.work.join("memory"));
+        let open_cache = || AuditCache::new(Arc::clone(&self.disk), &self.work.join("memory"));
+        let mut last_audit = self.last_audit.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut memory = last_audit.take().unwrap_or_else(open_cache);
         // Entries that were audited but never published may not be on disk, so their new download must be audited.
         // A cache that cannot say how far it got is rebuilt too: the published checkpoint guards against a rewrite.
         if memory.entries().is_none_or(|entries| Some(entries) > here.map(TreeSize::get)) {
+            memory = open_cache();
             memory.discard_or_set_aside().map_err(self.disk_error(&self.work.join("memory")))?;
         }
         if let Some(here) = here {
@@ -313,6 +323,7 @@ impl Mirror {
             let then = VerifiedSource::open(&layered, &self.pinned)?.as_of(size)?;
             let audited = audit_new_entries(&then, &mut memory, progress)?;
             site.moment(&then, &audited.state);
+            memory.reuse(audited.state);
         }
         let audited = audit_new_entries(&ledger, &mut memory, progress)?;
         if let Some(bodies) = erased.filter(|_| audited.state.seal(Stage::Archive).is_none()) {
@@ -326,9 +337,13 @@ impl Mirror {
             self.put(address, bytes)?;
         }
         let documents = self.update_documents(&audited.state, source, site)?;
-        made += site.write(&ledger, &audited.state, &mut |address, bytes| self.put(address, bytes))?;
+        let mut writer = BatchWriter::new(self);
+        made += site.write_batched(&ledger, &audited.state, &mut writer)?;
+        writer.flush()?;
         self.publish_checkpoint(&ledger, here)?;
         self.save_unavailable(&documents)?;
+        memory.reuse(audited.state);
+        *last_audit = Some(memory);
         Ok(Update {
             checkpoint: ledger.checkpoint.clone(),
             trust: ledger.trust.clone(),

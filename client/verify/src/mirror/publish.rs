@@ -2,18 +2,20 @@
 
 use super::{Mirror, MirrorError};
 use crate::source::{
-    Resource, Tree, archive_sizes, bundle_count, merge_signatures, remove_partial_tiles, tile_paths,
+    Resource, Tree, archive_sizes, bundle_count, merge_signatures, remove_partial_tiles, run_concurrently, tile_paths,
     write_partial_tiles,
 };
 use crate::verify::{VerifiedSource, VerifyError};
+use std::collections::BTreeSet;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
+use tamga_platform::disk::Open;
 
 impl Mirror {
-    /// Copies into the mirror any missing files that the audited checkpoint covers. Then writes the files that refer to
-    /// the copied ones, such as the archive index.
+    /// Moves into the mirror any missing files that the audited checkpoint covers. Then writes the files that refer to
+    /// the moved ones, such as the archive index.
     pub(super) fn publish_files(
         &self,
         ledger: &VerifiedSource<'_>,
@@ -23,18 +25,18 @@ impl Mirror {
         let archived = self.archived_sizes()?;
         let all = (resources.len() + archived.len()) as u64;
         let mut done = 0;
-        for resource in resources {
-            self.publish_file(&resource, &ledger.trust)?;
+        let mut step = |()| {
             done += 1;
             progress(done, all);
+        };
+        let mut created = BTreeSet::new();
+        for resource in &resources {
+            self.move_file(resource, &mut created).map(&mut step)?;
         }
+        self.sync_folders(&resources)?;
         // Write the partial tiles before the archived checkpoints that need them.
         write_partial_tiles(&*self.disk, &self.folder, &archived, ledger.size()).map_err(VerifyError::from)?;
-        for size in archived {
-            self.publish_file(&Resource::Archived(size), &ledger.trust)?;
-            done += 1;
-            progress(done, all);
-        }
+        run_concurrently(&archived, |size| self.publish_archived(*size, &ledger.trust), step)?;
         self.put("genesis", &ledger.genesis)?;
         // The site's verification page fetches the genesis record from this path.
         self.put("api/v1/genesis", &ledger.genesis)?;
@@ -67,24 +69,64 @@ impl Mirror {
         Ok(archive_sizes(&index).unwrap_or_default())
     }
 
-    /// Writes an immutable file if it is missing. If an archived checkpoint already exists, new cosignatures are merged
-    /// into it.
-    fn publish_file(&self, resource: &Resource, trust: &Trust) -> Result<(), MirrorError> {
-        let Some(bytes) = self.read_incoming(resource)? else { return Ok(()) };
-        let there = self.folder.join(resource.to_string());
-        match (self.disk.read(&there, resource.bytes_max() as u64), resource) {
-            (Ok(old), Resource::Archived(_)) => match merge_signatures(&old, &bytes, trust) {
-                Some(more) => {
-                    if trust.verify_checkpoint(&old).is_err() {
-                        self.keep_damaged(*resource).map_err(VerifyError::Stored)?;
-                    }
-                    self.put(&resource.to_string(), &more)
-                }
-                None => Ok(()),
-            },
-            (Ok(_), _) => Ok(()),
-            (Err(error), _) if error.kind() == io::ErrorKind::NotFound => self.put(&resource.to_string(), &bytes),
-            (Err(error), _) => Err(MirrorError::Disk { path: there, error }),
+    /// Moves a downloaded tile or bundle into the mirror, unless it is there already. The download has synced its
+    /// content, but its new name is only durable after [`sync_folders`](Self::sync_folders). `created` holds the
+    /// folders that are known to exist.
+    fn move_file(&self, resource: &Resource, created: &mut BTreeSet<PathBuf>) -> Result<(), MirrorError> {
+        let from = self.work.join("incoming").join(resource.to_string());
+        match self.disk.open(&from, Open::Read) {
+            Ok(file) => drop(file),
+            Err(error) if is_absent(&error) => return Ok(()),
+            Err(error) => return Err(MirrorError::Disk { path: from, error }),
+        }
+        if self.read_published(resource)?.is_some() {
+            return Ok(());
+        }
+        let to = self.folder.join(resource.to_string());
+        let parent = to.parent().unwrap_or(&self.folder);
+        if created.insert(parent.to_owned()) {
+            self.create_folder(parent)?;
+        }
+        match self.disk.rename(&from, &to) {
+            Err(error) if error.kind() == io::ErrorKind::CrossesDevices => {
+                let bytes = self.disk.read(&from, resource.bytes_max() as u64).map_err(self.disk_error(&from))?;
+                self.disk.replace(&to, &bytes).map_err(self.disk_error(&to))
+            }
+            moved => moved.map_err(self.disk_error(&to)),
+        }
+    }
+
+    /// Makes the names of these published files durable, including those that an interrupted update has moved.
+    fn sync_folders(&self, resources: &[Resource]) -> Result<(), MirrorError> {
+        let folder_of = |resource: &Resource| Some(self.folder.join(resource.to_string()).parent()?.to_owned());
+        for folder in resources.iter().filter_map(folder_of).collect::<BTreeSet<_>>() {
+            match self.disk.sync_dir(&folder) {
+                // Confidential bodies are absent until the Voting seal.
+                Err(error) if is_absent(&error) => {}
+                synced => synced.map_err(self.disk_error(&folder))?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes an archived checkpoint if it is missing, and otherwise merges new cosignatures into it.
+    fn publish_archived(&self, size: TreeSize, trust: &Trust) -> Result<(), MirrorError> {
+        let resource = Resource::Archived(size);
+        let Some(bytes) = self.read_incoming(&resource)? else { return Ok(()) };
+        let Some(old) = self.read_published(&resource)? else { return self.put(&resource.to_string(), &bytes) };
+        let Some(merged) = merge_signatures(&old, &bytes, trust) else { return Ok(()) };
+        if trust.verify_checkpoint(&old).is_err() {
+            self.keep_damaged(resource).map_err(VerifyError::Stored)?;
+        }
+        self.put(&resource.to_string(), &merged)
+    }
+
+    fn read_published(&self, resource: &Resource) -> Result<Option<Vec<u8>>, MirrorError> {
+        let path = self.folder.join(resource.to_string());
+        match self.disk.read(&path, resource.bytes_max() as u64) {
+            Ok(bytes) => Ok(Some(bytes)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(MirrorError::Disk { path, error }),
         }
     }
 
@@ -100,7 +142,7 @@ impl Mirror {
         let path = self.work.join("incoming").join(resource.to_string());
         match self.disk.read(&path, resource.bytes_max() as u64) {
             Ok(bytes) => Ok(Some(bytes)),
-            Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => Ok(None),
+            Err(error) if is_absent(&error) => Ok(None),
             Err(error) => Err(MirrorError::Disk { path, error }),
         }
     }
@@ -139,6 +181,10 @@ impl Mirror {
         }
         Ok(())
     }
+}
+
+fn is_absent(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory)
 }
 
 /// Lists the tiles and bundles of a ledger of this size.

@@ -1,7 +1,7 @@
 //! The interface for generating a mirror's pages.
 
-use super::MirrorError;
 use super::pages::{PageContext, pages_with};
+use super::{MirrorError, PageWriter};
 use crate::verify::{CertainView, VerifiedSource, cited_checkpoint, results};
 use tamga_ledger::documents::ListedDocument;
 use tamga_ledger::state::State;
@@ -46,6 +46,20 @@ pub trait SiteGenerator {
     /// # Errors
     /// Fails if `put` fails or `ledger` cannot be read.
     fn write(&mut self, ledger: &VerifiedSource<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError>;
+
+    /// Like [`write`](Self::write), for a generator that knows when its files have to be durable.
+    ///
+    /// # Errors
+    /// Same as [`write`](Self::write).
+    #[doc(hidden)]
+    fn write_batched(
+        &mut self,
+        ledger: &VerifiedSource<'_>,
+        state: &State,
+        writer: &mut dyn PageWriter,
+    ) -> Result<u64, MirrorError> {
+        self.write(ledger, state, &mut |address, bytes| writer.put(address, bytes).and_then(|()| writer.flush()))
+    }
 
     /// Called when a mirror update fails. Implementations must discard everything received since the last successful
     /// update, because that data may be incorrect.

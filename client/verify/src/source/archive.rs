@@ -1,6 +1,6 @@
 //! Reads a source's archive of published checkpoints page by page, using a node's listing or a static copy's index.
 
-use super::download::CONCURRENT_REQUESTS;
+use super::concurrent::CONCURRENT_REQUESTS;
 use super::{FetchOutcome, LedgerFiles, Resource, SourceError};
 use tamga_ledger::tree::TreeSize;
 

@@ -4,17 +4,15 @@
 //! checkpoint is complete. An interrupted download resumes where it stopped (`intact`). The files are not audited here.
 //! A mirror ([`crate::mirror`]) downloads new files into a separate folder and audits them before publishing them.
 
+use super::concurrent::run_concurrently;
 use super::files::bundle_count;
 use super::intact::{bodies_match, entries_match, intact_checkpoints, merge_signatures};
 use super::narrow::remove_partial_tiles;
 use super::{Archive, FetchOutcome, LedgerFiles, Resource, Source, SourceError, Tree, archive};
 use crate::stored::{StoredError, StoredFile};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::mpsc;
-use std::thread;
 use tamga_ledger::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use tamga_ledger::tree::{TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
 use tamga_ledger::trust::Trust;
@@ -116,16 +114,16 @@ pub(crate) fn download_with_base(
     let mut sum = copy.write(&Resource::Genesis, &files.genesis(Some(size))?)?;
     step();
     for tree in [Tree::Sha256, Tree::Blake3] {
-        sum.add(run_concurrently(&tiles, |path| copy.copy_file(Resource::Tile(tree, *path)), &mut step)?);
+        sum.add(copy_all(&tiles, |path| copy.copy_file(Resource::Tile(tree, *path)), &mut step)?);
     }
     let bundles: Vec<_> = (0..bundles).filter_map(|index| TilePath::in_tree(TileKind::Entries, index, size)).collect();
-    sum.add(run_concurrently(&bundles, |path| copy.copy_entries(*path), &mut step)?);
+    sum.add(copy_all(&bundles, |path| copy.copy_entries(*path), &mut step)?);
     // If the source withholds the first confidential bundle, do not ask for the others.
     let (first, others) = bundles.split_at(bundles.len().min(1));
     let take = |path: &TilePath| copy.copy_if_public(Resource::Confidential(*path));
-    sum.add(run_concurrently(first, take, &mut step)?);
+    sum.add(copy_all(first, take, &mut step)?);
     match sum.withheld {
-        0 => sum.add(run_concurrently(others, take, &mut step)?),
+        0 => sum.add(copy_all(others, take, &mut step)?),
         _ => others.iter().for_each(|_| step()),
     }
     if let Some(history) = history {
@@ -144,47 +142,18 @@ pub(crate) fn download_with_base(
     Ok(DownloadSummary { checkpoint, files, kept, bytes, confidential, archived })
 }
 
-/// The number of concurrent requests. A national ledger has 26,000 files, and fetching them one by one would be slow
-/// over a high-latency connection.
-pub(super) const CONCURRENT_REQUESTS: usize = 8;
-
-/// Runs `work` on the items concurrently, and calls `done` after each. No new items are started after a failure.
-fn run_concurrently<T: Sync>(
+/// Copies files concurrently, and calls `step` after each.
+fn copy_all<T: Sync>(
     items: &[T],
-    work: impl Fn(&T) -> Result<FileCounts, DownloadError> + Sync,
-    done: &mut impl FnMut(),
+    copy: impl Fn(&T) -> Result<FileCounts, DownloadError> + Sync,
+    step: &mut impl FnMut(),
 ) -> Result<FileCounts, DownloadError> {
-    let next = AtomicUsize::new(0);
-    let failed = AtomicBool::new(false);
-    let begin = || items.get(next.fetch_add(1, Ordering::Relaxed)).filter(|_| !failed.load(Ordering::Relaxed));
-    let (send, results) = mpsc::channel();
-    thread::scope(|scope| {
-        for _ in 0..CONCURRENT_REQUESTS.min(items.len()) {
-            let send = send.clone();
-            let begin = &begin;
-            let work = &work;
-            scope.spawn(move || {
-                while let Some(item) = begin() {
-                    // This cannot fail, because the receiver lives until all threads have finished.
-                    let _ = send.send(work(item));
-                }
-            });
-        }
-        drop(send);
-        let mut sum = FileCounts::default();
-        let mut failure = None;
-        for result in results {
-            match result {
-                Ok(taken) => sum.add(taken),
-                Err(error) => {
-                    failed.store(true, Ordering::Relaxed);
-                    failure = failure.or(Some(error));
-                }
-            }
-            done();
-        }
-        failure.map_or(Ok(sum), Err)
-    })
+    let mut sum = FileCounts::default();
+    run_concurrently(items, copy, |counts| {
+        sum.add(counts);
+        step();
+    })?;
+    Ok(sum)
 }
 
 /// Lists all hash tiles of a tree of this size.
@@ -297,10 +266,11 @@ impl Downloader<'_> {
             if let Some(missing) = page.missing.first() {
                 return Err(SourceError::Missing(Resource::Archived(*missing).to_string()).into());
             }
-            for (size, note) in &page.notes {
-                sum.add(self.write_note(&Resource::Archived(*size), note)?);
-                sizes.insert(*size);
-            }
+            // A source could list one size twice, and two threads must not write one file.
+            let notes: BTreeMap<TreeSize, &[u8]> = page.notes.iter().map(|(size, note)| (*size, &note[..])).collect();
+            sizes.extend(notes.keys());
+            let write = |(size, note): &(TreeSize, &[u8])| self.write_note(&Resource::Archived(*size), note);
+            sum.add(copy_all(&Vec::from_iter(notes), write, &mut || {})?);
             match archive.next_page()? {
                 Some(next) => page = next,
                 None => break,

@@ -23,12 +23,14 @@
 //! | `page` | detects web pages that servers return in place of missing files |
 //! | `archive` | [`Archive`]: every published checkpoint, page by page |
 //! | `download` | [`download`]: makes a local copy |
+//! | `concurrent` | works on several files at once |
 //! | `intact` | checks which files of an earlier download are still valid |
 //! | `narrow` | derives the partial tiles of earlier published sizes from the newest ones |
 //!
 //! Nothing read here is trusted, and every read has a size limit.
 
 mod archive;
+mod concurrent;
 mod directory;
 mod download;
 mod drafts;
@@ -43,6 +45,7 @@ mod tls;
 
 pub(crate) use archive::sizes as archive_sizes;
 pub use archive::{Archive, ArchivePage, CheckpointListing};
+pub(crate) use concurrent::run_concurrently;
 pub use directory::DirectorySource;
 pub(crate) use download::{BaseCopy, download_with_base, tile_paths};
 pub use download::{DownloadError, DownloadSummary, download};

@@ -11,7 +11,7 @@
 //! An unknown certificate cannot harm a reader, because everything read is verified against the pinned genesis digest.
 //! A node's answer about a draft is unsigned and a person acts on it, so that server must be authenticated.
 
-use super::download::CONCURRENT_REQUESTS;
+use super::concurrent::CONCURRENT_REQUESTS;
 use rustls::client::WebPkiServerVerifier;
 use rustls::pki_types::ServerName;
 use rustls::{CertificateError, ClientConfig, ClientConnection, Error, RootCertStore, StreamOwned};
