@@ -7,7 +7,7 @@ use tamga_words::say;
 
 use super::frame::PageContent;
 use super::lang::Phrase;
-use super::stale_pages::is_late;
+use super::shown_state::is_late;
 use super::{Response, Scene, find, lists, tables, territories, words};
 use crate::view::{ActView, CaseView, DecisionSubject, TableView};
 

@@ -25,7 +25,7 @@ use serde::{Deserialize, Serialize};
 use super::moments::{DAY_MS, clock};
 use super::stale_pages::{ChangedStations, RenderedPages, read_document_statuses};
 use super::view::{ProtocolView, Supplement};
-use super::{Lang, OPENAPI, Page, PublishedState, Request, Scene, Site, assets, find, frame, json, pages};
+use super::{Lang, OPENAPI, Page, PublishedState, Request, Scene, ShownState, Site, assets, find, frame, json, pages};
 
 #[doc(hidden)]
 pub use crate::compat::files::*;
@@ -111,10 +111,11 @@ impl MirrorFiles {
         own: &str,
         put: impl FnMut(&str, &[u8]) -> Result<(), E>,
     ) -> Result<u64, E> {
+        let shown = ShownState::new(site, latest);
         let documents = read_document_statuses(site);
         // `take` leaves this empty after an error, so the next call renders everything.
         let (known, changed) = self.rendered.take().map_or_else(Default::default, |rendered| {
-            let changed = ChangedStations::since(&rendered, latest, &documents, site);
+            let changed = ChangedStations::since(&rendered, &shown, &documents, site);
             (rendered.known, changed)
         });
         let mut walk = Crawler { written: self.written.clone(), known: BTreeSet::new(), queue: VecDeque::new() };
@@ -125,8 +126,7 @@ impl MirrorFiles {
         write(site, latest, own, self.other_round.as_ref(), &mut walk, changed.as_ref(), put)?;
         let files = walk.known.len() as u64;
         self.written = walk.written;
-        let supplement = site.supplement(latest);
-        self.rendered = Some(RenderedPages { known: walk.known, shown: Arc::clone(latest), supplement, documents });
+        self.rendered = Some(RenderedPages { known: walk.known, shown, documents });
         Ok(files)
     }
 }

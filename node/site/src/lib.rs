@@ -25,7 +25,8 @@
 //! | [`moments`], `moment_files` | saved past states, and their files |
 //! | [`admitted`] | the admitted voters, in files that do not reveal which voter a reader looks up |
 //! | [`files`] | the site as static files for mirrors, and how it differs there |
-//! | `stale_pages` | tracks which of those files need not be regenerated |
+//! | `shown_state` | finds the stations that have changed since their pages were rendered |
+//! | `stale_pages` | tracks which of a mirror's files need not be regenerated |
 //! | `answer`, [`body`] | a page as a response or a file; a record's body as JSON |
 //! | `lang`, `words`, `codes` | number formats, phrases, and explanations of flags and refusals, in three languages |
 //! | `frame` | the common layout: head, navigation, rehearsal banner, checkpoint |
@@ -125,6 +126,7 @@ mod rounds;
 mod scans;
 mod shares;
 mod sharing;
+mod shown_state;
 mod stale_pages;
 mod station;
 mod station_accounts;
@@ -148,6 +150,10 @@ pub use lang::Lang;
 pub use record::qr_svg;
 #[doc(hidden)]
 pub use rounds::RoundAddress;
+#[doc(hidden)]
+pub use shown_state::ShownState;
+#[doc(hidden)]
+pub use station::StationContent;
 
 #[doc(hidden)]
 pub use compat::root::*;
@@ -455,6 +461,8 @@ pub struct Scene {
     /// Whether the record index had caught up with the newest checkpoint when the request arrived. If it had not, a
     /// failed lookup does not prove that the record is absent from the ledger.
     has_read: bool,
+    /// The number of entries that the record index covered when the request arrived.
+    indexed: u64,
     other_round: Option<RoundAddress>,
 }
 
@@ -467,12 +475,12 @@ impl Scene {
     pub fn new(site: &Arc<Site>, latest: Arc<PublishedState>, request: Request) -> Result<Self, Box<Response>> {
         let at = request.parameter("at").map(str::to_owned);
         let Request { lang, segments, query, own } = request;
-        let (definition, has_read, has_begun) = {
+        let (definition, has_read, indexed) = {
             let lists = site.record_index.now();
-            (Arc::clone(lists.definition()), lists.has_read(latest.checkpoint.size), lists.size() > 0)
+            (Arc::clone(lists.definition()), lists.has_read(latest.checkpoint.size), lists.size())
         };
         // The definition is among the first entries. Without it a page would say that there are no stations.
-        if !has_read && !has_begun {
+        if !has_read && indexed == 0 {
             return Err(Box::new(still_indexing(site, lang)));
         }
         let published = match &at {
@@ -495,6 +503,7 @@ impl Scene {
             query,
             at,
             has_read,
+            indexed,
             other_round: None,
         })
     }

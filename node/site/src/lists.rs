@@ -210,25 +210,22 @@ pub(super) fn seals(scene: &Scene) -> Markup {
     }
 }
 
-/// Renders a table of a station's records.
+/// Renders the content of the folded section that lists a station's records.
 pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
-    let (lines, more, covered) = {
+    let (lines, more) = {
         let lists = scene.site.record_index.now();
         let (here, next) = record_index::page(up_to(scene, lists.station(station)), 0, PAGE);
-        (here.to_vec(), next, lists.size())
+        (here.to_vec(), next)
     };
     let has_parts = scene.definition.station(station).is_some_and(|station| station.units.len() > 1);
     html! {
-        details.more {
-            summary #records { (scene.say("All records of this station")) }
-            @if scene.has_roll() {
-                p.aside { (scene.say("Identifications are not listed on this page. The time and polling station of each one are public in the ledger, without the voter's name.")) }
-            }
-            (records(scene, &lines, scene.t(words::RECORDS), has_parts))
-            (lag_notice(scene, covered))
-            @if let Some(next) = more {
-                p { a href=(format!("/api/v1/stations/{station}/records?from={next}")) { (scene.t(words::NEXT)) " (JSON)" } }
-            }
+        summary #records { (scene.say("All records of this station")) }
+        @if scene.has_roll() {
+            p.aside { (scene.say("Identifications are not listed on this page. The time and polling station of each one are public in the ledger, without the voter's name.")) }
+        }
+        (records(scene, &lines, scene.t(words::RECORDS), has_parts))
+        @if let Some(next) = more {
+            p { a href=(format!("/api/v1/stations/{station}/records?from={next}")) { (scene.t(words::NEXT)) " (JSON)" } }
         }
     }
 }

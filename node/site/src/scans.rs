@@ -6,12 +6,13 @@
 use maud::{Markup, html};
 use tamga_ledger::documents::{DocumentFilter, FileStatus, ListedDocument, Page, PageRole};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::RecordKind;
+use tamga_ledger::kinds::{Kind, RecordKind};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::summary::paper_code;
 use tamga_words::say;
 
 use super::{Scene, printed};
+use crate::record_index::Line;
 
 fn list_published(scene: &Scene, filter: DocumentFilter) -> Vec<ListedDocument> {
     let mut documents = scene.site.core.documents(filter);
@@ -21,9 +22,22 @@ fn list_published(scene: &Scene, filter: DocumentFilter) -> Vec<ListedDocument> 
 
 /// Returns the scans and photographs of a unit's protocols, newest first.
 fn list_scans(scene: &Scene, unit: UnitId) -> Vec<ListedDocument> {
+    // A node can only list documents between two batches, so asking during voting would often make the page wait.
+    if !may_have_scans(scene, unit) {
+        return Vec::new();
+    }
     let documents = list_published(scene, DocumentFilter::Station(unit.station)).into_iter().rev();
     let is_scan = |one: &ListedDocument| matches!(one.named.kind, RecordKind::Protocol | RecordKind::Countersign);
     documents.filter(|one| is_scan(one) && one.named.scope == Scope::Unit(unit)).collect()
+}
+
+/// Returns false if the unit's station has no record of a kind that can name a scan.
+fn may_have_scans(scene: &Scene, unit: UnitId) -> bool {
+    let lists = scene.site.record_index.now();
+    let names_scans = |line: &Line| line.kind == Kind::Protocol as u16 || line.kind == Kind::Countersign as u16;
+    scene.view().unit(unit).is_some_and(|view| view.hand.is_some() || view.machine.is_some())
+        || lists.dropped() > 0
+        || lists.station(unit.station).iter().any(names_scans)
 }
 
 /// Renders the scans of the unit's protocol in force, and then those of its earlier versions. The current ones are open

@@ -11,16 +11,15 @@ use tamga_ledger::documents::{DocumentFilter, FileStatus};
 use tamga_ledger::kinds::Kind;
 
 use crate::record_index::Lists;
-use crate::view::{CaseView, Supplement, View};
-use crate::{PublishedState, Site};
+use crate::view::{Supplement, View};
+use crate::{ShownState, Site};
 
 /// The URLs of the pages written to a mirror, and the state that they show. This information is never saved to disk,
 /// because another software version may render the same state differently.
 #[derive(Debug)]
 pub(super) struct RenderedPages {
     pub(super) known: BTreeSet<String>,
-    pub(super) shown: Arc<PublishedState>,
-    pub(super) supplement: Arc<Supplement>,
+    pub(super) shown: ShownState,
     pub(super) documents: DocumentStatuses,
 }
 
@@ -51,56 +50,20 @@ impl ChangedStations {
     /// could affect any page.
     pub(super) fn since(
         rendered: &RenderedPages,
-        now: &PublishedState,
+        now: &ShownState,
         documents: &DocumentStatuses,
         site: &Site,
     ) -> Option<Self> {
-        let before = &*rendered.shown;
-        let supplement = site.supplement(now);
-        let lists = site.record_index.now();
-        let old = &*before.view;
-        let new = &*now.view;
-        let first_new = before.checkpoint.size.get();
-        let embargo_ms = site.core.trust().election().embargo_ms;
-        // These can change with the passage of time alone.
-        let is_embargoed = |one: &PublishedState| one.sequenced_ms < embargo_ms;
-        let is_roll_due = |one: &PublishedState| one.view.is_roll_due(one.sequenced_ms);
-        let late = |one: &PublishedState| one.view.decisions.cases.iter().filter(|case| is_late(case, one)).count();
-        let is_defined = lists.kind(Kind::DefinitionPart as u16).last().is_none_or(|last| last.leaf < first_new);
-        let is_same = is_defined
-            && lists.size() >= now.checkpoint.size.get()
-            && old.decisions.acts == new.decisions.acts
-            && old.decisions.cases == new.decisions.cases
-            && old.results.annulled == new.results.annulled
-            && old.equipment.is_empty() == new.equipment.is_empty()
-            && old.units.len() == new.units.len()
-            && lists.kind(Kind::Seal as u16).last().is_none_or(|last| last.leaf < first_new)
-            && rendered.supplement.units.len() == supplement.units.len()
-            && is_embargoed(before) == is_embargoed(now)
-            && is_roll_due(before) == is_roll_due(now)
-            && late(before) == late(now);
-        if !is_same {
-            return None;
-        }
-        let mut stations = changed_stations(old, new, first_new, &lists);
-        for (station, statuses) in documents {
-            let has_new_keys = lists.members().has_changed_since(*station, first_new);
-            stations.extend((has_new_keys || rendered.documents.get(station) != Some(statuses)).then_some(*station));
-        }
+        let before = &rendered.shown;
+        let mut stations = now.changed_stations(before, site)?;
+        let with_new_files = documents.iter().filter(|(station, now)| rendered.documents.get(station) != Some(now));
+        stations.extend(with_new_files.map(|(station, _)| *station));
         let mut announced = BTreeMap::new();
-        // The details include each unit's own embargo, which can end with the passage of time alone.
-        for (old, new) in rendered.supplement.units.iter().zip(&supplement.units) {
-            stations.extend((old != new).then_some(new.unit.station));
-            announced.extend(new.notices.iter().map(|notice| (notice.code.clone(), new.unit.station)));
+        for details in &now.supplement.units {
+            announced.extend(details.notices.iter().map(|notice| (notice.code.clone(), details.unit.station)));
         }
-        let notes = [&rendered.supplement, &supplement].map(|one| one.notes.all().collect::<BTreeSet<_>>());
-        let [old_notes, new_notes] = &notes;
-        stations.extend(old_notes.symmetric_difference(new_notes).map(|note| note.station));
-        for (one, other) in [(&rendered.supplement, &supplement), (&supplement, &rendered.supplement)] {
-            let changed = one.assessed.iter().filter(|unit| other.assessed_unit(unit.unit) != Some(*unit));
-            stations.extend(changed.map(|unit| unit.unit.station));
-        }
-        let constituencies = changed_constituencies([(old, &rendered.supplement), (new, &supplement)], &lists);
+        let states = [before, now].map(|state| (&*state.published.view, &*state.supplement));
+        let constituencies = changed_constituencies(states, &site.record_index.now());
         Some(Self { stations, announced, constituencies })
     }
 
@@ -125,11 +88,6 @@ impl ChangedStations {
         };
         station.is_some_and(|station| !self.stations.contains(&station))
     }
-}
-
-/// Returns whether a case, such as a complaint, is still open past its deadline at the checkpoint `at`.
-pub(super) fn is_late(case: &CaseView, at: &PublishedState) -> bool {
-    case.open && (1..at.sequenced_ms).contains(&case.deadline_ms)
 }
 
 /// Returns the constituencies whose candidate pages or per-station results differ between the two states. Turnout is
@@ -165,20 +123,4 @@ fn changed_constituencies(states: [(&View, &Supplement); 2], lists: &Lists) -> B
     let definition = lists.definition();
     let results = definition.constituencies().iter().map(|one| one.number).filter(has_changed);
     units.map(|unit| definition.shown_constituency(unit.station)).chain(results).collect()
-}
-
-fn changed_stations(old: &View, new: &View, first_new: u64, lists: &Lists) -> BTreeSet<u32> {
-    // Views share unchanged units, so compare pointers first.
-    let units = old.units.iter().zip(&new.units).filter(|(old, new)| !Arc::ptr_eq(old, new) && old != new);
-    let units = units.flat_map(|(old, new)| [old.unit.station, new.unit.station]);
-    let before: BTreeMap<&str, _> = old.equipment.iter().map(|piece| (piece.serial.as_str(), piece)).collect();
-    let equipment = new.equipment.iter().flat_map(|piece| {
-        let old = before.get(piece.serial.as_str());
-        let is_same = old.is_some_and(|old| Arc::ptr_eq(old, piece) || *old == piece);
-        let places = [old.and_then(|old| old.about.station), piece.about.station];
-        places.into_iter().flatten().filter(move |_| !is_same)
-    });
-    let recorded = |station: &u32| lists.station(*station).last().is_some_and(|last| last.leaf >= first_new);
-    let recorded = lists.definition().stations().keys().copied().filter(recorded);
-    units.chain(equipment).chain(recorded).collect()
 }

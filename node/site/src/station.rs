@@ -7,7 +7,7 @@ use tamga_ledger::kinds::{Candidate, Form, LineValue, Station};
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::tally::ConstituencyResult;
 
-use super::frame::{PageContent, not_found};
+use super::frame::{PLACEHOLDER, PageContent, not_found};
 use super::names::capitalise;
 use super::ranking::RankingTable;
 use super::shares::ShareColumn;
@@ -196,47 +196,89 @@ pub(super) fn is_excluded(unit: &UnitView) -> bool {
 
 /// Serves `GET /{lang}/stations/{number}`, the page for one polling station.
 pub(super) fn page(scene: Scene) -> Response {
-    let Some(station) = scene.segment("number").parse().ok().and_then(|number| scene.definition.station(number)) else {
-        return not_found(&scene);
-    };
+    StationContent::render(&scene).map_or_else(|| not_found(&scene), |content| content.into_page(&scene))
+}
+
+/// The parts of a station's page that stay the same from one checkpoint to the next, unless
+/// [`ShownState`](crate::ShownState) reports the station as changed or a file of its documents arrives.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StationContent {
+    /// The HTML of the sections above the list of records.
+    pub sections: Vec<u8>,
+    /// The HTML of the list of records.
+    pub records: Vec<u8>,
+    /// The summary for link previews.
+    pub about: String,
+}
+
+impl StationContent {
+    /// Renders the content for the requested station. Returns `None` if there is no such station, or if the ledger is
+    /// a parallel count, whose stations have another page.
+    #[must_use]
+    pub fn render(scene: &Scene) -> Option<Self> {
+        let station = requested_station(scene).filter(|_| !scene.is_parallel())?;
+        let number = station.number;
+        let mut statements: Vec<_> = used_units(scene, number).map(|unit| summary_line(scene, station, unit)).collect();
+        for unit in scene.supplement.assessed_station(number).iter().filter(|unit| unit.needs_attention) {
+            statements.extend(scene.wording().describe_problems(unit));
+        }
+        Some(Self {
+            sections: render_sections(scene, station).into_string().into_bytes(),
+            records: lists::for_station(scene, number).into_string().into_bytes(),
+            about: statements.join(" "),
+        })
+    }
+
+    /// Adds the layout and the scene's checkpoint. The scene must request the same station, in the same language.
+    #[must_use]
+    pub fn into_page(self, scene: &Scene) -> Response {
+        let Some(station) = requested_station(scene) else { return not_found(scene) };
+        let main = html! {
+            (PLACEHOLDER)
+            details.more { (PLACEHOLDER) (lists::lag_notice(scene, scene.indexed)) }
+        };
+        let path = format!("stations/{}", station.number);
+        let json = format!("/api/v1/{path}");
+        let title = scene.station_name(station);
+        let parts = [&self.sections[..], &self.records[..]];
+        PageContent::new(&path, &title, main).parts(&parts).about(self.about).json(&json).answer(scene)
+    }
+}
+
+fn requested_station(scene: &Scene) -> Option<&Station> {
+    scene.definition.station(scene.segment("number").parse().ok()?)
+}
+
+fn render_sections(scene: &Scene, station: &Station) -> Markup {
     let number = station.number;
-    let title = scene.station_name(station);
-    let main = html! {
-        @for (place, unit) in units_of(&scene, number).enumerate() {
+    html! {
+        @for (place, unit) in units_of(scene, number).enumerate() {
             @let is_own = scene.view().results.annulled.contains(&unit.unit);
             // Show a constituency-wide annulment only once.
-            @if let Some(why) = annulment_reason(&scene, unit).filter(|_| is_own || place == 0) {
+            @if let Some(why) = annulment_reason(scene, unit).filter(|_| is_own || place == 0) {
                 div.band {
                     p {
                         strong { (why) }
                         @if is_own && station.units.len() > 1 { " (" (scene.lang.unit(unit.unit.unit)) ")" }
-                        " " (decisions::annulment_citations(&scene, unit.unit))
+                        " " (decisions::annulment_citations(scene, unit.unit))
                     }
                 }
             }
         }
         div.columns {
             div {
-                (key_figures(&scene, number))
-                @for unit in used_units(&scene, number) { (unit_section(&scene, station, unit)) }
-                @for unit in units_of(&scene, number).filter(|unit| is_idle_box(&scene, unit)) {
-                    (unit_notes::idle_box(&scene, unit.unit))
+                (key_figures(scene, number))
+                @for unit in used_units(scene, number) { (unit_section(scene, station, unit)) }
+                @for unit in units_of(scene, number).filter(|unit| is_idle_box(scene, unit)) {
+                    (unit_notes::idle_box(scene, unit.unit))
                 }
             }
-            div.side.panel { (about(&scene, station)) }
+            div.side.panel { (about(scene, station)) }
         }
-        (station_notes::for_station(&scene, number))
-        @if scene.has_roll() { (equipment::for_station(&scene, number, units_of(&scene, number))) }
-        (decisions::for_station(&scene, number, scene.definition.shown_constituency(number)))
-        (lists::for_station(&scene, number))
-    };
-    let path = format!("stations/{number}");
-    let json = format!("/api/v1/stations/{number}");
-    let mut statements: Vec<_> = used_units(&scene, number).map(|unit| summary_line(&scene, station, unit)).collect();
-    for unit in scene.supplement.assessed_station(number).iter().filter(|unit| unit.needs_attention) {
-        statements.extend(scene.wording().describe_problems(unit));
+        (station_notes::for_station(scene, number))
+        @if scene.has_roll() { (equipment::for_station(scene, number, units_of(scene, number))) }
+        (decisions::for_station(scene, number, scene.definition.shown_constituency(number)))
     }
-    PageContent::new(&path, &title, main).about(statements.join(" ")).json(&json).answer(&scene)
 }
 
 /// Returns a one-line summary of a unit for when its page is shared. The summary names the leading candidates if it

@@ -4,6 +4,7 @@
 mod browser;
 mod doubts;
 mod honest;
+mod kept_stations;
 mod national;
 mod paper_audit;
 mod parallel;

@@ -61,7 +61,7 @@ impl OwnAddress {
 
     /// Prevents shared caches from storing a response if the site's address was taken from the request rather than from
     /// the configuration.
-    pub(crate) fn restrict_caching(&self, mut response: Response) -> Response {
+    pub(crate) fn restrict_caching<B>(&self, mut response: Response<B>) -> Response<B> {
         let headers = response.headers_mut();
         if !self.is_configured && headers.get(CACHE_CONTROL).is_none_or(|value| value != "no-store") {
             headers.insert(CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));

@@ -9,14 +9,14 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
-use http::{HeaderValue, Method, Request, StatusCode, header};
+use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header};
 use tamga_ledger::store::StoredTree;
 use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TileKind, TreeHash as _};
 use tokio::time::Instant;
 
 use super::metering::REQUEST_BYTES;
 use super::middleware::{self, RouteMetrics};
-use super::{Site, caching, proofs, response_cache, tiles};
+use super::{Site, caching, proofs, response_cache, site, tiles};
 use crate::server::Caller;
 
 const SHA256: &str = "/tile/{*path}";
@@ -30,6 +30,7 @@ pub(crate) struct FastPath {
     sha256: RouteMetrics,
     blake3: RouteMetrics,
     inclusion: RouteMetrics,
+    station: RouteMetrics,
 }
 
 /// A tile or a proof, with its specific headers. The headers common to all responses are added later.
@@ -46,6 +47,7 @@ impl FastPath {
             sha256: RouteMetrics::new(SHA256),
             blake3: RouteMetrics::new(BLAKE3),
             inclusion: RouteMetrics::new(INCLUSION),
+            station: RouteMetrics::new(site::STATION),
         }
     }
 
@@ -77,14 +79,30 @@ impl FastPath {
     }
 
     fn page<B>(&self, request: &Request<B>, started: Instant) -> Option<Response> {
-        let cached = response_cache::find(&self.site, request)?;
+        let Some(cached) = response_cache::find(&self.site, request) else { return self.station(request, started) };
         let body = self.charge(request, middleware::cost(cached.route), cached.body.clone())?;
-        let response = cached.to_response(request.headers(), body);
-        match response.status() {
-            StatusCode::NOT_MODIFIED => cached.metrics().not_modified(started),
-            _ => cached.metrics().answered(started),
+        Some(self.finish_page(cached.to_response(request.headers(), body), cached.metrics(), started))
+    }
+
+    fn station<B>(&self, request: &Request<B>, started: Instant) -> Option<Response> {
+        // Compressing a page takes too long for this path, which does not yield to submissions.
+        if middleware::accepts_gzip(request.headers()) {
+            return None;
         }
-        Some(self.with_request_id(response))
+        let (mut head, body) = site::station_from_memory(&self.site, request)?.into_parts();
+        let body = self.charge(request, middleware::cost(site::STATION), body.into())?;
+        middleware::vary_by_encoding(&mut head.headers);
+        allow_any_origin(&mut head.headers);
+        let response = middleware::unless_known(request.headers(), Response::from_parts(head, Body::from(body)));
+        Some(self.finish_page(response, &self.station, started))
+    }
+
+    fn finish_page(&self, response: Response, metrics: &RouteMetrics, started: Instant) -> Response {
+        match response.status() {
+            StatusCode::NOT_MODIFIED => metrics.not_modified(started),
+            _ => metrics.answered(started),
+        }
+        self.with_request_id(response)
     }
 
     /// Takes `price` from the caller's rate limit, and counts `body` against the memory quota until it has been sent.
@@ -120,14 +138,18 @@ impl TreeData {
         let fields = answer.headers_mut();
         fields.insert(header::CONTENT_TYPE, HeaderValue::from_static(self.content_type));
         fields.insert(header::CACHE_CONTROL, HeaderValue::from_static(self.cache));
-        fields.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
-        fields.insert(header::ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static("*"));
+        allow_any_origin(fields);
         if self.content_type == JSON {
             // Callers that accept compression get another answer, from the router.
             fields.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
         }
         answer
     }
+}
+
+fn allow_any_origin(fields: &mut HeaderMap) {
+    fields.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+    fields.insert(header::ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static("*"));
 }
 
 fn accepts_compressed<B>(request: &Request<B>) -> bool {

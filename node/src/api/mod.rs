@@ -9,6 +9,7 @@
 //! | `tables` | `/{lang}/tables/{file}`: each table is built once and shared |
 //! | `tile_cache` | the in-memory cache for tiles and proofs |
 //! | `response_cache`, `page_inputs` | finished pages, and what each of them depends on |
+//! | `station_pages` | the content of stations' pages, kept across checkpoints |
 //! | `sized_cache` | a cache with a limit in bytes, for bundles and pages |
 //! | `fast_path` | cached tiles, proofs and pages, before the router runs |
 //! | `entries` | `/api/v1/records/{id}`, `/api/v1/entries/{index}` |
@@ -82,6 +83,7 @@ mod shares;
 mod signers;
 mod site;
 mod sized_cache;
+mod station_pages;
 pub(crate) mod submit;
 mod tables;
 mod territories;
@@ -162,6 +164,7 @@ pub struct Site {
     bundles: bundles::BundleCache,
     tables: tables::TableCache,
     responses: response_cache::ResponseCache,
+    station_pages: station_pages::StationPages,
 }
 
 pub(crate) type SiteState = State<Arc<Site>>;
@@ -240,6 +243,7 @@ impl Site {
             bundles: bundles::BundleCache::default(),
             tables: tables::TableCache::default(),
             responses: response_cache::ResponseCache::default(),
+            station_pages: station_pages::StationPages::default(),
         })
     }
 

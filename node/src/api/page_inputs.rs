@@ -11,10 +11,11 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::note::Checkpoint;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
-use tamga_site::{Ledger, Page, Request, Response, Scene, SeenNode};
+use tamga_site::{Ledger, Page, Request, Response, Scene, SeenNode, ShownState, StationContent};
 
 use super::Site;
 use super::address::OwnAddress;
+use super::station_pages::KeptContent;
 use crate::core::{Core, PublishedState};
 
 /// The inputs of one page that can change while the published checkpoint stays the same.
@@ -55,6 +56,8 @@ pub(super) struct PageJob {
     pub(super) page: Page,
     pub(super) published: Arc<PublishedState>,
     pub(super) request: Request,
+    /// The station, if this is its current page, whose content may be kept across checkpoints.
+    pub(super) station: Option<u32>,
 }
 
 impl PageJob {
@@ -70,6 +73,12 @@ impl PageJob {
     }
 
     fn render_with(self, site: &Site, may_block: bool) -> (Response, PageInputs) {
+        let kept = self.station.map(|station| {
+            let shown = ShownState::new(&site.pages, &self.published);
+            let content = site.station_pages.get(&site.pages, &shown, station, self.request.lang);
+            (station, shown, content)
+        });
+        let lang = self.request.lang;
         let ledger = Arc::new(RecordingLedger { core: Arc::clone(&site.core), may_block, inputs: Mutex::default() });
         let sources = Arc::new(tamga_site::Site {
             core: Arc::clone(&ledger) as Arc<dyn Ledger>,
@@ -77,14 +86,34 @@ impl PageJob {
             moments: Arc::clone(&site.moments),
             is_mirror: false,
         });
-        let other_round = site.address.as_ref().and_then(|address| address.other_round.clone());
-        let response = match Scene::new(&sources, self.published, self.request) {
-            Ok(scene) => (self.page)(scene.with_other_round(other_round)),
-            Err(refusal) => *refusal,
+        let render = |scene: Scene| {
+            let Some((station, shown, kept)) = kept else { return (self.page)(scene) };
+            if let Some(content) = kept.and_then(|kept| ledger.reuse(&kept)) {
+                return content.into_page(&scene);
+            }
+            let Some(content) = StationContent::render(&scene) else { return (self.page)(scene) };
+            let inputs = ledger.inputs.lock().clone();
+            if !inputs.is_volatile && !inputs.is_incomplete {
+                site.station_pages.insert(&shown, station, lang, KeptContent::new(&content, inputs));
+            }
+            content.into_page(&scene)
         };
+        let scene = open_scene(site, &sources, self.published, self.request);
+        let response = scene.map_or_else(|refusal| *refusal, render);
         let inputs = std::mem::take(&mut *ledger.inputs.lock());
         (response, inputs)
     }
+}
+
+/// Gathers a page's inputs from `sources`, and adds the node's own settings. Fails with an error page.
+pub(super) fn open_scene(
+    site: &Site,
+    sources: &Arc<tamga_site::Site>,
+    published: Arc<PublishedState>,
+    request: Request,
+) -> Result<Scene, Box<Response>> {
+    let other_round = site.address.as_ref().and_then(|address| address.other_round.clone());
+    Ok(Scene::new(sources, published, request)?.with_other_round(other_round))
 }
 
 /// The node's ledger as one page sees it.
@@ -96,6 +125,16 @@ struct RecordingLedger {
 }
 
 impl RecordingLedger {
+    /// Returns kept content if its documents are unchanged. They are read again, and so become this page's inputs.
+    fn reuse(&self, kept: &KeptContent) -> Option<StationContent> {
+        let is_current = kept.inputs.documents.iter().all(|(filter, listed)| self.documents(*filter) == *listed);
+        if !is_current {
+            self.inputs.lock().documents.clear();
+            return None;
+        }
+        kept.decompress()
+    }
+
     /// Runs a read that may block. If that is not allowed, marks the page as incomplete and returns an empty result.
     fn read<T: Default>(&self, read: impl FnOnce(&dyn Ledger) -> T) -> T {
         if self.may_block {

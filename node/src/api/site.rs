@@ -15,21 +15,23 @@ use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{FlagKind, RefusalKind};
 use tamga_site::download::TableFile;
 use tamga_site::view::CountersignedView;
-use tamga_site::{Lang, Ledger, Page, SeenNode, encoded};
+use tamga_site::{Lang, Ledger, Page, SeenNode, ShownState, encoded};
 
 use super::address::OwnAddress;
-use super::page_inputs::PageJob;
+use super::page_inputs::{PageJob, open_scene};
 use super::problem::Problem;
 use super::tables::{self, TableRequest};
-use super::{Site, SiteState, middleware};
+use super::{Site, SiteState, caching, middleware};
 use crate::core::Core;
 use crate::server::Caller;
 
 pub(super) const ASSETS: &str = "/site/{file}";
 pub(super) const TABLES: &str = "/{lang}/tables/{file}";
-const STATION: &str = "/{lang}/stations/{number}";
+pub(super) const STATION: &str = "/{lang}/stations/{number}";
 const CHARTS: &str = "/{lang}/chart/{file}";
 const CHANGES: &str = "/{lang}/changes";
+/// Stands for the site's address if that is unknown.
+const UNKNOWN_ADDRESS: &str = "http://HOST";
 
 /// Returns every route of the site with its handler.
 pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
@@ -140,7 +142,7 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
     let query = Query::try_from_uri(&parts.uri).map_or_else(|_| Vec::new(), |Query(all)| all);
     // Tables and charts do not show the site's address, so they can be shared even if none is configured.
     let shows_address = ![TABLES, CHARTS].contains(&route);
-    let own = address.url.clone().filter(|_| shows_address).unwrap_or_else(|| "http://HOST".to_owned());
+    let own = address.url.clone().filter(|_| shows_address).unwrap_or_else(|| UNKNOWN_ADDRESS.to_owned());
     let request = tamga_site::Request { lang, segments, query, own };
     let file = request.segments.iter().find(|(name, _)| route == TABLES && name == "file");
     if let Some(file) = file.and_then(|(_, file)| TableFile::parse(&site.pages, lang, file)) {
@@ -149,8 +151,9 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
     if let Err(busy) = load_moments(&site, route, &request, caller).await {
         return busy.into_response();
     }
-    let job = PageJob { page, published, request };
-    let at_once = is_light(route, &job).then(|| job.clone().render_from_memory(&site)).flatten();
+    let station = parse_station_url(&parts.uri).map(|(_, station)| station);
+    let job = PageJob { page, published, request, station };
+    let at_once = is_light(&job).then(|| job.clone().render_from_memory(&site)).flatten();
     let (rendered, mut inputs) = match at_once {
         Some(rendered) => rendered,
         None => {
@@ -169,15 +172,37 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
 
 /// Returns whether to try rendering a page without a blocking thread.
 ///
-/// Stations are too many for the cache, and switching threads would add much to the little that their pages cost.
-/// Observers' statements are read from the disk, so a station that has any goes straight to a thread.
-fn is_light(route: &str, job: &PageJob) -> bool {
-    let segments = &job.request.segments;
-    let station = segments.iter().find(|(name, _)| name == "number").and_then(|(_, number)| number.parse().ok());
-    let has_no_statements = |station| {
+/// Switching threads would add much to the little that a station's page costs. Observers' statements are read from the
+/// disk, so a station that has any goes straight to a thread.
+fn is_light(job: &PageJob) -> bool {
+    job.station.is_some_and(|station| {
         job.published.view.units_of(station).iter().all(|unit| unit.countersigned == CountersignedView::default())
-    };
-    route == STATION && job.request.query.is_empty() && station.is_some_and(has_no_statements)
+    })
+}
+
+/// Returns the language and the station if `uri` is the canonical URL of a station's current page.
+fn parse_station_url(uri: &Uri) -> Option<(Lang, u32)> {
+    let (lang, number) = uri.path().strip_prefix('/')?.split_once("/stations/")?;
+    let is_canonical = uri.query().is_none() && caching::is_canonical(STATION, uri);
+    Some((Lang::parse(lang)?, number.parse().ok().filter(|_| is_canonical)?))
+}
+
+/// Builds a station's page from its kept content, for `fast_path`. Returns `None` if the request is for anything else,
+/// or if the content would have to be rendered. Does not wait for the disk or the judging state.
+pub(super) fn station_from_memory<B>(site: &Site, request: &http::Request<B>) -> Option<tamga_site::Response> {
+    let (lang, station) = parse_station_url(request.uri())?;
+    let published = site.latest_published().ok()?;
+    let kept = site.station_pages.get(&site.pages, &ShownState::new(&site.pages, &published), station, lang)?;
+    let caller = request.extensions().get().copied();
+    if !site.budgets.can_pay(caller, middleware::cost(STATION)) || !kept.inputs.are_current(site, request) {
+        return None;
+    }
+    let address = OwnAddress::new(site, request.headers(), request.uri(), request.extensions());
+    let own = address.url.clone().unwrap_or_else(|| UNKNOWN_ADDRESS.to_owned());
+    let segments = vec![("number".to_owned(), station.to_string())];
+    let request = tamga_site::Request { lang, segments, query: Vec::new(), own };
+    let scene = open_scene(site, &site.pages, published, request).ok()?;
+    Some(address.restrict_caching(kept.decompress()?.into_page(&scene)))
 }
 
 /// Preloads the moments (snapshots of past views) that a page needs. Otherwise they would be loaded during rendering,

@@ -22,6 +22,10 @@ impl<K: Hash + Eq, V> SizedCache<K, V> {
         self.entries.get(key).map(|(value, _)| value)
     }
 
+    pub(super) fn remove(&mut self, key: &K) {
+        self.bytes -= self.entries.pop(key).map_or(0, |(_, bytes)| bytes);
+    }
+
     /// Adds or replaces a value that takes `bytes` of memory.
     pub(super) fn insert(&mut self, key: K, value: V, bytes: usize) {
         self.bytes += bytes;
@@ -47,5 +51,8 @@ mod tests {
         }
         let kept: Vec<u32> = (0..100).filter(|key| cache.get(key).is_some()).collect();
         assert_eq!((kept, cache.bytes), (vec![0, 97, 98, 99], 1_000));
+        cache.remove(&98);
+        cache.remove(&98);
+        assert_eq!((cache.get(&98).is_some(), cache.bytes), (false, 750));
     }
 }

@@ -1,5 +1,6 @@
 //! Pages and JSON of elections under rules version 4.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -16,6 +17,7 @@ use tamga_test_election::version_2::CLOSES_MS;
 use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4};
 use tamga_test_election::{EMBARGO_MS, World, title, unit};
 
+use super::kept_stations::KeptStations;
 use super::{ask, build_site, read};
 use crate::files::MirrorFiles;
 use crate::moments::Moments;
@@ -29,6 +31,7 @@ pub(super) struct Election {
     plan: Plan4,
     pub(super) world: World,
     views: Views,
+    kept: RefCell<KeptStations>,
     mirror: MirrorFiles,
     pub(super) mirrored: BTreeMap<String, String>,
 }
@@ -40,11 +43,20 @@ impl Election {
 
     pub(super) fn open_stations(plan: Plan4, stations: &[u32]) -> Self {
         let world = World::open_4(&plan, stations);
-        Self { plan, world, views: Views::default(), mirror: MirrorFiles::default(), mirrored: BTreeMap::new() }
+        Self {
+            plan,
+            world,
+            views: Views::default(),
+            kept: RefCell::default(),
+            mirror: MirrorFiles::default(),
+            mirrored: BTreeMap::new(),
+        }
     }
 
     pub(super) fn site(&self) -> (Arc<Site>, Arc<PublishedState>) {
-        build_site(&self.plan.election(), &self.world, &self.views)
+        let (site, latest) = build_site(&self.plan.election(), &self.world, &self.views);
+        self.kept.borrow_mut().check(&site, &latest);
+        (site, latest)
     }
 
     pub(super) fn page(&self, address: &str) -> String {

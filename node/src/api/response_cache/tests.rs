@@ -8,8 +8,8 @@ use futures::future::join_all;
 use http::Method;
 use http::response::Parts;
 use tamga_ledger::documents::Document;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct, Phase};
+use tamga_ledger::ids::{Digest, Maybe, RecordId};
+use tamga_ledger::kinds::{ActEffect, Countersign, CountersignFinding, Issuer, LegalAct, Phase};
 use tamga_ledger::record::Scope;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::blocking::ThreadPool;
@@ -17,6 +17,8 @@ use tamga_platform::clock::{Clock, SystemClock};
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_site::download::gunzip;
+use tamga_site::{Lang, ShownState, StationContent};
+use tamga_test_election::unit;
 use tamga_test_election::version_4::legal_act;
 use tempfile::TempDir;
 use tower::ServiceExt as _;
@@ -24,6 +26,7 @@ use tower::ServiceExt as _;
 use super::*;
 use crate::api::fast_path::FastPath;
 use crate::api::page_inputs::PageJob;
+use crate::api::station_pages::KeptContent;
 use crate::config::Limits;
 use crate::server::{Caller, Stopper};
 use crate::testing::{Alone, AloneSetup, TestElection, alone_deps, record_key};
@@ -110,7 +113,7 @@ impl TestSite {
         assert_eq!(head.status, StatusCode::OK, "{path}");
         assert!(served == rendered, "{path} is stale");
         // A lookup misses while the judging state is locked.
-        assert!(self.alone.eventually(|_| find(&self.site, &get(path, headers)).is_some()).await, "{path}");
+        assert!(self.alone.eventually(|_| self.fast_path.answer(&get(path, headers)).is_some()).await, "{path}");
         String::from_utf8(served.into()).unwrap()
     }
 }
@@ -118,6 +121,14 @@ impl TestSite {
 fn get(path: &str, headers: &[(&str, &str)]) -> Request {
     let request = headers.iter().fold(Request::get(path), |request, (name, value)| request.header(*name, *value));
     request.extension(Caller([192, 0, 2, 1].into())).body(Body::empty()).unwrap()
+}
+
+/// Returns the job that renders the English page of `route` afresh, with 1 as its parameter.
+fn page_job(site: &Site, route: &str, parameter: &str) -> PageJob {
+    let (_, page) = tamga_site::pages().find(|(known, _)| *known == route).unwrap();
+    let segments = vec![(parameter.to_owned(), "1".to_owned())];
+    let request = tamga_site::Request { lang: Lang::En, segments, query: vec![], own: String::new() };
+    PageJob { page, published: site.latest_published().unwrap(), request, station: None }
 }
 
 async fn read(response: Response) -> (Parts, Bytes) {
@@ -197,6 +208,64 @@ async fn cached_pages_follow_checkpoints_the_index_moments_and_the_clock() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn station_page_outlives_a_checkpoint_unless_its_station_changes() {
+    let served = TestSite::start(Limits::default()).await;
+    let paths = ["/ru/stations/1", "/ru/stations/2"];
+    let before = join_all(paths.map(|path| served.current(path, &[]))).await;
+    served.publish(vec![served.election.phase(1, Phase::Open)]).await;
+    // First the index lags behind the checkpoint, and then it lists station 1's record.
+    for is_indexed in [false, true] {
+        if is_indexed {
+            served.index();
+            assert!(served.fast_path.answer(&get(paths[0], &[])).is_none());
+        }
+        let (mut fast, body) = read(served.fast_path.answer(&get(paths[1], &[])).unwrap()).await;
+        let (_, rendered) = served.route(get("/ru/stations/2?x=1", &[])).await;
+        assert!(body == rendered && body != before[1]);
+
+        let (mut routed, _) = served.route(get(paths[1], &[])).await;
+        for head in [&mut fast, &mut routed] {
+            assert!(head.headers.remove(middleware::REQUEST_ID).is_some());
+            head.headers.remove(header::CONTENT_LENGTH);
+        }
+        assert_eq!(fast.headers, routed.headers);
+        assert_ne!(served.current(paths[0], &[]).await, before[0]);
+    }
+    served.alone.core.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn kept_station_content_is_only_used_while_its_documents_are_unchanged() {
+    const PATH: &str = "/en/stations/1";
+    let served = TestSite::start(Limits::default()).await;
+    let site = &served.site;
+    let mut listings = Vec::new();
+    for photograph in [1, 2] {
+        let statement = Countersign {
+            target: Maybe(None),
+            finding: CountersignFinding::NotPosted as u8,
+            lines: Vec::new(),
+            counts: Vec::new(),
+            photo: Maybe(Some(Digest([photograph; 32]))),
+        };
+        served.publish(vec![served.election.record(Scope::Unit(unit(1)), &[&record_key(1)], &statement)]).await;
+        served.index();
+        listings.push(page_job(site, "/{lang}/stations/{number}", "number").render(site).1);
+    }
+    let shown = ShownState::new(&site.pages, &site.latest_published().unwrap());
+    assert!(site.station_pages.get(&site.pages, &shown, 1, Lang::En).is_none());
+    let marked = StationContent { sections: b"KEPT".to_vec(), records: Vec::new(), about: String::new() };
+    for is_current in [true, false] {
+        let inputs = listings.pop().unwrap();
+        site.station_pages.insert(&shown, 1, Lang::En, KeptContent::new(&marked, inputs));
+        let (_, body) = served.serve(PATH, &[]).await;
+        assert_eq!(String::from_utf8_lossy(&body).contains("KEPT"), is_current);
+        site.responses.responses.lock().take();
+    }
+    served.alone.core.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn cached_page_shows_a_file_that_arrives_without_a_checkpoint() {
     let served = TestSite::start(Limits::default()).await;
     let document = Document::from_file(b"The decision").unwrap();
@@ -268,12 +337,7 @@ async fn cached_pages_count_against_the_rate_limit_and_the_memory_quota() {
 #[tokio::test(flavor = "multi_thread")]
 async fn page_that_needs_the_disk_is_not_rendered_from_memory() {
     let served = TestSite::start(Limits::default()).await;
-    let job = |route: &str, parameter: &str| {
-        let (_, page) = tamga_site::pages().find(|(known, _)| *known == route).unwrap();
-        let segments = vec![(parameter.to_owned(), "1".to_owned())];
-        let request = tamga_site::Request { lang: tamga_site::Lang::En, segments, query: vec![], own: String::new() };
-        PageJob { page, published: served.site.latest_published().unwrap(), request }
-    };
+    let job = |route, parameter| page_job(&served.site, route, parameter);
     assert!(job("/{lang}/records/{leaf}", "leaf").render_from_memory(&served.site).is_none());
     let station = job("/{lang}/stations/{number}", "number");
     let (whole, _) = station.clone().render(&served.site);

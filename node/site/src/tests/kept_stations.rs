@@ -1,0 +1,124 @@
+//! Tests that a station's content only changes if [`ShownState`] says so.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use tamga_ledger::kinds::{ActEffect, Issuer};
+use tamga_ledger::record::Scope;
+use tamga_platform::entropy::{SeededEntropy, random_bytes};
+use tamga_test_election::doubts::{confirm, file_copy};
+use tamga_test_election::version_4::{Plan4, legal_act, protocol_4, replacement};
+use tamga_test_election::{EMBARGO_MS, World, member_key, voter};
+
+use super::build_site;
+use super::version_4::NO_BALLOTS;
+use crate::view::Views;
+use crate::{PublishedState, Scene, ShownState, Site, StationContent, files};
+
+/// The content of every station's page at the last state that was checked.
+#[derive(Default)]
+pub(super) struct KeptStations {
+    shown: Option<ShownState>,
+    contents: BTreeMap<u32, Option<StationContent>>,
+}
+
+impl KeptStations {
+    /// Renders every station, and asserts that only the reported ones differ. Returns those, or `None` for all.
+    pub(super) fn check(&mut self, site: &Arc<Site>, latest: &Arc<PublishedState>) -> Option<BTreeSet<u32>> {
+        let now = ShownState::new(site, latest);
+        let changed = self.shown.as_ref().and_then(|before| now.changed_stations(before, site));
+        let stations: Vec<u32> = site.definition().stations().keys().copied().collect();
+        for station in stations {
+            let (_, request) = files::resolve(&format!("/en/stations/{station}"), "https://site.example").unwrap();
+            let content = StationContent::render(&Scene::new(site, Arc::clone(latest), request).unwrap());
+            let is_kept = changed.as_ref().is_some_and(|changed| !changed.contains(&station));
+            assert!(!is_kept || self.contents[&station] == content, "station {station} went stale");
+            self.contents.insert(station, content);
+        }
+        self.shown = Some(now);
+        changed
+    }
+}
+
+struct Day {
+    plan: Plan4,
+    world: World,
+    views: Views,
+    kept: KeptStations,
+}
+
+impl Day {
+    fn open() -> Self {
+        let plan = Plan4::newest();
+        let world = World::open_4(&plan, &[1, 2, 3, 4]);
+        let mut day = Self { plan, world, views: Views::default(), kept: KeptStations::default() };
+        day.step(|_| ());
+        day
+    }
+
+    fn step<T>(&mut self, change: impl FnOnce(&mut World) -> T) -> Option<BTreeSet<u32>> {
+        change(&mut self.world);
+        let (site, latest) = build_site(&self.plan.election(), &self.world, &self.views);
+        self.kept.check(&site, &latest)
+    }
+
+    /// Admits 20 voters at each of the first two stations, and closes the polls.
+    fn vote(&mut self) {
+        for station in 1..=2 {
+            self.step(|world| world.admit(station, station, 10..30));
+        }
+        for (station, ballots) in (1..).zip([20, 20, 0, 0]) {
+            self.step(|world| world.close_4(station, [ballots, 0]));
+        }
+        self.step(|world| assert!(world.seal_voting_4().is_accepted()));
+        self.step(|world| world.time_ms = world.time_ms.max(EMBARGO_MS));
+    }
+}
+
+#[test]
+fn voter_or_protocol_changes_only_its_own_station() {
+    let mut day = Day::open();
+    assert_eq!(day.step(|_| ()), Some(BTreeSet::new()));
+    assert_eq!(day.step(|world| world.admit(2, 2, 0..1)), Some(BTreeSet::from([2])));
+    day.vote();
+    day.step(|world| world.count_4(2, &[2, 17, 1, 0, 0], &NO_BALLOTS));
+    let changed = day.step(|world| assert!(world.count_4(1, &[2, 16, 2, 0, 0], &NO_BALLOTS).is_accepted()));
+    assert_eq!(changed, Some(BTreeSet::from([1])));
+    assert_eq!(day.step(|world| confirm(world, 1)), None);
+}
+
+#[test]
+fn no_station_goes_stale_in_seeded_elections() {
+    for seed in 0..6 {
+        let entropy = SeededEntropy::new(seed);
+        let draw = |count: u32| u32::from_be_bytes(random_bytes(&entropy)) % count;
+        let mut day = Day::open();
+        // Visitors, and voters who come twice, concern more than one station.
+        for _ in 0..10 {
+            let home = 1 + draw(2);
+            day.step(|world| world.identify(1 + draw(2), home, voter(home, draw(4))));
+        }
+        day.vote();
+        for number in 0..25 {
+            let station = 1 + draw(2);
+            let first = u64::from(draw(21));
+            let counts = [first, 20 - first, u64::from(draw(3)), 0, 0];
+            day.step(|world| match draw(8) {
+                0..=3 => drop(world.file_protocol(station, &protocol_4(station, &counts, &NO_BALLOTS))),
+                4 | 5 => file_copy(world, station, &counts),
+                6 => {
+                    let body = replacement(world, &member_key(3, 2), &member_key(3, 3));
+                    world.by_organisations(&[1, 2], Scope::Station(3), &body);
+                }
+                _ => {
+                    let effect = if draw(3) == 0 { ActEffect::Annul } else { ActEffect::Recount };
+                    let mut act = legal_act(&number.to_string(), Issuer::Central, effect);
+                    // An act can take effect without a record of its own.
+                    act.effective_ms = world.time_ms + 90_000;
+                    world.by_organisations(&[1, 2], Scope::Station(station), &act);
+                }
+            });
+            day.world.time_ms += 60_000;
+        }
+    }
+}
