@@ -107,8 +107,8 @@ PARTS = {
         measure_commands,
     ),
     "protocols": Part(
-        "publishing a country's protocols from a table, and ten times as many",
-        3,
+        "publishing a country's protocols from a table, and ten times as many; a mirror of them",
+        4,
         ["tamga", "tamga-node"],
         ["time"],
         measure_protocols,

@@ -249,6 +249,8 @@ def format_protocols(protocols: Figures) -> str:
     sizes = protocols["sizes"]
     rows = [[name, *(format_usage(size[step]) for size in sizes)] for step, name in steps.items()]
     rows.append(["peak memory of any node", *(format_memory(max(size["node_rss_mib"])) for size in sizes)])
+    updates = {"first_update": "a mirror's first update", "next_update": "its update after ten more protocols"}
+    rows += [[name, format_usage(protocols["mirror"][step]), ""] for step, name in updates.items()]
     return format_table(["step", *(f"{size['stations']:,} stations" for size in sizes)], rows)
 
 

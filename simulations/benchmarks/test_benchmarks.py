@@ -76,6 +76,7 @@ def build_figures() -> dict[str, Figures]:
             "paper_protocols": {"protocols": 2_400, "seconds": 17.0},
         },
         "protocols": {
+            "mirror": dict.fromkeys(["first_update", "next_update"], USAGE),
             "sizes": [
                 {"stations": 3_694, "node_rss_mib": [90]}
                 | dict.fromkeys(["define", "found", "publish", "repeat", "audit"], USAGE)
