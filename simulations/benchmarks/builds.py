@@ -68,10 +68,11 @@ def measure_identifications(voters: int, build: Build) -> float:
 
 
 def measure_pages(build: Build) -> float:
-    """Returns a follower's CPU time for one station's page, in microseconds."""
+    """Returns a follower's CPU time for rendering one station's page, in microseconds."""
     node = build.day.find_node("follower")
     process = build.day.find_process(node)
-    paths = list_station_pages(build.day.read_report()["stations"])
+    # The node's caches would hold every page of so small an election, and a made-up query bypasses them.
+    paths = [f"{path}?uncached" for path in list_station_pages(build.day.read_report()["stations"])]
     before = read_cpu_seconds(process)
     run = run_wrk(build.bench, node.read_address("public"), paths, PAGE_SECONDS)
     served: int = run["requests"] - run["not_2xx"]

@@ -21,8 +21,8 @@ pub(super) fn build(cargo: &Path, folder: &Path, selection: &[&str], programs: &
         command.args(name.strip_prefix("examples/").map_or(["--bin", name], |example| ["--example", example]));
     }
     command.args(["--manifest-path", concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")]);
-    if folder.file_name().is_some_and(|name| name == "release") {
-        command.arg("--release");
+    if let Some(profile) = folder.file_name().filter(|name| *name == "release" || *name == "dist") {
+        command.arg("--profile").arg(profile);
     }
     if let Some(target) = folder.parent() {
         command.arg("--target-dir").arg(target);
