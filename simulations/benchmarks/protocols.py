@@ -91,7 +91,8 @@ def measure_mirror(bench: Bench, stations: int) -> Figures:
     """Mirrors a ledger that lacks a few protocols, and then publishes those. The mirror polls every second."""
     name = "mirrored"
     write_table(bench.work / "all.csv", stations)
-    write_table(bench.work / "early.csv", stations - LATE_PROTOCOLS)
+    rows = (bench.work / "all.csv").read_text().splitlines(keepends=True)
+    (bench.work / "early.csv").write_text("".join(rows[:-LATE_PROTOCOLS]))
     define_election(bench, name, "all.csv")
     with start_rehearsal(bench, name):
         publish_table(bench, name, "early.csv", "early")
