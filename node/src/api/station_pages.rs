@@ -14,7 +14,7 @@ use tamga_site::{Lang, ShownState, StationContent};
 use super::page_inputs::PageInputs;
 use super::sized_cache::SizedCache;
 
-/// The memory limit. It is enough for a country's final results in all three languages.
+/// The memory limit. It allows 7 KiB for each of a country's stations in each language.
 const BYTES_MAX: usize = 56 << 20;
 /// The estimated memory for a page's place in the cache.
 const ENTRY_BYTES: usize = 384;
