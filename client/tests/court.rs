@@ -425,7 +425,7 @@ fn figures_are_labelled_with_candidates_only_if_they_match_the_ballot() {
     let copy = MemoryCopy::new(&world, &published);
     let bundle = bundle(&copy, Subject::Station(1), "");
     let page = court_page(&bundle, &bundle.verify(&copy.election).unwrap());
-    assert!(page.contains("К1: 2") && page.contains("position 3: 9") && !page.contains("К3: 9"), "{page}");
+    assert!(page.contains("K1: 2") && page.contains("position 3: 9") && !page.contains("K3: 9"), "{page}");
 }
 
 /// If a record shows counts before the embargo ends, the ledger only has a stub, without its content or signatures.

@@ -198,7 +198,7 @@ fn corrections_and_recounts_are_listed_and_later_ones_are_marked() {
     case.act("7", Scope::Station(1), ActEffect::Recount);
     case.bundle("--station 1");
     case.save_ledger("earlier");
-    let correction = ["Stated reason: an arithmetic error.", "К 27 → 26, К 2 → 3.</li>"];
+    let correction = ["Stated reason: an arithmetic error.", "K 27 → 26, K 2 → 3.</li>"];
     let awaited = "Act 7 orders a recount. Its protocol: none in this file.";
     assert_says(&case.first_sheet(""), &[&correction[..], &[awaited]].concat(), &[]);
     assert_eq!(case.findings()["influence"]["answer"], "undecided");
@@ -206,7 +206,7 @@ fn corrections_and_recounts_are_listed_and_later_ones_are_marked() {
     case.refile(ProtocolBasis::Recount, [25, 3, 2, 0, 0]);
     case.save_ledger("copy");
     let recount = [
-        "К 26 → 25, К 1 → 2. †",
+        "K 26 → 25, K 1 → 2. †",
         "<td>30</td><td>27</td><td>26</td><td>25</td>",
         "differently: 5. †",
         "newer than this file",

@@ -158,13 +158,13 @@ async fn signing_is_refused_if_the_figures_changed_since_the_page_was_opened() {
         evening.post(PROTOCOL, "step=draft&seals=S1+S2&signs0=yes&signs1=yes").await
     };
     let page = draft(FIGURES).await;
-    assert!(page.contains("1. К1</td><td class=\"n\">1</td>") && page.contains("ballots: S1 S2"), "{page}");
+    assert!(page.contains("1. K1</td><td class=\"n\">1</td>") && page.contains("ballots: S1 S2"), "{page}");
     // In another window two votes are found to be for the first candidate.
     evening.post(PROTOCOL, "step=again").await;
     draft(&FIGURES.replace("f1-0=1&f1-1=1", "f1-0=2&f1-1=0")).await;
     let page = evening.post(PROTOCOL, &signatures(&page)[0]).await;
     assert!(page.contains("has changed since this page was opened") && !page.contains("has signed"), "{page}");
-    assert!(page.contains("1. К1</td><td class=\"n\">2</td>"), "{page}");
+    assert!(page.contains("1. K1</td><td class=\"n\">2</td>"), "{page}");
     let page = evening.post(PROTOCOL, &signatures(&page)[0]).await;
     assert!(page.contains("chair has signed"), "{page}");
 }

@@ -38,7 +38,7 @@ fn results_show_who_advances_to_the_second_round_and_why() {
     let (desk, _, id) = first_round();
     let results = |more: &[&str]| desk.tamga(&[&["results", "first", "--genesis", &id], more].concat());
     for (lang, words) in [
-        ("en", "advancing to a second round: К1, К2; nobody has more than half of the 6 who took part"),
+        ("en", "advancing to a second round: K1, K2; nobody has more than half of the 6 who took part"),
         ("ru", "во второй тур проходят: К1, К2; больше половины из 6 участвовавших не набрал никто"),
         ("ky", "экинчи турга өтүшөт: К1, К2; катышкан 6 шайлоочунун жарымынан көбүн эч ким алган жок"),
     ] {

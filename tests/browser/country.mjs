@@ -187,7 +187,7 @@ await sign(district, DISTRICT_PASSPHRASE);
 const appointed = ["№ УИК;ФИО;Должность;Телефон", ...MEMBERS.map((row) => row.replace("Усенова Бермет", "Усенов Бакыт")), ""];
 writeFileSync(join(world.folder, "appointed.csv"), appointed.join("\r\n"));
 await checkEnrolment(university, join(world.folder, "appointed.csv"), formCodes.map((code, index) => [5001 + index, code]), out);
-await reads(university, "5002 · Нура, клуб", "#forms");
+await reads(university, "5002. Нура, клуб", "#forms");
 await inspect(university, "second-signature");
 await sign(university);
 await recorded(district);
@@ -274,7 +274,7 @@ await pasture.page.close();
 const signAct = (kind, fields, shown, options) =>
   signWithHttp(central, `/acts/new/${kind}`, { number: kind, date: "24.01.2027", issuer: "4", text: "Решение", ...fields }, shown, options);
 await signWithHttp(central, "/stations/5003", { unit: "1", closure: "2" }, "5003/1", { isFlagged: true });
-await signAct("annul", { place: "5003" }, `5003 · ${PASTURE.title}`);
+await signAct("annul", { place: "5003" }, `5003. ${PASTURE.title}`);
 
 step("the stations close and count");
 const counts = [[3, 1, 0, 0], [1, 0, 2, 0]];
@@ -399,7 +399,7 @@ await signAct("lot", { candidate0: "1-3", candidate1: "1-2" }, `${CANDIDATES[2]}
 await signAct("succeed", { candidate0: "1-1", candidate1: "1-2" }, `${CANDIDATES[0]} → ${CANDIDATES[1]}`, { isFlagged: true });
 await signAct("raise-capacity", { place: "5002-1", constituency: "1", ballots: "500", with: "university" }, "500 (Кыргызская Республика)", { cosigner: university });
 await signAct("extend", { place: "5003", until: `${tomorrow} 20:45` }, `${tomorrow} 20:45`);
-await signAct("recount", { place: "5002" }, "5002 · Нура, клуб");
+await signAct("recount", { place: "5002" }, "5002. Нура, клуб");
 await signAct("withdraw", { candidate0: "1-2" }, `: ${CANDIDATES[1]}</strong>`);
 await signAct("strike", { candidate0: "1-1" }, "После акта");
 await fillAct(central, "suspend", "С-1", { "#act": "strike" });

@@ -283,7 +283,7 @@ async function enterPaperProtocol(signers) {
   const pile = votesAt(2).map((votes, index) => `${index + 1}=${votes}`).join(" ");
   const fields = { ...hidden(html), code, with: "university", document: file(...BLANK_PDF) };
   const signed = await record(signers, "/paper", fields, () => ({ code, "pile-1": pile }));
-  expect(!signed.includes("Асанов"), "the draft shows counts that must be hidden");
+  expect(!/Асанов|Asanov/.test(signed), "the draft shows counts that must be hidden");
 }
 
 step("the organisations found the first round");
@@ -362,7 +362,7 @@ for (const { pages, number } of stations) {
 }
 step("the second round");
 await vote(second);
-await second.central.until("/result", /Elected: Бекова Айгуль/);
+await second.central.until("/result", /Elected: Bekova Aigul/);
 for (const stage of ["results", "archive"]) await seal([second.central, second.lawyers], stage, { with: "lawyers" });
 await take(named(offices, "observers"), "revocations");
 reads(await take(named(offices, "observers"), "archive"), "VERIFIED");

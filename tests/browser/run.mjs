@@ -251,7 +251,7 @@ for (const language of LANGUAGES) {
       await page.click("#verify-record");
       const [found, text] = await verdict(page);
       expect(found === "verified", `${language}: record, time ${time}: ${text}`);
-      if (language === "en") expect(text.includes("only if the election id below"), `what nobody has compared: ${text}`);
+      if (language === "en") expect(text.includes("only if the genesis digest below"), `what nobody has compared: ${text}`);
       expect((await page.locator("#verify-result .good").count()) >= 3 + (time - 1), `${language}: record, time ${time}: ${text}`);
     }
     await screenshot(page, { path: `${out}/${language}-record-verified.png`, fullPage: true });
@@ -275,7 +275,7 @@ await open({}, async (page) => {
   let [found, text] = await judge({ receipt: plan.receipt, election: plan.election });
   expect(found === "verified" && text.includes("whose id you entered") && text.includes("3 of 3"), `good receipt: ${text}`);
   expect(text.includes("Proven: hand protocol, station 1"), `what a receipt proves: ${text}`);
-  expect(!text.includes("only if the election id"), `the id was given: ${text}`);
+  expect(!text.includes("only if the genesis digest"), `the id was given: ${text}`);
   await screenshot(page, { path: `${out}/en-receipt-good.png`, fullPage: true });
   for (const [name, forged] of Object.entries(plan.forged)) {
     [found, text] = await judge({ receipt: forged, election: plan.election });
@@ -330,7 +330,7 @@ for (const language of LANGUAGES) {
       expect(!/\bcourt[A-Z]|\bat[A-Z]|\{\d\}|undefined/.test(text), `${language}: bundle (${name}): a sentence is missing: ${text}`);
       if (language === "en" && name === "station") {
         expect(/about station 1\./.test(text) && text.includes("decision 7 of 2025-12-05") && /confidential bodies of records \(\d+\)/.test(text), `bundle: ${text}`);
-        expect(/Record \d+: .*, station 1, unit 1, time/.test(text), `bundle: its entries are listed: ${text}`);
+        expect(/Entry \d+: .*, station 1, unit 1, time/.test(text), `bundle: its entries are listed: ${text}`);
       }
     }
     await screenshot(page, { path: `${out}/${language}-court.png`, fullPage: true });
@@ -448,7 +448,7 @@ await open({}, async (page) => {
     await page.click("#verify-tag");
     const [found, text] = await verdict(page);
     expect(found === "verified" && text.includes(sentence), `${sentence} with ${tag}: ${text}`);
-    expect(!/record \d+/.test(await page.locator("#verify-result .good").last().innerText()), `a record's number is not proven: ${text}`);
+    expect(!/entry \d+/.test(await page.locator("#verify-result .good").last().innerText()), `a record's number is not proven: ${text}`);
     expect(!asked.some((url) => url.includes(tag) || url.includes(tag.slice(0, 32))), "the code was sent");
   }
   await screenshot(page, { path: `${out}/en-own.png`, fullPage: true });

@@ -106,7 +106,7 @@ impl Analysis {
         let longest = constituencies.iter().map(|one| one.candidates.len()).max().unwrap_or(0);
         let is_one_ballot = constituencies.windows(2).all(|pair| pair[0].candidates == pair[1].candidates);
         let label = |index: usize| match is_one_ballot {
-            true => self.dataset.position_label(0, index, language),
+            true => self.dataset.exported_label(0, index, language),
             false => say!(language, "Candidate {position}", position = index + 1),
         };
         let last = [language.say("Against all"), language.say("Invalid ballots")].map(str::to_owned);
@@ -156,7 +156,7 @@ impl Analysis {
             for one in &estimate.shares {
                 sheet.push([
                     self.dataset.constituency_label(estimate.constituency, language).into(),
-                    self.dataset.position_label(estimate.constituency, one.position, language).into(),
+                    self.dataset.exported_label(estimate.constituency, one.position, language).into(),
                     estimate.stations.into(),
                     estimate.ballots.into(),
                     one.votes.into(),

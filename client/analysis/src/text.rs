@@ -11,6 +11,7 @@ use crate::territories::{Finding, NamedTerritory};
 use crate::turnout::{HighStation, Panel};
 use crate::whole_percentages::WholePercentages;
 use std::fmt::Display;
+use tamga_labels::names::select_name;
 use tamga_ledger::kinds::Title;
 use tamga_platform::calendar::BishkekTime;
 use tamga_words::{Language, say};
@@ -175,6 +176,14 @@ impl Dataset {
 
     /// Returns the name of a candidate, or the label of "against all" or invalid ballots.
     pub(crate) fn position_label(&self, constituency: usize, position: usize, language: Language) -> String {
+        match self.constituencies[constituency].candidates.get(position).filter(|name| is_name(&name.ky)) {
+            Some(name) => select_name(&name.ky, &name.ru, language).into_owned(),
+            None => self.exported_label(constituency, position, language),
+        }
+    }
+
+    /// Like [`position_label`](Self::position_label), but keeps the source's spelling, as exported tables do.
+    pub(crate) fn exported_label(&self, constituency: usize, position: usize, language: Language) -> String {
         let candidates = &self.constituencies[constituency].candidates;
         match candidates.get(position).map(|name| translate(name, language)) {
             Some(name) if is_name(name) => name.to_owned(),

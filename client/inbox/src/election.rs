@@ -66,6 +66,17 @@ impl Election {
         groups.into_iter().flat_map(|group| group.fields).map(|(_, label)| label).collect()
     }
 
+    /// Returns the [`labels`](Self::labels) for an exported table. Imports would not recognise a transliterated name.
+    pub(crate) fn exported_labels(&self, station: u32, language: Language) -> Vec<String> {
+        let mut labels = self.labels(station, language);
+        if let Some(sheet) = self.sheet(station).filter(|_| language == Language::En) {
+            let candidates = sheet.own.map_or(0, |ballot| ballot.candidates.len());
+            let pairs = labels.iter_mut().zip(self.labels(station, Language::Ky));
+            pairs.skip(sheet.form.lines.len()).take(candidates).for_each(|(label, name)| *label = name);
+        }
+        labels
+    }
+
     /// Splits a protocol's figures into the form's lines and the vote counts.
     #[must_use]
     pub fn split(&self, figures: &[u32]) -> (Vec<LineValue>, Vec<u64>) {

@@ -8,6 +8,7 @@ pub mod assessment;
 pub mod ballot;
 pub mod causes;
 pub mod counting;
+pub mod names;
 pub mod paper;
 pub mod parallel;
 pub mod places;
@@ -265,11 +266,20 @@ pub fn number(number: u64, language: Language) -> String {
     text
 }
 
+/// Says that an election is not real. The practice election's site uses the same words as its other pages.
+#[must_use]
+pub fn rehearsal_notice(language: Language) -> &'static str {
+    match tamga_platform::practice::is_active() {
+        true => language.say("Practice election: these votes do not count."),
+        false => language.say("Rehearsal. This is not a real election."),
+    }
+}
+
 /// Names each position of a ballot: the candidates, "against all" and "invalid".
 #[must_use]
-pub fn positions(constituency: &Constituency, language: Language) -> Vec<&str> {
-    let names = constituency.candidates.iter().map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru));
-    names.chain([language.say("against all"), language.say("invalid")]).collect()
+pub fn positions(constituency: &Constituency, language: Language) -> Vec<String> {
+    let names = constituency.candidates.iter().map(|one| names::candidate_name(one, language).into_owned());
+    names.chain([language.say("against all"), language.say("invalid")].map(str::to_owned)).collect()
 }
 
 /// Names the ballots behind a cause of uncertainty. Hidden ballots are accounted for, so they are never "missing".

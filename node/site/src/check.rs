@@ -85,8 +85,8 @@ pub(super) fn how(scene: Scene) -> Response {
         p { (scene.say("You do not have to trust this page or this server. Every record is in a ledger that several \
              organisations jointly sign and publish. Nobody can change it unnoticed.")) }
         ol {
-            li { (scene.say("Compare the election id below with the one that the commission or observers have published on \
-                 paper. All other checks rely on it.")) br; code { (id) } }
+            li { (scene.say("Compare the genesis digest below with the one that the commission or observers have \
+                 published on paper. All other checks rely on it.")) br; code { (id) } }
             li { (scene.say("In the browser: open your receipt or a court bundle on the “Verify” page, or press the button next \
                  to any record. The script checks the proof and the organisations' signatures itself.")) " " a href=(scene.link("verify")) { (scene.t(words::VERIFY)) } }
             li { (scene.say("If you do not trust this server, save the verification page and open it offline on another \
@@ -215,7 +215,7 @@ fn forms(lang: Lang, is_saved: bool, has_roll: bool) -> Markup {
                 p { button #verify-tag type="button" { (t(words::FIND)) } }
             }
             details.more {
-                summary { (say("A record, by its number")) }
+                summary { (say("An entry, by its number")) }
                 p { label for="leaf" { (say("Entry number")) } input #leaf type="number" min="0" inputmode="numeric"; }
                 p { button #verify-leaf type="button" { (t(words::VERIFY)) } }
             }
@@ -227,9 +227,9 @@ fn forms(lang: Lang, is_saved: bool, has_roll: bool) -> Markup {
                 p { button #compare type="button" { (say("Compare")) } }
             }
             details.more open[is_saved] {
-                summary { (say("Settings: the election id and the server")) }
+                summary { (say("Settings: the genesis digest and the server")) }
                 p {
-                    label for="election" { (say("Election id (as published on paper)")) }
+                    label for="election" { (say("Genesis digest (as published on paper)")) }
                     input #election type="text" autocomplete="off" spellcheck="false" aria-describedby="election-hint";
                     small #election-hint { (say("If you leave this empty, the id supplied by the server is used, and the check cannot tell \
                          whether that id is false.")) }
@@ -251,7 +251,7 @@ fn forms(lang: Lang, is_saved: bool, has_roll: bool) -> Markup {
 /// `GET /{lang}/verify.html` returns the verification page as a single file for offline use.
 pub(super) fn offline_page(scene: Scene) -> Response {
     let lang = scene.lang;
-    // Embed what is needed to verify a receipt. The script checks it against the election id that the reader enters.
+    // Embed what is needed to verify a receipt. The script checks it against the genesis digest that the reader enters.
     let genesis = scene.site.core.entry(LeafIndex::ZERO).unwrap_or_default();
     let history = scene.site.core.history();
     // Embed the requested host as the default server. The reader can override it in the form.
@@ -268,7 +268,7 @@ pub(super) fn offline_page(scene: Scene) -> Response {
             body data-site=(host) {
                 main #main {
                     @if scene.site.core.trust().election().real != 1 {
-                        p.rehearsal role="note" { (scene.say("Rehearsal. This is not a real election.")) }
+                        p.rehearsal role="note" { (tamga_labels::rehearsal_notice(scene.lang.language())) }
                     }
                     (parallel::banner(&scene.site, lang))
                     (super::publication::banner(&scene.site, lang))

@@ -1,7 +1,7 @@
 //! Draws the outcome and the calculation of a counting rule. The words come from [`tamga_labels::counting`].
 
 use maud::{Markup, html};
-use tamga_labels::counting::{Chamber, RuleReport, Step, national_seats};
+use tamga_labels::counting::{self, Chamber, Step, national_seats};
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::tally::counting::{ThresholdTest, list_key};
 use tamga_ledger::tally::{CertainResult, WHOLE, share};
@@ -18,22 +18,12 @@ const NARROW_NAME_MAX: usize = 12;
 
 /// States the outcome of a constituency's counting rule in one line.
 pub(super) fn headline(scene: &Scene, result: &CertainResult) -> Option<String> {
-    with_report(scene, result, |report| report.headline())
-}
-
-fn with_report<T>(scene: &Scene, result: &CertainResult, write: impl FnOnce(RuleReport<'_>) -> T) -> T {
-    let write_name = |one: &Candidate| scene.lang.candidate(one).into_owned();
-    write(RuleReport {
-        definition: &scene.definition,
-        result,
-        language: scene.lang.language(),
-        write_name: &write_name,
-    })
+    counting::headline(&scene.definition, result, scene.lang.language())
 }
 
 /// Renders a constituency's chart of seats if it has lists, and each step of its calculation.
 pub(super) fn section(scene: &Scene, constituency: &Constituency, result: &CertainResult) -> Markup {
-    let steps = with_report(scene, result, |report| report.steps());
+    let steps = counting::explain(&scene.definition, result, scene.lang.language());
     if steps.is_empty() {
         return html! {};
     }

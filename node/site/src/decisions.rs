@@ -288,7 +288,7 @@ fn one_table(scene: &Scene, table: &TableView, names_subject: bool) -> Markup {
     let differing = || table.lines.iter().chain(&table.counts);
     html! {
         p {
-            @if names_subject { (about(scene, of)) ", " } @else { (scene.t(words::RECORD)) " " }
+            @if names_subject { (about(scene, of)) ", " } @else { (scene.t(words::ENTRY)) " " }
             (record(scene, table.leaf)) ": "
             @if table.holds { (scene.say("All figures match")) "." }
             @else { strong.flag { (scene.t(words::HOLDS_NOT)) "." } }

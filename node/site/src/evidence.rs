@@ -7,15 +7,15 @@ use tamga_labels::causes;
 use tamga_labels::parallel::words::caution;
 use tamga_ledger::assessment::{Agreement, Dispute, Source, Standing, UnitAssessment};
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{Body as _, Candidate, Countersign, LineValue};
+use tamga_ledger::kinds::{Body as _, Countersign, LineValue};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::LeafIndex;
-use tamga_words::{Language, say};
+use tamga_words::say;
 
 use super::certain::unit_number;
 use super::race::{self, Race};
-use super::{Lang, Scene, scans};
+use super::{Scene, scans};
 
 /// The most units that a summary names, and that a contest's own page does.
 const BRIEF_UNITS_MAX: usize = 3;
@@ -25,7 +25,7 @@ const CONTESTS_MAX: usize = 3;
 
 impl Scene {
     pub(super) fn wording(&self) -> EvidenceFormatter<'_> {
-        EvidenceFormatter { definition: &self.definition, language: self.lang.language(), write_name }
+        EvidenceFormatter::new(&self.definition, self.lang.language())
     }
 
     /// Adds a disputed or refuted standing to a title.
@@ -46,11 +46,6 @@ impl Scene {
         let flag = self.supplement.assessed_unit(unit)?.explained_flags.iter().find(|flag| flag.code == code)?;
         Some(terms::resolution(flag, self.lang.language()))
     }
-}
-
-fn write_name(candidate: &Candidate, language: Language) -> String {
-    let lang = Lang::ALL.into_iter().find(|lang| lang.language() == language).unwrap_or(Lang::Ky);
-    lang.candidate(candidate).into_owned()
 }
 
 /// Renders what the evidence says about a contest, or nothing if its result needs no remark.

@@ -6,6 +6,7 @@ use http::{StatusCode, header};
 use maud::{Markup, html};
 use serde_json::json;
 use tamga_labels::ballot::BallotKind;
+use tamga_labels::names::{has_number, normalise_for_search, station_name, transliterate};
 use tamga_labels::places::has_codes;
 use tamga_ledger::definition::{Definition, Territory};
 use tamga_ledger::kinds::{Candidate, Constituency, Station};
@@ -13,7 +14,6 @@ use tamga_ledger::kinds::{Candidate, Constituency, Station};
 use super::answer::{Response, respond};
 use super::frame::{PageContent, still_indexing};
 use super::lang::Lang;
-use super::names::{has_number, normalise_for_search, transliterate};
 use super::{Scene, Site, candidate, constituency, is_single_office, paper, parallel, territories, words};
 
 /// Search queries are truncated to this many characters.
@@ -143,7 +143,7 @@ pub(super) fn places(site: &Site, lang: Lang) -> String {
     let called = station_terms();
     for station in definition.stations().values() {
         let number = station.number;
-        let shown = lang.station_in(definition, station);
+        let shown = station_name(definition, station, lang.language());
         add(
             &[&identify_station(definition, number), &station.title, &shown, &called],
             shown.clone(),

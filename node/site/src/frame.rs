@@ -6,6 +6,7 @@ use http::{HeaderValue, StatusCode, header};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use tamga_labels::ballot::{BallotKind, describe_revision};
 use tamga_labels::places::has_codes;
+use tamga_labels::rehearsal_notice;
 use tamga_labels::zone::Zone;
 
 use super::answer::{Response, respond, tag_of, with_etag};
@@ -279,7 +280,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
             }
             body data-events="/api/v1/events" {
                 a.skip href="#main" { (say("Skip to content")) }
-                @if election.real != 1 { p.rehearsal role="note" { (say("Rehearsal. This is not a real election.")) } }
+                @if election.real != 1 { p.rehearsal role="note" { (rehearsal_notice(lang.language())) } }
                 (parallel::banner(site, lang))
                 @if roll_due { p.rehearsal role="note" { (say("The voter roll has not been sealed yet. No polling station can open until it is.")) } }
                 (masthead(site, lang, path))
@@ -311,7 +312,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                     } @else {
                         p { (zone.describe(lang.language())) }
                     }
-                    p { (say("Election id")) ": " code { (site.core.trust().election_id()) } }
+                    p { (say("Genesis digest")) ": " code { (site.core.trust().election_id()) } }
                 }
             }
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
+use tamga_labels::names::capitalise;
 use tamga_ledger::kinds::{CustodyEvent, Kind, Phase, ProtocolBasis, RecordKind, Stage};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::verdict::{FlagCode, Refusal};
@@ -10,7 +11,6 @@ use tamga_words::say;
 
 use super::frame::PageContent;
 use super::lang::{Lang, Phrase};
-use super::names::capitalise;
 use super::{Response, Scene, codes, evidence, find, publication, station_notes, words};
 use crate::record_index::{self, Line, Lists};
 
@@ -252,7 +252,7 @@ fn records(scene: &Scene, lines: &[Line], name: &str, placed: bool) -> Markup {
             table.stack aria-label=(name) {
                 thead {
                     tr {
-                        th scope="col" { (scene.t(words::RECORD)) }
+                        th scope="col" { (scene.t(words::ENTRY)) }
                         th scope="col" { (scene.t(words::TIME)) }
                         th scope="col" { (scene.t(words::KIND)) }
                         @if placed { th scope="col" { (scene.t(words::STATION)) } }

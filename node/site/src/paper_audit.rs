@@ -132,7 +132,7 @@ fn key_figures(scene: &Scene, status: &AuditStatus) -> Markup {
 /// audit's conclusion for each.
 fn plans(scene: &Scene, status: &AuditStatus) -> Markup {
     let record = |leaf: u64| {
-        html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::RECORD)) " " (leaf) } }
+        html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::ENTRY)) " " (leaf) } }
     };
     html! {
         h2 { (scene.say("Audit plan")) }

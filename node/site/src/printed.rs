@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use serde_json::{Value, json};
+use tamga_labels::names::capitalise;
 use tamga_labels::paper::QR_PREFIX;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
@@ -161,7 +162,7 @@ fn describe_station(scene: &Scene, station: u32) -> Value {
         (format!("{code}/{version}"), lines.collect::<Value>())
     });
     let units = scene.definition.station(station).into_iter().flat_map(|one| &one.units);
-    let units = units.map(|unit| (unit.to_string(), json!(super::names::capitalise(&scene.lang.unit(*unit)))));
+    let units = units.map(|unit| (unit.to_string(), json!(capitalise(&scene.lang.unit(*unit)))));
     let lines = scene.site.record_index.now().station(station).to_vec();
     let versions = read_accepted(scene, &lines, Kind::Protocol).filter_map(|one| describe_version(scene, one));
     json!({

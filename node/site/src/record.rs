@@ -29,7 +29,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let record = record_of(&entry);
     let named = || Some(scene.site.core.lookup(&record.as_ref()?.supersedes.0?)?.get());
     let earlier = entry.verdict.replaced_leaf().or_else(named).and_then(|leaf| earlier(&scene, leaf));
-    let title = format!("{} {leaf}", scene.t(words::RECORD));
+    let title = format!("{} {leaf}", scene.t(words::ENTRY));
     let main = html! {
         (about(&scene, &entry, record.as_ref()))
         (remarks(&scene, &entry.verdict, record.as_ref()))

@@ -134,7 +134,7 @@ fn render_document(scene: &Scene, document: &ListedDocument, title: &str, is_ope
             }
             p.aside {
                 (say!(scene, "Filed with key {key}.", key = key.get(..8).unwrap_or_default())) " "
-                a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(super::words::RECORD)) " " (leaf) } " · "
+                a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(super::words::ENTRY)) " " (leaf) } " · "
                 a href=(format!("{}#file-{leaf}", scene.link("verify"))) { (scene.say("Check a file")) }
             }
         }
@@ -188,7 +188,7 @@ pub(super) fn render_check(language: tamga_words::Language) -> Markup {
             }
             p { label for="document-file" { (language.say("Open a file")) } input #document-file type="file"; }
             p {
-                label for="document-leaf" { (language.say("Number of the record, as shown below the scan")) }
+                label for="document-leaf" { (language.say("Number of the entry, as shown below the scan")) }
                 input #document-leaf type="number" min="0" inputmode="numeric";
             }
             p { button #verify-document type="button" { (language.say("Check the file")) } }

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
+use tamga_labels::names::capitalise;
 use tamga_ledger::kinds::{Candidate, Form, LineValue, Station};
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::tally::ConstituencyResult;
 
 use super::frame::{PLACEHOLDER, PageContent, not_found};
-use super::names::capitalise;
 use super::ranking::RankingTable;
 use super::shares::ShareColumn;
 use super::{

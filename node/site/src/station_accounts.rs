@@ -2,10 +2,10 @@
 
 use maud::{Markup, html};
 use tamga_labels::ballot::omits_against_all;
+use tamga_labels::names::capitalise;
 use tamga_ledger::kinds::Station;
 
 use super::lang::{Lang, Phrase};
-use super::names::capitalise;
 use super::{Scene, constituency, hyphens, race, station, words};
 use crate::view::{ProtocolView, Scanner, UnitView};
 

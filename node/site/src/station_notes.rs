@@ -153,7 +153,7 @@ fn unit_prefix(scene: &Scene, unit: Option<u32>) -> Markup {
 }
 
 fn record(scene: &Scene, leaf: u64) -> Markup {
-    html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::RECORD)) "\u{a0}" (leaf) } }
+    html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::ENTRY)) "\u{a0}" (leaf) } }
 }
 
 fn and_more(scene: &Scene, count: usize) -> String {

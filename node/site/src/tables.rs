@@ -434,7 +434,7 @@ fn acts(scene: &Scene) -> Table {
         ("station", scene.t(words::STATION)),
         ("constituency", scene.t(words::CONSTITUENCY)),
         ("in_force", scene.t(words::IN_FORCE)),
-        ("leaf", scene.t(words::RECORD)),
+        ("leaf", scene.t(words::ENTRY)),
     ];
     let mut table = new(scene, "acts", &columns);
     for act in &scene.view().decisions.acts {

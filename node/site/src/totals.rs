@@ -127,5 +127,5 @@ fn remainder(scene: &Scene, total: &TotalView) -> Markup {
 }
 
 fn record_link(scene: &Scene, leaf: u64) -> Markup {
-    html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::RECORD)) "\u{a0}" (leaf) } }
+    html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::ENTRY)) "\u{a0}" (leaf) } }
 }

@@ -1,11 +1,11 @@
 //! Notes on a station's page about a unit's scanner, a blocked protocol and its hidden ballots.
 
 use maud::{Markup, html};
+use tamga_labels::names::capitalise;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::BlockReason;
 use tamga_words::say;
 
-use super::names::capitalise;
 use super::{Scene, totals, words};
 use crate::view::{Note, Scanner};
 
@@ -128,7 +128,7 @@ pub(super) fn hidden_ballots(scene: &Scene, unit: UnitId) -> Markup {
             }
             p.aside {
                 @if let Some(leaf) = cells.latest_leaf {
-                    a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::RECORD)) " " (leaf) } " · "
+                    a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::ENTRY)) " " (leaf) } " · "
                 }
                 a href=(scene.link("totals")) { (scene.t(words::TOTALS)) }
             }

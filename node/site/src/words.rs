@@ -179,7 +179,7 @@ words! {
     NONE: "None.";
 
     // Records.
-    RECORD: "site" => "Record";
+    ENTRY: "Entry";
     TIME: "site" => "Time";
     KIND: "Kind";
     VERDICT: "site" => "Verdict";
@@ -255,11 +255,11 @@ script! {
     recount: "recount protocol";
     byHand: "hand protocol";
     byMachine: "machine protocol";
-    stated: "The election id comes from the file itself; compare it with the one published on paper: {0}";
+    stated: "The genesis digest comes from the file itself; compare it with the one published on paper: {0}";
     proves: "Proven: {0}, {1}, recorded on {2} (Bishkek). It is in the published ledger, and nobody has changed it since.";
     provesRefused: "Proven: {0}, {1}, recorded on {2} (Bishkek). It is in the published ledger, but was rejected and has no \
          effect.";
-    assumed: "This holds only if the election id below matches the one published on paper.";
+    assumed: "This holds only if the genesis digest below matches the one published on paper.";
     recordNamed: "record of kind {0}";
     working: "Checking…";
     verified: "Verified: no inconsistencies were found.";
@@ -271,30 +271,30 @@ script! {
     scriptMissing: "This browser needs one more script, which could not be loaded. Try again: {0}";
     oldBrowser: "This browser cannot check signatures (Ed25519): use a newer one, or another device.";
     pinned: "The ledger belongs to the election whose id you entered: {0}";
-    unpinned: "The election id came from the server; compare it with the one published on paper: {0}";
+    unpinned: "The genesis digest came from the server; compare it with the one published on paper: {0}";
     rehearsal: "This is a rehearsal, not a real election.";
     unofficial: "Unofficial count by observers. These are not the official results.";
     quorum: "This state of the ledger is signed by {0} of {1} organisations ({2}); it has {3} entries.";
     noQuorum: "Signatures are missing or invalid: {0}";
-    included: "Record {0} is among the ledger's {1} entries, checked with two independent kinds of checksum.";
+    included: "Entry {0} is among the ledger's {1} entries, checked with two independent kinds of checksum.";
     inclusion: "The record is not part of the published ledger ({0}).";
     tiles: "The server's files do not match what was signed ({0}).";
     firstTime: "This browser has not checked this election before. It has saved this state of the ledger.";
     extends: "The current ledger ({1}) extends the one seen earlier ({0}): nothing was changed.";
     older: "The server shows an older state: {0}; {1} was seen before.";
     twoHistories: "TWO DIFFERENT LEDGERS were shown ({0}). Save this evidence and tell observers.";
-    record: "Record {0}, id {1}, time {2}, verdict: {3}.";
+    record: "Entry {0}, record id {1}, time {2}, verdict: {3}.";
     accepted: "site" => "accepted";
     flagged: "site" => "accepted with flags";
     refusedRecord: "site" => "rejected";
     notChecked: "Not checked: the author's signature and the rules (tamga audit checks them), and what was on the paper.";
     offline: "No server was contacted, so the file was not compared with the current ledger.";
-    notCovered: "There is no record {0}. Entries in the ledger: {1}.";
+    notCovered: "There is no entry {0}. Entries in the ledger: {1}.";
     genesisNeeded: "The genesis record is needed: open its file, or enter a server address.";
     nodeNeeded: "Enter a server address.";
     receiptNeeded: "Open a receipt or a court bundle, or paste its text.";
     leafNeeded: "Enter an entry number.";
-    badId: "An election id has 64 characters: 0–9 and a–f.";
+    badId: "A genesis digest has 64 characters: 0–9 and a–f.";
     otherElection: "This is the genesis record of another election: {0}";
     origin: "These signatures belong to another ledger: {0}";
     genesis: "The genesis record cannot be read.";
@@ -310,9 +310,9 @@ script! {
     behind: "{0} shows the same ledger as {2}, but is behind. Missing entries: {1}.";
     nodesDiffer: "{0} and {1} show DIFFERENT LEDGERS.";
     history: "The chain of the organisations' decisions is invalid ({0}).";
-    sealed: "The list of all identifications was closed when voting ended (record {0}).";
+    sealed: "The list of all identifications was closed when voting ended (entry {0}).";
     admittedOnce: "There is an identification for this code. It is recorded once.";
-    admittedAt: "Not checked: the server says that it is record {0}.";
+    admittedAt: "Not checked: the server says that it is entry {0}.";
     notAdmitted: "Proven: nobody was identified with this code before the voting was sealed.";
     admitted: "The proof for the list is invalid.";
     notSealed: "Voting has not been sealed yet.";
@@ -324,10 +324,10 @@ script! {
     badSignature: "A signature is invalid: {0}";
     court: "This is not a court bundle in a supported version, or it is damaged.";
     courtLinks: "The signed states in the bundle are not consistent with each other ({0}).";
-    courtBody: "The bundle includes the confidential body of record {0} without a court order.";
+    courtBody: "The bundle includes the confidential body of entry {0} without a court order.";
     courtPlace: "Record {0} does not belong in the bundle: it is not about the bundle’s subject, and nothing in the bundle \
          needs it.";
-    courtSubject: "The bundle wrongly marks whether record {0} is about its subject.";
+    courtSubject: "The bundle wrongly marks whether entry {0} is about its subject.";
     courtIncomplete: "The bundle has no records about its subject, or lacks some of the records that it lists.";
     courtStation: "The bundle is about station {0}.";
     courtConstituency: "The bundle is about constituency {0}.";
@@ -336,8 +336,8 @@ script! {
     courtIncluded: "All of the bundle's entries ({0}) are among the ledger's {1} entries, checked with two independent kinds \
          of checksum. Entries about its subject: {2}.";
     courtChain: "Signed states of the ledger in the bundle: {0}. Each extends the previous one.";
-    courtEntry: "Record {0}: {1}, {2}, time {3}, verdict: {4}, id {5}.";
-    courtAnnuls: "Act {0} of {1} annuls the vote: {2} (record {3}). This file cannot show whether that act is still in force.";
+    courtEntry: "Entry {0}: {1}, {2}, time {3}, verdict: {4}, record id {5}.";
+    courtAnnuls: "Act {0} of {1} annuls the vote: {2} (entry {3}). This file cannot show whether that act is still in force.";
     courtMore: "More records were checked in the same way but are not listed here: {0}.";
     courtSaid: "This text in the file is not signed: {0}";
     courtBodies: "The file includes confidential bodies of records ({0}), which were not checked here.";

@@ -6,6 +6,7 @@ use super::view::{Assignment, BoardView, Task};
 use crate::service::fingerprint;
 use axum::response::Response;
 use maud::{Markup, html};
+use tamga_labels::names::unit_name;
 use tamga_ledger::kinds::BallotCondition;
 use tamga_ledger::state::RecordedAuditCount;
 use tamga_paper_audit::{Decision, Finding, words};
@@ -27,10 +28,10 @@ pub(super) fn render_page(view: &BoardView, path: &str, title: &str, language: L
     layout.render(&html! { h1 { (title) } (main) })
 }
 
-/// Returns the station's name, followed by the unit's number.
-fn unit_title(view: &BoardView, task: Task) -> String {
-    let station = view.state().definition().station(task.unit.station);
-    format!("{} ({})", station.map_or("", |station| station.title.as_str()), task.unit)
+fn unit_title(view: &BoardView, task: Task, language: Language) -> String {
+    let definition = view.state().definition();
+    let station = definition.station(task.unit.station);
+    station.map_or_else(|| task.unit.to_string(), |station| unit_name(definition, station, task.unit.unit, language))
 }
 
 pub(super) fn organisation_title<'a>(view: &'a BoardView, name: &'a str, language: Language) -> &'a str {
@@ -64,7 +65,7 @@ pub(super) fn render_list(view: &BoardView, error: Option<&str>, language: Langu
         html! {
             ul.units id=(id) { @for one in units {
                 li {
-                    a href=(url(language, &one.task.path())) { (unit_title(view, one.task)) }
+                    a href=(url(language, &one.task.path())) { (unit_title(view, one.task, language)) }
                     @if one.is_second { " · " strong.second { (language.say("second count")) } }
                 }
             } }
@@ -159,7 +160,7 @@ pub(super) fn render_form(view: &BoardView, sheet: &CountSheet<'_>, form: &FormD
             button #review name="step" value="review" { (language.say("Review before signing")) }
         }
     };
-    render_page(view, &task.path(), &unit_title(view, task), language, &main)
+    render_page(view, &task.path(), &unit_title(view, task, language), language, &main)
 }
 
 fn review_pile(pile: &Pile<'_>, counts: &[u64], is_mismatch: bool, language: Language) -> Markup {
@@ -227,7 +228,7 @@ pub(super) fn render_review(
             button #edit .quiet name="step" value="edit" { (language.say("Change the figures")) }
         }
     };
-    render_page(view, &task.path(), &unit_title(view, task), language, &main)
+    render_page(view, &task.path(), &unit_title(view, task, language), language, &main)
 }
 
 /// Renders the page for a unit whose count this board has signed. Once the count is published, the page shows its
@@ -247,7 +248,7 @@ pub(super) fn render_finding(view: &BoardView, task: Task, language: Language) -
         (content)
         p { a #next .button href=(url(language, "")) { (language.say("Back to the list of units")) } }
     };
-    render_page(view, &task.finding_path(), &unit_title(view, task), language, &main)
+    render_page(view, &task.finding_path(), &unit_title(view, task, language), language, &main)
 }
 
 fn render_recorded(view: &BoardView, task: Task, count: &RecordedAuditCount, language: Language) -> Markup {

@@ -5,6 +5,7 @@
 
 use super::view::{Assignment, BoardView, Task};
 use tamga_author::counting::AuditCode;
+use tamga_labels::names::candidate_name;
 use tamga_ledger::commitment;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{AuditCount, BallotCondition, Constituency};
@@ -27,8 +28,7 @@ impl Pile<'_> {
     /// Returns the field name and the label of each ballot position.
     pub(super) fn fields(&self, language: Language) -> impl Iterator<Item = (String, String)> {
         let candidates = self.constituency.candidates.iter();
-        let names = candidates
-            .map(move |one| format!("{}. {}", one.position, language.select(&one.name_ky, &one.name_ru, &one.name_ru)));
+        let names = candidates.map(move |one| format!("{}. {}", one.position, candidate_name(one, language)));
         let labels = names.chain([language.say("Against all"), language.say("Invalid ballots")].map(str::to_owned));
         (1..)
             .zip(labels)

@@ -3,7 +3,8 @@
 
 use crate::service::{Party, fingerprint};
 use tamga_author::author::place_in_words;
-use tamga_labels::places::{distinct_title, has_codes, unit_code};
+use tamga_labels::names::{candidate_name, station_name, unit_name};
+use tamga_labels::places::distinct_title;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, PublicKey};
@@ -23,9 +24,14 @@ pub(super) fn time(definition: &Definition, time_ms: u64) -> String {
     Zone::new(definition).format_time(time_ms).trim_end_matches(" (UTC+6)").to_owned()
 }
 
-pub(super) fn station(definition: &Definition, number: u32) -> String {
-    let code = definition.station_code(number);
-    distinct_title(definition, number).map_or_else(|| code.clone(), |title| format!("{code} · {title}"))
+pub(super) fn station(definition: &Definition, number: u32, language: Language) -> String {
+    definition.station(number).map_or_else(|| number.to_string(), |one| station_name(definition, one, language))
+}
+
+/// Returns the lower-case text that a search for a place looks in: its name, and its title as the definition has it.
+pub(super) fn searchable(definition: &Definition, scope: Scope, language: Language) -> String {
+    let title = scope.station().and_then(|number| distinct_title(definition, number)).unwrap_or_default();
+    format!("{} {title}", place(definition, scope, language)).to_lowercase()
 }
 
 pub(super) fn territory(definition: &Definition, number: u32, language: Language) -> String {
@@ -41,10 +47,9 @@ pub(super) fn place(definition: &Definition, scope: Scope, language: Language) -
         Scope::Constituency(number) => {
             definition.constituency(number).map(|one| title(&one.title, language).to_owned())
         }
-        Scope::Station(number) => definition.station(number).map(|_| station(definition, number)),
-        Scope::Unit(unit) if has_codes(definition) && !unit.is_mobile() => Some(station(definition, unit.station)),
+        Scope::Station(number) => definition.station(number).map(|one| station_name(definition, one, language)),
         Scope::Unit(unit) => {
-            definition.station(unit.station).map(|one| format!("{} · {}", unit_code(definition, unit), one.title))
+            definition.station(unit.station).map(|one| unit_name(definition, one, unit.unit, language))
         }
     };
     known.unwrap_or_else(|| place_in_words(scope, language))
@@ -53,7 +58,7 @@ pub(super) fn place(definition: &Definition, scope: Scope, language: Language) -
 pub(super) fn candidate(definition: &Definition, constituency: u32, position: u32, language: Language) -> String {
     let candidates = definition.constituency(constituency).map_or(&[][..], |known| &known.candidates);
     match candidates.iter().find(|one| one.position == position) {
-        Some(one) => language.select(&one.name_ky, &one.name_ru, &one.name_ru).to_owned(),
+        Some(one) => candidate_name(one, language).into_owned(),
         None => format!("{} {position}", language.say("position")),
     }
 }

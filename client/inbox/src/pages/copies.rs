@@ -104,7 +104,7 @@ fn tabulate(visit: &Visit, copies: &mut [(ProtocolCopy, CopyStatus)]) -> Table {
     ];
     // Different ballots cannot share columns, so each of their figures gets a row.
     let labels = match copies.first().filter(|_| has_one_ballot) {
-        Some((copy, _)) => election.labels(copy.station, language),
+        Some((copy, _)) => election.exported_labels(copy.station, language),
         None => vec![language.say("Line or candidate").to_owned(), language.say("Number on the protocol").to_owned()],
     };
     columns.extend(labels.into_iter().map(|label| Column::new("figure", label)));
@@ -120,7 +120,7 @@ fn tabulate(visit: &Visit, copies: &mut [(ProtocolCopy, CopyStatus)]) -> Table {
         if has_one_ballot || copy.figures().is_none() {
             table.push(start.into_iter().chain(figures));
         } else {
-            for (label, figure) in election.labels(copy.station, language).into_iter().zip(figures) {
+            for (label, figure) in election.exported_labels(copy.station, language).into_iter().zip(figures) {
                 table.push(start.iter().cloned().chain([Cell::from(label), figure]));
             }
         }

@@ -49,7 +49,7 @@ fn render_start(language: Language, form: &FormData) -> Response {
             "The 64 letters and digits that identify the election. Copy them from a source that you trust, such as \
              the official gazette.",
         );
-        FormField::text(name, language.say("Election id")).hint(hint).value(&pinned).state(form)
+        FormField::text(name, language.say("Genesis digest")).hint(hint).value(&pinned).state(form)
     };
     let main = html! {
         h1 { "Tamga" }

@@ -85,7 +85,7 @@ pub(super) fn render_supplies(view: &View) -> Markup {
                     p { (language.say("Everybody signs with this passphrase:")) }
                     p #passphrase .secret { (PASSPHRASE) }
                     @if let Some(round) = &view.round {
-                        p { (language.say("Pages that verify a file ask for the election id:")) }
+                        p { (language.say("Pages that verify a file ask for the genesis digest:")) }
                         p { code #election-id { (round.cluster.founded.election) } }
                     }
                 }

@@ -7,6 +7,7 @@ use crate::round::Round;
 use crate::station::{Station, list_votes};
 use crate::steps::Step;
 use maud::{Markup, html};
+use tamga_labels::names::candidate_name;
 use tamga_ledger::definition::Definition;
 use tamga_station::{Field, Figures};
 use tamga_words::Language;
@@ -74,12 +75,12 @@ pub(super) fn name_ballot(definition: &Definition, constituency: u32, language: 
 }
 
 /// Names a ballot position, counted from 1, as the forms do.
-pub(super) fn name_position(definition: &Definition, constituency: u32, position: u32, language: Language) -> &str {
+pub(super) fn name_position(definition: &Definition, constituency: u32, position: u32, language: Language) -> String {
     let candidates = definition.constituency(constituency).map_or(&[][..], |ballot| &ballot.candidates);
     match candidates.iter().find(|candidate| candidate.position == position) {
-        Some(candidate) => language.select(&candidate.name_ky, &candidate.name_ru, &candidate.name_ru),
-        None if position as usize == candidates.len() + 1 => language.say("Against all"),
-        None => language.say("Invalid ballots"),
+        Some(candidate) => candidate_name(candidate, language).into_owned(),
+        None if position as usize == candidates.len() + 1 => language.say("Against all").to_owned(),
+        None => language.say("Invalid ballots").to_owned(),
     }
 }
 
@@ -126,7 +127,7 @@ pub(super) fn list_figures(station: &Station, figures: Figures, language: Langua
         let label = name_position(definition, constituency, position, language);
         let part = if has_one_ballot { "" } else { name_ballot(definition, constituency, language) };
         match constituency == station.constituency() {
-            true => Some(Row::new(&name, label, &figure).in_part(part)),
+            true => Some(Row::new(&name, &label, &figure).in_part(part)),
             false => (figure > 0).then(|| Row::new(&name, &format!("{position}. {label}"), &figure).in_part(part)),
         }
     };
@@ -145,7 +146,7 @@ fn list_bag(station: &Station, language: Language) -> Vec<Row> {
     let mut rows = vec![Row::new("station", language.say_as("role", "Polling station"), &station.number())];
     for (count, position) in counts.iter().zip(1..) {
         let label = name_position(station.desk.definition(), constituency, position, language);
-        rows.push(Row::new(&format!("votes-{constituency}-{position}"), label, count));
+        rows.push(Row::new(&format!("votes-{constituency}-{position}"), &label, count));
     }
     let total: u64 = counts.iter().sum();
     rows.push(Row::new(&format!("total-{constituency}"), language.say("Ballots in the bag"), &total));

@@ -17,6 +17,7 @@ pub use render::{Prefill, render_table};
 
 use crate::count::Sheet;
 use crate::storage::{Field, Figures};
+use tamga_labels::names::candidate_name;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Constituency, FormLine, Protocol};
 use tamga_web::FormData;
@@ -194,8 +195,7 @@ pub(crate) fn line_title(line: &FormLine, language: Language) -> &str {
 #[must_use]
 pub fn position_labels(constituency: &Constituency, language: Language) -> Vec<String> {
     let candidates = constituency.candidates.iter();
-    let names = candidates
-        .map(|one| format!("{}. {}", one.position, language.select(&one.name_ky, &one.name_ru, &one.name_ky)));
+    let names = candidates.map(|one| format!("{}. {}", one.position, candidate_name(one, language)));
     names.chain([language.say("Against all").to_owned(), language.say("Invalid ballots").to_owned()]).collect()
 }
 

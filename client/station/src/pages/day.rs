@@ -20,6 +20,7 @@ use maud::{Markup, html};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tamga_device::{DeliveryStage, PendingRecord};
+use tamga_labels::names::station_title;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::verdict::Refusal;
@@ -82,7 +83,7 @@ fn render_day(site: &PageState, language: Language, form: &FormData, status: &Ma
         div.columns.day {
             div {
                 p {
-                    (station.title) ". "
+                    (station_title(&station.title, station.station_kind, language)) ". "
                     (say!(
                         language,
                         "Voting hours: {from} to {until}.",

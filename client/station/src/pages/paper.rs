@@ -12,6 +12,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use maud::{Markup, html};
 use std::sync::Arc;
+use tamga_labels::names::station_title;
 use tamga_words::{Language, say};
 
 pub(super) fn routes() -> Router<Arc<PageState>> {
@@ -74,11 +75,12 @@ async fn index(State(site): State<Arc<PageState>>, PageLanguage(language): PageL
 
 /// Renders a heading with the station, unit and time of printing.
 fn heading(site: &PageState, language: Language, title: &str) -> Markup {
+    let station = site.desk().station();
     let now = format_date_time(site.desk().now_ms());
     html! {
         h1 { (title) }
         p {
-            (site.desk().station().title) ". "
+            (station_title(&station.title, station.station_kind, language)) ". "
             (desk_title(site.desk(), language)) ". " (now)
         }
     }

@@ -4,6 +4,7 @@ use crate::evidence::Language;
 use crate::report::sheet::local_time;
 use crate::report::{is_single_office, issuer_word};
 use crate::words::{name_place, place_in_words};
+use tamga_labels::names::candidate_name;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
@@ -63,7 +64,7 @@ fn describe_effect(
         _ => &[],
     };
     let name = |position: &u32| match candidates.iter().find(|one| one.position == *position) {
-        Some(one) => language.select(&one.name_ky, &one.name_ru, &one.name_ru).to_owned(),
+        Some(one) => candidate_name(one, language).into_owned(),
         None => format!("{} {position}", language.say("position")),
     };
     let names = |positions: &[u32]| positions.iter().map(name).collect::<Vec<_>>().join(", ");

@@ -290,7 +290,7 @@ fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> 
     let title = parallel::title(verified.trust.election());
     let mut facts = vec![
         (language.say("Election"), language.select(&title.ky, &title.ru, &title.en).to_owned()),
-        (language.say("Election id"), verified.trust.election_id().to_string()),
+        (language.say("Genesis digest"), verified.trust.election_id().to_string()),
         (
             language.say("A real election"),
             if verified.trust.election().real == 0 { language.say("no, a rehearsal") } else { language.say("yes") }

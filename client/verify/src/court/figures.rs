@@ -5,6 +5,7 @@ use super::acts::describe_act;
 use crate::evidence::Language;
 use crate::report::is_single_office;
 use crate::words::{TextOptions, is_figure, record_in_wording};
+use tamga_labels::names::station_title;
 use tamga_labels::{ballot, places};
 use tamga_ledger::court::Subject;
 use tamga_ledger::definition::Definition;
@@ -96,7 +97,8 @@ pub(super) fn describe_location(subject: &Subject, definition: &Definition, lang
     match subject {
         Subject::Station(number) => {
             let station = definition.station(*number)?;
-            let title = places::distinct_title(definition, *number).map(str::to_owned);
+            let title = places::distinct_title(definition, *number);
+            let title = title.map(|title| station_title(title, station.station_kind, language));
             Some(title.into_iter().chain(constituency(station.constituency)).collect::<Vec<_>>().join("; "))
         }
         Subject::Constituency(number) => constituency(*number),

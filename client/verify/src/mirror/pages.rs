@@ -12,10 +12,11 @@ use crate::report::{WORKBOOK_FILE, describe_outcome, majority_in_words};
 use crate::verify::{CertainView, ResultsView};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use tamga_labels::assessment::EvidenceFormatter;
+use tamga_labels::names::candidate_name;
 use tamga_labels::zone::Zone;
 use tamga_labels::{ballot, places, publication};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Candidate, Constituency, Election, Title};
+use tamga_ledger::kinds::{Constituency, Election, Title};
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::tally::{ConstituencyResult, Coverage, Seats};
 
@@ -108,17 +109,12 @@ impl PlainPage<'_> {
         self.language.select(&title.ky, &title.ru, &title.en)
     }
 
-    fn name<'t>(&self, candidate: &'t Candidate) -> &'t str {
-        // Ballots have no English names.
-        if self.language == Language::Ru { &candidate.name_ru } else { &candidate.name_ky }
-    }
-
     fn whole(&self, path: &str, title: &str, main: &Markup) -> Markup {
         let election = self.about.election;
         let main = html! {
             nav { @for (_, code, name) in LANGUAGES { a href={ (path) (code) "/index.html" } lang=(code) { (name) } " " } }
             @if election.real != 1 {
-                p { strong { (self.say("Rehearsal. This is not a real election.")) } }
+                p { strong { (tamga_labels::rehearsal_notice(self.language)) } }
             }
             @if election.is_unofficial() { p { strong { (tamga_labels::parallel::words::notice(self.language)) } } }
             @if let Some(notice) = publication::notice(self.definition, self.language) { p { (notice) } }
@@ -219,8 +215,11 @@ impl PlainPage<'_> {
             }
             Seats::Filled { elected } => {
                 let of = |position: u32| known.candidates.iter().find(|candidate| candidate.position == position);
-                let names: Vec<&str> =
-                    elected.iter().filter_map(|one| of(one.position)).map(|one| self.name(one)).collect();
+                let names: Vec<_> = elected
+                    .iter()
+                    .filter_map(|one| of(one.position))
+                    .map(|one| candidate_name(one, self.language))
+                    .collect();
                 let why = majority_in_words(known, row, self.language).filter(|_| self.definition.needs_majority());
                 names.join(", ") + &why.map_or_else(String::new, |why| format!(" ({why})"))
             }
@@ -234,9 +233,12 @@ impl PlainPage<'_> {
     fn constituency(&self, known: &Constituency, row: &ConstituencyResult) -> Markup {
         let against = [self.say("Against all"), self.say("Invalid")];
         let names = known.candidates.iter().map(|candidate| {
-            (self.definition.ballot_number(known.number, candidate.position).to_string(), self.name(candidate))
+            (
+                self.definition.ballot_number(known.number, candidate.position).to_string(),
+                candidate_name(candidate, self.language),
+            )
         });
-        let names = names.chain(against.map(|name| (String::new(), name)));
+        let names = names.chain(against.map(|name| (String::new(), name.into())));
         let is_listed = |place: usize| ballot::is_listed(self.definition, known, place);
         let figure = |counts: &[u64], place: usize| counts.get(place).map_or_else(|| "–".to_owned(), u64::to_string);
         let shown = |counts: &Option<Vec<u64>>| {
@@ -314,7 +316,7 @@ impl PlainPage<'_> {
                 format!("{} / {}: {}", signed.len(), about.organisations_of, signed.join(", ")),
             ),
             ("SHA-256", head.roots.sha256.to_string()),
-            (self.say("Election id"), about.id.to_owned()),
+            (self.say("Genesis digest"), about.id.to_owned()),
         ];
         html! {
             section {

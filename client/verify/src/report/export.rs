@@ -11,6 +11,7 @@ use super::outcome::is_single_office;
 use crate::evidence::Language;
 use crate::verify::{CertainView, ResultsView};
 use tamga_labels::ballot::{self, BallotKind};
+use tamga_labels::names::{candidate_name, export_language};
 use tamga_labels::parallel::{ParallelReport, tables as parallel};
 use tamga_labels::places::{has_codes, station_cell};
 use tamga_labels::zone::Zone;
@@ -267,7 +268,7 @@ impl TableBuilder<'_> {
         let Some(Constituency { candidates, .. }) = known else { return Cell::Empty };
         let last = [self.language.say("against all"), self.language.say("invalid")];
         match candidates.get(place) {
-            Some(one) => self.language.select(&one.name_ky, &one.name_ru, &one.name_ru).into(),
+            Some(one) => candidate_name(one, export_language(self.language)).into_owned().into(),
             None => last.get(place - candidates.len()).copied().into(),
         }
     }

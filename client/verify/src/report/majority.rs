@@ -1,6 +1,7 @@
 //! Explains the outcome of a majority contest in one sentence.
 
 use crate::evidence::Language;
+use tamga_labels::names::candidate_name;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{ConstituencyResult, SecondRound};
 use tamga_words::say;
@@ -16,7 +17,7 @@ pub fn majority_in_words(known: &Constituency, row: &ConstituencyResult, languag
     };
     let name = |position: u32| {
         let found = known.candidates.iter().find(|candidate| candidate.position == position);
-        found.map_or("?", |one| language.select(&one.name_ky, &one.name_ru, &one.name_ru))
+        found.map_or_else(|| "?".into(), |one| candidate_name(one, language))
     };
     let names = |positions: &mut dyn Iterator<Item = u32>| positions.map(name).collect::<Vec<_>>().join(", ");
     let certain = names(&mut going_on.iter().map(|one| one.position));

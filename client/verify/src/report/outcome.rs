@@ -3,6 +3,7 @@
 use crate::evidence::Language;
 use crate::verify::CertainView;
 use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter, terms};
+use tamga_labels::names::candidate_name;
 use tamga_labels::parallel::words as parallel;
 use tamga_labels::{ballot, causes, counting, places, publication};
 use tamga_ledger::assessment::Standing;
@@ -194,7 +195,7 @@ pub(super) fn candidate_names(
     language: Language,
 ) -> String {
     let candidates = positions.filter_map(|position| known.candidates.iter().find(|one| one.position == position));
-    let names: Vec<&str> = candidates.map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru)).collect();
+    let names: Vec<_> = candidates.map(|one| candidate_name(one, language)).collect();
     names.join(", ")
 }
 

@@ -34,7 +34,10 @@ pub enum VerifyError {
     #[error(transparent)]
     Source(#[from] SourceError),
     /// The data belongs to a validly signed election other than the pinned one.
-    #[error("this belongs to another election: {}, election id {found}; expected {pinned}", named(title, *rehearsal))]
+    #[error(
+        "this belongs to another election: {}, genesis digest {found}; expected {pinned}",
+        named(title, *rehearsal)
+    )]
     OtherElection {
         /// The election that was asked for.
         pinned: ElectionId,

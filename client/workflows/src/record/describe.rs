@@ -6,6 +6,7 @@ use crate::support::preview::DraftOutlook;
 use crate::warnings::{confirmation_notice, late_admissions_notice};
 use serde::Serialize;
 use tamga_author::author::{BrokenRelation, Draft, rotation_word, sealed_in_words, time_in_words};
+use tamga_labels::names::candidate_name;
 use tamga_labels::{ballot, places};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::documents::read_takedown;
@@ -273,7 +274,7 @@ impl<'a> RecordSummary<'a> {
             _ => return,
         };
         for one in known.candidates.iter().filter(|one| positions.contains(&one.position)) {
-            let name = language.select(&one.name_ky, &one.name_ru, &one.name_ru);
+            let name = candidate_name(one, language);
             let printed = definition.ballot_number(number, one.position);
             self.description += &format!("\n  {} {} = № {printed}, {name}", language.say("position"), one.position);
         }

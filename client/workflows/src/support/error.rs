@@ -269,7 +269,7 @@ fn describe_proof_error(error: &VerifyError, language: Language) -> Option<Strin
             let what = election_kind(*rehearsal, language);
             Some(say!(
                 language,
-                "this belongs to another election: “{name}”, {what}, election id {found}; you asked for {pinned}",
+                "this belongs to another election: “{name}”, {what}, genesis digest {found}; you asked for {pinned}",
                 name,
                 what,
                 found,
@@ -322,7 +322,7 @@ fn describe_checkpoint_error(error: &CheckpointVerifyError, language: Language) 
 }
 
 /// Formats the error for a checkpoint that belongs to another election. The message quotes the ledger's origin, which
-/// includes the start of the election id, and says whether that election is a rehearsal.
+/// includes the start of the genesis digest, and says whether that election is a rehearsal.
 fn describe_other_ledger(origin: &KeyName, language: Language) -> String {
     let what = election_kind(origin.as_str().starts_with("rehearsal."), language);
     say!(language, "this belongs to another election: {origin}, {what}", origin, what)

@@ -6,13 +6,11 @@ use tamga_ledger::assessment::{
     Account, AccountStatus, Agreement, Dispute, Lead, PaperResult, Source, Standing, SummedDifference, UnitAssessment,
 };
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::Candidate;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::Reason;
 use tamga_words::{Language, say};
 
 use super::{ContestEvidence, EvidenceSummary, terms};
-use crate::counting::plain_name;
 use crate::{ballot, causes, number, places};
 
 /// The most candidates, and the most units, that one sentence names. JSON and exports have all of them.
@@ -26,24 +24,19 @@ pub struct EvidenceFormatter<'a> {
     pub definition: &'a Definition,
     /// The reader's language.
     pub language: Language,
-    /// Writes a candidate's name as the surrounding page does.
-    pub write_name: fn(&Candidate, Language) -> String,
 }
 
 impl<'a> EvidenceFormatter<'a> {
-    /// Creates a formatter that writes names as the definition has them.
+    /// Creates a formatter.
     #[must_use]
     pub fn new(definition: &'a Definition, language: Language) -> Self {
-        Self { definition, language, write_name: plain_name }
+        Self { definition, language }
     }
 
     /// Names a zero-based ballot position.
     #[must_use]
     pub fn choice(&self, constituency: u32, place: usize) -> String {
-        match self.definition.constituency(constituency).and_then(|known| known.candidates.get(place)) {
-            Some(candidate) => (self.write_name)(candidate, self.language),
-            None => crate::parallel::words::choice(self.definition, constituency, place, self.language).to_owned(),
-        }
+        crate::parallel::words::choice(self.definition, constituency, place, self.language)
     }
 
     fn candidate(&self, constituency: u32, position: u32) -> String {

@@ -162,7 +162,7 @@ impl<'a> AccountTable<'a> {
     }
 
     fn build_vote_rows(&self) -> Vec<FigureRow> {
-        let EvidenceFormatter { definition, language, .. } = self.wording;
+        let EvidenceFormatter { definition, language } = self.wording;
         let Some(known) = definition.constituency(self.constituency) else { return Vec::new() };
         let row = |label: String, places: &[usize]| self.build_row(label, |column| column.sum(places));
         let all: Vec<usize> = (0..known.positions()).filter(|at| ballot::is_listed(definition, known, *at)).collect();
@@ -185,7 +185,7 @@ impl<'a> AccountTable<'a> {
     }
 
     fn build_rows(&self) -> Vec<FigureRow> {
-        let EvidenceFormatter { definition, language, .. } = self.wording;
+        let EvidenceFormatter { definition, language } = self.wording;
         let mut rows = self.build_vote_rows();
         let is_stated = |line: &&FormLine| self.columns.iter().any(|column| column.value(line).is_some());
         let form = definition.forms().values().max_by_key(|form| form.lines.iter().filter(is_stated).count());
@@ -271,7 +271,7 @@ impl<'a> AccountTable<'a> {
 }
 
 fn build_column(wording: EvidenceFormatter<'_>, account: &Account) -> FigureColumn {
-    let EvidenceFormatter { definition, language, .. } = wording;
+    let EvidenceFormatter { definition, language } = wording;
     let is_answered = account.status == AccountStatus::Answered;
     let author = account.organisations.first().filter(|_| account.source == Source::Copy).cloned();
     let date = account.as_of_ms.map(|ms| crate::parallel::words::date(Zone::new(definition), ms, language));

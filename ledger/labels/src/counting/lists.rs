@@ -37,7 +37,7 @@ impl RuleReport<'_> {
         }
         steps.extend(self.explain_tie(allocation));
         let chamber = national_seats(self.definition, [self.result]);
-        steps.extend(chamber.map(|chamber| chamber.tabulate(language, self.write_name)));
+        steps.extend(chamber.map(|chamber| chamber.summary(language)));
         steps
     }
 

@@ -8,8 +8,8 @@ mod seats;
 
 pub use seats::{Chamber, ListSeats, national_seats};
 
+use crate::names::candidate_name;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::Candidate;
 use tamga_ledger::tally::counting::{
     Area, Fraction, ReferendumResult, Rule, RuleCalculation, Status, Threshold, ThresholdTest,
 };
@@ -49,48 +49,38 @@ pub struct Table {
 
 /// One constituency's result, with everything needed to put it into words.
 #[derive(Clone, Copy)]
-pub struct RuleReport<'a> {
-    /// The election's definition.
-    pub definition: &'a Definition,
-    /// The result to describe.
-    pub result: &'a CertainResult,
-    /// The reader's language.
-    pub language: Language,
-    /// Writes a candidate's or list's name as the surrounding page does.
-    pub write_name: &'a dyn Fn(&Candidate) -> String,
+struct RuleReport<'a> {
+    definition: &'a Definition,
+    result: &'a CertainResult,
+    language: Language,
 }
 
-/// Returns [`RuleReport::headline`], with names as the definition has them.
+/// States the outcome in one line, without a full stop. Returns `None` if the constituency has no counting rule.
 #[must_use]
 pub fn headline(definition: &Definition, result: &CertainResult, language: Language) -> Option<String> {
-    RuleReport { definition, result, language, write_name: &|one| plain_name(one, language) }.headline()
+    RuleReport { definition, result, language }.headline()
 }
 
-/// Returns [`RuleReport::steps`], with names as the definition has them.
+/// Explains the calculation step by step. There are no steps without a counting rule, or if the counts decide
+/// nothing because the polls are open or the vote is void.
 #[must_use]
 pub fn explain(definition: &Definition, result: &CertainResult, language: Language) -> Vec<Step> {
-    RuleReport { definition, result, language, write_name: &|one| plain_name(one, language) }.steps()
+    RuleReport { definition, result, language }.steps()
 }
 
 /// Returns [`Chamber::headline`] for all constituencies with lists, or `None` if none has a result yet.
 #[must_use]
 pub fn national_headline(definition: &Definition, results: &[CertainResult], language: Language) -> Option<String> {
-    Some(national_seats(definition, results)?.headline(language, &|one| plain_name(one, language)))
-}
-
-pub(crate) fn plain_name(candidate: &Candidate, language: Language) -> String {
-    language.select(&candidate.name_ky, &candidate.name_ru, &candidate.name_ru).to_owned()
+    Some(national_seats(definition, results)?.headline(language))
 }
 
 impl RuleReport<'_> {
-    /// States the outcome in one line, without a full stop. Returns `None` if the constituency has no counting rule.
-    #[must_use]
-    pub fn headline(&self) -> Option<String> {
+    fn headline(&self) -> Option<String> {
         let Self { language, result, .. } = *self;
         let names = |named: &[ElectedCandidate]| self.names(named.iter().map(|one| one.position));
         let line = match (result.outcome, result.calculation.as_ref()?) {
             (Outcome::Allocated | Outcome::Undecided, RuleCalculation::ClosedLists(_)) => {
-                return Some(national_seats(self.definition, [result])?.headline(language, self.write_name));
+                return Some(national_seats(self.definition, [result])?.headline(language));
             }
             (Outcome::Adopted, RuleCalculation::Referendum(vote)) if vote.is_choice => {
                 say!(language, "The option \"{name}\" is adopted", name = self.name(vote.option))
@@ -120,10 +110,7 @@ impl RuleReport<'_> {
         }
     }
 
-    /// Explains the calculation step by step. There are no steps without a counting rule, or if the counts decide
-    /// nothing because the polls are open or the vote is void.
-    #[must_use]
-    pub fn steps(&self) -> Vec<Step> {
+    fn steps(&self) -> Vec<Step> {
         let language = self.language;
         let is_void = matches!(
             self.result.outcome,
@@ -286,7 +273,7 @@ impl RuleReport<'_> {
     fn name(&self, position: u32) -> String {
         let constituency = self.definition.constituency(self.result.constituency);
         let candidate = constituency.and_then(|known| known.candidates.iter().find(|one| one.position == position));
-        candidate.map_or_else(|| "–".to_owned(), self.write_name)
+        candidate.map_or_else(|| "–".to_owned(), |one| candidate_name(one, self.language).into_owned())
     }
 
     fn names(&self, positions: impl Iterator<Item = u32>) -> String {

@@ -10,7 +10,8 @@ use tamga_ledger::tally::CertainResult;
 use tamga_ledger::tally::counting::{RuleCalculation, list_key};
 use tamga_words::{Language, say};
 
-use super::{Step, mark_doubtful, plain_name};
+use super::{Step, mark_doubtful};
+use crate::names::candidate_name;
 use crate::number;
 
 /// The seats of lists in one or more constituencies.
@@ -80,10 +81,14 @@ impl<'a> Chamber<'a> {
 
     /// Says in one line which list has the most seats.
     #[must_use]
-    pub fn headline(&self, language: Language, write_name: &dyn Fn(&Candidate) -> String) -> String {
+    pub fn headline(&self, language: Language) -> String {
         let all = self.seats;
         let seats = self.lists.first().map_or(0, |first| first.seats);
-        let largest: Vec<_> = self.seated().filter(|one| one.seats == seats).map(|one| write_name(one.list)).collect();
+        let largest: Vec<_> = self
+            .seated()
+            .filter(|one| one.seats == seats)
+            .map(|one| candidate_name(one.list, language).into_owned())
+            .collect();
         let outcome = match &largest[..] {
             [] => say!(language, "No list has a seat"),
             [name] => say!(language, "{name} has the most seats: {seats} of {all}", name, seats, all),
@@ -102,14 +107,12 @@ impl<'a> Chamber<'a> {
         }
     }
 
-    /// Lists the seats for a report, with names as the definition has them.
+    /// Lists the seats for a report.
     #[must_use]
     pub fn summary(&self, language: Language) -> Step {
-        self.tabulate(language, &|one| plain_name(one, language))
-    }
-
-    pub(super) fn tabulate(&self, language: Language, write_name: &dyn Fn(&Candidate) -> String) -> Step {
-        let row = |one: &ListSeats<'_>| vec![write_name(one.list), number(one.votes, language), one.seats.to_string()];
+        let row = |one: &ListSeats<'_>| {
+            vec![candidate_name(one.list, language).into_owned(), number(one.votes, language), one.seats.to_string()]
+        };
         let headings = [language.say_as("ballot", "List"), language.say("Votes"), language.say("Seats")];
         Step::with_table(self.describe_state(language), &headings, self.seated().map(row).collect())
     }

@@ -73,7 +73,7 @@ impl TableBuilder<'_> {
     }
 
     fn choice_cells(&self, constituency: u32, place: Option<usize>) -> Vec<Cell> {
-        let name = place.map(|place| words::choice(self.definition, constituency, place, self.language));
+        let name = place.map(|place| words::exported_choice(self.definition, constituency, place, self.language));
         vec![constituency.into(), place.map(|place| place + 1).into(), name.into()]
     }
 

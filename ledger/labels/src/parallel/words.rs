@@ -1,8 +1,9 @@
 //! The sentences about a parallel count. They report leads and differences, and never name a winner or a culprit.
 
+use crate::names::{candidate_name, export_language};
 use crate::zone::Zone;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Candidate, Election, Title};
+use tamga_ledger::kinds::{Election, Title};
 use tamga_ledger::parallel::{CopyStatus, NoEstimate};
 use tamga_ledger::tally::Coverage;
 use tamga_words::{Language, say};
@@ -52,17 +53,20 @@ pub fn date(zone: Zone, ms: u64, language: Language) -> String {
 
 /// Returns the label of a zero-based ballot position: a candidate, "against all" or "invalid".
 #[must_use]
-pub fn choice(definition: &Definition, constituency: u32, place: usize, language: Language) -> &str {
+pub fn choice(definition: &Definition, constituency: u32, place: usize, language: Language) -> String {
     let candidates = definition.constituency(constituency).map_or(&[][..], |one| &one.candidates);
     match candidates.get(place) {
-        Some(one) => name(one, language),
-        None if place == candidates.len() => language.say("against all"),
-        None => language.say("invalid"),
+        Some(one) => candidate_name(one, language).into_owned(),
+        None if place == candidates.len() => language.say("against all").to_owned(),
+        None => language.say("invalid").to_owned(),
     }
 }
 
-fn name(candidate: &Candidate, language: Language) -> &str {
-    language.select(&candidate.name_ky, &candidate.name_ru, &candidate.name_ru)
+/// Like [`choice`], but spells a candidate's name as exported tables do.
+#[must_use]
+pub fn exported_choice(definition: &Definition, constituency: u32, place: usize, language: Language) -> String {
+    let is_candidate = definition.constituency(constituency).is_some_and(|one| place < one.candidates.len());
+    choice(definition, constituency, place, if is_candidate { export_language(language) } else { language })
 }
 
 /// Says who leads. `names` lists the contest's leaders.
@@ -243,7 +247,7 @@ pub fn difference(station: u32, difference: &Difference<'_>, definition: &Defini
 pub fn summarise(contest: &Contest, definition: &Definition, language: Language) -> String {
     let candidates = definition.constituency(contest.totals.constituency).map_or(&[][..], |one| &one.candidates);
     let leaders = contest.leaders.iter().filter_map(|position| candidates.iter().find(|one| one.position == *position));
-    let names = leaders.map(|one| name(one, language)).collect::<Vec<_>>().join(", ");
+    let names = leaders.map(|one| candidate_name(one, language)).collect::<Vec<_>>().join(", ");
     let bound = bound(contest, |ballots| ballots.to_string(), language);
     let text = format!(
         "{} {}. {bound}",

@@ -163,6 +163,7 @@ const LETTERS: &[(&str, &str)] = &[
     ("client/web/src/layout.rs", "names of languages"),
     ("client/workflows/src/define/places.rs", "part of the election's files, in all languages at once"),
     ("client/workflows/src/define/write.rs", "the title that marks a rehearsal"),
+    ("ledger/labels/src/names.rs", "words by which a station's generic title is recognised"),
     ("ledger/tables/src/read/figure.rs", "months that a spreadsheet puts in place of numbers"),
     ("ledger/tables/src/read/labels.rs", "words that label rows and columns of input tables"),
     ("ledger/tables/src/read/names.rs", "names of total rows in input tables"),
@@ -173,7 +174,6 @@ const LETTERS: &[(&str, &str)] = &[
     ("ledger/tables/src/read/vocabulary/mod.rs", "column headings in input tables"),
     ("ledger/tables/src/read/vocabulary/unread.rs", "column headings in input tables"),
     ("node/site/src/lang.rs", "names of languages"),
-    ("node/site/src/names.rs", "words by which a station's generic title is recognised"),
 ];
 
 #[test]
@@ -224,6 +224,17 @@ const CONFUSED_TERMS: [(&str, &str, &str); 3] = [
 
 /// Literal translations of "unit" and "stage seal", which election staff do not use.
 const BANNED_STEMS: [&str; 2] = ["единиц", "после печати"];
+
+#[test]
+fn english_texts_have_one_name_for_the_genesis_digest_and_for_an_entry() -> TestResult {
+    for entry in read_po("ru")? {
+        let english = entry.english.to_lowercase();
+        for term in ["election id", "election's id", "record {leaf}", "leaf {leaf}"] {
+            assert!(!english.contains(term), "“{term}” is not the term of docs/GLOSSARY.md: {english}");
+        }
+    }
+    Ok(())
+}
 
 #[test]
 fn translations_use_the_glossary_terms_consistently() -> TestResult {

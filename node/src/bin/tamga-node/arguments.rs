@@ -42,7 +42,7 @@ pub(crate) enum Command {
         /// The node's configuration file.
         #[arg(long, value_name = "FILE", default_value = CONFIG)]
         config: PathBuf,
-        /// The election's id, as it was read aloud.
+        /// The genesis digest, as it was read aloud.
         #[arg(long, env = "TAMGA_GENESIS")]
         id: ElectionId,
         /// Key cards of organisations or nodes, which give the nodes' addresses.
@@ -155,7 +155,7 @@ pub(crate) enum Command {
         /// The node's configuration file.
         #[arg(long, value_name = "FILE", default_value = CONFIG)]
         config: PathBuf,
-        /// The election's id, as it was read aloud.
+        /// The genesis digest, as it was read aloud.
         #[arg(long, env = "TAMGA_GENESIS")]
         id: ElectionId,
         #[command(flatten)]

@@ -11,6 +11,7 @@ use axum::routing::get;
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 use std::time::Duration;
+use tamga_ledger::record::Scope;
 use tamga_ledger::state::{State, UnitStatus};
 use tamga_station::pages::kit::{FormData, FormField, url};
 use tamga_words::{Language, say};
@@ -73,7 +74,8 @@ fn render(page: &Page, filter: &FormData, query: Option<&str>, live: &Result<Opt
     let search = filter.text("search").to_lowercase();
     rows.retain(|row| problem.is_empty() || row.problems.iter().any(|one| one.slug() == problem));
     rows.retain(|row| {
-        search.is_empty() || names::station(definition, row.station.number).to_lowercase().contains(&search)
+        search.is_empty()
+            || names::searchable(definition, Scope::Station(row.station.number), language).contains(&search)
     });
     let total = rows.len();
     if !filter.has("all") {
@@ -153,7 +155,9 @@ fn render_rows(state: &State, rows: &[&BoardRow<'_>], service_ms: u64, language:
                 @let number = row.station.number;
                 tr data-station=(number) data-problem=[row.problems.first().map(|problem| problem.slug())] {
                     th scope="row" {
-                        a href=(url(language, &format!("/stations/{number}"))) { (names::station(definition, number)) }
+                        a href=(url(language, &format!("/stations/{number}"))) {
+                            (names::station(definition, number, language))
+                        }
                     }
                     td {
                         @if let Some(territory) = definition.territory_of(number) {

@@ -35,7 +35,7 @@ fn search(page: &Page, places: &[Scope], typed: &str) -> Vec<Scope> {
     }
     let typed = typed.to_lowercase();
     let is_match = |scope: &Scope| {
-        let name = names::place(page.definition(), *scope, page.language).to_lowercase();
+        let name = names::searchable(page.definition(), *scope, page.language);
         // A number matches only whole, or a mistyped 501 would silently choose station 5010.
         let has_word = |word: &str| match word.parse::<u32>() {
             Ok(_) => name.split(|letter: char| !letter.is_ascii_digit()).any(|number| number == word),

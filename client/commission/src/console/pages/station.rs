@@ -127,7 +127,7 @@ fn render(
             }
         }
     };
-    page.render(&path, &names::station(page.definition(), station), &main)
+    page.render(&path, &names::station(page.definition(), station, page.language), &main)
 }
 
 fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Markup {

@@ -93,7 +93,7 @@ fn render_report(page: &Page, unit: UnitId, report: &DeliverFileReply) -> Markup
             }
             p {
                 a href=(page.url(&format!("/stations/{}", unit.station))) {
-                    (super::super::names::station(page.definition(), unit.station))
+                    (super::super::names::station(page.definition(), unit.station, language))
                 }
             }
         }

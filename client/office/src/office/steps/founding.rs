@@ -204,7 +204,7 @@ fn show_signing(round: &Round<'_>, form: &FormData) -> Card {
                 p {
                     (language.say(
                         "Meet the other organisations. Each reads out its key card's fingerprint, and then the \
-                         election's id."
+                         genesis digest."
                     ))
                 }
                 (review())

@@ -23,6 +23,7 @@ use axum::routing::post;
 use maud::{Markup, html};
 use std::sync::Arc;
 use tamga_keys::grouped;
+use tamga_labels::names::station_name;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::record::UnitId;
 use tamga_words::{Language, say};
@@ -213,7 +214,9 @@ fn render_election(app: &App, session: &Session, language: Language, form: &Form
         @if let Some(election) = &session.election {
             @let title = &election.trust.election().title;
             p { strong { (language.select(&title.ky, &title.ru, &title.en)) } }
-            p { (station) ". " (election.definition.station(station).map_or("", |station| station.title.as_str())) }
+            @if let Some(station) = election.definition.station(station) {
+                p { (station_name(&election.definition, station, language)) }
+            }
         }
         p { strong #place { (place_title_of_desk(session.settings.unit, session.settings.desk, language)) } }
         @if session.election.as_ref().is_some_and(|election| election.definition.is_second_round()) {

@@ -12,6 +12,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use maud::{Markup, PreEscaped, html};
 use std::sync::Arc;
+use tamga_labels::names::{candidate_name, station_title};
 use tamga_ledger::kinds::{Constituency, Protocol};
 use tamga_ledger::summary::paper_code;
 use tamga_platform::calendar::BishkekTime;
@@ -92,8 +93,9 @@ pub(in crate::pages) fn render_letterhead(site: &PageState, title: &Markup, lang
 /// Renders the station's name. It is repeated above the signatures, in case they are printed on a sheet of their own.
 fn render_place(site: &PageState, language: Language) -> Markup {
     let desk = site.desk();
+    let title = station_title(&desk.station().title, desk.station().station_kind, language);
     html! {
-        p.place { (in_paper_languages(language, |language| place_title(desk.unit(), language))) " · " (desk.station().title) }
+        p.place { (in_paper_languages(language, |language| place_title(desk.unit(), language))) " · " (title) }
     }
 }
 
@@ -119,7 +121,7 @@ fn render_lines(sheet: &Sheet<'_>, protocol: Option<&Protocol>, language: Langua
 fn render_votes(site: &PageState, ballot: &Constituency, counts: &[u64], language: Language) -> Markup {
     // A candidate's position is printed once, in a column of its own.
     let name = |index: usize, language: Language| match ballot.candidates.get(index) {
-        Some(candidate) => language.select(&candidate.name_ky, &candidate.name_ru, &candidate.name_ru).to_owned(),
+        Some(candidate) => candidate_name(candidate, language).into_owned(),
         None => position_labels(ballot, language).into_iter().nth(index).unwrap_or_default(),
     };
     let positions = ballot.positions();

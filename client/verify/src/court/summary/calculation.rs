@@ -5,6 +5,7 @@ use crate::court::facts::Facts;
 use crate::evidence::Language;
 use maud::{Markup, html};
 use tamga_labels::counting::{Step, explain, national_seats};
+use tamga_labels::names::candidate_name;
 
 /// How a counting rule reaches the outcome. It is empty without a rule, and without the whole ledger.
 #[derive(Default)]
@@ -24,9 +25,7 @@ impl Calculation {
         let Some(result) = result else { return Self::default() };
         let chamber = national_seats(facts.definition, [result]);
         let seated = chamber.iter().flat_map(|chamber| chamber.seated());
-        let seats = seated
-            .map(|one| (language.select(&one.list.name_ky, &one.list.name_ru, &one.list.name_ru).to_owned(), one.seats))
-            .collect();
+        let seats = seated.map(|one| (candidate_name(one.list, language).into_owned(), one.seats)).collect();
         Self {
             title: from_ledger(language.say("How the outcome is calculated")),
             steps: explain(facts.definition, result, language),

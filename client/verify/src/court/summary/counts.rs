@@ -252,7 +252,7 @@ fn describe_change(facts: &Facts<'_>, change: &FigureChange, language: Language)
         ProtocolFigure::Line(code) => format!("{} {code}", language.say("line")),
         ProtocolFigure::Position(position) => {
             let labels = facts.constituency().map(|known| tamga_labels::positions(known, language)).unwrap_or_default();
-            let label = (1..).zip(labels).find(|(at, _)| at == position).map(|(_, label)| label.to_owned());
+            let label = (1..).zip(labels).find(|(at, _)| at == position).map(|(_, label)| label);
             label.unwrap_or_else(|| format!("{} {position}", language.say("position")))
         }
         ProtocolFigure::Papers(_) if facts.definition.constituencies().len() == 1 => {

@@ -98,8 +98,8 @@ pub struct CeremonyDraftArgs {
 pub struct CeremonySignArgs {
     #[command(flatten)]
     pub papers: CeremonyFilesArgs,
-    /// The election id that everyone read aloud: 64 hexadecimal digits. Put it in quotes if it is written in groups of
-    /// four.
+    /// The genesis digest that everyone read aloud: 64 hexadecimal digits. Put it in quotes if it is written in groups
+    /// of four.
     #[arg(long, env = "TAMGA_GENESIS")]
     pub id: ElectionId,
     /// The organisation's record.key. In a rehearsal one person may sign for several organisations: give each key.
@@ -129,7 +129,7 @@ pub struct CeremonyMergeArgs {
 pub struct CeremonyCheckArgs {
     /// The genesis record.
     pub genesis_file: PathBuf,
-    /// The election id that everyone read aloud.
+    /// The genesis digest that everyone read aloud.
     #[arg(long, env = "TAMGA_GENESIS")]
     pub id: ElectionId,
 }

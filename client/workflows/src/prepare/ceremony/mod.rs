@@ -138,7 +138,7 @@ fn draft(arguments: &CeremonyDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -
     Ok(())
 }
 
-/// Writes the genesis draft, and returns the election's id, the draft's summary and its path.
+/// Writes the genesis draft, and returns the genesis digest, the draft's summary and its path.
 pub(crate) fn write_draft(
     arguments: &CeremonyDraftArgs,
     disk: &Arc<dyn Disk>,
@@ -182,7 +182,7 @@ fn format_review(review: &Review, language: Language) -> String {
         review.lines_in(language).join("\n"),
         language.say("key cards; each organisation reads its own aloud"),
         fingerprints.join("\n"),
-        language.say("THE ELECTION'S ID, to be read aloud by everyone"),
+        language.say("THE GENESIS DIGEST, to be read aloud by everyone"),
         review.read_aloud
     )
 }

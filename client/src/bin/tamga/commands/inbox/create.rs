@@ -24,6 +24,7 @@ use tamga_client::election::import::{
 use tamga_client::election::{DefinitionFolder, DefinitionSource, ElectionPlan, shipped_election, shipped_form};
 use tamga_inbox::ledger::has_founded;
 use tamga_inbox::{ElectionTemplate, Inbox, Invitee, Role};
+use tamga_labels::names::candidate_name;
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
 use tamga_tables::read::vocabulary;
@@ -168,8 +169,7 @@ fn adopt_people(inbox: &Inbox, earlier: &Inbox, output: &Output) -> CliResult {
 fn report_ballots(plan: &ElectionPlan, output: &Output) {
     let language = output.language();
     for ballot in plan.definition().constituencies().iter().filter(|_| !output.is_json()) {
-        let names: Vec<&str> =
-            ballot.candidates.iter().map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru)).collect();
+        let names: Vec<_> = ballot.candidates.iter().map(|one| candidate_name(one, language)).collect();
         output.print_notice(&say!(
             language,
             "Ballot {number}: {names}",

@@ -281,7 +281,6 @@ fn figure_label(figure: &ProtocolFigure, definition: &Definition, unit: UnitId, 
                 place,
                 language,
             )
-            .to_owned()
         }
         ProtocolFigure::Position(place) => format!("{} {place}", language.say_as("unit", "position")),
         ProtocolFigure::Papers(_) if is_single_office(definition) => language.say("hidden ballots").to_owned(),

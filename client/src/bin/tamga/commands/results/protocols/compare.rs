@@ -19,7 +19,7 @@ use tamga_client::election::import::{HiddenCounts, RowFault, TypedProtocol};
 use tamga_client::report::notes::hides_large_cell;
 use tamga_client::report::{ProtocolFigure, is_single_office};
 use tamga_client::verify::{FailureKind, VerifiedSource};
-use tamga_labels::parallel::words::choice;
+use tamga_labels::parallel::words::{choice, exported_choice};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Basis, Form, Kind, LineValue, Protocol, ProtocolBasis};
@@ -289,6 +289,7 @@ fn figure_label(
     definition: &Definition,
     form: &Form,
     language: Language,
+    name_choice: fn(&Definition, u32, usize, Language) -> String,
 ) -> String {
     match figure {
         ProtocolFigure::Line(code) => {
@@ -298,7 +299,7 @@ fn figure_label(
         }
         ProtocolFigure::Position(position) => {
             let place = (*position as usize).saturating_sub(1);
-            choice(definition, definition.shown_constituency(unit.station), place, language).to_owned()
+            name_choice(definition, definition.shown_constituency(unit.station), place, language)
         }
         ProtocolFigure::Papers(_) if is_single_office(definition) => language.say("hidden ballots").to_owned(),
         ProtocolFigure::Papers(number) if *number != definition.shown_constituency(unit.station) => {
@@ -345,7 +346,7 @@ impl ComparisonOutput {
             let leaf = one.leaf;
             let _ = writeln!(text, "{}", say!(language, "unit {unit} (row {row}; entry {leaf})", unit, row, leaf));
             for FigureDifference { figure, copy, ledger } in &one.figures {
-                let figure = figure_label(figure, one.id, definition, form, language);
+                let figure = figure_label(figure, one.id, definition, form, language, choice);
                 let line = say!(language, "{figure}: copy {copy}, ledger {ledger}", figure, copy, ledger);
                 let _ = writeln!(text, "  {line}");
             }
@@ -390,7 +391,7 @@ impl ComparisonOutput {
             for FigureDifference { figure, copy, ledger } in &one.figures {
                 table.push([
                     title.into(),
-                    figure_label(figure, one.id, definition, form, language).into(),
+                    figure_label(figure, one.id, definition, form, language, exported_choice).into(),
                     one.id.station.into(),
                     one.id.unit.into(),
                     Cell::from(*copy),

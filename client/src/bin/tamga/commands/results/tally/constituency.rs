@@ -147,7 +147,7 @@ impl ConstituencySection<'_> {
         let Self { definition, known, row, language, .. } = *self;
         let by_hand = language.say("by hand");
         let by_machine = language.say("by machine");
-        let line = |(place, name): (usize, &str)| {
+        let line = |(place, name): (usize, String)| {
             let position = place as u32 + 1;
             let is_struck = row.standing.struck.contains(&position);
             let struck = if is_struck { language.say("  removed: votes do not count") } else { "" };
