@@ -298,8 +298,11 @@ async fn upload_waits_for_an_upgraded_majority_and_the_last_node_fetches_the_fil
         async |rehearsal: &Rehearsal| rehearsal.client(3).upload_document(record, &document, Secrecy::Public).await;
 
     switch(&mut rehearsal, 1, &after).await;
-    let early = upload(&rehearsal).await;
-    assert!(matches!(early, Err(UploadError::Nodes(_))), "{early:?}");
+    // Nodes store documents since version 0.3.0, so a later program already has a majority.
+    if tamga_tests::program::run(before.clone(), &["--version"]).await.out.contains(" 0.2.") {
+        let early = upload(&rehearsal).await;
+        assert!(matches!(early, Err(UploadError::Nodes(_))), "{early:?}");
+    }
     switch(&mut rehearsal, 2, &after).await;
     until("a majority to store the file", async || upload(&rehearsal).await.map_err(|error| error.to_string())).await;
     // The older program must also continue from a folder that has documents.

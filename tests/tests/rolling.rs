@@ -283,6 +283,7 @@ impl Upgrade<'_> {
     /// one upgrade is rolled back, so the older program continues with what the newer one has written.
     async fn run(mut self, rules: u32) {
         let mut rehearsal = Rehearsal::open_with(Plan { rules, ..Plan::with_nodes(3) }, self.before).await;
+        assert_eq!(rehearsal.world.trust.election().rules_version, rules);
         rehearsal.keep_addresses();
         let stations = Stations::begin(&rehearsal);
         let mut directions = BTreeSet::new();
@@ -311,8 +312,11 @@ async fn a_rolling_upgrade_from_an_earlier_commit_fails_no_request() {
     let before = PathBuf::from(std::env::var_os("TAMGA_NODE_BEFORE").expect("TAMGA_NODE_BEFORE names the older node"));
     let after = program::tamga_node();
     let version = read_version(&after).await;
-    assert_ne!(read_version(&before).await, version, "the older program is the current one");
-    for rules in [1, 3] {
+    let older_version = read_version(&before).await;
+    assert_ne!(older_version, version, "the older program is the current one");
+    // Version 0.2.0 does not know rules version 5.
+    let rules_versions = if older_version.starts_with("0.2.") { [1, 3] } else { [3, 5] };
+    for rules in rules_versions {
         let upgraded = BTreeSet::new();
         Upgrade { before: &before, after: &after, version: &version, is_rehearsed: false, upgraded }.run(rules).await;
     }
