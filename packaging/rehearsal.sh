@@ -17,7 +17,7 @@ tamga-node init --rehearsal
 if [ -n "$definition" ]; then
     cp -r "$definition" founding/election
 else
-    tamga election copy example-small-v5 --day today --out founding/election
+    tamga election copy example-small-v6 --day today --out founding/election
 fi
 TAMGA_GENESIS=$(tamga --json ceremony draft founding | sed -n 's/.*"read_aloud": *"\([^"]*\)".*/\1/p')
 export TAMGA_GENESIS

@@ -119,7 +119,7 @@ const definition = {
 // The definition can change until everybody has signed, so the commission tries a parliament first.
 const [heading, ...rows] = (await definition.stations.text()).trim().split("\n");
 const parliament = {
-  ...pastHours(), election: "parliament", version: "usual", origin: "kenesh.example.org",
+  ...pastHours(), election: "parliament", origin: "kenesh.example.org",
   candidates: file("Округ;ФИО;Пол;Очередность регистрации", "1;Асанов Азамат;м;2", "1;Бекова Айгуль;ж;3", "1;Исаков Данияр;м;1",
     "2;Алиева Чолпон;ж;1", "2;Жээнбаев Тилек;м;2", "2;Эсенов Кубат;м;3"),
   stations: file(`${heading};Округ`, ...rows.map((row, index) => `${row};${[1, 1, 2, 2, ""][index]}`)),

@@ -91,7 +91,7 @@ async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
     reader.set("XDG_CACHE_HOME", reader.desk().join("cache").to_str().unwrap());
     let mut id = String::new();
     for mut step in reader.steps("docs/guides/founding.md", "A rehearsal on one machine") {
-        step.command = step.command.replace("example-small-v5", &election);
+        step.command = step.command.replace("example-small-v6", &election);
         if step.command.starts_with("tamga ceremony sign") {
             step.command.push_str(" court/organisation/record.key");
         }

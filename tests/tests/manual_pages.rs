@@ -18,7 +18,7 @@ async fn organisations_found_an_election_by_following_the_ceremony_guide() {
     let desk = reader.desk().display().to_string();
     reader.set("XDG_CONFIG_HOME", &desk);
     reader.set("TAMGA_PASSPHRASE", "six words that nobody else knows");
-    let definition = "tamga election copy example-small-v5 --day today --out founding/election";
+    let definition = "tamga election copy example-small-v6 --day today --out founding/election";
     reader.run_step(&extra_step(definition.to_owned())).await.unwrap();
     for (id, name) in ALL {
         reader.substitute("--node 3", &format!("--node {id}"));

@@ -26,7 +26,7 @@ pub fn describe_weaknesses(rules_version: u32, language: Language) -> Vec<String
     if !lines.is_empty() {
         let warning = say!(
             language,
-            "WARNING: rules version {version} has known weaknesses. Set version = 5 in [rules] to avoid them:",
+            "WARNING: rules version {version} has known weaknesses. Set version = 6 in [rules] to avoid them:",
             version = rules_version
         );
         lines.insert(0, warning);

@@ -36,8 +36,6 @@ static DECREE: TableField = TableField::new("decree");
 static PROTOCOL_FORM: TableField = TableField::new("form");
 
 const FORM_FILE: &str = "protocol-form.toml";
-/// The choice that takes the rules version from the kind of election.
-const USUAL_VERSION: &str = "usual";
 const FILES_MAX: usize = 64;
 /// The time between two official announcements of turnout.
 const ANNOUNCE_EVERY_MINUTES: usize = 120;
@@ -104,15 +102,14 @@ fn render_contest(round: &Round<'_>, form: &FormData) -> Markup {
         (PARLIAMENT.id, language.say("Election of deputies")),
     ];
     let versions = [
-        (USUAL_VERSION, language.say("Usual: version 5 for a president, version 6 for deputies")),
-        ("5", language.say("Version 5: released")),
-        ("6", language.say("Version 6: counts late and corrected remote votes, but may still change")),
+        ("6", language.say("Version 6 (recommended): counts late and corrected remote votes")),
+        ("5", language.say("Version 5: also runs on Tamga 0.3.0")),
     ];
     let members = field(FormField::file, "members", language.say("Table of appointed members"))
         .hint(language.say("Each station gets a seat for each of its members. Their names are not published."));
     html! {
         (choice("election", language.say("Kind of election"), &kinds).value(PRESIDENT.id))
-        (choice("version", language.say("Version of the ledger's rules"), &versions).value(USUAL_VERSION))
+        (choice("version", language.say("Version of the ledger's rules"), &versions).value("6"))
         div.fields {
             (field(FormField::text, "ky", language.say("Title in Kyrgyz")))
             (field(FormField::text, "ru", language.say("Title in Russian")))
@@ -217,7 +214,7 @@ fn read_rules(form: &mut FormData, template: &Template, seats: Option<u32>, lang
         typed => typed.to_owned(),
     };
     let stated = find_version(&rules);
-    if matches!(form.text("version"), "" | USUAL_VERSION) {
+    if form.text("version").is_empty() {
         let version = stated.or_else(|| find_version(&template.read_file(MAIN_FILE)));
         // The definition's own check reports a version that is out of range.
         let version = version.and_then(|version| version.parse().ok()).unwrap_or(0);
@@ -451,7 +448,7 @@ mod tests {
     #[test]
     fn a_parliament_takes_its_seats_from_the_appointments_and_has_no_second_round() {
         let folder = tempfile::tempdir().unwrap();
-        for (choice, version) in [("5", 5), ("6", 6), (USUAL_VERSION, 6)] {
+        for (choice, version) in [("5", 5), ("6", 6), ("", 6)] {
             let plan = define_parliament(folder.path(), choice, [11, 7, 11]).unwrap();
             let definition = plan.definition();
             assert_eq!(plan.rules_version(), version);

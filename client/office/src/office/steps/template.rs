@@ -26,7 +26,7 @@ pub(super) struct Template {
 pub(super) static PRESIDENT: Template = Template {
     id: "president",
     rules_field: "rules",
-    code: "kg-2027-president-v5",
+    code: "kg-2027-president-v6",
     protocol_form: "kg-president-rehearsal",
     titles: ["Президентти шайлоо", "Выборы Президента", "Election of the President"],
     constituency_seats: 1,
