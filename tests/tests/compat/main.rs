@@ -4,10 +4,12 @@
 
 mod client;
 mod damage;
+mod ledgers;
 mod services;
 mod site;
 mod version_4;
 mod version_5;
+mod version_6;
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -154,6 +156,24 @@ fn unpack(folder: &Path, to: &Path) {
         assert_eq!(found.to_hex().as_str(), digest, "{} from {} was changed", path.display(), folder.display());
         // Git does not preserve this mode, and key files that others can read are rejected.
         fs::set_permissions(path, fs::Permissions::from_mode(0o600)).unwrap();
+    }
+}
+
+/// Asserts that `found` has every value of `stored`. It may have further fields.
+#[track_caller]
+fn assert_keeps(found: &Value, stored: &Value, path: &str) {
+    match (found, stored) {
+        (Value::Object(_), Value::Object(fields)) => {
+            for (name, value) in fields {
+                assert_keeps(&found[name], value, &format!("{path}.{name}"));
+            }
+        }
+        (Value::Array(found), Value::Array(stored)) if found.len() == stored.len() => {
+            for (index, (found, stored)) in found.iter().zip(stored).enumerate() {
+                assert_keeps(found, stored, &format!("{path}[{index}]"));
+            }
+        }
+        _ => assert_eq!(found, stored, "{path}"),
     }
 }
 

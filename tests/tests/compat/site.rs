@@ -14,7 +14,7 @@ use tamga_tests::wait::until;
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
-use super::{folders, text, unpack};
+use super::{assert_keeps, folders, text, unpack};
 
 /// The unpacked folders, and the programs that run on them.
 pub(super) struct Site {
@@ -101,6 +101,13 @@ impl Site {
             .await;
             let note = http::found(address(24_010), &format!("/checkpoints/{}", self.facts["size"])).await;
             assert!(note.text().starts_with(text(&self.facts, "checkpoint")), "{note:?}");
+        }
+    }
+
+    /// Runs each command of `facts.json`, and compares its JSON with what the stored programs printed.
+    pub(super) async fn check_commands(&self) {
+        for (command, stored) in self.facts["commands"].as_object().unwrap() {
+            assert_keeps(&self.run_json(command).await, stored, command);
         }
     }
 

@@ -1,66 +1,11 @@
-//! The files of commit fa166e16, which froze rules version 5. `tests/compat/README.md` says what each folder holds.
+//! The files of commit fa166e16, under rules version 5. `tests/compat/README.md` says what each folder holds.
 
 use std::fs;
 
-use serde_json::{Value, json};
-use tamga_ledger::audit::Auditor;
-use tamga_ledger::tally::certain_results;
-use tamga_ledger::trust::Trust;
 use tamga_tests::wait::until;
 
 use super::site::{Pages, Site};
-use super::{folders, list, number, text};
-
-/// Asserts that `found` has every value of `stored`. It may have further fields.
-#[track_caller]
-fn assert_keeps(found: &Value, stored: &Value, path: &str) {
-    match (found, stored) {
-        (Value::Object(_), Value::Object(fields)) => {
-            for (name, value) in fields {
-                assert_keeps(&found[name], value, &format!("{path}.{name}"));
-            }
-        }
-        (Value::Array(found), Value::Array(stored)) if found.len() == stored.len() => {
-            for (index, (found, stored)) in found.iter().zip(stored).enumerate() {
-                assert_keeps(found, stored, &format!("{path}[{index}]"));
-            }
-        }
-        _ => assert_eq!(found, stored, "{path}"),
-    }
-}
-
-#[test]
-fn an_audit_of_the_frozen_version_5_ledgers_derives_the_same_verdicts_and_results() {
-    let ledgers = fs::read_to_string(folders().join("rules-5.jsonl")).unwrap();
-    assert_ne!(ledgers, "");
-    for (line, place) in ledgers.lines().zip(1..) {
-        let ledger: Value = serde_json::from_str(line).unwrap();
-        let decode = |item: &Value| hex::decode(item.as_str().unwrap()).unwrap();
-        let entries: Vec<_> = list(&ledger, "entries").iter().map(decode).collect();
-        let bodies: Vec<_> = list(&ledger, "bodies").iter().map(decode).collect();
-        let election = serde_json::from_value(ledger["election"].clone()).unwrap();
-        let mut auditor = Auditor::new(Trust::from_entry(&entries[0], &election).unwrap());
-        for snapshot in list(&ledger, "snapshots") {
-            let leaves = auditor.state().size().get() as usize..number(snapshot, "size") as usize;
-            auditor.add(&entries[leaves.clone()], &bodies[leaves]);
-            // A verdict that differs from the recorded one is a finding.
-            assert!(auditor.findings().is_empty(), "line {place}: {:#?}", auditor.findings());
-            let state = auditor.state();
-            let results = json!(certain_results(state));
-            assert_keeps(&results, &snapshot["results"], &format!("line {place}: results"));
-            let paper_audit = json!(tamga_paper_audit::status(state));
-            assert_keeps(&paper_audit, &snapshot["paper_audit"], &format!("line {place}: paper audit"));
-        }
-        assert_eq!((auditor.state().rules(), auditor.state().size().get()), (5, entries.len() as u64));
-    }
-}
-
-/// Runs each command of `facts.json`, and compares its JSON with what the stored programs printed.
-async fn check_commands(site: &Site) {
-    for (command, stored) in site.facts["commands"].as_object().unwrap() {
-        assert_keeps(&site.run_json(command).await, stored, command);
-    }
-}
+use super::{assert_keeps, text};
 
 /// Waits until each page that `facts.json` lists for a program shows its texts.
 async fn check_pages(site: &Site, program: &str, pages: &Pages) {
@@ -82,7 +27,7 @@ async fn desks_nodes_and_consoles_continue_from_the_folders_of_fa166e16() {
         site.kill_last().await;
     }
     site.check_nodes(&["cec", "university", "observers"]).await;
-    check_commands(&site).await;
+    site.check_commands().await;
     let registry = text(&site.facts, "registry").to_owned();
     let serve_registry = "registry serve roll.tamga kg --registry-key registry.hex --commission-key commission.hex \
         --voters voters.csv --key registry/record.key --folder registry-tls --listen 127.57.0.1:24031";
@@ -107,7 +52,7 @@ async fn desks_nodes_and_consoles_continue_from_the_folders_of_fa166e16() {
 async fn inbox_and_parallel_count_continue_from_the_folders_of_fa166e16() {
     let mut site = Site::unpack("inbox-fa166e16", "127.58.0.1").await;
     site.check_nodes(&["node"]).await;
-    check_commands(&site).await;
+    site.check_commands().await;
 
     // Git does not store empty folders, so the inbox has to create `incoming/` again.
     let address = "127.58.0.1:24030";
