@@ -1,5 +1,5 @@
 //! The benchmarks and the attack on ballot secrecy. This library is behind the programs `speed`, `recovery`,
-//! `reconnect`, `uploads` and `phones`. It re-exports the simulated election that they run on.
+//! `reconnect`, `uploads`, `phones` and `national-ledger`. It re-exports the simulated election that they run on.
 //!
 //! | subject | module | purpose |
 //! |---|---|---|
@@ -13,6 +13,8 @@
 
 pub mod attack;
 mod compat;
+#[doc(hidden)]
+pub mod dry;
 pub mod phones;
 pub mod program;
 pub mod reconnect;

@@ -3,9 +3,9 @@
 //! This checks that the records are canonical and signed by the right keys, that none is flagged, that exactly the
 //! expected ones are rejected, and that the tally equals the votes cast.
 
-use crate::dry::DryRun;
 use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::Kind;
+use tamga_simulations::dry::DryRun;
 use tamga_simulations::truth::Truth;
 
 fn check_version_3_day(seed: u64, scale: f64) {

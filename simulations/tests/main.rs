@@ -3,7 +3,6 @@
 #![allow(clippy::unwrap_used, unreachable_pub, reason = "test code")]
 
 mod definition;
-mod dry;
 mod dry_day;
 mod outage;
 mod president;

@@ -1,11 +1,11 @@
 //! A region loses its connection. Its stations continue offline, and later deliver all their records at once. Some of
 //! their voters were admitted elsewhere in the meantime.
 
-use crate::dry::DryRun;
 use tamga_author::author::{IdentificationFacts, Mode, phase};
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{FlagCode, Verdict};
+use tamga_simulations::dry::DryRun;
 use tamga_simulations::population::{Visit, Voter};
 
 const SECOND_VOTES: usize = 20;

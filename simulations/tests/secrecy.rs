@@ -1,7 +1,6 @@
 //! Runs the attack on vote secrecy against a small election. On an honest day it must gain nothing, at any checkpoint
 //! or from any node's disk. It must also find each leak that these tests plant. An ignored test runs a larger day.
 
-use crate::dry::DryRun;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeSet;
 use tamga_ledger::commitment::{Blinding, Counts, commit};
@@ -11,6 +10,7 @@ use tamga_ledger::kinds::*;
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::verdict::Verdict;
 use tamga_simulations::attack::{AttackerKnowledge, CapturedHolder, Report, Truth, attack, attack_with_holders, score};
+use tamga_simulations::dry::DryRun;
 use tamga_simulations::population::Voter;
 
 /// The ledger's bytes after an election day, and the true votes.

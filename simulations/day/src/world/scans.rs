@@ -25,15 +25,17 @@ const GLYPHS: [u16; 14] = [
 ];
 
 /// The image of a station's protocol, the record that names it, and what the station knows about its secrecy.
-pub(crate) struct Scan {
-    pub(crate) record: Submission,
-    pub(crate) document: Document,
-    pub(crate) secrecy: Secrecy,
+#[doc(hidden)]
+pub struct Scan {
+    pub record: Submission,
+    pub document: Document,
+    pub secrecy: Secrecy,
 }
 
 impl World {
     /// Scans the station's signed hand protocol. The remote ballots are on a separate sheet, which is not scanned.
-    pub(crate) fn scan_protocol(&self, desk: &Desk) -> Result<Scan, WorldError> {
+    #[doc(hidden)]
+    pub fn scan_protocol(&self, desk: &Desk) -> Result<Scan, WorldError> {
         let (id, protocol) = desk.boxes().hand_protocol.clone().ok_or(WorldError::Order("a scan of no protocol"))?;
         let page = draw_protocol(desk.unit.station, &protocol, &self.random());
         let picture = encode_png(&page).map_err(|_| WorldError::Order("a picture that cannot be compressed"))?;

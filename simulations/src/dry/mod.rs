@@ -1,30 +1,33 @@
-//! Runs a whole election day without a cluster: each record goes straight to the rules, on one thread.
+//! Runs a whole election day without a cluster: each record goes straight to the rules.
+//!
+//! This is a fixture for tests and benchmarks, and not part of the API. It panics if a verdict is not the expected one.
 
-#![allow(dead_code, reason = "each test uses its part")]
+#![allow(missing_docs, clippy::unwrap_used, reason = "a test fixture")]
 
+pub mod national;
 mod version_4;
 
+use crate::blueprint::Blueprint;
+use crate::cluster::{FoundedElection, found_election};
+use crate::keys::AuthorKeys;
+use crate::measure::Measures;
+use crate::population::{Event, Population, Visit};
+use crate::scale::Size;
+use crate::schedule::{HOURS, INTERVALS, Schedule};
+use crate::truth::Truth;
+use crate::world::{Desk, Sums, World, WorldInputs};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::{results_seal, roll_seal, voting_seal_of_units};
-use tamga_ledger::judge::{IntegrationOutcome, NewLeaf};
+use tamga_ledger::judge::{CandidateHead, IntegrationOutcome, NewLeaf};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::state::State;
-use tamga_ledger::submission::{Submission, authenticate};
+use tamga_ledger::submission::{Authentic, Submission, authenticate};
 use tamga_ledger::tree::TreeHead;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::{Entropy, SeededEntropy};
-use tamga_simulations::blueprint::Blueprint;
-use tamga_simulations::cluster::{FoundedElection, found_election};
-use tamga_simulations::keys::AuthorKeys;
-use tamga_simulations::measure::Measures;
-use tamga_simulations::population::{Event, Population, Visit};
-use tamga_simulations::scale::Size;
-use tamga_simulations::schedule::{HOURS, INTERVALS, Schedule};
-use tamga_simulations::truth::Truth;
-use tamga_simulations::world::{Desk, Sums, World, WorldInputs};
 
 pub struct DryRun {
     pub world: World,
@@ -38,17 +41,23 @@ pub struct DryRun {
     pub admitted: Vec<(u64, Visit)>,
     /// The holders' journals.
     disk: Arc<MemDisk>,
+    /// The tree heads that nodes would have published.
+    checkpoints: Vec<CandidateHead>,
 }
 
 impl DryRun {
     pub fn with_rules(rules: u32, seed: u64, scale: f64, folder: &Path) -> Self {
         let population = Population::new(seed, Size::at(scale).unwrap());
         let schedule = Schedule::new(population.size(), 2_000_000, 1_000.0, 400);
+        Self::new(rules, seed, population, schedule, folder)
+    }
+
+    fn new(rules: u32, seed: u64, population: Population, schedule: Schedule, folder: &Path) -> Self {
         let entropy: Arc<dyn Entropy> = Arc::new(SeededEntropy::new(seed));
         let blueprint = Blueprint::parliament(population.size(), &schedule, rules).unwrap();
         let organisations = if rules >= 4 { 4 } else { 3 };
         let founded = found_election(blueprint, organisations, folder, &entropy).unwrap();
-        let clock = Arc::new(ManualClock::at(1_000_000));
+        let clock = Arc::new(ManualClock::at(schedule.opens_ms - 1_000_000));
         let world = World::new(WorldInputs {
             population,
             schedule,
@@ -68,15 +77,19 @@ impl DryRun {
             leaves: vec![],
             admitted: vec![],
             disk: Arc::default(),
+            checkpoints: vec![],
         };
         dry.clean(&dry.founded.genesis.clone());
         dry
     }
 
     pub fn judge(&mut self, submission: &Submission) -> Verdict {
+        self.integrate(authenticate(&submission.to_bytes(), &self.state.election_id(), &self.state).unwrap())
+    }
+
+    fn integrate(&mut self, authentic: Authentic) -> Verdict {
         let now_ms = self.world.now_ms();
-        let authentic = authenticate(&submission.to_bytes(), &self.state.election_id(), &self.state).unwrap();
-        self.state.advance_time(now_ms);
+        self.checkpoints.extend(self.state.advance_time(now_ms));
         match self.state.integrate(now_ms, authentic) {
             IntegrationOutcome::Leaf(leaf) => {
                 self.leaves.push((*leaf).clone());
@@ -138,12 +151,13 @@ impl DryRun {
         self.at_desks(|_| true, |world, desk| Some(world.opening(desk, 1).unwrap()));
     }
 
-    pub fn identify(&mut self, visit: &Visit) -> Verdict {
+    fn sign_identification(&self, visit: &Visit) -> Submission {
         let desk = self.world.desk(visit.station).unwrap();
-        let mut device = desk.device.try_lock().unwrap();
-        let record = self.world.identification(desk, &mut device, visit).unwrap();
-        drop(device);
-        self.judge(&record)
+        self.world.identification(desk, &mut desk.device.try_lock().unwrap(), visit).unwrap()
+    }
+
+    pub fn identify(&mut self, visit: &Visit) -> Verdict {
+        self.judge(&self.sign_identification(visit))
     }
 
     pub fn admit(&mut self, visit: &Visit) {
@@ -174,10 +188,17 @@ impl DryRun {
     }
 
     pub fn vote(&mut self) {
+        self.vote_with(|dry, interval| {
+            dry.clock.set(dry.world.schedule.ends_ms[interval] - 100);
+            let events: Vec<Event> = dry.world.population.events(interval).collect();
+            events.into_iter().for_each(|event| dry.play(event));
+        });
+    }
+
+    /// Runs the voting hours and closes the stations. `play_interval` identifies the voters of one interval.
+    fn vote_with(&mut self, play_interval: impl Fn(&mut Self, usize)) {
         for interval in 0..INTERVALS {
-            self.clock.set(self.world.schedule.ends_ms[interval] - 100);
-            let events: Vec<Event> = self.world.population.events(interval).collect();
-            events.into_iter().for_each(|event| self.play(event));
+            play_interval(self, interval);
             // The ledger would flag a station that closes early.
             self.clock.set(self.world.schedule.ends_ms[interval] + 1);
             let closes = |desk: &Desk| if desk.abroad { interval == HOURS } else { interval + 1 == HOURS };

@@ -1,17 +1,18 @@
 //! The steps that rules versions 4 and 5 add to a day without a cluster.
 
 use super::DryRun;
+use crate::world::{Desk, HOLDERS};
 use ed25519_dalek::SigningKey;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_author::counting::ShareRecipients;
 use tamga_author::holder::{Holder, HolderKeys};
 use tamga_keys::Key;
+use tamga_ledger::documents::Document;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{Body as _, CellProof};
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::Disk as _;
-use tamga_simulations::world::{Desk, HOLDERS};
 
 fn holder_folder(number: u8) -> PathBuf {
     format!("/holder-{number}").into()
@@ -46,8 +47,18 @@ impl DryRun {
         }
     }
 
-    /// Counts and seals. The first holder stays away.
     pub(super) fn count_with_holders(&mut self) {
+        let recipients = self.begin_counting();
+        for index in 0..self.world.desks.len() {
+            for record in self.world.prove_hand_count(&self.world.desks[index], &recipients).unwrap() {
+                self.clean(&record);
+            }
+        }
+        self.finish_counting();
+    }
+
+    /// Seals the voting and files the scanners' counts. Returns the holders for whom stations prove their cells.
+    pub(super) fn begin_counting(&mut self) -> ShareRecipients {
         for table in self.state.admission_tables(self.world.now_ms()) {
             self.clean(&self.world.scribe.write(Scope::Election, &[&self.world.commission], &table).unwrap());
         }
@@ -58,15 +69,14 @@ impl DryRun {
             self.at_desks(Desk::has_scanner, |world, desk| Some(world.machine_protocol(desk).unwrap()));
             self.at_desks(Desk::has_scanner, |world, desk| world.own_opening(desk).unwrap());
         }
-        let recipients = ShareRecipients::from_state(&self.state).unwrap();
-        for index in 0..self.world.desks.len() {
-            for record in self.world.prove_hand_count(&self.world.desks[index], &recipients).unwrap() {
-                self.clean(&record);
-            }
-        }
-        for (act, _) in self.world.confirm_protocols(&self.state).unwrap() {
-            self.clean(&act);
-        }
+        ShareRecipients::from_state(&self.state).unwrap()
+    }
+
+    /// Confirms protocols, opens the totals without the first holder, and seals the results. Returns the documents
+    /// that the confirmations name.
+    pub(super) fn finish_counting(&mut self) -> Vec<Document> {
+        let (acts, documents): (Vec<_>, _) = self.world.confirm_protocols(&self.state).unwrap().into_iter().unzip();
+        acts.iter().for_each(|act| self.clean(act));
         let mut holders = [2, 3].map(|number| self.receive_shares(number));
         // One round each to propose, approve and sum.
         for _ in 0..3 {
@@ -76,6 +86,7 @@ impl DryRun {
             }
         }
         self.clean(&self.world.seal_results_jointly(&self.state, &self.head()).unwrap());
+        documents
     }
 
     fn receive_shares(&self, number: u8) -> Holder {
