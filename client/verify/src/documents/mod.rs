@@ -18,15 +18,10 @@ pub(crate) use copy::DocumentFolder;
 pub use copy::{CopiedDocuments, download_documents};
 pub use find::{FileMatch, FileSearch, NamingRecord, find_file, read_naming_records};
 
-use crate::source::{FetchOutcome, Source, SourceError, is_page};
-use std::panic::resume_unwind;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::thread;
+use crate::source::{FetchOutcome, Source, SourceError, is_page, map_concurrently};
 use tamga_ledger::documents::{FILE_BYTES_MAX, digest_file};
 use tamga_ledger::ids::Digest;
 
-/// The number of files that are fetched at once.
-const CONCURRENT_REQUESTS: usize = 4;
 /// A size that every page list fits in.
 const LIST_BYTES_MAX: usize = 2_048;
 
@@ -56,26 +51,4 @@ pub fn fetch_file(source: &dyn Source, digest: &Digest) -> Result<FetchedFile, S
         Ok(FetchOutcome::Withheld(_)) => FetchedFile::Withheld,
         Err(error) => return Err(error),
     })
-}
-
-/// Applies `work` to the items on a few threads, and returns the results in order. No item is started after an error.
-fn map_concurrently<T: Sync, R: Send, E: Send>(
-    items: &[T],
-    work: impl Fn(&T) -> Result<R, E> + Sync,
-) -> Result<Vec<R>, E> {
-    let next = AtomicUsize::new(0);
-    let run = || {
-        let mut done = Vec::new();
-        loop {
-            let index = next.fetch_add(1, Ordering::Relaxed);
-            let Some(item) = items.get(index) else { return done };
-            done.push((index, work(item).inspect_err(|_| next.store(items.len(), Ordering::Relaxed))));
-        }
-    };
-    let mut results: Vec<_> = thread::scope(|scope| {
-        let threads: Vec<_> = (0..CONCURRENT_REQUESTS.min(items.len())).map(|_| scope.spawn(run)).collect();
-        threads.into_iter().flat_map(|thread| thread.join().unwrap_or_else(|panic| resume_unwind(panic))).collect()
-    });
-    results.sort_by_key(|(index, _)| *index);
-    results.into_iter().map(|(_, result)| result).collect()
 }

@@ -45,7 +45,7 @@ mod tls;
 
 pub(crate) use archive::sizes as archive_sizes;
 pub use archive::{Archive, ArchivePage, CheckpointListing};
-pub(crate) use concurrent::run_concurrently;
+pub(crate) use concurrent::{map_concurrently, run_concurrently};
 pub use directory::DirectorySource;
 pub(crate) use download::{BaseCopy, download_with_base, tile_paths};
 pub use download::{DownloadError, DownloadSummary, download};
