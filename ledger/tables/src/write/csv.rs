@@ -4,73 +4,75 @@
 //! recognises UTF-8 by the byte order mark. A `sep=;` first line would make it ignore the mark and garble all Cyrillic
 //! text, so none is written.
 
-use super::{Cell, Table, is_short, local_time, would_be_misread, yes_or_no};
+use super::{Cell, Column, Form, LastCell, Table, is_short, local_time, would_be_misread, yes_or_no};
 use std::borrow::Cow;
+use tamga_words::Language;
 
 /// The characters that start a formula, including their full-width East Asian forms.
 pub(super) const BEGINNINGS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
-pub(super) fn for_people(table: &Table) -> Vec<u8> {
-    const END: &str = "\r\n";
-    let columns = table.for_people();
-    let mut file = String::from("\u{feff}");
-    line(&mut file, columns.iter().map(|(_, column)| as_text(&column.title)), ';', END);
-    for row in &table.rows {
-        let cell = |cell: &Cell| match cell {
-            Cell::Empty => String::new(),
-            Cell::Text(text) | Cell::Code(_, text) => as_text(text),
-            Cell::Number(number) if is_short(*number) => number.to_string(),
-            Cell::Number(number) => format!("'{number}"),
-            Cell::Share(share) => format!("{},{:02}%", share / 100, share % 100),
-            Cell::Flag(holds) => yes_or_no(*holds, table.language).to_owned(),
-            Cell::Time(ms) => local_time(*ms),
-        };
-        line(&mut file, columns.iter().filter_map(|(place, _)| row.get(*place)).map(cell), ';', END);
-    }
-    file.into_bytes()
-}
-
-pub(super) fn for_programs(table: &Table) -> Vec<u8> {
-    let mut file = String::new();
-    let columns = || table.columns.iter().enumerate().filter(|(_, column)| column.programs);
-    line(&mut file, columns().map(|(_, column)| no_formula(&column.key).into_owned()), ',', "\n");
-    let rows = table.rows.iter().enumerate().filter(|(index, _)| table.rows_for_people.binary_search(index).is_err());
-    for (_, row) in rows {
-        let cell = |cell: &Cell| match cell {
-            Cell::Empty => String::new(),
-            Cell::Text(text) | Cell::Code(text, _) => no_formula(text).into_owned(),
-            Cell::Number(number) => number.to_string(),
-            Cell::Share(share) => share.to_string(),
-            Cell::Flag(holds) => u8::from(*holds).to_string(),
-            Cell::Time(ms) => ms.to_string(),
-        };
-        line(&mut file, columns().filter_map(|(place, _)| row.get(place)).map(cell), ',', "\n");
-    }
-    file.into_bytes()
-}
-
-fn line(file: &mut String, cells: impl Iterator<Item = String>, separator: char, end: &str) {
-    let from = file.len();
-    for (place, cell) in cells.enumerate() {
-        if place > 0 {
-            file.push(separator);
-        }
-        if cell.contains([separator, '"', '\r', '\n']) {
-            file.extend(["\"", &cell.replace('"', "\"\""), "\""]);
+/// Writes the rows of `table`, followed by those of `more`.
+pub(super) fn write(table: &Table, form: Form, more: impl Iterator<Item = Vec<Cell>>) -> Vec<u8> {
+    let is_plain = form == Form::Plain;
+    let (start, separator, end) = if is_plain { ("", b',', "\n") } else { ("\u{feff}", b';', "\r\n") };
+    let columns = if is_plain {
+        table.columns.iter().enumerate().filter(|(_, column)| column.programs).collect()
+    } else {
+        table.for_people()
+    };
+    let mut columns: Vec<_> = columns.into_iter().map(|(place, _)| (place, LastCell::default())).collect();
+    let encode = |out: &mut String, cell: &Cell| {
+        let text = if is_plain { format_for_programs(cell) } else { format_for_people(cell, table.language) };
+        if text.bytes().any(|byte| byte == separator || matches!(byte, b'"' | b'\r' | b'\n')) {
+            out.extend(["\"", &text.replace('"', "\"\""), "\""]);
         } else {
-            file.push_str(&cell);
+            out.push_str(&text);
         }
+    };
+    let heading = |column: &Column| Cell::Code(column.key.to_string(), column.title.clone());
+    let heading: Vec<Cell> = table.columns.iter().map(heading).collect();
+    let is_shown = |index: &usize| !is_plain || table.rows_for_people.binary_search(index).is_err();
+    let rows = table.rows.iter().enumerate().filter(|(index, _)| is_shown(index)).map(|(_, row)| row.clone());
+    let mut file = start.as_bytes().to_vec();
+    for mut row in std::iter::once(heading).chain(rows).chain(more) {
+        let from = file.len();
+        for (index, (place, last)) in columns.iter_mut().enumerate() {
+            if index > 0 {
+                file.push(separator);
+            }
+            file.extend_from_slice(last.encode(&mut row, *place, encode).as_bytes());
+        }
+        if file.len() == from {
+            // An empty line would not be read as a row.
+            file.extend_from_slice(b"\"\"");
+        }
+        file.extend_from_slice(end.as_bytes());
     }
-    if file.len() == from {
-        // An empty line would not be read as a row.
-        file.push_str("\"\"");
-    }
-    file.push_str(end);
+    file
 }
 
-/// Escapes text that a spreadsheet would otherwise reinterpret.
-fn as_text(text: &str) -> String {
-    if would_be_misread(text) { format!("'{text}") } else { text.to_owned() }
+fn format_for_people(cell: &Cell, language: Language) -> Cow<'_, str> {
+    match cell {
+        Cell::Empty => "".into(),
+        Cell::Text(text) | Cell::Code(_, text) if would_be_misread(text) => format!("'{text}").into(),
+        Cell::Text(text) | Cell::Code(_, text) => text.into(),
+        Cell::Number(number) if is_short(*number) => number.to_string().into(),
+        Cell::Number(number) => format!("'{number}").into(),
+        Cell::Share(share) => format!("{},{:02}%", share / 100, share % 100).into(),
+        Cell::Flag(holds) => yes_or_no(*holds, language).into(),
+        Cell::Time(ms) => local_time(*ms).into(),
+    }
+}
+
+fn format_for_programs(cell: &Cell) -> Cow<'_, str> {
+    match cell {
+        Cell::Empty => "".into(),
+        Cell::Text(text) | Cell::Code(text, _) => no_formula(text),
+        Cell::Number(number) => number.to_string().into(),
+        Cell::Share(share) => share.to_string().into(),
+        Cell::Flag(holds) => u8::from(*holds).to_string().into(),
+        Cell::Time(ms) => ms.to_string().into(),
+    }
 }
 
 /// Guards a cell against formula injection by prefixing an apostrophe.

@@ -28,6 +28,8 @@ mod stream;
 mod workbook;
 
 pub use csv::no_formula;
+#[doc(hidden)]
+pub use stream::stream_workbook;
 pub use workbook::{CELL_MAX, COLUMNS_MAX, ROWS_MAX, workbook};
 
 use std::borrow::Cow;
@@ -157,8 +159,7 @@ impl Table {
     pub fn write(&self, form: Form) -> Result<Vec<u8>, WriteError> {
         match form {
             Form::Workbook => workbook([self]),
-            Form::Csv => Ok(csv::for_people(self)),
-            Form::Plain => Ok(csv::for_programs(self)),
+            Form::Csv | Form::Plain => Ok(csv::write(self, form, std::iter::empty())),
         }
     }
 
@@ -293,6 +294,26 @@ impl From<usize> for Cell {
 impl<T: Into<Self>> From<Option<T>> for Cell {
     fn from(cell: Option<T>) -> Self {
         cell.map_or(Self::Empty, Into::into)
+    }
+}
+
+/// The last cell of a column, as it was encoded. Most cells of a long table repeat the one above them.
+#[derive(Default)]
+struct LastCell {
+    cell: Option<Cell>,
+    encoded: String,
+}
+
+impl LastCell {
+    /// Takes the cell at `place` out of `row`, and returns its encoding.
+    fn encode(&mut self, row: &mut [Cell], place: usize, encode: impl FnOnce(&mut String, &Cell)) -> &str {
+        let cell = row.get_mut(place).map_or(Cell::Empty, |cell| std::mem::replace(cell, Cell::Empty));
+        if self.cell.as_ref() != Some(&cell) {
+            self.encoded.clear();
+            encode(&mut self.encoded, &cell);
+            self.cell = Some(cell);
+        }
+        &self.encoded
     }
 }
 

@@ -2,20 +2,23 @@
 //!
 //! `rust_xlsxwriter` keeps every cell and then the whole sheet as XML: with the rows, about 60 MB for a national table
 //! of stations. Its low-memory mode needs temporary files, which a node may only create through its disk layer. This
-//! module therefore writes the few parts of a one-sheet workbook (ECMA-376) straight into the archive. A test compares
+//! module therefore writes the few parts of a workbook (ECMA-376) straight into the archive. A test compares
 //! the result with the library's.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::io::{self, BufWriter, Cursor, Write};
 
-use rust_xlsxwriter::XlsxError;
 use rust_xlsxwriter::utility::column_number_to_name;
+use rust_xlsxwriter::{ExcelDateTime, XlsxError};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
-use super::workbook::{ROWS_MEASURED, WIDTHS, sheet_name, truncate};
-use super::{COLUMNS_MAX, Cell, Form, ROWS_MAX, Table, WriteError, is_short, would_be_misread, yes_or_no};
+use super::workbook::{ROWS_MEASURED, WIDTHS, sheet_name, truncate, workbook};
+use super::{
+    COLUMNS_MAX, Cell, Form, LastCell, ROWS_MAX, Table, WriteError, csv, is_short, local_time, would_be_misread,
+    yes_or_no,
+};
 use tamga_platform::calendar::BISHKEK_OFFSET_MS;
 
 const DECLARATION: &str = r#"<?xml version="1.0" encoding="UTF-8" standalone="yes"?>"#;
@@ -51,6 +54,22 @@ enum Style {
     Time,
 }
 
+impl Style {
+    /// Returns the unclosed start tag of a cell in this style.
+    const fn start_tag(self) -> &'static str {
+        match self {
+            Self::General => "<c",
+            Self::Heading => r#"<c s="1""#,
+            Self::Text => r#"<c s="2""#,
+            Self::Share => r#"<c s="3""#,
+            Self::Time => r#"<c s="4""#,
+        }
+    }
+}
+
+/// Higher levels take several times as long, and a mirror writes its large workbooks with every update.
+const COMPRESSION_LEVEL: i64 = 2;
+const BUFFER_BYTES: usize = 64 << 10;
 /// Days from the spreadsheet epoch to 1970.
 const UNIX_EPOCH_DAYS: f64 = 25_569.0;
 
@@ -60,84 +79,116 @@ impl Table {
     ///
     /// # Errors
     /// Returns the same errors as [`write`](Self::write).
-    pub fn write_streaming(
-        mut self,
-        form: Form,
-        mut rows: impl Iterator<Item = Vec<Cell>>,
-    ) -> Result<Vec<u8>, WriteError> {
-        rows.by_ref().take(ROWS_MEASURED).for_each(|row| self.push(row));
-        let mut rows = rows.peekable();
-        if form == Form::Workbook && rows.peek().is_some() {
-            return write_workbook(&self, rows);
+    pub fn write_streaming(self, form: Form, rows: impl Iterator<Item = Vec<Cell>>) -> Result<Vec<u8>, WriteError> {
+        match form {
+            Form::Workbook => stream_workbook(vec![(self, rows)]),
+            Form::Csv | Form::Plain => Ok(csv::write(&self, form, rows)),
         }
-        let mut file = self.write(form)?;
-        while rows.peek().is_some() {
-            self.rows.clear();
-            self.rows_for_people.clear();
-            let heading_bytes = self.write(form)?.len();
-            rows.by_ref().take(ROWS_MEASURED).for_each(|row| self.push(row));
-            file.extend_from_slice(self.write(form)?.get(heading_bytes..).unwrap_or_default());
+    }
+}
+
+/// Like [`workbook`], but each table is followed by further rows, which are read on demand.
+///
+/// # Errors
+/// Returns the same errors as [`workbook`].
+pub fn stream_workbook(sheets: Vec<(Table, impl Iterator<Item = Vec<Cell>>)>) -> Result<Vec<u8>, WriteError> {
+    let mut sheets: Vec<_> = sheets.into_iter().map(|(table, rows)| (table, rows.fuse())).collect();
+    for (table, rows) in &mut sheets {
+        rows.take(ROWS_MEASURED + 1).for_each(|row| table.push(row));
+    }
+    if sheets.iter().all(|(table, _)| table.rows.len() <= ROWS_MEASURED) {
+        return workbook(sheets.iter().map(|(table, _)| table));
+    }
+    let mut writer = WorkbookWriter::new(sheets.len()).map_err(XlsxError::IoError)?;
+    for (table, more) in sheets {
+        let mut rows = table.rows.iter().cloned().chain(more);
+        let columns = table.columns.len();
+        if columns > COLUMNS_MAX {
+            return Err(WriteError::TooLarge { rows: rows.count(), columns });
         }
-        Ok(file)
+        writer.add_sheet(&table, &mut rows.by_ref().take(ROWS_MAX)).map_err(XlsxError::IoError)?;
+        if let rest @ 1.. = rows.count() {
+            return Err(WriteError::TooLarge { rows: ROWS_MAX + rest, columns });
+        }
+    }
+    Ok(writer.finish().map_err(XlsxError::IoError)?)
+}
+
+/// A workbook's archive, with the name and the range of cells of each sheet written so far.
+struct WorkbookWriter {
+    archive: ZipWriter<Cursor<Vec<u8>>>,
+    names: Vec<String>,
+    ranges: Vec<String>,
+}
+
+impl WorkbookWriter {
+    fn new(sheets: usize) -> io::Result<Self> {
+        let mut writer = Self { archive: ZipWriter::new(Cursor::default()), names: Vec::new(), ranges: Vec::new() };
+        for (path, xml) in fixed_parts(sheets) {
+            writer.start_file(path)?;
+            writer.archive.write_all(xml.as_bytes())?;
+        }
+        Ok(writer)
+    }
+
+    fn start_file(&mut self, path: &str) -> io::Result<()> {
+        // A fixed time, so that the same table gives the same bytes.
+        let options = SimpleFileOptions::default()
+            .compression_method(CompressionMethod::Deflated)
+            .compression_level(Some(COMPRESSION_LEVEL))
+            .last_modified_time(DateTime::default());
+        self.archive.start_file(path, options)?;
+        self.archive.write_all(DECLARATION.as_bytes())
+    }
+
+    fn add_sheet(&mut self, table: &Table, rows: &mut dyn Iterator<Item = Vec<Cell>>) -> io::Result<()> {
+        self.names.push(sheet_name(&table.title, &self.names));
+        self.start_file(&format!("xl/worksheets/sheet{}.xml", self.names.len()))?;
+        self.ranges.push(write_sheet(&mut BufWriter::with_capacity(BUFFER_BYTES, &mut self.archive), table, rows)?);
+        Ok(())
+    }
+
+    fn finish(mut self) -> io::Result<Vec<u8>> {
+        self.start_file("xl/workbook.xml")?;
+        let Self { mut archive, names, ranges } = self;
+        write!(archive, r#"<workbook xmlns="{SPREADSHEET}" xmlns:r="{RELATIONSHIPS}">"#)?;
+        write!(archive, "<bookViews><workbookView/></bookViews><sheets>")?;
+        for (number, name) in (1_usize..).zip(&names) {
+            write!(archive, r#"<sheet name="{}" sheetId="{number}" r:id="rId{number}"/>"#, escape(name))?;
+        }
+        write!(archive, "</sheets><definedNames>")?;
+        for (index, (name, range)) in names.iter().zip(&ranges).enumerate() {
+            write!(archive, r#"<definedName name="_xlnm._FilterDatabase" localSheetId="{index}" hidden="1">"#)?;
+            write!(archive, "'{}'!{range}</definedName>", escape(name))?;
+        }
+        write!(archive, "</definedNames></workbook>")?;
+        Ok(archive.finish()?.into_inner())
     }
 }
 
-/// Writes the rows of `table` followed by those of `more`. Only the rows of `table` determine the column widths.
-fn write_workbook(table: &Table, more: impl Iterator<Item = Vec<Cell>>) -> Result<Vec<u8>, WriteError> {
-    let mut rows = table.rows.iter().cloned().chain(more);
-    let columns = table.columns.len();
-    let file = (columns <= COLUMNS_MAX).then(|| write_archive(table, rows.by_ref().take(ROWS_MAX)));
-    match (file, rows.count()) {
-        (Some(file), 0) => Ok(file.map_err(XlsxError::IoError)?),
-        (Some(_), rest) => Err(WriteError::TooLarge { rows: ROWS_MAX + rest, columns }),
-        (None, rows) => Err(WriteError::TooLarge { rows, columns }),
-    }
-}
-
-fn write_archive(table: &Table, rows: impl Iterator<Item = Vec<Cell>>) -> io::Result<Vec<u8>> {
-    // A fixed time, so that the same table gives the same bytes.
-    let options = SimpleFileOptions::default()
-        .compression_method(CompressionMethod::Deflated)
-        .last_modified_time(DateTime::default());
-    let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
-    for (path, xml) in fixed_parts() {
-        archive.start_file(path, options)?;
-        write!(archive, "{DECLARATION}{xml}")?;
-    }
-    archive.start_file("xl/worksheets/sheet1.xml", options)?;
-    let range = write_sheet(&mut BufWriter::new(&mut archive), table, rows)?;
-    archive.start_file("xl/workbook.xml", options)?;
-    let name = escape(&sheet_name(&table.title, &[]));
-    write!(archive, r#"{DECLARATION}<workbook xmlns="{SPREADSHEET}" xmlns:r="{RELATIONSHIPS}">"#)?;
-    write!(archive, r#"<bookViews><workbookView/></bookViews><sheets><sheet name="{name}" sheetId="1" r:id="rId1"/>"#)?;
-    write!(
-        archive,
-        r#"</sheets><definedNames><definedName name="_xlnm._FilterDatabase" localSheetId="0" hidden="1">"#
-    )?;
-    write!(archive, "'{name}'!{range}</definedName></definedNames></workbook>")?;
-    Ok(archive.finish()?.into_inner())
-}
-
-/// Returns the XML files that are the same in every workbook, with their paths in the ZIP archive.
-fn fixed_parts() -> [(&'static str, String); 4] {
+/// Returns the XML files that depend only on the number of sheets, with their paths in the ZIP archive.
+fn fixed_parts(sheets: usize) -> [(&'static str, String); 4] {
     let part =
         |path: &str, kind: &str| format!(r#"<Override PartName="/xl/{path}.xml" ContentType="{MEDIA}.{kind}+xml"/>"#);
-    let link = |id: u8, kind: &str, target: &str| {
+    let link = |id: usize, kind: &str, target: &str| {
         format!(r#"<Relationship Id="rId{id}" Type="{RELATIONSHIPS}/{kind}" Target="{target}.xml"/>"#)
     };
     let links = |links: String| format!(r#"<Relationships xmlns="{PACKAGE}/relationships">{links}</Relationships>"#);
+    let sheet_path = |number: usize| format!("worksheets/sheet{number}");
+    let sheet_types: String = (1..=sheets).map(|number| part(&sheet_path(number), "worksheet")).collect();
+    let sheet_links: String = (1..=sheets).map(|number| link(number, "worksheet", &sheet_path(number))).collect();
     let types = [
         r#"<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>"#,
         r#"<Default Extension="xml" ContentType="application/xml"/>"#,
         &part("workbook", "sheet.main"),
-        &part("worksheets/sheet1", "worksheet"),
+        &sheet_types,
         &part("styles", "styles"),
     ]
     .concat();
     [
         ("[Content_Types].xml", format!(r#"<Types xmlns="{PACKAGE}/content-types">{types}</Types>"#)),
         ("_rels/.rels", links(link(1, "officeDocument", "xl/workbook"))),
-        ("xl/_rels/workbook.xml.rels", links(link(1, "worksheet", "worksheets/sheet1") + &link(2, "styles", "styles"))),
+        ("xl/_rels/workbook.xml.rels", links(sheet_links + &link(sheets + 1, "styles", "styles"))),
         ("xl/styles.xml", format!(r#"<styleSheet xmlns="{SPREADSHEET}">{STYLES}</styleSheet>"#)),
     ]
 }
@@ -145,12 +196,11 @@ fn fixed_parts() -> [(&'static str, String); 4] {
 /// Writes the worksheet's XML, and returns the range of its cells as an absolute cell reference.
 fn write_sheet(out: &mut impl Write, table: &Table, rows: impl Iterator<Item = Vec<Cell>>) -> io::Result<String> {
     let columns = table.for_people();
-    let letters: Vec<String> = (0_u16..).take(columns.len()).map(column_number_to_name).collect();
-    write!(out, r#"{DECLARATION}<worksheet xmlns="{SPREADSHEET}"><sheetViews><sheetView workbookViewId="0">"#)?;
+    write!(out, r#"<worksheet xmlns="{SPREADSHEET}"><sheetViews><sheetView workbookViewId="0">"#)?;
     write!(out, r#"<pane ySplit="1" topLeftCell="A2" activePane="bottomLeft" state="frozen"/>"#)?;
     write!(out, "</sheetView></sheetViews><cols>")?;
     for (number, (place, column)) in (1_u32..).zip(&columns) {
-        let lengths = table.rows.iter().filter_map(|row| row.get(*place)).map(|cell| match cell {
+        let lengths = table.rows.iter().take(ROWS_MEASURED).filter_map(|row| row.get(*place)).map(|cell| match cell {
             Cell::Text(text) | Cell::Code(_, text) => text.chars().count(),
             Cell::Time(_) => 19,
             _ => 0,
@@ -160,49 +210,57 @@ fn write_sheet(out: &mut impl Write, table: &Table, rows: impl Iterator<Item = V
         let width = width.clamp(*WIDTHS.start(), *WIDTHS.end());
         write!(out, r#"<col min="{number}" max="{number}" width="{width}" customWidth="1"/>"#)?;
     }
-    write!(out, r#"</cols><sheetData><row r="1">"#)?;
-    for (letter, (_, column)) in letters.iter().zip(&columns) {
-        write_text(out, (letter, 1), Style::Heading, &column.title)?;
-    }
+    let mut heading = String::new();
+    columns.iter().for_each(|(_, column)| write_text(&mut heading, Style::Heading, &column.title));
+    write!(out, r#"</cols><sheetData><row r="1">{heading}"#)?;
+    let mut columns: Vec<_> = columns.into_iter().map(|(place, _)| (place, LastCell::default())).collect();
     let mut number = 1;
-    for row in rows {
+    for mut row in rows {
         number += 1;
         write!(out, r#"</row><row r="{number}">"#)?;
-        for (letter, (place, _)) in letters.iter().zip(&columns) {
-            write_cell(out, (letter, number), row.get(*place).unwrap_or(&Cell::Empty), table)?;
+        for (place, last) in &mut columns {
+            out.write_all(last.encode(&mut row, *place, |xml, cell| write_cell(xml, cell, table)).as_bytes())?;
         }
     }
-    let last = letters.last().map_or("A", String::as_str);
+    let last = column_number_to_name(u16::try_from(columns.len().saturating_sub(1)).map_err(io::Error::other)?);
     write!(out, r#"</row></sheetData><autoFilter ref="A1:{last}{number}"/></worksheet>"#)?;
     out.flush()?;
     Ok(format!("$A$1:${last}${number}"))
 }
 
-fn write_cell(out: &mut impl Write, at: (&str, usize), cell: &Cell, table: &Table) -> io::Result<()> {
-    let (style, value) = match cell {
-        Cell::Empty => return Ok(()),
+/// Writes a cell without its optional address, so that equal cells have equal XML and compress quickly.
+fn write_cell(xml: &mut String, cell: &Cell, table: &Table) {
+    match cell {
+        Cell::Empty => xml.push_str("<c/>"),
         Cell::Text(text) | Cell::Code(_, text) => {
-            return write_text(out, at, if would_be_misread(text) { Style::Text } else { Style::General }, text);
+            write_text(xml, if would_be_misread(text) { Style::Text } else { Style::General }, text);
         }
-        Cell::Flag(holds) => return write_text(out, at, Style::General, yes_or_no(*holds, table.language)),
-        Cell::Number(number) if !is_short(*number) => return write_text(out, at, Style::Text, &number.to_string()),
-        // Below 2^53, so nothing is lost.
-        Cell::Number(number) => (Style::General, *number as f64),
-        Cell::Share(share) => (Style::Share, f64::from(*share) / 10_000.0),
+        Cell::Flag(holds) => write_text(xml, Style::General, yes_or_no(*holds, table.language)),
+        Cell::Number(number) if !is_short(*number) => write_text(xml, Style::Text, &number.to_string()),
+        Cell::Number(number) => write_number(xml, Style::General, number),
+        Cell::Share(share) => write_number(xml, Style::Share, f64::from(*share) / 10_000.0),
         Cell::Time(ms) => {
-            (Style::Time, UNIX_EPOCH_DAYS + (ms.saturating_add(BISHKEK_OFFSET_MS) / 1_000) as f64 / 86_400.0)
+            let seconds = i64::try_from(ms.saturating_add(BISHKEK_OFFSET_MS) / 1_000).unwrap_or(i64::MAX);
+            match ExcelDateTime::from_timestamp(seconds) {
+                Ok(_) => write_number(xml, Style::Time, UNIX_EPOCH_DAYS + seconds as f64 / 86_400.0),
+                Err(_) => write_text(xml, Style::General, &local_time(*ms)),
+            }
         }
-    };
-    write!(out, r#"<c r="{}{}" s="{}"><v>{value}</v></c>"#, at.0, at.1, style as u8)
+    }
 }
 
-fn write_text(out: &mut impl Write, (letter, row): (&str, usize), style: Style, text: &str) -> io::Result<()> {
+fn write_number(xml: &mut String, style: Style, value: impl std::fmt::Display) {
+    // Writing to a string cannot fail.
+    let _ = write!(xml, "{}><v>{value}</v></c>", style.start_tag());
+}
+
+fn write_text(xml: &mut String, style: Style, text: &str) {
+    if text.is_empty() {
+        return xml.push_str("<c/>");
+    }
     let text = escape(&truncate(text));
-    write!(
-        out,
-        r#"<c r="{letter}{row}" s="{}" t="inlineStr"><is><t xml:space="preserve">{text}</t></is></c>"#,
-        style as u8
-    )
+    let space = if text.contains(char::is_whitespace) { r#" xml:space="preserve""# } else { "" };
+    xml.extend([style.start_tag(), r#" t="inlineStr"><is><t"#, space, ">", &text, "</t></is></c>"]);
 }
 
 /// Escapes text for a workbook's XML. Characters that XML forbids are written as `_xHHHH_`. A literal `_x` is escaped
@@ -235,15 +293,16 @@ mod tests {
     use crate::write::Column;
 
     fn rows() -> impl Iterator<Item = Vec<Cell>> {
-        let texts = ["Үлгүев <&> \"№ 5\"", "=1+1", " 007 ", "a\u{1}b\r\nc", "_x0041_"].into_iter().cycle();
+        let texts =
+            ["Үлгүев <&> \"№ 5\"", "=1+1", " 007 ", "a\u{1}b\r\nc", "_x0041_", "_x0041_", ""].into_iter().cycle();
         (0..2_100_u32).zip(texts).map(|(n, text)| {
             let number = [Cell::Empty, Cell::Number(-7), Cell::Number(1 << 50)][n as usize % 3].clone();
             vec![number, Cell::Share(n), Cell::Flag(n % 2 == 0), Cell::Time(1_764_500_000_000), text.into()]
         })
     }
 
-    fn read(file: Vec<u8>) -> (String, Vec<String>) {
-        let (name, range) = Xlsx::new(Cursor::new(file)).unwrap().worksheets().remove(0);
+    fn read(file: &[u8], sheet: usize) -> (String, Vec<String>) {
+        let (name, range) = Xlsx::new(Cursor::new(file)).unwrap().worksheets().remove(sheet);
         let show = |(row, column, cell): (usize, usize, &Data)| match cell {
             Data::DateTime(time) => format!("{row} {column} {:.7}", time.as_f64()),
             other => format!("{row} {column} {other:?}"),
@@ -261,9 +320,16 @@ mod tests {
         for form in [Form::Csv, Form::Plain] {
             assert!(streamed(form) == whole.write(form).unwrap(), "{form:?}");
         }
-        let (name, cells) = read(streamed(Form::Workbook));
-        let (expected_name, expected) = read(whole.write(Form::Workbook).unwrap());
-        assert_eq!((name, cells.len()), (expected_name, expected.len()));
-        assert_eq!(cells.iter().zip(&expected).find(|(cell, expected)| cell != expected), None);
+        let sheets = vec![(empty.clone(), rows().take(0)), (empty.clone(), rows().take(usize::MAX))];
+        let several = stream_workbook(sheets).unwrap();
+        let reference = workbook([&empty, &whole]).unwrap();
+        for ((name, cells), (expected_name, expected)) in [
+            (read(&streamed(Form::Workbook), 0), read(&whole.write(Form::Workbook).unwrap(), 0)),
+            (read(&several, 0), read(&reference, 0)),
+            (read(&several, 1), read(&reference, 1)),
+        ] {
+            assert_eq!((name, cells.len()), (expected_name, expected.len()));
+            assert_eq!(cells.iter().zip(&expected).find(|(cell, expected)| cell != expected), None);
+        }
     }
 }
