@@ -10,6 +10,8 @@
 #[cfg_attr(unix, path = "disk/unix.rs")]
 #[cfg_attr(windows, path = "disk/windows.rs")]
 mod os;
+#[cfg(target_os = "linux")]
+mod volume;
 
 use std::any::Any;
 use std::fmt::Debug;
@@ -114,6 +116,28 @@ pub trait Disk: Debug + Send + Sync + 'static {
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
         self.sync_dir(folder.unwrap_or_else(|| Path::new(".")))
     }
+
+    /// Returns the file system that holds `folder`, if this disk can sync all of it at once.
+    #[doc(hidden)]
+    fn open_volume(&self, folder: &Path) -> Option<Box<dyn Volume>> {
+        let _ = folder;
+        None
+    }
+}
+
+/// A whole file system. Syncing it once is several times faster than syncing thousands of small files.
+#[doc(hidden)]
+pub trait Volume: Debug + Send + Sync {
+    /// Creates a folder and its parents without syncing them.
+    ///
+    /// # Errors
+    /// `CrossesDevices` if the folder is on another file system, which [`sync`](Self::sync) does not cover.
+    fn create_dir_all(&self, folder: &Path) -> io::Result<()>;
+    /// Makes all files, folders and renames on the file system durable.
+    ///
+    /// # Errors
+    /// Fails if any write to the file system has failed since it was opened.
+    fn sync(&self) -> io::Result<()>;
 }
 
 /// Returns whether an error was caused by a full disk or an exceeded quota.
@@ -232,6 +256,11 @@ impl Disk for PublicDisk {
 
     fn lock(&self, path: &Path) -> io::Result<LockGuard> {
         OsDisk.lock(path)
+    }
+
+    #[cfg(target_os = "linux")]
+    fn open_volume(&self, folder: &Path) -> Option<Box<dyn Volume>> {
+        Some(Box::new(volume::LinuxVolume::open(folder).ok()?))
     }
 }
 

@@ -98,7 +98,9 @@ impl<'a> DocumentFolder<'a> {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
             names => names?,
         };
-        names.retain(|name| name.parse::<Digest>().is_ok_and(|digest| !self.copied().present.contains(&digest)));
+        // An interrupted write leaves the file under its temporary name.
+        let parse = |name: &str| name.trim_end_matches(".new").parse::<Digest>();
+        names.retain(|name| parse(name).is_ok_and(|digest| !self.copied().present.contains(&digest)));
         names.iter().try_for_each(|name| self.disk.remove(&self.folder.join(name)))?;
         if names.is_empty() { Ok(()) } else { self.disk.sync_dir(&self.folder) }
     }

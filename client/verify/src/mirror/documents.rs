@@ -1,6 +1,6 @@
 //! A mirror's public documents. A file can arrive at the source without a new entry, so the mirror notes what it lacks.
 
-use super::{Mirror, MirrorError, SiteGenerator};
+use super::{FileBatch, Mirror, MirrorError, SiteGenerator};
 use crate::documents::{CopiedDocuments, DocumentFolder, FetchedFile, fetch_file};
 use crate::source::Source;
 use crate::stored::StoredFile;
@@ -19,8 +19,10 @@ impl Mirror {
         source: &dyn Source,
         site: &mut dyn SiteGenerator,
     ) -> Result<CopiedDocuments, MirrorError> {
-        let folder = DocumentFolder::new(&*self.disk, &self.folder);
+        let batch = FileBatch::new(&self.disk, &self.folder);
+        let folder = DocumentFolder::new(&batch, &self.folder);
         site.set_documents(folder.mirror(state, source).map_err(VerifyError::from)?);
+        batch.commit()?;
         Ok(folder.finish())
     }
 

@@ -4,12 +4,14 @@
 //! | file | contents |
 //! |---|---|
 //! | `mod` | the steps of an update |
+//! | `batch` | replaces many files with few syncs |
 //! | `damage` | tells damage in the published files from a false source |
 //! | `documents` | copies the public files that records name |
 //! | `layered` | a view of the published files together with the newly downloaded ones |
-//! | `page_writer` | writes the pages in concurrent batches |
+//! | `page_writer` | the interface through which a site writes its files |
 //! | `publish` | moves files into place and cleans up |
 //! | `site` | [`SiteGenerator`]: generates the HTML pages; `tamga` uses it to write the same site as nodes |
+//! | `tables` | writes the result tables |
 //! | `pages` | superseded: the plain pages that [`Mirror::update`] still writes |
 //!
 //! ```text
@@ -22,6 +24,7 @@
 //! Every file in the published folder has been verified, including those left by an interrupted update. A tile or
 //! bundle is never overwritten. Downloaded data that fails verification is discarded, except for its checkpoint.
 
+mod batch;
 mod damage;
 mod documents;
 mod layered;
@@ -29,26 +32,23 @@ mod page_writer;
 pub(crate) mod pages;
 mod publish;
 mod site;
+mod tables;
 
-use page_writer::BatchWriter;
+use batch::FileBatch;
 #[doc(hidden)]
 pub use page_writer::PageWriter;
-use pages::LANGUAGES;
 use site::PlainSite;
 pub use site::{Put, SiteGenerator};
 
 #[doc(hidden)]
 pub use crate::compat::mirror::*;
 
-use crate::evidence::Language;
-use crate::report::{Stamp, WORKBOOK_FILE, all_result_tables, remove_resolved_tables};
 use crate::source::{
     BaseCopy, DirectorySource, Resource, Source, SourceError, bodies_are_erased, bodies_belong, download_with_base,
     merge_signatures,
 };
 use crate::verify::{
-    AuditCache, AuditOutcome, CertainView, FailureKind, VerifiedSource, VerifyError, audit_with_cache, check_extends,
-    cited_checkpoint, results,
+    AuditCache, AuditOutcome, FailureKind, VerifiedSource, VerifyError, audit_with_cache, check_extends,
 };
 use layered::LayeredSource;
 use std::io;
@@ -61,7 +61,6 @@ use tamga_ledger::note::{SignedNote, VerifiedCheckpoint};
 use tamga_ledger::tree::{TILE_WIDTH, TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
-use tamga_tables::write::{Form, workbook};
 
 /// The current stage of a mirror update.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -306,8 +305,11 @@ impl Mirror {
         let incoming = self.work.join("incoming");
         let base = here.map(|_| BaseCopy { folder: &self.folder });
         let report_progress = |done, all| progress(UpdateStep::Fetching, done, all);
-        let downloaded = download_with_base(source, &ledger.trust, &*self.disk, &incoming, base, report_progress)
-            .map_err(VerifyError::from)?;
+        let batch = FileBatch::new(&self.disk, &self.work);
+        let downloaded = download_with_base(source, &ledger.trust, &batch, &incoming, base, report_progress);
+        // The next update resumes a failed download.
+        batch.commit()?;
+        let downloaded = downloaded.map_err(VerifyError::from)?;
         let staged = DirectorySource::new(Arc::clone(&self.disk), &incoming);
         let layered = LayeredSource { verified: published, staged: &staged };
         let ledger = VerifiedSource::open(&layered, &self.pinned)?;
@@ -330,16 +332,12 @@ impl Mirror {
             // Nodes never erase bodies before the Archive seal, and the mirror would lose the ones it has.
             return Err(MirrorError::Rewritten(bodies.to_string()));
         }
-        let tables = self.tables(&ledger, &audited.state)?;
-        let mut made = tables.len() as u64;
+        let mut batch = FileBatch::new(&self.disk, &self.folder);
+        let mut made = self.write_tables(&ledger, &audited.state, &batch)?;
         self.publish_files(&ledger, &mut |done, all| progress(UpdateStep::Publishing, done, all))?;
-        for (address, bytes) in &tables {
-            self.put(address, bytes)?;
-        }
         let documents = self.update_documents(&audited.state, source, site)?;
-        let mut writer = BatchWriter::new(self);
-        made += site.write_batched(&ledger, &audited.state, &mut writer)?;
-        writer.flush()?;
+        made += site.write_batched(&ledger, &audited.state, &mut batch)?;
+        batch.commit()?;
         self.publish_checkpoint(&ledger, here)?;
         self.save_unavailable(&documents)?;
         memory.reuse(audited.state);
@@ -411,39 +409,6 @@ impl Mirror {
             return Err(MirrorError::Rewritten(resource.to_string()));
         }
         Ok(())
-    }
-
-    /// Generates the results tables, as pairs of path and contents.
-    fn tables(
-        &self,
-        ledger: &VerifiedSource<'_>,
-        state: &tamga_ledger::state::State,
-    ) -> Result<Vec<(String, Vec<u8>)>, MirrorError> {
-        let shown = results(state);
-        let checkpoint = cited_checkpoint(ledger, state)?;
-        let head = checkpoint.checkpoint();
-        let stamp = Stamp {
-            election: self.pinned.to_string(),
-            size: head.size.get(),
-            sha256: head.roots.sha256.to_base64(),
-            rehearsal: ledger.trust.election().real == 0,
-        };
-        let certain = CertainView::new(state);
-        let mut files = Vec::new();
-        let plain = all_result_tables(&shown, &certain, state.definition(), &stamp, Language::En);
-        let data = self.folder.join("data");
-        remove_resolved_tables(&*self.disk, &data, &plain).map_err(self.disk_error(&data))?;
-        for (name, table) in plain {
-            let csv = table.write(Form::Plain).map_err(|error| MirrorError::Tables(error.to_string()))?;
-            files.push((format!("data/{name}"), csv));
-        }
-        for (language, code, _) in LANGUAGES {
-            let tables = all_result_tables(&shown, &certain, state.definition(), &stamp, language);
-            let file = workbook(tables.iter().map(|(_, table)| table));
-            let file = file.map_err(|error| MirrorError::Tables(error.to_string()))?;
-            files.push((format!("{code}/{WORKBOOK_FILE}"), file));
-        }
-        Ok(files)
     }
 
     fn create_folder(&self, folder: &Path) -> Result<(), MirrorError> {

@@ -1,6 +1,6 @@
 //! Moves files into place in an order that ensures readers never see a checkpoint before the files it covers.
 
-use super::{Mirror, MirrorError};
+use super::{FileBatch, Mirror, MirrorError};
 use crate::source::{
     Resource, Tree, archive_sizes, bundle_count, merge_signatures, remove_partial_tiles, run_concurrently, tile_paths,
     write_partial_tiles,
@@ -35,8 +35,11 @@ impl Mirror {
         }
         self.sync_folders(&resources)?;
         // Write the partial tiles before the archived checkpoints that need them.
-        write_partial_tiles(&*self.disk, &self.folder, &archived, ledger.size()).map_err(VerifyError::from)?;
-        run_concurrently(&archived, |size| self.publish_archived(*size, &ledger.trust), step)?;
+        let batch = FileBatch::new(&self.disk, &self.folder);
+        write_partial_tiles(&batch, &self.folder, &archived, ledger.size()).map_err(VerifyError::from)?;
+        batch.commit()?;
+        run_concurrently(&archived, |size| self.publish_archived(*size, &ledger.trust, &batch), step)?;
+        batch.commit()?;
         self.put("genesis", &ledger.genesis)?;
         // The site's verification page fetches the genesis record from this path.
         self.put("api/v1/genesis", &ledger.genesis)?;
@@ -110,15 +113,15 @@ impl Mirror {
     }
 
     /// Writes an archived checkpoint if it is missing, and otherwise merges new cosignatures into it.
-    fn publish_archived(&self, size: TreeSize, trust: &Trust) -> Result<(), MirrorError> {
+    fn publish_archived(&self, size: TreeSize, trust: &Trust, batch: &FileBatch) -> Result<(), MirrorError> {
         let resource = Resource::Archived(size);
         let Some(bytes) = self.read_incoming(&resource)? else { return Ok(()) };
-        let Some(old) = self.read_published(&resource)? else { return self.put(&resource.to_string(), &bytes) };
+        let Some(old) = self.read_published(&resource)? else { return batch.add(&resource.to_string(), &bytes) };
         let Some(merged) = merge_signatures(&old, &bytes, trust) else { return Ok(()) };
         if trust.verify_checkpoint(&old).is_err() {
             self.keep_damaged(resource).map_err(VerifyError::Stored)?;
         }
-        self.put(&resource.to_string(), &merged)
+        batch.add(&resource.to_string(), &merged)
     }
 
     fn read_published(&self, resource: &Resource) -> Result<Option<Vec<u8>>, MirrorError> {
@@ -147,7 +150,7 @@ impl Mirror {
         }
     }
 
-    pub(super) fn put(&self, address: &str, bytes: &[u8]) -> Result<(), MirrorError> {
+    fn put(&self, address: &str, bytes: &[u8]) -> Result<(), MirrorError> {
         let path = self.folder.join(address);
         self.create_folder(path.parent().unwrap_or(&self.folder))?;
         self.disk.replace(&path, bytes).map_err(self.disk_error(&path))
@@ -172,14 +175,13 @@ impl Mirror {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
             Err(error) => return Err(MirrorError::Disk { path: folder.to_owned(), error }),
         };
-        for name in names {
-            let path = folder.join(name);
-            // If the path cannot be removed as a file, treat it as a folder and clear its contents.
-            if self.disk.remove(&path).is_err() {
-                self.clear(&path)?;
-            }
-        }
-        Ok(())
+        // Some file systems wait for the device after each removal. What cannot be removed as a file is a folder.
+        let remove = |name: &String| {
+            Ok::<_, MirrorError>(Some(folder.join(name)).filter(|path| self.disk.remove(path).is_err()))
+        };
+        let mut folders = Vec::new();
+        run_concurrently(&names, remove, |left| folders.extend(left))?;
+        folders.iter().try_for_each(|folder| self.clear(folder))
     }
 }
 

@@ -5,8 +5,9 @@ pub(super) mod assessment;
 mod certain;
 mod paper_audit;
 mod remote;
+mod units;
 
-use super::labels::{describe_act_subject, effect_word, explain_withheld, issuer_word, outcome};
+use super::labels::{describe_act_subject, effect_word, issuer_word, outcome};
 use super::outcome::is_single_office;
 use crate::evidence::Language;
 use crate::verify::{CertainView, ResultsView};
@@ -70,7 +71,8 @@ pub fn result_tables(
     stamp: &Stamp,
     language: Language,
 ) -> Vec<(&'static str, Sheet)> {
-    TableBuilder { results, certain: None, definition, stamp, language }.tables()
+    let builder = TableBuilder { results, certain: None, definition, stamp, language };
+    builder.tables(TableBuilder::units)
 }
 
 /// Like [`result_tables`], but appends the tables of the certain result and the paper audit. Under rules version 4 and
@@ -84,19 +86,16 @@ pub fn all_result_tables(
     stamp: &Stamp,
     language: Language,
 ) -> Vec<(&'static str, Sheet)> {
-    let builder = TableBuilder { results, certain: Some(certain), definition, stamp, language };
-    let mut tables =
-        certain.parallel.as_ref().map_or_else(|| builder.tables(), |report| builder.parallel_tables(report));
-    tables.extend(builder.assessment_tables(&certain.assessment));
-    tables
+    TableBuilder { results, certain: Some(certain), definition, stamp, language }.all_tables(TableBuilder::units)
 }
 
-struct TableBuilder<'a> {
-    results: &'a ResultsView,
-    certain: Option<&'a CertainView>,
-    definition: &'a Definition,
-    stamp: &'a Stamp,
-    language: Language,
+/// The inputs of the result tables.
+pub(crate) struct TableBuilder<'a> {
+    pub(crate) results: &'a ResultsView,
+    pub(crate) certain: Option<&'a CertainView>,
+    pub(crate) definition: &'a Definition,
+    pub(crate) stamp: &'a Stamp,
+    pub(crate) language: Language,
 }
 
 /// Builds a table cell that shows the value's JSON name in machine-readable output, and its label in human-readable
@@ -158,11 +157,18 @@ fn shown_if(applies: bool, column: Column) -> Column {
 }
 
 impl TableBuilder<'_> {
-    fn tables(&self) -> Vec<(&'static str, Sheet)> {
+    fn all_tables(&self, units: fn(&Self) -> Sheet) -> Vec<(&'static str, Sheet)> {
+        let parallel = self.certain.and_then(|certain| certain.parallel.as_ref());
+        let mut tables = parallel.map_or_else(|| self.tables(units), |report| self.parallel_tables(report));
+        tables.extend(self.certain.into_iter().flat_map(|certain| self.assessment_tables(&certain.assessment)));
+        tables
+    }
+
+    fn tables(&self, units: fn(&Self) -> Sheet) -> Vec<(&'static str, Sheet)> {
         let mut tables = vec![
             ("candidates.csv", self.candidates()),
             ("constituencies.csv", self.constituencies()),
-            ("units.csv", self.units()),
+            (units::FILE, units(self)),
             ("differences.csv", self.differences()),
             ("acts.csv", self.acts()),
             ("turnout.csv", self.turnout()),
@@ -421,73 +427,6 @@ impl TableBuilder<'_> {
         let title =
             if is_single_office(self.definition) { language.say("Results") } else { language.say("Constituencies") };
         self.sheet(title, columns, rows)
-    }
-
-    /// Builds one row per unit and ballot position. A unit whose counts are not shown gets one row without a position.
-    /// Human-readable output also has rows for the remote votes, so that the sheet adds up to the results.
-    fn units(&self) -> Sheet {
-        let language = self.language;
-        let mut columns = vec![
-            Column::from(language.say("Station name")).name().for_people(),
-            Column::from(language.say("Choice on the ballot")).name().for_people(),
-            Column::new("station", language.say("Station")),
-            shown_if(self.definition.has_roll(), Column::new("unit", language.say("Unit"))),
-            self.constituency_column(),
-            shown_if(self.definition.has_roll(), Column::new("identified", language.say("Voters identified"))),
-            shown_if(self.definition.has_roll(), Column::new("papers", language.say("Ballots scanned"))),
-            Column::new("position", language.say("Ballot position")),
-            Column::new("machine", language.say("Votes counted by machine")),
-            Column::new("hand", language.say("Votes counted by hand")),
-            Column::new("withheld", language.say("Why no counts are shown")),
-            Column::new("annulled", language.say("Annulled")),
-        ];
-        // These units' hand counts are not in the totals.
-        let are_excluded =
-            self.certain.and_then(|certain| certain.constituencies.first()).is_some_and(causes::excludes_recounts);
-        let recounted = if are_excluded { &self.results.tally.awaiting_recount[..] } else { &[] };
-        let has_recounts = !recounted.is_empty();
-        columns.extend(has_recounts.then(|| Column::new("awaiting_recount", language.say("Awaiting a recount"))));
-        let mut rows = Vec::new();
-        for unit in &self.results.units {
-            let known = self.definition.constituency(unit.constituency);
-            let row = |place: Option<usize>, machine: Option<u64>, hand: Option<u64>| {
-                let mut cells = vec![
-                    self.station(unit.unit.station),
-                    place.map(|place| self.choice(known, place)).into(),
-                    station_cell(self.definition, unit.unit.station),
-                    unit.unit.unit.into(),
-                    unit.constituency.into(),
-                    self.definition.has_roll().then_some(unit.identified).into(),
-                    self.definition.has_roll().then_some(unit.papers).into(),
-                    place.map(|place| self.position(unit.constituency, place)).into(),
-                    machine.into(),
-                    hand.into(),
-                    code(unit.withheld, |why| explain_withheld(self.definition, self.is_official(), why, language)),
-                    (!unit.annulled_by.is_empty()).into(),
-                ];
-                cells.extend(has_recounts.then(|| Cell::from(recounted.contains(&unit.unit))));
-                cells
-            };
-            let machine = unit.machine.as_deref().unwrap_or(&[]);
-            let hand = unit.hand.as_deref().unwrap_or(&[]);
-            let positions = machine.len().max(hand.len());
-            if positions == 0 {
-                rows.push(row(None, None, None));
-            }
-            for place in (0..positions).filter(|place| self.is_listed(unit.constituency, *place)) {
-                rows.push(row(Some(place), machine.get(place).copied(), hand.get(place).copied()));
-            }
-        }
-        let mut sheet = self.sheet(language.say_as("table", "Units"), columns, rows);
-        for remote in self.remote_votes() {
-            let names =
-                [self.remote_label().into(), remote.choice, Cell::Empty, Cell::Empty, remote.constituency.into()];
-            let figures = [Cell::Empty, Cell::Empty, remote.position, remote.machine.into(), remote.hand.into()];
-            let status =
-                [Cell::Empty, remote.is_annulled.into()].into_iter().chain(has_recounts.then_some(Cell::Empty));
-            sheet.push_for_people(self.stamp_cells().into_iter().chain(names).chain(figures).chain(status));
-        }
-        sheet
     }
 
     fn differences(&self) -> Sheet {

@@ -37,6 +37,7 @@ mod unit;
 pub use act_copies::{SurvivingCopy, copies_left_by, earlier_copy, surviving_copies};
 pub use anomalies::{Anomalies, AnomalyFinding, AnomalyGroup, AnomalyKind, anomalies};
 pub use custody::{Event, Inventory, PieceLine, history, inventory};
+pub(crate) use export::TableBuilder;
 #[doc(hidden)]
 pub use export::assessment::remove_resolved_tables;
 pub use export::{CsvExport, Stamp, WORKBOOK_FILE, all_result_tables, result_tables, tables};

@@ -1,0 +1,104 @@
+//! The table of units. It has a row for each unit and ballot position, so a mirror never holds all of it in memory.
+
+use super::{TableBuilder, code, shown_if};
+use crate::report::labels::explain_withheld;
+use tamga_labels::causes;
+use tamga_labels::places::station_cell;
+use tamga_ledger::record::UnitId;
+use tamga_tables::write::{Cell, Column, Form, Table as Sheet};
+
+pub(super) const FILE: &str = "units.csv";
+
+impl TableBuilder<'_> {
+    /// Returns all result tables, without the rows that [`remaining_rows`](Self::remaining_rows) yields.
+    pub(crate) fn start_tables(&self) -> Vec<(&'static str, Sheet)> {
+        self.all_tables(Self::units_heading)
+    }
+
+    /// Yields the rows that complete one of the tables from [`start_tables`](Self::start_tables).
+    pub(crate) fn remaining_rows(&self, file: &'static str, form: Form) -> impl Iterator<Item = Vec<Cell>> {
+        let remote = || self.remote_unit_rows().filter(move |_| form != Form::Plain);
+        (file == FILE).then(|| self.unit_rows().chain(remote())).into_iter().flatten()
+    }
+
+    pub(super) fn units(&self) -> Sheet {
+        let mut sheet = self.units_heading();
+        self.unit_rows().for_each(|row| sheet.push(row));
+        self.remote_unit_rows().for_each(|row| sheet.push_for_people(row));
+        sheet
+    }
+
+    /// Returns the units whose hand counts are left out of the totals until they are recounted.
+    fn recounted_units(&self) -> &[UnitId] {
+        let are_excluded =
+            self.certain.and_then(|certain| certain.constituencies.first()).is_some_and(causes::excludes_recounts);
+        if are_excluded { &self.results.tally.awaiting_recount } else { &[] }
+    }
+
+    fn units_heading(&self) -> Sheet {
+        let language = self.language;
+        let mut columns = vec![
+            Column::from(language.say("Station name")).name().for_people(),
+            Column::from(language.say("Choice on the ballot")).name().for_people(),
+            Column::new("station", language.say("Station")),
+            shown_if(self.definition.has_roll(), Column::new("unit", language.say("Unit"))),
+            self.constituency_column(),
+            shown_if(self.definition.has_roll(), Column::new("identified", language.say("Voters identified"))),
+            shown_if(self.definition.has_roll(), Column::new("papers", language.say("Ballots scanned"))),
+            Column::new("position", language.say("Ballot position")),
+            Column::new("machine", language.say("Votes counted by machine")),
+            Column::new("hand", language.say("Votes counted by hand")),
+            Column::new("withheld", language.say("Why no counts are shown")),
+            Column::new("annulled", language.say("Annulled")),
+        ];
+        if !self.recounted_units().is_empty() {
+            columns.push(Column::new("awaiting_recount", language.say("Awaiting a recount")));
+        }
+        self.sheet(language.say_as("table", "Units"), columns, [])
+    }
+
+    /// Yields one row per unit and ballot position. A unit whose counts are not shown gets one row without a position.
+    fn unit_rows(&self) -> impl Iterator<Item = Vec<Cell>> {
+        let explain = |why| explain_withheld(self.definition, self.is_official(), why, self.language);
+        self.results.units.iter().flat_map(move |unit| {
+            let known = self.definition.constituency(unit.constituency);
+            let title = self.station(unit.unit.station);
+            let station = station_cell(self.definition, unit.unit.station);
+            let is_recounted = self.recounted_units().contains(&unit.unit);
+            let machine = unit.machine.as_deref().unwrap_or(&[]);
+            let hand = unit.hand.as_deref().unwrap_or(&[]);
+            let positions = machine.len().max(hand.len());
+            let places = (0..positions).filter(move |place| self.is_listed(unit.constituency, *place)).map(Some);
+            places.chain((positions == 0).then_some(None)).map(move |place| {
+                let cells = [
+                    title.clone(),
+                    place.map(|place| self.choice(known, place)).into(),
+                    station.clone(),
+                    unit.unit.unit.into(),
+                    unit.constituency.into(),
+                    self.definition.has_roll().then_some(unit.identified).into(),
+                    self.definition.has_roll().then_some(unit.papers).into(),
+                    place.map(|place| self.position(unit.constituency, place)).into(),
+                    place.and_then(|place| machine.get(place)).copied().into(),
+                    place.and_then(|place| hand.get(place)).copied().into(),
+                    code(unit.withheld, explain),
+                    (!unit.annulled_by.is_empty()).into(),
+                    // A table without this column ignores the cell.
+                    is_recounted.into(),
+                ];
+                self.stamp_cells().into_iter().chain(cells).collect()
+            })
+        })
+    }
+
+    /// Yields the rows of the remote votes, with which the human-readable sheet adds up to the results.
+    fn remote_unit_rows(&self) -> impl Iterator<Item = Vec<Cell>> {
+        self.remote_votes().map(|remote| {
+            let names =
+                [self.remote_label().into(), remote.choice, Cell::Empty, Cell::Empty, remote.constituency.into()];
+            let figures = [Cell::Empty, Cell::Empty, remote.position, remote.machine.into(), remote.hand.into()];
+            let status = [Cell::Empty, remote.is_annulled.into()];
+            self.stamp_cells().into_iter().chain(names).chain(figures).chain(status).collect()
+        })
+    }
+}
