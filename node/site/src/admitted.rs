@@ -108,6 +108,13 @@ impl Buckets {
         self.size
     }
 
+    /// Returns the root of the admitted voters' Merkle tree.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn root(&self) -> Digest {
+        Digest(self.edge.root().to_bytes())
+    }
+
     /// Returns the slice of the list of admitted voters that `path` refers to, or `None` if `path` is out of range.
     fn rows(&self, path: &TilePath) -> Option<Cow<'_, [(RollLeaf, u64)]>> {
         let first = path.index().checked_mul(TILE_WIDTH)?;
@@ -149,7 +156,7 @@ impl Buckets {
         json!({
             "count": self.size,
             "buckets": self.size.get().div_ceil(TILE_WIDTH),
-            "root": Digest(self.edge.root().to_bytes()),
+            "root": self.root(),
             "seal": lists.kind(Kind::Seal as u16).iter().find(voting).map(|line| line.leaf),
         })
     }

@@ -3,11 +3,12 @@
 //! A page reads each unit once and renders at most [`PAGE_ROWS`] stations, however many the election has.
 
 use std::cmp::Reverse;
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
 
 use maud::{Markup, html};
+use parking_lot::Mutex;
 use tamga_ledger::definition::Territory;
-use tamga_ledger::kinds::Station;
 use tamga_ledger::tally::BasisResult;
 use tamga_words::say;
 
@@ -59,19 +60,76 @@ impl<'a> StationQuery<'a> {
         if query.is_empty() { self.path.to_owned() } else { format!("{}?{query}", self.path) }
     }
 
+    /// Returns whether the page shows the constituency's totals. A mirror has thousands of later pages, and with the
+    /// totals on them, it would have to write them all again after every protocol.
+    pub(super) fn shows_totals(&self, scene: &Scene) -> bool {
+        self.page == 1 || !scene.site.is_mirror
+    }
+
     fn link(&self, scene: &Scene) -> String {
         format!("{}#stations", scene.link(&self.current_path()))
     }
 }
 
 /// A station's contribution to its constituency's hand count.
-struct StationCount<'a> {
-    station: &'a Station,
+#[derive(Debug)]
+struct StationCount {
+    station: u32,
+    label: OnceLock<Markup>,
     /// The published vote counts, summed over the station's units that are included in the result. Empty if there are
     /// no such counts.
     counts: Vec<u64>,
     /// Why one of the station's units is not included in `counts`, or `None` if they all are.
     omission: Option<&'static str>,
+}
+
+/// A constituency's stations in order of number, and the sum of their counts.
+#[derive(Debug)]
+struct StationRows {
+    rows: Vec<StationCount>,
+    sum: Vec<u64>,
+}
+
+/// A constituency, with the territory and the sort order of a [`StationQuery`].
+type Selection = (u32, Option<u32>, Option<VoteColumn>);
+
+/// The rows and sort orders of one published state, each computed when a page first needs it.
+#[derive(Debug, Default)]
+pub(super) struct StationTables {
+    /// The rows by constituency and language code.
+    rows: Mutex<BTreeMap<(u32, &'static str), Arc<StationRows>>>,
+    orders: Mutex<BTreeMap<Selection, Arc<[usize]>>>,
+}
+
+impl StationTables {
+    /// Returns the constituency's rows, and the indexes of the selected ones in the requested order.
+    fn select(
+        &self,
+        scene: &Scene,
+        table: &VoteTable<'_>,
+        query: &StationQuery<'_>,
+    ) -> (Arc<StationRows>, Arc<[usize]>) {
+        let constituency = table.race.constituency.number;
+        let read_rows = || {
+            let rows: Vec<_> = station_counts(scene, constituency).collect();
+            let mut sum = Vec::new();
+            rows.iter().for_each(|row| add(&mut sum, &row.counts));
+            Arc::new(StationRows { rows, sum })
+        };
+        let all = Arc::clone(self.rows.lock().entry((constituency, scene.lang.code())).or_insert_with(read_rows));
+        let territory = query.territory.map(|only| only.number);
+        let is_selected = |station| territory.is_none_or(|only| scene.definition.territory_contains(only, station));
+        let sort_rows = || {
+            let mut rows: Vec<_> = all.rows.iter().enumerate().filter(|(_, row)| is_selected(row.station)).collect();
+            if let Some(column) = query.sort {
+                rows.sort_by_cached_key(|(_, row)| Reverse(table.value(column, &row.counts)));
+            }
+            rows.into_iter().map(|(index, _)| index).collect()
+        };
+        let order =
+            Arc::clone(self.orders.lock().entry((constituency, territory, query.sort)).or_insert_with(sort_rows));
+        (all, order)
+    }
 }
 
 /// Returns a unit's published counts if they are included in the result. Otherwise, returns the reason for excluding
@@ -94,13 +152,13 @@ fn select_counts<'a>(scene: &Scene, unit: &'a UnitView) -> Result<&'a [u64], &'s
 }
 
 /// Returns the counts of every station that publishes this constituency's counts, ordered by station number.
-fn station_counts(scene: &Scene, constituency: u32) -> impl Iterator<Item = StationCount<'_>> {
+fn station_counts(scene: &Scene, constituency: u32) -> impl Iterator<Item = StationCount> {
     let stations = scene.view().units.chunk_by(|one, next| one.unit.station == next.unit.station);
     stations.filter_map(move |units: &[Arc<UnitView>]| {
         let number = units.first()?.unit.station;
         let is_shown = scene.definition.shown_constituency(number) == constituency;
-        let station = is_shown.then(|| scene.definition.station(number))??;
-        let mut row = StationCount { station, counts: Vec::new(), omission: None };
+        let station = is_shown.then_some(number)?;
+        let mut row = StationCount { station, label: OnceLock::new(), counts: Vec::new(), omission: None };
         for unit in units {
             match select_counts(scene, unit) {
                 Ok(counts) => add(&mut row.counts, counts),
@@ -160,19 +218,17 @@ pub(super) fn page(scene: Scene) -> Response {
 
 /// Renders one page of the table of votes per station. Returns `None` if there is no such page.
 pub(super) fn section(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>) -> Option<Markup> {
-    let is_selected = |row: &StationCount<'_>| {
-        query.territory.is_none_or(|only| scene.definition.territory_contains(only.number, row.station.number))
-    };
-    let (mut rows, unselected): (Vec<_>, Vec<_>) =
-        station_counts(scene, table.race.constituency.number).partition(is_selected);
-    if let Some(column) = query.sort {
-        rows.sort_by_cached_key(|row| Reverse(table.value(column, &row.counts)));
-    }
-    let pages = rows.len().div_ceil(PAGE_ROWS).max(1);
+    let (all, order) = scene.station_tables.clone().unwrap_or_default().select(scene, table, query);
+    let pages = order.len().div_ceil(PAGE_ROWS).max(1);
     let start = (query.page <= pages).then(|| (query.page - 1) * PAGE_ROWS)?;
-    let listed: Vec<StationCount<'_>> = rows.drain(start..rows.len().min(start + PAGE_ROWS)).collect();
-    let mut unlisted = Vec::new();
-    rows.iter().chain(&unselected).for_each(|row| add(&mut unlisted, &row.counts));
+    let listed = || order.iter().skip(start).take(PAGE_ROWS).filter_map(|index| all.rows.get(*index));
+    let sum_unlisted = || {
+        let mut sum = all.sum.clone();
+        for row in listed() {
+            sum.iter_mut().zip(&row.counts).for_each(|(sum, count)| *sum = sum.saturating_sub(*count));
+        }
+        sum
+    };
     Some(html! {
         section aria-labelledby="stations" {
             h2 #stations { (scene.t(words::STATIONS)) }
@@ -182,12 +238,16 @@ pub(super) fn section(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery
                     table.sums {
                         caption { (scene.say("Votes counted by hand")) }
                         (sortable_head(scene, table, query))
-                        tbody { @for row in &listed { (table.row(scene, &station_label(scene, row), &row.counts)) } }
-                        (table.footer(scene, &unlisted))
+                        tbody {
+                            @for row in listed() {
+                                (table.row(scene, row.label.get_or_init(|| station_label(scene, row)), &row.counts))
+                            }
+                        }
+                        @if query.shows_totals(scene) { (table.footer(scene, &sum_unlisted())) }
                     }
                 }
                 (page_links(scene, query.page, pages, |page| StationQuery { page, ..*query }.link(scene)))
-                (remote_note(scene, table.race))
+                @if query.shows_totals(scene) { (remote_note(scene, table.race)) }
             }
         }
     })
@@ -214,9 +274,10 @@ fn sortable_head(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>)
     }
 }
 
-fn station_label(scene: &Scene, row: &StationCount<'_>) -> Markup {
+fn station_label(scene: &Scene, row: &StationCount) -> Markup {
+    let Some(station) = scene.definition.station(row.station) else { return html! {} };
     html! {
-        a href=(scene.link(&format!("stations/{}", row.station.number))) { (scene.station_name(row.station)) }
+        a href=(scene.link(&format!("stations/{}", row.station))) { (scene.station_name(station)) }
         @if let Some(reason) = row.omission {
             " " small { @if !row.counts.is_empty() { (scene.say("In part")) ": " } (reason) }
         }

@@ -64,12 +64,17 @@ pub(super) fn page(scene: Scene) -> Response {
             p.note { (race::heading(&scene, &race)) }
             h2 { (scene.choices_heading()) }
             (ballot(&scene, race.constituency))
+        } @else if !query.shows_totals(&scene) {
+            (stations)
         } @else {
             (result(&scene, &race, candidate))
             div.columns.even { (by_station::regions_section(&scene, &table)) (stations) }
         }
     };
     let title = scene.lang.candidate(candidate);
+    if !query.shows_totals(&scene) {
+        return PageContent::new(&query.current_path(), &title, main).answer(&scene);
+    }
     let about = match race.outlook {
         Outlook::Nothing => format!("{}.", race::heading(&scene, &race)),
         _ => {

@@ -464,6 +464,8 @@ pub struct Scene {
     /// The number of entries that the record index covered when the request arrived.
     indexed: u64,
     other_round: Option<RoundAddress>,
+    /// The rows and sort orders that this page shares with the others of a mirror's update.
+    station_tables: Option<Arc<by_station::StationTables>>,
 }
 
 impl Scene {
@@ -505,6 +507,7 @@ impl Scene {
             has_read,
             indexed,
             other_round: None,
+            station_tables: None,
         })
     }
 

@@ -18,7 +18,7 @@ use crate::{ShownState, Site};
 /// because another software version may render the same state differently.
 #[derive(Debug)]
 pub(super) struct RenderedPages {
-    pub(super) known: BTreeSet<String>,
+    pub(super) known: Vec<String>,
     pub(super) shown: ShownState,
     pub(super) documents: DocumentStatuses,
 }

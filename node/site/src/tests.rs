@@ -5,6 +5,7 @@ mod browser;
 mod doubts;
 mod honest;
 mod kept_stations;
+mod mirror_updates;
 mod national;
 mod paper_audit;
 mod parallel;

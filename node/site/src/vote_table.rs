@@ -19,7 +19,7 @@ const CANDIDATE_COLUMNS_MAX: usize = 5;
 
 /// A column of figures in a table of votes. Where a variant holds an index, it is the candidate's ballot position minus
 /// one.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum VoteColumn {
     /// One candidate's votes, under the heading "Votes".
     Votes(usize),
