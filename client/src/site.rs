@@ -6,12 +6,17 @@
 //! historical ones stay as they are. A process that keeps running between updates can also skip rendering unchanged
 //! pages.
 
+mod entry_file;
+
 use crate::mirror::{MirrorError, PageWriter, Put};
 use crate::verify::{VerifiedSource, VerifyError};
+use entry_file::EntryFile;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use tamga_ledger::disk_index::{AdmittedList, StateFolder};
 use tamga_ledger::documents::{DocumentFilter, ListedDocument};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{Digest, RecordId};
@@ -30,6 +35,10 @@ use tamga_site::view::{Supplement, View, Views};
 use tamga_site::{Ledger, PublishedState, RoundAddress, SeenNode};
 use tamga_verify::stored::{StoredError, StoredFile};
 
+/// The file in the work folder that holds the [`SavedState`].
+const STATE_FILE: &str = "site";
+/// The file that exists while pages are being replaced. The saved digests may then not describe the pages on disk.
+const UNFINISHED_FILE: &str = "site-unfinished";
 const HOUR_MS: u64 = 3_600_000;
 /// The placeholder for the mirror's address in displayed commands, if `--address` is not given.
 const UNKNOWN_ADDRESS: &str = "URL";
@@ -38,7 +47,7 @@ const UNKNOWN_ADDRESS: &str = "URL";
 #[derive(Debug)]
 pub struct MirrorSite {
     disk: Arc<dyn Disk>,
-    file: PathBuf,
+    work: PathBuf,
     address: String,
     other_round: Option<RoundAddress>,
     /// The digests of the pages written so far, or `None` until the first update has loaded the saved state.
@@ -55,7 +64,7 @@ pub struct MirrorSite {
     follows_decision: bool,
     record_index: Arc<RecordIndex>,
     /// The encoded entries of protocols and their copies, keyed by leaf index, for the pages that compare them.
-    protocols: Arc<BTreeMap<u64, Vec<u8>>>,
+    protocols: Option<Arc<EntryFile>>,
     views: Views,
     /// The time of the last ledger entry read, in Unix milliseconds.
     last_ms: u64,
@@ -93,7 +102,7 @@ impl MirrorSite {
     pub fn new(disk: Arc<dyn Disk>, work: &Path, address: Option<&str>) -> Self {
         Self {
             disk,
-            file: work.join("site"),
+            work: work.to_owned(),
             address: address.unwrap_or(UNKNOWN_ADDRESS).trim_end_matches('/').to_owned(),
             other_round: None,
             files: None,
@@ -103,7 +112,7 @@ impl MirrorSite {
             shown: None,
             follows_decision: false,
             record_index: Arc::default(),
-            protocols: Arc::default(),
+            protocols: None,
             views: Views::default(),
             last_ms: 0,
             has_new_protocols: false,
@@ -118,15 +127,35 @@ impl MirrorSite {
         Self { other_round, ..self }
     }
 
+    fn stored(&self, name: &str) -> StoredFile<'_> {
+        StoredFile::new(&*self.disk, self.work.join(name))
+    }
+
+    fn work_error(&self, error: io::Error) -> MirrorError {
+        MirrorError::Disk { path: self.work.clone(), error }
+    }
+
+    fn open_protocols(&mut self) -> Result<Arc<EntryFile>, MirrorError> {
+        if let Some(protocols) = &self.protocols {
+            return Ok(Arc::clone(protocols));
+        }
+        let create = |()| EntryFile::create(&*self.disk, &self.work.join("protocols"));
+        let created = self.disk.create_dir_all(&self.work).and_then(create).map_err(|error| self.work_error(error))?;
+        Ok(Arc::clone(self.protocols.insert(Arc::new(created))))
+    }
+
     /// Loads the site's state as saved by earlier updates of the mirror. A new mirror starts with an empty state.
     fn load(&mut self, opened: &VerifiedSource<'_>, before: Option<TreeSize>) -> Result<(), StoredError> {
         if self.files.is_some() && before.is_some() {
             return Ok(());
         }
         // Damaged snapshots would put false figures on the pages, so the site is rebuilt without them.
-        let file = StoredFile::new(&*self.disk, &self.file);
+        let file = self.stored(STATE_FILE);
         let saved = file.read_json::<SavedState>().or_else(|_| file.set_aside().map(|()| None))?;
-        let saved = saved.filter(|_| before.is_some()).unwrap_or_default();
+        let mut saved = saved.filter(|_| before.is_some()).unwrap_or_default();
+        if self.stored(UNFINISHED_FILE).read()?.is_some() {
+            saved.written.distrust();
+        }
         let supplements = Arc::clone(self.views.supplements());
         let published = |SavedSnapshot { note, view, supplement }: SavedSnapshot| {
             let verified = opened.trust.verify_checkpoint(note.as_bytes()).ok()?;
@@ -144,14 +173,18 @@ impl MirrorSite {
     /// After the Voting seal, writes the files that list the admitted voters. With these files, readers can look up
     /// their tag without revealing it to the server.
     fn write_admitted(&mut self, state: &State, writer: &mut dyn PageWriter) -> Result<(), MirrorError> {
+        let Some(root) = self.admitted_root.filter(|_| !self.has_admitted) else { return Ok(()) };
+        let folder = StateFolder::new(Arc::clone(&self.disk), self.work.clone());
+        let list = AdmittedList::write(state, &folder).map_err(|error| self.work_error(error))?;
         // Without the identifications' confidential bodies, the state's set is incomplete and its root differs.
-        if self.has_admitted || self.admitted_root.is_none_or(|root| root != state.admitted_root()) {
-            return Ok(());
-        }
-        let Some(buckets) = Buckets::from_rows(state.admitted()) else { return Ok(()) };
-        for (address, bytes) in buckets.files() {
+        let buckets = Buckets::from_file(list).filter(|buckets| buckets.root() == root);
+        for (address, bytes) in buckets.iter().flat_map(Buckets::files) {
             writer.put(&address, &bytes)?;
         }
+        if let Some(why) = folder.failure().or(state.ids_failure()) {
+            return Err(self.work_error(io::Error::other(why.to_owned())));
+        }
+        let Some(buckets) = buckets else { return Ok(()) };
         // Write this file last, because pages request it first.
         writer.flush()?;
         writer.put("api/v1/admitted", buckets.summary(&self.record_index.now()).to_string().as_bytes())?;
@@ -179,7 +212,7 @@ impl MirrorSite {
             moments: self.moments.all().iter().filter_map(|one| site.moment(one.size)).map(|one| slim(&one)).collect(),
             shown: self.shown.as_ref().map(whole),
         };
-        StoredFile::new(&*self.disk, &self.file).write_json(&saved).map_err(VerifyError::Stored)?;
+        self.stored(STATE_FILE).write_json(&saved).map_err(VerifyError::Stored)?;
         self.files = Some(saved.written);
         Ok(())
     }
@@ -194,6 +227,7 @@ impl MirrorSite {
         let mut next = self.record_index.now().size();
         let mut marks = Vec::new();
         let is_parallel = opened.trust.election().is_unofficial();
+        let protocols = self.open_protocols()?;
         while next < size.get() {
             let index = next / TILE_WIDTH;
             let bundle = opened.files.entries(index, size)?;
@@ -202,7 +236,6 @@ impl MirrorSite {
             let last_ms = &mut self.last_ms;
             let has_new_protocols = &mut self.has_new_protocols;
             let admitted_root = &mut self.admitted_root;
-            let protocols = Arc::make_mut(&mut self.protocols);
             let opens_ms =
                 self.record_index.now().definition().stations().values().map(|station| station.opens_ms).min();
             self.record_index.take(next, entries, |line: Line, bytes| {
@@ -221,7 +254,7 @@ impl MirrorSite {
                 let is_copy = line.kind == Kind::Countersign as u16 || line.kind == RecordKind::OfficialFigures as u16;
                 // A parallel count's pages take their figures from the view.
                 if is_protocol || (is_copy && !is_parallel) {
-                    protocols.insert(line.leaf, bytes.to_vec());
+                    protocols.insert(line.leaf, bytes);
                 }
                 *has_new_protocols |= is_protocol || (is_copy && is_parallel);
                 *last_ms = line.time_ms;
@@ -278,11 +311,12 @@ impl crate::mirror::SiteGenerator for MirrorSite {
         if self.follows_decision {
             self.moments.keep(&latest);
         }
+        let protocols = self.open_protocols()?;
         let copy = MirroredLedger {
             trust: Arc::new(opened.trust.clone()),
             genesis: opened.genesis.clone(),
             history: opened.files.history()?.unwrap_or_default(),
-            protocols: Arc::clone(&self.protocols),
+            protocols: Arc::clone(&protocols),
             by_station: index_by_station(&self.documents),
             documents: std::mem::take(&mut self.documents),
             is_roll_due: latest.view.is_roll_due(latest.sequenced_ms),
@@ -295,11 +329,16 @@ impl crate::mirror::SiteGenerator for MirrorSite {
         });
         self.write_admitted(state, writer)?;
         let mut files = self.files.take().unwrap_or_default().with_other_round(self.other_round.clone());
-        let written_pages = files.write(&site, &latest, &self.address, |address, bytes| writer.put(address, bytes))?;
+        self.stored(UNFINISHED_FILE).write(&[]).map_err(VerifyError::Stored)?;
+        let check_protocols = || protocols.check().map_err(|error| self.work_error(error));
+        let put = |address: &str, bytes: &[u8]| check_protocols().and_then(|()| writer.put(address, bytes));
+        let written_pages = files.write(&site, &latest, &self.address, put)?;
+        check_protocols()?;
         // The saved digests say that the pages are on disk.
         writer.flush()?;
         self.shown = Some(latest);
         self.save(files, &site)?;
+        self.disk.remove(&self.work.join(UNFINISHED_FILE)).map_err(|error| self.work_error(error))?;
         Ok(written_pages)
     }
 
@@ -307,7 +346,7 @@ impl crate::mirror::SiteGenerator for MirrorSite {
         self.files = None;
         self.admitted_root = None;
         self.record_index = Arc::default();
-        self.protocols = Arc::default();
+        self.protocols = None;
         self.views = Views::with_supplements(Arc::clone(self.views.supplements()));
         self.last_ms = 0;
         self.has_new_protocols = false;
@@ -334,7 +373,7 @@ struct MirroredLedger {
     trust: Arc<Trust>,
     genesis: Vec<u8>,
     history: Vec<u8>,
-    protocols: Arc<BTreeMap<u64, Vec<u8>>>,
+    protocols: Arc<EntryFile>,
     is_roll_due: bool,
     documents: Vec<ListedDocument>,
     by_station: BTreeMap<Option<u32>, Vec<usize>>,
@@ -350,7 +389,7 @@ impl Ledger for MirroredLedger {
     }
 
     fn entry(&self, leaf: LeafIndex) -> Option<Vec<u8>> {
-        if leaf == LeafIndex::ZERO { Some(self.genesis.clone()) } else { self.protocols.get(&leaf.get()).cloned() }
+        if leaf == LeafIndex::ZERO { Some(self.genesis.clone()) } else { self.protocols.get(leaf.get()) }
     }
 
     fn lookup(&self, _: &RecordId) -> Option<LeafIndex> {

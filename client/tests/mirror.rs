@@ -19,7 +19,7 @@ use tamga_client::verify::{FailureKind, VerifiedSource, audit};
 use tamga_ledger::audit::Report;
 use tamga_ledger::ids::{Digest, ElectionId, RecordId};
 use tamga_ledger::tree::{LeafIndex, TileKind, TilePath, TreeSize};
-use tamga_platform::disk::{Disk, MemDisk, OsDisk};
+use tamga_platform::disk::{Disk, MemDisk, OsDisk, PublicDisk};
 use tamga_platform::failing_disk::FailingDisk;
 use tempfile::TempDir;
 
@@ -236,6 +236,29 @@ fn incrementally_updated_mirror_matches_one_built_from_scratch() {
         }
     }
     assert!(compared > 100, "{compared}");
+}
+
+/// The saved digests do not describe the pages of an update that was interrupted before it saved them.
+#[test]
+fn pages_of_an_interrupted_update_do_not_outlive_the_next_one() {
+    let days = days();
+    let [first, second, last] = &days.moments[..] else { panic!("three moments") };
+    let place = TestMirror::new(days.election);
+    let update = |disk: Arc<dyn Disk>, source: &StoreSource| {
+        let mut site = MirrorSite::new(Arc::clone(&disk), &place.root.path().join("work"), None);
+        place.mirror(disk).update_with(source, &mut site, |_, _, _| {})
+    };
+    let page = place.folder().join("en/how/index.html");
+    update(Arc::new(PublicDisk), first).unwrap();
+    let expected = without_time(&std::fs::read(&page).unwrap());
+    let refuse_save = |_, path: &Path| match path.ends_with("work/site.new") {
+        true => Err(std::io::Error::other("interrupted")),
+        false => Ok(()),
+    };
+    update(Arc::new(FailingDisk::with_hook(OsDisk, refuse_save)), second).unwrap_err();
+    std::fs::write(&page, "a page that later entries change back").unwrap();
+    update(Arc::new(PublicDisk), last).unwrap();
+    assert_eq!(without_time(&std::fs::read(&page).unwrap()), expected);
 }
 
 /// A mirror that keeps running continues its audit from memory, and catches up if another process has moved on.
