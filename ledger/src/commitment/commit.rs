@@ -5,6 +5,7 @@ use std::fmt;
 use curve25519_dalek::ristretto::{CompressedRistretto, RistrettoPoint};
 use curve25519_dalek::scalar::Scalar;
 use curve25519_dalek::traits::{Identity, MultiscalarMul, VartimeMultiscalarMul};
+use itertools::Itertools as _;
 use zeroize::Zeroizing;
 
 use super::blinding::{Blinding, BlindingError};
@@ -34,31 +35,24 @@ pub enum OpeningError {
 
 /// A commitment to a cell's counts: a ristretto255 element in its canonical encoding.
 ///
-/// Invariant: the bytes decode to a valid element. The decoded point is cached when it is known, which speeds up
-/// addition. The cache makes this type 200 bytes long, so long-lived data should keep only the 32-byte encoding.
-/// Equality compares the bytes, since every element has exactly one encoding.
-#[derive(Clone, Copy)]
+/// Invariant: the bytes decode to a valid element. The decoded point is not kept, because it takes five times as much
+/// memory and a national state holds 150,000 commitments. Equality compares the bytes, since every element has exactly
+/// one encoding.
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Commitment {
     encoded: [u8; 32],
-    point: Option<RistrettoPoint>,
 }
-
-impl PartialEq for Commitment {
-    fn eq(&self, other: &Self) -> bool {
-        self.encoded == other.encoded
-    }
-}
-
-impl Eq for Commitment {}
 
 impl Commitment {
+    const IDENTITY: Self = Self { encoded: [0; 32] };
+
     /// Decodes a commitment (RFC 9496 §4.3.1). Each element has exactly one accepted encoding.
     ///
     /// # Errors
     /// [`CommitmentError::NotCanonical`] for any other bytes.
     pub fn from_bytes(encoded: [u8; 32]) -> Result<Self, CommitmentError> {
-        let point = CompressedRistretto(encoded).decompress().ok_or(CommitmentError::NotCanonical)?;
-        Ok(Self { encoded, point: Some(point) })
+        CompressedRistretto(encoded).decompress().ok_or(CommitmentError::NotCanonical)?;
+        Ok(Self { encoded })
     }
 
     /// Returns the canonical encoding.
@@ -68,21 +62,20 @@ impl Commitment {
     }
 
     pub(crate) fn from_point(point: RistrettoPoint) -> Self {
-        Self { encoded: point.compress().to_bytes(), point: Some(point) }
+        Self { encoded: point.compress().to_bytes() }
     }
 
-    /// Restores a commitment that was saved with [`to_bytes`](Self::to_bytes) and protected by a checksum. The point is
-    /// decoded lazily, because decoding requires computing a square root. Decoding every cell of a national election up
-    /// front would add almost a second to start-up.
+    /// Restores a commitment that was saved with [`to_bytes`](Self::to_bytes) and protected by a checksum. It is not
+    /// validated, because that requires computing a square root. Doing so for every cell of a national election would
+    /// add almost a second to start-up.
     pub(crate) const fn from_trusted_bytes(encoded: [u8; 32]) -> Self {
-        Self { encoded, point: None }
+        Self { encoded }
     }
 
     pub(crate) fn point(&self) -> RistrettoPoint {
-        let decode = || CompressedRistretto(self.encoded).decompress();
         // The invariant guarantees that the bytes decode. If they did not, they would count as zero, and this node's
         // roots would diverge from the other nodes'.
-        self.point.or_else(decode).unwrap_or_else(RistrettoPoint::identity)
+        CompressedRistretto(self.encoded).decompress().unwrap_or_else(RistrettoPoint::identity)
     }
 }
 
@@ -121,7 +114,11 @@ pub fn commit(counts: &Counts, blinding: &Blinding) -> Commitment {
 /// blinding factors. An empty slice gives the identity point, whose counts and blinding factor are all zero.
 #[must_use]
 pub fn sum(commitments: &[Commitment]) -> Commitment {
-    Commitment::from_point(commitments.iter().fold(RistrettoPoint::identity(), |sum, one| sum + one.point()))
+    // Most sums add a unit's only batch to the identity, which needs no curve arithmetic.
+    match commitments.iter().filter(|one| **one != Commitment::IDENTITY).at_most_one() {
+        Ok(only) => only.copied().unwrap_or(Commitment::IDENTITY),
+        Err(several) => Commitment::from_point(several.map(Commitment::point).sum()),
+    }
 }
 
 /// Adds openings (counts with their blinding factor), giving the opening of the sum of their commitments. Returns
@@ -149,5 +146,20 @@ pub fn verify_opening(commitment: &Commitment, counts: &Counts, blinding: [u8; 3
         Ok(())
     } else {
         Err(OpeningError::DoesNotOpen(commitment.encoded))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sums_with_and_without_the_identity_match_point_addition() {
+        let point = h().basepoint();
+        let points = [RistrettoPoint::identity(), point, -point, RistrettoPoint::identity(), point + point];
+        for terms in points.into_iter().powerset() {
+            let commitments: Vec<_> = terms.iter().copied().map(Commitment::from_point).collect();
+            assert_eq!(sum(&commitments), Commitment::from_point(terms.iter().sum()));
+        }
     }
 }
