@@ -7,7 +7,7 @@ use super::runs::SortedRuns;
 use super::table::{IndexTable, WriteContext};
 use super::{DiskIndex, DiskRoll, key, row};
 use crate::ids::RollLeaf;
-use crate::state::{State, StationRoll};
+use crate::state::{RollLeaves, State, StationRoll};
 use std::io;
 use std::sync::Arc;
 
@@ -59,10 +59,10 @@ pub struct CompletedFlush {
     rolls: Vec<FlushedRoll<DiskRoll>>,
 }
 
-/// Returns the voters on a station's roll if the roll is complete and in memory. Incomplete rolls are not flushed,
+/// Returns the voters on a station's roll if the roll is complete and not indexed. Incomplete rolls are not flushed,
 /// because they still grow.
-fn complete_roll_in_memory(roll: &StationRoll) -> Option<&[RollLeaf]> {
-    roll.voters.in_memory().filter(|leaves| roll.is_complete() && !leaves.is_empty())
+fn roll_to_flush(roll: &StationRoll) -> Option<&RollLeaves> {
+    roll.voters.unindexed().filter(|leaves| roll.is_complete() && leaves.len() > 0)
 }
 
 impl State {
@@ -76,7 +76,7 @@ impl State {
         let size = u32::try_from(self.ids.len()).ok()?;
         let entries = entries.max(1);
         let most = entries as usize * PER_ENTRY;
-        let voters: usize = self.rolls.values().filter_map(complete_roll_in_memory).map(<[_]>::len).sum();
+        let voters: usize = self.rolls.values().filter_map(roll_to_flush).map(RollLeaves::len).sum();
         if size - first < entries && voters < most {
             return None;
         }
@@ -103,9 +103,13 @@ impl State {
                 Some(on_disk) => flush.marks_by_place.push((station, on_disk.clone(), roll.voters.marks().collect())),
                 None => flush.marks.extend(roll.voters.marked().map(|(leaf, mark)| row(&leaf.0, &[mark, station]))),
             }
-            if let Some(leaves) = complete_roll_in_memory(roll).filter(|_| flushed_voters < most) {
+            if let Some(leaves) = roll_to_flush(roll).filter(|_| flushed_voters < most) {
                 flushed_voters += leaves.len();
-                flush.rolls.push(FlushedRoll { station, amendments: roll.amendments, leaves: leaves.to_vec() });
+                flush.rolls.push(FlushedRoll {
+                    station,
+                    amendments: roll.amendments,
+                    leaves: leaves.read_all().into_owned(),
+                });
             }
         }
         Some(flush)

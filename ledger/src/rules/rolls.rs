@@ -6,9 +6,14 @@ use super::seals::Stage;
 use super::{Context, Decision, accept};
 use crate::ids::{Digest, Maybe, RollLeaf};
 use crate::record::Scope;
-use crate::state::{State, Voters};
+use crate::state::{SpillFile, State, Voters};
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
+use std::sync::Arc;
+
+/// An audit keeps a roll in memory once it has more amendments than this, because each amendment adds another copy of
+/// the roll to the temporary file.
+const SPILLED_AMENDMENTS_MAX: u32 = 8;
 
 /// A chunk of one station's roll, submitted before the Roll seal. Scope: the station.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -182,6 +187,14 @@ impl StationRoll {
         self.amendments += 1;
     }
 
+    /// Moves the roll's leaves to the audit's temporary file, if there is one and no leaves are missing.
+    pub(crate) fn spill_to(&mut self, file: Option<&Arc<SpillFile>>) {
+        let is_whole = self.is_complete() && self.voters.len() == self.total as usize;
+        if let Some(file) = file.filter(|_| is_whole && self.amendments <= SPILLED_AMENDMENTS_MAX) {
+            self.voters.spill_to(file);
+        }
+    }
+
     /// Returns the leaf index of the entry that admitted the voter with this roll leaf, if any.
     #[must_use]
     pub fn admission(&self, leaf: &RollLeaf) -> Option<u64> {
@@ -290,6 +303,7 @@ pub(super) fn decide(state: &State, chunk: &RollChunk, &Context { record, .. }: 
         (roll.list_version, roll.chunks, roll.total) = (list_version, chunks, total);
         roll.received += 1;
         roll.voters.extend(leaves);
+        roll.spill_to(state.spill_file.as_ref());
     })
 }
 
@@ -327,6 +341,7 @@ pub(super) fn decide_amendment(state: &State, body: &RollAmendment, &Context { r
         state.counts.roll -= removed.len() as u64;
         let roll = state.rolls.entry(station).or_default();
         roll.amend(&removed, &added);
+        roll.spill_to(state.spill_file.as_ref());
         roll.additional += if sealed { added.len() as u32 } else { 0 };
     })
 }

@@ -35,6 +35,8 @@ mod account_log;
 mod collision_log;
 mod key_register;
 mod records;
+mod roll_leaves;
+mod spill_file;
 mod unit_details;
 mod units;
 mod voters;
@@ -59,6 +61,8 @@ pub use crate::rules::statements::{RecordedRelease, RecordedStatement};
 pub use crate::rules::summary::{TableInForce, TerritorialTableInForce};
 pub use crate::tally::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
 pub(crate) use records::RecordIndex;
+pub(crate) use roll_leaves::RollLeaves;
+pub(crate) use spill_file::SpillFile;
 pub use units::{UnitState, UnitStatus};
 pub(crate) use voters::Voters;
 
@@ -88,6 +92,9 @@ pub struct State {
     /// moved there is dropped from `ids`, `rolls` and `units`.
     #[cbor(skip)]
     pub(crate) disk_index: Option<Arc<DiskIndex>>,
+    /// An audit's temporary file for record ids and roll leaves.
+    #[cbor(skip)]
+    pub(crate) spill_file: Option<Arc<SpillFile>>,
     #[n(6)]
     pub(crate) rolls: BTreeMap<u32, StationRoll>,
     #[n(7)]
@@ -353,19 +360,23 @@ impl State {
         })
     }
 
-    /// Keeps record ids in `file` from now on, which reduces memory use from 26 to 10 bytes per entry.
+    /// Keeps record ids and roll leaves in `file` from now on. This reduces memory use from 26 to 10 bytes per entry,
+    /// and from 20 to 4½ bytes per registered voter.
     ///
     /// The file is overwritten, must not be used by anything else, and can be discarded afterwards. If a write fails,
-    /// the ids stay in memory. A failed read is reported by [`ids_failure`](Self::ids_failure).
+    /// the data stays in memory. A failed read is reported by [`ids_failure`](Self::ids_failure).
     pub fn keep_ids_aside(&mut self, file: Box<dyn DiskFile>) {
-        self.ids.spill_to(file);
+        let file = Arc::new(SpillFile::new(file));
+        self.ids.spill_to(Arc::clone(&file));
+        self.rolls.values_mut().for_each(|roll| roll.spill_to(Some(&file)));
+        self.spill_file = Some(file);
     }
 
-    /// Returns the error message if a read from the temporary file of record ids has failed. In that case, no verdict
-    /// computed since [`keep_ids_aside`](Self::keep_ids_aside) was called can be trusted.
+    /// Returns the error message if a read from the temporary file has failed. In that case, no verdict or list of
+    /// voters computed since [`keep_ids_aside`](Self::keep_ids_aside) was called can be trusted.
     #[must_use]
     pub fn ids_failure(&self) -> Option<&str> {
-        self.ids.failure()
+        self.spill_file.as_ref()?.failure()
     }
 
     /// Looks up a registered key.
@@ -485,9 +496,10 @@ impl State {
     ///
     /// To save memory, in-memory rolls are sorted one sixteenth at a time. Sorting a whole country's voters at once
     /// would take 40 MB at the Voting seal, when memory use is already at its peak.
-    pub(crate) fn sorted_admissions(&self) -> impl Iterator<Item = (RollLeaf, u64)> {
+    #[doc(hidden)]
+    pub fn sorted_admissions(&self) -> impl Iterator<Item = (RollLeaf, u64)> {
         let rolls = || self.rolls.values().map(|roll| &roll.voters);
-        let of_part = move |part| rolls().flat_map(move |voters| voters.marked_in_memory(part)).sorted_unstable();
+        let of_part = move |part| rolls().flat_map(move |voters| voters.marked_in_part(part)).sorted_unstable();
         let recent = rolls().filter(|voters| voters.on_disk().is_some()).flat_map(Voters::marked).sorted_unstable();
         let here =
             (0..16).flat_map(of_part).merge(recent).map(|(leaf, mark)| (leaf, u64::from(mark.saturating_sub(1))));

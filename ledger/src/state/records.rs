@@ -13,8 +13,8 @@
 //! Ids are BLAKE3 digests, so their bytes serve as the hash. An attacker who grinds nonces to flood one bucket needs
 //! millions of hashes for each extra record in it, and a registered key to sign the records.
 
-use std::sync::{Arc, OnceLock};
-use tamga_platform::disk::DiskFile;
+use super::SpillFile;
+use std::sync::Arc;
 
 /// The first 16 bytes of a record id.
 pub(crate) type ShortId = [u8; 16];
@@ -105,25 +105,19 @@ impl RecordIndex {
 
     /// Moves all full blocks of record ids to `file`, and does the same for each block that fills up later. A clone of
     /// this index also reads from the file, but keeps its own new ids in memory.
-    pub(crate) fn spill_to(&mut self, file: Box<dyn DiskFile>) {
+    pub(crate) fn spill_to(&mut self, file: Arc<SpillFile>) {
         self.blocks.spill_to(file);
-    }
-
-    /// Returns the first read error on the file given to [`spill_to`](Self::spill_to). Lookups since that error may
-    /// have been wrong.
-    pub(crate) fn failure(&self) -> Option<&str> {
-        self.blocks.file.as_ref()?.failure()
     }
 }
 
 /// Record ids in leaf order, stored in blocks.
 ///
-/// Invariant: every block except the last holds [`BLOCK`] ids. The first `spilled` blocks are in the file, and the rest
-/// are in `resident`.
+/// Invariant: every block except the last holds [`BLOCK`] ids. The spilled blocks come before the resident ones.
 #[derive(Debug, Default)]
 struct Blocks {
     resident: Vec<Vec<ShortId>>,
-    spilled: usize,
+    /// The row of the file at which each spilled block starts.
+    spilled: Vec<u64>,
     file: Option<Arc<SpillFile>>,
     /// Whether new full blocks of record ids are written to the file. False for clones, which may diverge from the
     /// original.
@@ -132,7 +126,7 @@ struct Blocks {
 
 impl Clone for Blocks {
     fn clone(&self) -> Self {
-        Self { resident: self.resident.clone(), spilled: self.spilled, file: self.file.clone(), fills: false }
+        Self { resident: self.resident.clone(), spilled: self.spilled.clone(), file: self.file.clone(), fills: false }
     }
 }
 
@@ -147,10 +141,11 @@ impl Blocks {
         self.spill();
     }
 
-    fn spill_to(&mut self, file: Box<dyn DiskFile>) {
-        let spilled = self.range(0, self.spilled * BLOCK).chunks(BLOCK).map(<[ShortId]>::to_vec).collect::<Vec<_>>();
+    fn spill_to(&mut self, file: Arc<SpillFile>) {
+        let spilled =
+            self.range(0, self.spilled.len() * BLOCK).chunks(BLOCK).map(<[ShortId]>::to_vec).collect::<Vec<_>>();
         self.resident.splice(..0, spilled);
-        (self.spilled, self.fills, self.file) = (0, true, Some(Arc::new(SpillFile::new(file))));
+        (self.spilled, self.fills, self.file) = (Vec::new(), true, Some(file));
         self.spill();
     }
 
@@ -159,29 +154,41 @@ impl Blocks {
     fn spill(&mut self) {
         let Some(file) = self.file.as_ref().filter(|_| self.fills) else { return };
         let full = self.resident.iter().take_while(|block| block.len() == BLOCK);
-        let written = full.enumerate().take_while(|(number, block)| file.write(self.spilled + number, block)).count();
+        let before = self.spilled.len();
+        self.spilled.extend(full.map_while(|block| file.append(block)));
+        let written = self.spilled.len() - before;
         self.fills = self.resident.get(written).is_none_or(|block| block.len() < BLOCK);
-        self.spilled += written;
         self.resident.drain(..written);
     }
 
     fn get(&self, leaf: u32) -> ShortId {
-        let block = leaf as usize / BLOCK;
-        let offset = leaf as usize % BLOCK;
-        match (block.checked_sub(self.spilled), &self.file) {
-            (Some(block), _) => self.resident.get(block).and_then(|block| block.get(offset)).copied().unwrap_or(NONE),
-            (None, Some(file)) => file.read(leaf as usize, 1).first().copied().unwrap_or(NONE),
-            (None, None) => NONE,
-        }
+        let mut id = [NONE];
+        self.read(leaf as usize, &mut id);
+        id[0]
     }
 
     fn range(&self, from: usize, to: usize) -> Vec<ShortId> {
-        let spilled = to.min(self.spilled * BLOCK).saturating_sub(from);
-        let mut ids = self.file.as_ref().map(|file| file.read(from, spilled)).unwrap_or_default();
-        let next = (from + spilled).max(self.spilled * BLOCK) - self.spilled * BLOCK;
-        let resident = self.resident.iter().skip(next / BLOCK).flatten().skip(next % BLOCK);
-        ids.extend(resident.take(to.saturating_sub(from + spilled)));
+        let mut ids = vec![NONE; to.saturating_sub(from)];
+        let in_first_block = ids.len().min(BLOCK - from % BLOCK);
+        let (first, rest) = ids.split_at_mut(in_first_block);
+        self.read(from, first);
+        for (number, block) in rest.chunks_mut(BLOCK).enumerate() {
+            self.read(from + in_first_block + number * BLOCK, block);
+        }
         ids
+    }
+
+    /// Fills `ids` with the ids that start at `leaf`. They must all be in one block.
+    fn read(&self, leaf: usize, ids: &mut [ShortId]) {
+        let block = leaf / BLOCK;
+        let offset = leaf % BLOCK;
+        if let Some((first_row, file)) = self.spilled.get(block).zip(self.file.as_ref()) {
+            return file.read(first_row + offset as u64, ids);
+        }
+        let resident = block.checked_sub(self.spilled.len()).and_then(|block| self.resident.get(block));
+        if let Some(found) = resident.and_then(|block| block.get(offset..offset + ids.len())) {
+            ids.copy_from_slice(found);
+        }
     }
 }
 
@@ -270,49 +277,6 @@ fn place(hash: u32, slots: usize) -> usize {
     usize::try_from(place).unwrap_or(0)
 }
 
-/// A private temporary file of id blocks. Its contents do not outlive the process, so it is never synced.
-///
-/// Judging cannot return errors, so a failed read is recorded here instead. The caller that supplied the file must
-/// check [`failure`](Self::failure) before relying on any later verdict.
-#[derive(Debug)]
-struct SpillFile {
-    file: Box<dyn DiskFile>,
-    failure: OnceLock<String>,
-}
-
-impl SpillFile {
-    const fn new(file: Box<dyn DiskFile>) -> Self {
-        Self { file, failure: OnceLock::new() }
-    }
-
-    /// Writes a block of record ids to the file, and returns whether that succeeded. On failure the caller keeps the
-    /// block in memory, so nothing is lost.
-    fn write(&self, block: usize, ids: &[ShortId]) -> bool {
-        self.file.write_all_at(ids.as_flattened(), offset(block * BLOCK)).is_ok()
-    }
-
-    /// Reads `count` record ids starting at `leaf`. On error, records the failure and returns no ids.
-    fn read(&self, leaf: usize, count: usize) -> Vec<ShortId> {
-        let mut ids = vec![ShortId::default(); count];
-        match self.file.read_exact_at(ids.as_flattened_mut(), offset(leaf)) {
-            Ok(()) => ids,
-            Err(error) => {
-                // Keep the first failure, which is the most informative.
-                let _ = self.failure.set(format!("record ids that were put aside cannot be read again: {error}"));
-                Vec::new()
-            }
-        }
-    }
-
-    fn failure(&self) -> Option<&str> {
-        self.failure.get().map(String::as_str)
-    }
-}
-
-const fn offset(leaf: usize) -> u64 {
-    leaf as u64 * size_of::<ShortId>() as u64
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -336,8 +300,8 @@ mod tests {
         }
     }
 
-    fn file(disk: &SimDisk) -> Box<dyn DiskFile> {
-        disk.open(Path::new("/ids"), Open::ReadWrite).unwrap()
+    fn open_file(disk: &SimDisk) -> Arc<SpillFile> {
+        Arc::new(SpillFile::new(disk.open(Path::new("/ids"), Open::ReadWrite).unwrap()))
     }
 
     const LEAVES: u32 = 5 * BLOCK as u32 / 2;
@@ -349,16 +313,21 @@ mod tests {
         // Never spill, spill from the start, or start spilling at a later leaf.
         for aside in [None, Some(0), Some(BLOCK as u32 - 1), Some(BLOCK as u32), Some(LEAVES)] {
             let disk = SimDisk::new(0);
+            let file = open_file(&disk);
             let mut index = RecordIndex::default();
             let mut clone = None;
             for leaf in 0..=LEAVES {
                 if aside == Some(leaf) {
-                    index.spill_to(file(&disk));
+                    index.spill_to(Arc::clone(&file));
                 }
                 // Reserve more than the current capacity, and later less.
                 if aside == Some(0) && [5_000, 90_000].contains(&leaf) {
                     index.reserve(LEAVES - leaf);
                     assert!(index.tables.iter().all(|table| table.slots.len() * TABLES > (LEAVES - leaf) as usize));
+                }
+                // Rolls share the file, so the blocks need not be adjacent.
+                if leaf == 100_000 {
+                    file.append(&[[9; 16]; 3]).unwrap();
                 }
                 if leaf == LEAVES - 100 {
                     clone = Some(index.clone());
@@ -372,7 +341,7 @@ mod tests {
             (0..BLOCK as u32).for_each(|number| clone.push(Some(id(LEAVES + number))));
             assert_eq!(clone.leaf_of(&id(LEAVES + 5)), Some(LEAVES - 100 + 5));
 
-            assert_eq!(index.blocks.spilled, if aside.is_some() { 2 } else { 0 });
+            assert_eq!(index.blocks.spilled.len(), if aside.is_some() { 2 } else { 0 });
             assert_eq!(index.len(), LEAVES as usize);
             assert!(model.iter().all(|(id, leaf)| index.leaf_of(id) == Some(*leaf)));
             assert_eq!(index.leaf_of(&id(u32::MAX)), None);
@@ -382,7 +351,7 @@ mod tests {
                 let due = in_order.get(from as usize..to.min(LEAVES) as usize).unwrap_or_default();
                 assert_eq!(index.ids(from, to), due, "{from}..{to}");
             }
-            assert_eq!(index.failure(), None);
+            assert_eq!(file.failure(), None);
             for table in &index.tables {
                 let capacity = table.slots.len();
                 assert!(
@@ -410,7 +379,7 @@ mod tests {
         let file = tamga_platform::disk::OsDisk.open(&folder.path().join("ids"), Open::CreateNew).unwrap();
         let before = rss();
         let mut index = RecordIndex::default();
-        index.spill_to(file);
+        index.spill_to(Arc::new(SpillFile::new(file)));
         for leaf in 0..8_000_000 {
             index.push(Some(id(leaf)));
             if leaf % 1_000_000 == 999_999 {
@@ -424,16 +393,17 @@ mod tests {
     #[test]
     fn full_disk_keeps_ids_in_memory_and_a_read_failure_is_reported() {
         let disk = SimDisk::new(0);
+        let file = open_file(&disk);
         let mut index = RecordIndex::default();
         disk.set_capacity(Some(BLOCK as u64 * 16));
-        index.spill_to(file(&disk));
+        index.spill_to(Arc::clone(&file));
         (0..LEAVES).for_each(|leaf| index.push(record(leaf)));
-        assert_eq!((index.blocks.spilled, index.blocks.resident.len()), (1, 2));
-        assert_eq!((index.leaf_of(&id(5)), index.leaf_of(&id(70_000)), index.failure()), (Some(5), Some(70_000), None));
+        assert_eq!((index.blocks.spilled.len(), index.blocks.resident.len()), (1, 2));
+        assert_eq!((index.leaf_of(&id(5)), index.leaf_of(&id(70_000)), file.failure()), (Some(5), Some(70_000), None));
 
         assert!(disk.spoil(Path::new("/ids"), 0));
-        assert_eq!((index.leaf_of(&id(70_000)), index.failure()), (Some(70_000), None));
+        assert_eq!((index.leaf_of(&id(70_000)), file.failure()), (Some(70_000), None));
         assert_eq!(index.leaf_of(&id(5)), None);
-        assert!(index.failure().unwrap().contains("cannot be read again"));
+        assert!(file.failure().unwrap().contains("cannot be read again"));
     }
 }

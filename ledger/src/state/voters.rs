@@ -4,6 +4,7 @@
 //! index covers are stored only there, even if the roll itself is in memory. Newer marks are stored here, keyed by the
 //! voter's position on the roll.
 
+use super::{RollLeaves, SpillFile};
 use crate::disk_index::{DiskIndex, DiskRoll};
 use crate::ids::RollLeaf;
 use itertools::Either;
@@ -11,9 +12,6 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The typical distance, in roll positions, between the target and the second guess of the interpolation search in
-/// [`find_in`]. The value assumes a roll of a few thousand voters.
-const GUESS_OFF_BY: usize = 12;
 /// The cost of one lookup in an on-disk roll, expressed as the number of roll leaves that could be read sequentially
 /// for the same cost.
 const LEAVES_PER_LOOKUP: usize = 256;
@@ -28,10 +26,10 @@ pub(crate) struct Voters {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum RollStorage {
-    /// The roll is held in memory as sorted roll leaves, each with a number in `marks` that records the voter's
+    /// The roll is not in the on-disk index. Each roll leaf has a number in `marks` that records the voter's
     /// admission. The number is 0 if the voter has not been admitted, or if the admission is stored on disk.
-    InMemory {
-        leaves: Vec<RollLeaf>,
+    Unindexed {
+        leaves: RollLeaves,
         marks: Vec<u32>,
     },
     OnDisk {
@@ -42,22 +40,22 @@ enum RollStorage {
 
 impl Default for RollStorage {
     fn default() -> Self {
-        Self::InMemory { leaves: Vec::new(), marks: Vec::new() }
+        Self::Unindexed { leaves: RollLeaves::Resident(Vec::new()), marks: Vec::new() }
     }
 }
 
 impl Voters {
     pub(crate) fn len(&self) -> usize {
         match &self.storage {
-            RollStorage::InMemory { leaves, .. } => leaves.len(),
+            RollStorage::Unindexed { leaves, .. } => leaves.len(),
             RollStorage::OnDisk { leaves, .. } => leaves.len(),
         }
     }
 
-    /// Returns the roll leaves if they are in memory.
-    pub(crate) fn in_memory(&self) -> Option<&[RollLeaf]> {
+    /// Returns the roll leaves unless they are in the on-disk index.
+    pub(crate) const fn unindexed(&self) -> Option<&RollLeaves> {
         match &self.storage {
-            RollStorage::InMemory { leaves, .. } => Some(leaves),
+            RollStorage::Unindexed { leaves, .. } => Some(leaves),
             RollStorage::OnDisk { .. } => None,
         }
     }
@@ -65,7 +63,7 @@ impl Voters {
     /// Returns the roll leaves if they are on disk.
     pub(crate) const fn on_disk(&self) -> Option<&DiskRoll> {
         match &self.storage {
-            RollStorage::InMemory { .. } => None,
+            RollStorage::Unindexed { .. } => None,
             RollStorage::OnDisk { leaves, .. } => Some(leaves),
         }
     }
@@ -73,7 +71,7 @@ impl Voters {
     /// Returns the position on the roll of the voter with this roll leaf.
     pub(crate) fn find(&self, leaf: &RollLeaf) -> Option<usize> {
         match &self.storage {
-            RollStorage::InMemory { leaves, .. } => find_in(leaves, leaf),
+            RollStorage::Unindexed { leaves, .. } => leaves.find(leaf),
             RollStorage::OnDisk { leaves, .. } => {
                 let (place, mut from_there) = leaves.leaves_from(&leaf.0);
                 (from_there.next()? == *leaf).then_some(place)
@@ -83,16 +81,21 @@ impl Voters {
 
     /// Returns whether any leaf in `wanted` is on the roll. `wanted` must be sorted.
     pub(crate) fn has_any(&self, wanted: &[RollLeaf]) -> bool {
-        match self.on_disk().filter(|leaves| leaves.len() < wanted.len() * LEAVES_PER_LOOKUP) {
-            Some(leaves) => leaves.leaves_from(&[]).1.any(|leaf| wanted.binary_search(&leaf).is_ok()),
-            None => wanted.iter().any(|leaf| self.find(leaf).is_some()),
+        if self.len() >= wanted.len() * LEAVES_PER_LOOKUP {
+            return wanted.iter().any(|leaf| self.find(leaf).is_some());
+        }
+        match &self.storage {
+            RollStorage::Unindexed { leaves, .. } => leaves.has_any(wanted),
+            RollStorage::OnDisk { leaves, .. } => {
+                leaves.leaves_from(&[]).1.any(|leaf| wanted.binary_search(&leaf).is_ok())
+            }
         }
     }
 
     /// Returns the roll leaf at a position.
     pub(crate) fn leaf(&self, place: usize) -> Option<RollLeaf> {
         match &self.storage {
-            RollStorage::InMemory { leaves, .. } => leaves.get(place).copied(),
+            RollStorage::Unindexed { leaves, .. } => leaves.read(place..place + 1).first().copied(),
             RollStorage::OnDisk { leaves, .. } => {
                 leaves.leaves_at(std::iter::once((u32::try_from(place).ok()?, ()))).next().map(|(leaf, ())| leaf)
             }
@@ -103,9 +106,7 @@ impl Voters {
     /// of similar size because roll leaves are digests.
     pub(crate) fn part(&self, part: u8) -> Cow<'_, [RollLeaf]> {
         match &self.storage {
-            RollStorage::InMemory { leaves, .. } => {
-                Cow::Borrowed(leaves.get(places_of(leaves, part)).unwrap_or_default())
-            }
+            RollStorage::Unindexed { leaves, .. } => leaves.read(leaves.places_of(part)),
             RollStorage::OnDisk { leaves, .. } => {
                 leaves.leaves_from(&[part << 4]).1.take_while(|leaf| leaf.0[0] >> 4 == part).collect()
             }
@@ -122,7 +123,7 @@ impl Voters {
     /// `None` if no admission of that voter is held in memory.
     pub(crate) fn mark(&self, place: usize) -> Option<u32> {
         match &self.storage {
-            RollStorage::InMemory { marks, .. } => marks.get(place).copied().filter(|mark| *mark != 0),
+            RollStorage::Unindexed { marks, .. } => marks.get(place).copied().filter(|mark| *mark != 0),
             RollStorage::OnDisk { marks, .. } => marks.get(&u32::try_from(place).ok()?).copied(),
         }
     }
@@ -130,7 +131,7 @@ impl Voters {
     /// Marks the voter at this position on the roll as admitted. Does nothing if the position is out of range.
     pub(crate) fn set_mark(&mut self, place: usize, mark: u32) {
         match &mut self.storage {
-            RollStorage::InMemory { marks, .. } => marks.get_mut(place).into_iter().for_each(|slot| *slot = mark),
+            RollStorage::Unindexed { marks, .. } => marks.get_mut(place).into_iter().for_each(|slot| *slot = mark),
             // The cast is lossless because the roll's total is below 2^32.
             RollStorage::OnDisk { leaves, marks } => {
                 marks.extend((place < leaves.len()).then_some((place as u32, mark)))
@@ -142,7 +143,7 @@ impl Voters {
     /// the roll and the leaf index of their admission plus 1.
     pub(crate) fn marks(&self) -> impl Iterator<Item = (u32, u32)> + '_ {
         match &self.storage {
-            RollStorage::InMemory { marks, .. } => {
+            RollStorage::Unindexed { marks, .. } => {
                 Either::Left((0..).zip(marks.iter().copied()).filter(|(_, mark)| *mark != 0))
             }
             RollStorage::OnDisk { marks, .. } => Either::Right(marks.iter().map(|(place, mark)| (*place, *mark))),
@@ -153,18 +154,18 @@ impl Voters {
     /// number plus one.
     pub(crate) fn marked(&self) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
         match &self.storage {
-            RollStorage::InMemory { leaves, marks } => Either::Left(marked(leaves, marks)),
+            RollStorage::Unindexed { leaves, marks } => Either::Left(marked(leaves.read_all(), marks)),
             RollStorage::OnDisk { leaves, .. } => Either::Right(leaves.leaves_at(self.marks())),
         }
     }
 
     /// Returns the admitted voters in one sixteenth of the roll (see [`part`](Self::part)). Each item is a pair of the
     /// voter's roll leaf and a mark, which is the leaf index of their admission plus one. The iterator is empty if the
-    /// roll is on disk.
-    pub(crate) fn marked_in_memory(&self, part: u8) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
-        let RollStorage::InMemory { leaves, marks } = &self.storage else { return marked(&[], &[]) };
-        let places = places_of(leaves, part);
-        marked(leaves.get(places.clone()).unwrap_or_default(), marks.get(places).unwrap_or_default())
+    /// roll is in the on-disk index.
+    pub(crate) fn marked_in_part(&self, part: u8) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
+        let RollStorage::Unindexed { leaves, marks } = &self.storage else { return marked(Cow::Borrowed(&[]), &[]) };
+        let places = leaves.places_of(part);
+        marked(leaves.read(places.clone()), marks.get(places).unwrap_or_default())
     }
 
     /// Appends roll leaves, which must sort after all existing ones.
@@ -172,7 +173,7 @@ impl Voters {
         let (mut leaves, mut marks) = self.take_storage();
         leaves.extend(more);
         marks.resize(leaves.len(), 0);
-        self.storage = RollStorage::InMemory { leaves, marks };
+        self.storage = RollStorage::Unindexed { leaves: RollLeaves::Resident(leaves), marks };
     }
 
     /// Removes voters from the roll and adds others. The amended roll is held in memory, even if it was on disk before.
@@ -185,16 +186,23 @@ impl Voters {
         let mut all: Vec<(RollLeaf, u32)> = old.chain(added.iter().map(|leaf| (*leaf, 0))).collect();
         all.sort_unstable_by_key(|(leaf, _)| *leaf);
         let (leaves, marks) = all.into_iter().unzip();
-        self.storage = RollStorage::InMemory { leaves, marks };
+        self.storage = RollStorage::Unindexed { leaves: RollLeaves::Resident(leaves), marks };
     }
 
     fn take_storage(&mut self) -> (Vec<RollLeaf>, Vec<u32>) {
         match std::mem::take(&mut self.storage) {
-            RollStorage::InMemory { leaves, marks } => (leaves, marks),
+            RollStorage::Unindexed { leaves, marks } => (leaves.into_vec(), marks),
             RollStorage::OnDisk { leaves, marks } => {
                 let mark = |place| marks.get(&place).copied().unwrap_or(0);
                 leaves.leaves_from(&[]).1.zip((0..).map(mark)).unzip()
             }
+        }
+    }
+
+    /// Moves the roll's leaves to an audit's temporary file, unless they are in the on-disk index.
+    pub(crate) fn spill_to(&mut self, file: &Arc<SpillFile>) {
+        if let RollStorage::Unindexed { leaves, .. } = &mut self.storage {
+            leaves.spill_to(file);
         }
     }
 
@@ -206,7 +214,7 @@ impl Voters {
     /// Drops from memory the admissions that have been flushed to `disk_index`. Later lookups read them from the index.
     pub(crate) fn evict_flushed(&mut self, disk_index: &Arc<DiskIndex>, station: u32) {
         match &mut self.storage {
-            RollStorage::InMemory { marks, .. } => {
+            RollStorage::Unindexed { marks, .. } => {
                 marks.iter_mut().filter(|mark| **mark <= disk_index.size).for_each(|mark| *mark = 0)
             }
             RollStorage::OnDisk { marks, .. } => marks.retain(|_, mark| *mark > disk_index.size),
@@ -215,53 +223,7 @@ impl Voters {
     }
 }
 
-fn marked<'a>(leaves: &'a [RollLeaf], marks: &'a [u32]) -> impl Iterator<Item = (RollLeaf, u32)> + 'a {
-    leaves.iter().copied().zip(marks.iter().copied()).filter(|(_, mark)| *mark != 0)
-}
-
-fn places_of(leaves: &[RollLeaf], part: u8) -> std::ops::Range<usize> {
-    leaves.partition_point(|leaf| leaf.0[0] >> 4 < part)..leaves.partition_point(|leaf| leaf.0[0] >> 4 <= part)
-}
-
-/// Finds a leaf by interpolation search.
-///
-/// Rolls do not fit in the CPU cache, so each step of a binary search waits for memory. Leaves are digests, so their
-/// first bytes predict their approximate position. If the prediction misses, the whole roll is searched.
-fn find_in(leaves: &[RollLeaf], leaf: &RollLeaf) -> Option<usize> {
-    let share = |&RollLeaf([a, b, c, ..]): &RollLeaf| i64::from(u32::from_be_bytes([0, a, b, c]));
-    // The cast is lossless because a roll's total is below 2^32.
-    let last = leaves.len().checked_sub(1)? as i64;
-    let step = |from: usize, by: i64| (from as i64 + ((by * last) >> 24)).clamp(0, last) as usize;
-    let guess = step(0, share(leaf));
-    let guess = step(guess, share(leaf) - share(leaves.get(guess)?));
-    let first = guess.saturating_sub(GUESS_OFF_BY);
-    let near = leaves.get(first..leaves.len().min(guess + GUESS_OFF_BY))?;
-    match near.binary_search(leaf) {
-        Ok(place) => Some(first + place),
-        Err(_) => leaves.binary_search(leaf).ok(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn leaf_search_finds_the_right_position_for_any_distribution() {
-        let digest = |number: u32| RollLeaf(*blake3::hash(&number.to_le_bytes()).as_bytes().first_chunk().unwrap());
-        let at_the_start = |number: u32| RollLeaf(u128::from(number).to_be_bytes());
-        let at_the_end = |number: u32| RollLeaf((!u128::from(number)).to_be_bytes());
-        let at_both = |number: u32| if number.is_multiple_of(3) { at_the_start(number) } else { at_the_end(number) };
-        let spreads: [&dyn Fn(u32) -> RollLeaf; 4] = [&digest, &at_the_start, &at_the_end, &at_both];
-        for spread in spreads {
-            for voters in [0, 1, 2, 25, 3_400] {
-                let mut leaves: Vec<RollLeaf> = (0..voters).map(|voter| spread(2 * voter)).collect();
-                leaves.sort_unstable();
-                for (place, leaf) in leaves.iter().enumerate() {
-                    assert_eq!(find_in(&leaves, leaf), Some(place));
-                }
-                assert!((0..=voters).all(|voter| find_in(&leaves, &spread(2 * voter + 1)).is_none()));
-            }
-        }
-    }
+fn marked<'a>(leaves: Cow<'a, [RollLeaf]>, marks: &'a [u32]) -> impl Iterator<Item = (RollLeaf, u32)> + 'a {
+    let admitted = marks.iter().enumerate().filter(|(_, mark)| **mark != 0);
+    admitted.filter_map(move |(place, mark)| Some((*leaves.get(place)?, *mark)))
 }

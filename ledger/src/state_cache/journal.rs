@@ -4,7 +4,7 @@
 use super::head::Stamp;
 use super::{Mark, SavedError};
 use crate::ids::{Digest, ElectionId, RollLeaf};
-use crate::state::{State, StationRoll};
+use crate::state::{RollLeaves, State, StationRoll};
 use std::io::{ErrorKind, Read};
 
 /// The BLAKE3 context string for the hash chain that links the journal's blocks.
@@ -43,9 +43,9 @@ pub(super) fn empty_mark(state: &State) -> Mark {
     Mark { disk_index: state.index_generation(), leaves: state.ids.first(), ..Mark::new() }
 }
 
-/// Returns the rolls that are in memory, by station. Only these are saved in the journal.
-fn in_memory(state: &State) -> impl Iterator<Item = (&u32, &[RollLeaf])> {
-    state.rolls.iter().filter_map(|(station, roll)| Some((station, roll.voters.in_memory()?)))
+/// Returns the rolls that are not in the on-disk index, by station. Only these are saved in the journal.
+fn unindexed(state: &State) -> impl Iterator<Item = (&u32, &RollLeaves)> {
+    state.rolls.iter().filter_map(|(station, roll)| Some((station, roll.voters.unindexed()?)))
 }
 
 fn amendments(state: &State) -> u64 {
@@ -55,7 +55,7 @@ fn amendments(state: &State) -> u64 {
 /// Returns whether the journal already holds all of the state's leaves and in-memory rolls, according to `mark`.
 pub(super) fn is_whole(state: &State, mark: &Mark) -> bool {
     let saved = |station: &u32| mark.rolls.get(station).copied().unwrap_or(0) as usize;
-    mark.leaves as usize == state.ids.len() && in_memory(state).all(|(station, leaves)| saved(station) == leaves.len())
+    mark.leaves as usize == state.ids.len() && unindexed(state).all(|(station, leaves)| saved(station) == leaves.len())
 }
 
 /// Encodes the next blocks to append to the journal, and returns them with the updated save progress.
@@ -76,9 +76,9 @@ pub(super) fn append(state: &State, mark: &Mark) -> (Vec<u8>, Mark) {
 
 fn append_rolls(state: &State, out: &mut JournalWriter) -> bool {
     let mut capacity = STEP_ROLL;
-    for (station, leaves) in in_memory(state) {
+    for (station, leaves) in unindexed(state) {
         let saved = out.mark.rolls.get(station).copied().unwrap_or(0) as usize;
-        let missing = leaves.get(saved..).unwrap_or_default();
+        let missing = leaves.read(saved..leaves.len());
         for leaves in missing.chunks(BLOCK_ROLL) {
             if leaves.len() > capacity {
                 return false;
@@ -203,8 +203,9 @@ pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> 
         return Err(SavedError::Journal { at: blocks.at, what: "it does not end as the head says" });
     }
     for (station, roll) in &state.rolls {
-        let Some(leaves) = roll.voters.in_memory() else { continue };
-        if mark.rolls.entry(*station).or_default() != &(leaves.len() as u32) || !is_plausible(roll, leaves) {
+        let Some(leaves) = roll.voters.unindexed() else { continue };
+        if mark.rolls.entry(*station).or_default() != &(leaves.len() as u32) || !is_plausible(roll, &leaves.read_all())
+        {
             return Err(SavedError::Shape(format!("the roll of station {station} is not whole")));
         }
     }
@@ -222,6 +223,7 @@ fn read_roll(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(), &
     let (leaves, []) = leaves.as_chunks::<16>() else { return Err("a roll block with a part of a leaf") };
     let roll = state.rolls.get_mut(&station).ok_or("a roll block of a station without roll")?;
     roll.voters.extend(leaves.iter().map(|leaf| RollLeaf(*leaf)));
+    roll.spill_to(state.spill_file.as_ref());
     *mark.rolls.entry(station).or_default() += leaves.len() as u32;
     Ok(())
 }

@@ -212,7 +212,7 @@ pub fn load(head: &[u8], journal: &mut dyn Read, election: &ElectionId) -> Resul
     load_aside(head, journal, election, None)
 }
 
-/// Like [`load`], but keeps record ids in a file instead of in memory ([`State::keep_ids_aside`]).
+/// Like [`load`], but keeps record ids and roll leaves in a file ([`State::keep_ids_aside`]).
 ///
 /// # Errors
 /// Returns the same errors as [`load`].

@@ -161,11 +161,13 @@ fn large_state_is_saved_in_small_steps() {
     assert_eq!((&loaded.rolls, &loaded.units, &loaded.keys), (&state.rolls, &state.units, &state.keys));
     assert_eq!(loaded.checkpoint_candidates, state.checkpoint_candidates);
     assert_eq!(loaded.ids.ids(0, u32::MAX), state.ids.ids(0, u32::MAX));
-    // With the ids kept in a file, the state is the same and saves to the same journal.
+    // With the ids and rolls kept in a file, the state is the same and saves to the same journal.
     let disk = SimDisk::new(0);
     let file = disk.open(Path::new("/ids"), Open::ReadWrite).unwrap();
     let aside = load_aside(&saved.head, &mut saved.journal.as_slice(), &state.election_id(), Some(file)).unwrap();
-    assert!(disk.used_bytes() >= 4 * 65_536 * 16);
+    assert!(disk.used_bytes() >= (4 * 65_536 + 600_000) * 16);
+    assert_eq!(aside.state.rolls, state.rolls);
+    assert_eq!(aside.state.admitted(), state.admitted());
     assert_eq!(aside.state.ids.ids(0, u32::MAX), state.ids.ids(0, u32::MAX));
     assert_eq!(save(&aside.state, &mut Mark::new()).journal, saved.journal);
     // The next save writes only the new data.

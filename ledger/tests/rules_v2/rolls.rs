@@ -6,6 +6,8 @@ use tamga_ledger::ids::{Maybe, RollLeaf};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_platform::disk::{Disk as _, Open};
+use tamga_platform::sim_disk::SimDisk;
 
 fn chunk(leaves: &[RollLeaf]) -> RollChunk {
     let mut sorted = leaves.to_vec();
@@ -80,6 +82,36 @@ fn printed_list_total_must_match_the_roll_with_or_without_late_additions() {
         };
         assert_eq!(world.by_members(1, &body), due, "{list_total}");
     }
+}
+
+#[test]
+fn roll_in_a_temporary_file_is_amended_and_admits_each_voter_once() {
+    let disk = SimDisk::new(0);
+    let mut world = World::enrolled_2();
+    world.state.keep_ids_aside(disk.open("/rolls".as_ref(), Open::ReadWrite).unwrap());
+    let spilled_leaves = || disk.read("/rolls".as_ref(), u64::MAX).unwrap().len() / RollLeaf::LEN;
+    let added: Vec<u32> = (70_000..70_200).collect();
+    assert_eq!(amend(&mut world, AmendmentBasis::LeftOut, &[], &added), clean());
+    assert_eq!(spilled_leaves(), 230);
+    assert_eq!(amend(&mut world, AmendmentBasis::LeftOut, &[], &[70_005]), refused(Refusal::RollLeafMisplaced));
+    assert_eq!(amend(&mut world, AmendmentBasis::Struck, &[70_199], &[]), clean());
+    let twice = tag(70_100).roll_leaf();
+    assert_eq!(world.record(Scope::Station(4), &[&registry_key()], &chunk(&[twice])), clean());
+    assert_eq!(world.seal(Stage::Roll), flagged(&[(FlagCode::OnSeveralRolls, 1)]));
+    assert!(world.phase(1, Phase::Open, Counters::default()).is_accepted());
+    assert_eq!(world.identify(1, 1, 70_199), refused(Refusal::NotOnRoll));
+
+    let mut admitted = Vec::new();
+    for voter in 70_095..70_105 {
+        assert_eq!(world.identify(1, 1, voter), clean());
+        admitted.push((tag(voter).roll_leaf(), world.leaves.last().unwrap().index.get()));
+        admitted.sort_unstable();
+        assert!(amend(&mut world, AmendmentBasis::Court, &[], &[voter + 1_000]).is_accepted());
+        assert_eq!(world.identify(1, 1, voter), refused(Refusal::AlreadyAdmitted));
+        assert_eq!(world.state.admitted(), admitted);
+    }
+    assert_eq!(spilled_leaves(), 230 + (229..=235).sum::<usize>(), "only the first eight amendments copy the roll");
+    assert_eq!(world.state.ids_failure(), None);
 }
 
 /// One duplicate in a register of millions must neither stop the election nor give anyone two votes.

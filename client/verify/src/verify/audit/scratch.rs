@@ -16,7 +16,7 @@ pub struct Scratch {
 }
 
 impl Scratch {
-    /// Uses `folder` for temporary files. An audit needs 16 bytes of temporary space per ledger entry.
+    /// Uses `folder` for temporary files. An audit needs 16 bytes of space per entry and registered voter.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, folder: &Path) -> Self {
         Self { disk, folder: folder.to_owned() }

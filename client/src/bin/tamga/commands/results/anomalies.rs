@@ -14,7 +14,7 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::report::{Anomalies, AnomalyFinding, AnomalyKind, anomalies};
-use tamga_client::verify::VerifiedSource;
+use tamga_client::verify::{VerifiedSource, VerifyError};
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::zone::Zone;
 use tamga_labels::{places, publication};
@@ -51,6 +51,10 @@ pub(crate) fn run(arguments: &AnomaliesArgs, disk: &Arc<dyn Disk>, output: &Outp
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
     let listed = if file.is_some() { usize::MAX } else { arguments.listed };
     let mut anomalies = scan_entries(&opened, output, |entries| anomalies(&state, entries, listed))?;
+    // The search for voters on two rolls reads the audit's temporary file.
+    if let Some(why) = state.ids_failure() {
+        return Err(VerifyError::Scratch(why.to_owned()).into());
+    }
     let definition = state.definition();
     let balances = definition.is_protocols_only().then(|| ballot_balances(&state));
     if let Some(file) = file {
