@@ -9,9 +9,11 @@ use crate::tree::LeafHashes;
 use crate::verdict::{Refusal, Verdict};
 use rayon::prelude::*;
 
-/// The number of range proofs after which a batch of cell proofs is closed. A batch is verified on one core, and needs
-/// about 160 KiB of memory for each range proof.
-const RANGE_PROOFS_PER_BATCH: usize = 128;
+/// The number of range proofs that all cores together verify at once, each core in one batch. A range proof needs about
+/// 250 KiB of memory meanwhile.
+const RANGE_PROOFS_AT_ONCE: usize = 128;
+/// A batch is never limited to fewer range proofs than this, because its fixed cost equals that of several proofs.
+const BATCH_LIMIT_MIN: usize = 16;
 
 /// Consecutive entries to audit, with their confidential bodies and stored leaf hashes.
 #[derive(Debug, Clone, Default)]
@@ -83,7 +85,8 @@ fn verify_proofs(records: &[&Authentic]) {
         _ => 0,
     };
     let total: usize = records.iter().map(|record| range_proofs(record)).sum();
-    let target = total.div_ceil(rayon::current_num_threads()).min(RANGE_PROOFS_PER_BATCH);
+    let cores = rayon::current_num_threads();
+    let target = total.div_ceil(cores).min((RANGE_PROOFS_AT_ONCE / cores).max(BATCH_LIMIT_MIN));
     let mut in_batch = 0;
     let batches = records.split_inclusive(|record| {
         in_batch += range_proofs(record);

@@ -119,7 +119,7 @@ impl Auditor {
         self
     }
 
-    /// Moves record ids out of memory into `file`. See [`State::keep_ids_aside`].
+    /// Moves record ids and roll leaves out of memory into `file`. See [`State::keep_ids_aside`].
     pub fn keep_ids_aside(&mut self, file: Box<dyn DiskFile>) {
         self.state.keep_ids_aside(file);
     }
@@ -352,10 +352,10 @@ impl Auditor {
                 || {
                     self.add_checked_chunk(&current);
                     on_progress(self.state.size().get());
+                    // Judging ends first, so the rest of the next chunk's checks can reuse this memory.
+                    drop(current);
                 },
             );
-            // Freeing each entry as it is judged would compete with the other threads for the allocator's locks.
-            drop(current);
             ahead = read?;
         }
         Ok(())

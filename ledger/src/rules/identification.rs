@@ -178,6 +178,11 @@ impl UsedAttestations {
             self.set.remove(old);
             self.recent.pop_front();
         }
+        // Return the memory of the busiest hour. Waiting until most of it is unused keeps the amortised cost constant.
+        if self.recent.len() < self.recent.capacity() / 8 {
+            self.recent.shrink_to_fit();
+            self.set.shrink_to_fit();
+        }
         if self.set.insert(nonce) {
             self.recent.push_back((until_ms, nonce));
         }

@@ -12,8 +12,8 @@ use tamga_ledger::tree::{Blake3Tree, LeafHashes, Sha256Tree, TILE_WIDTH, TreeSiz
 /// off once most stations occur in it several times.
 const BUNDLES_AT_ONCE: u64 = 32;
 /// The maximum size of a chunk of entries, in bytes. It bounds memory use even if entries are large: a single bundle of
-/// voter roll records can be 14 MB. With two chunks in flight, memory use is about eight times this limit.
-const BYTES_AT_ONCE: usize = 4 << 20;
+/// voter roll records can be 14 MB. Doubling the limit saves a national audit 2% of its time, but costs it 50 MiB.
+const BYTES_AT_ONCE: usize = 2 << 20;
 
 /// How far an audit has read in the ledger, and whether it has found missing or damaged data so far.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
