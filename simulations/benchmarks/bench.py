@@ -135,6 +135,8 @@ class Bench:
     work: Path
     # Whether to run at a size that only shows that the part works.
     is_quick: bool = False
+    # A folder that `national-ledger` has written, if the part may reuse it.
+    ledger: Path | None = None
 
     @contextmanager
     def start(self, name: str, command: Command) -> Iterator[Child]:

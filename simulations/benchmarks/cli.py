@@ -2,7 +2,8 @@
 
 Without a PART, all parts run. Each part's result is stored in simulations/benchmarks/results, so parts can be run on
 different days. The tables are written once every part has a result from the same machine and the same code; only
-`president` may be missing. Commits that change only Markdown files or simulations/benchmarks count as the same code.
+`copies` and `president` may be missing. Commits that change only Markdown files or simulations/benchmarks count as the
+same code.
 """
 
 import argparse
@@ -54,12 +55,15 @@ def parse_arguments(words: list[str]) -> argparse.Namespace:
     parser.add_argument(
         "--work", type=Path, metavar="FOLDER", default=Path(tempfile.gettempdir()), help="for 20 GB of temporary files"
     )
+    parser.add_argument("--ledger", type=Path, metavar="FOLDER", help="in a trial, reuse what national-ledger wrote")
     parser.add_argument("--json", action="store_true", help="print JSON instead of tables")
     arguments = parser.parse_args(words)
     if unknown := [part for part in arguments.parts if part not in PARTS]:
         parser.error(f"unknown part: {', '.join(unknown)} (choose from {', '.join(PARTS)})")
     if arguments.parts and (arguments.list or arguments.write):
         parser.error("--list and --write take no PART")
+    if arguments.ledger and not (arguments.trial or arguments.quick):
+        parser.error("--ledger needs --trial or --quick")
     if not arguments.work.is_dir():
         parser.error(f"{arguments.work} is not a folder")
     return arguments
@@ -77,6 +81,7 @@ class Run:
     work: Path
     is_quick: bool
     is_trial: bool
+    ledger: Path | None
 
     def measure(self, part: str) -> Figures:
         """Runs one part, and returns its result. The part's files are kept if it fails."""
@@ -92,7 +97,7 @@ class Run:
         cpu_before = machine.read_cpu_time()
         clock = time.monotonic()
         try:
-            figures = PARTS[part].measure(Bench(self.programs, self.tools, folder, self.is_quick))
+            figures = PARTS[part].measure(Bench(self.programs, self.tools, folder, self.is_quick, self.ledger))
         except BaseException:
             log(f"The files of `{part}` are kept in {folder}. Delete them when you are done.")
             raise
@@ -130,7 +135,8 @@ def prepare_run(root: Path, arguments: argparse.Namespace, parts: list[str]) -> 
     if arguments.bin and not is_trial:
         programs.require_release_of(root, folder, code)
     identity = {"commit": commit, "code": code, "machine": hardware}
-    return Run(root, identity, folder, tools, work, arguments.quick, is_trial)
+    ledger = arguments.ledger.resolve() if arguments.ledger else None
+    return Run(root, identity, folder, tools, work, arguments.quick, is_trial, ledger)
 
 
 def run_parts(run: Run, parts: list[str], results: Results) -> int:

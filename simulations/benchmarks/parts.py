@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from .bench import Bench, BenchmarkError, Figures
 from .commands import measure_commands
+from .copies import measure_copies
 from .elections import measure_parliament, measure_president
 from .faults import measure_sick_node
 from .protocols import measure_protocols
@@ -113,6 +114,13 @@ PARTS = {
         ["time"],
         measure_protocols,
     ),
+    "copies": Part(
+        "a court's audit and a mirror's updates, on a national ledger that is written without nodes",
+        25,
+        ["national-ledger", "tamga"],
+        ["time"],
+        measure_copies,
+    ),
     "parliament": Part(
         "a national election; then its pages, a court's audit and a mirror",
         60,
@@ -123,4 +131,4 @@ PARTS = {
     "president": Part("both rounds of a national election", 80, [*DAY, "tamga"], ["time"], measure_president),
 }
 # The tables are written without these parts if they have no result.
-OPTIONAL_PARTS = ["president"]
+OPTIONAL_PARTS = ["copies", "president"]

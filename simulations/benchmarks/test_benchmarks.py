@@ -82,6 +82,7 @@ def build_figures() -> dict[str, Figures]:
                 | dict.fromkeys(["define", "found", "publish", "repeat", "audit"], USAGE)
             ]
         },
+        "copies": {"audit": USAGE},
         "parliament": {
             "rounds": [build_round(200, 2 * 10**9, proofs=2_500)],
             "pages": pages,
