@@ -9,6 +9,11 @@ const CACHE_BYTES: u64 = 8 << 20;
 /// The maximum number of collection steps after one write. Each step frees up to 512 objects, or none while another
 /// thread is inside sled. The next write frees whatever is left.
 const COLLECTION_STEPS_MAX: usize = 1_000;
+/// The size of the values at which a write continues in a new batch. Until a batch ends, sled keeps every page that it
+/// has replaced, which takes many times the memory of the values.
+const BATCH_BYTES: usize = 1 << 20;
+/// The key that describes the stored view. Without it, the other keys count for nothing.
+pub(super) const META_KEY: &str = "meta";
 
 pub(super) fn open(folder: &Path) -> sled::Result<sled::Db> {
     sled::Config::new()
@@ -33,8 +38,45 @@ impl Drop for LastHandle {
     }
 }
 
-/// Applies a batch atomically and writes it to the database file. The caller must sync that file.
-pub(super) fn commit(database: &sled::Db, batch: sled::Batch) -> sled::Result<()> {
+/// Writes any number of changes in batches of a bounded size.
+///
+/// After a crash, the database has the old values, the new ones, or no [`META_KEY`]: every batch but the last removes
+/// that key, and sled recovers batches in the order of writing.
+pub(super) struct Writer<'a> {
+    database: &'a sled::Db,
+    batch: sled::Batch,
+    bytes: usize,
+}
+
+impl<'a> Writer<'a> {
+    pub(super) fn new(database: &'a sled::Db) -> Self {
+        Self { database, batch: sled::Batch::default(), bytes: 0 }
+    }
+
+    pub(super) fn insert(&mut self, key: &str, value: Vec<u8>) -> sled::Result<()> {
+        self.bytes += value.len();
+        self.batch.insert(key, value);
+        if self.bytes < BATCH_BYTES {
+            return Ok(());
+        }
+        self.bytes = 0;
+        self.batch.remove(META_KEY);
+        commit(self.database, std::mem::take(&mut self.batch))
+    }
+
+    pub(super) fn remove(&mut self, key: &str) {
+        self.batch.remove(key);
+    }
+
+    /// Writes the remaining changes together with [`META_KEY`]. The caller must sync the database file.
+    pub(super) fn finish(mut self, meta: Vec<u8>) -> sled::Result<()> {
+        self.batch.insert(META_KEY, meta);
+        commit(self.database, self.batch)
+    }
+}
+
+/// Applies a batch atomically and writes it to the database file.
+fn commit(database: &sled::Db, batch: sled::Batch) -> sled::Result<()> {
     database.apply_batch(batch)?;
     database.flush()?;
     collect_garbage();
@@ -76,6 +118,22 @@ mod tests {
     }
 
     #[test]
+    fn interrupted_write_never_leaves_mixed_values_under_a_description() {
+        let folder = tempfile::tempdir().unwrap();
+        let database = open(folder.path()).unwrap();
+        let read = |key| database.get(key).unwrap().map(|value| value[0]);
+        Writer::new(&database).finish(vec![1]).unwrap();
+        let mut writer = Writer::new(&database);
+        writer.insert("a", vec![2; BATCH_BYTES / 2]).unwrap();
+        assert_eq!([META_KEY, "a"].map(read), [Some(1), None]);
+        writer.insert("b", vec![2; BATCH_BYTES / 2]).unwrap();
+        writer.insert("c", vec![2]).unwrap();
+        assert_eq!([META_KEY, "a", "c"].map(read), [None, Some(2), None]);
+        writer.finish(vec![2]).unwrap();
+        assert_eq!([META_KEY, "a", "c"].map(read), [Some(2); 3]);
+    }
+
+    #[test]
     fn rewriting_every_station_does_not_grow_memory() {
         if std::env::var_os(IS_CHILD).is_none() {
             let mut child = Command::new(std::env::current_exe().unwrap());
@@ -88,11 +146,11 @@ mod tests {
         let database = open(folder.path()).unwrap();
         let before_mib = resident_mib();
         let rewrite = |version: u8| {
-            let mut batch = sled::Batch::default();
-            for station in 0..2_619_u32 {
-                batch.insert(&station.to_be_bytes(), vec![version; 3_000]);
+            let mut writer = Writer::new(&database);
+            for station in 0..2_619 {
+                writer.insert(&station.to_string(), vec![version; 3_000]).unwrap();
             }
-            commit(&database, batch).unwrap();
+            writer.finish(Vec::new()).unwrap();
             resident_mib()
         };
         let samples_mib: Vec<u64> = (0..50).map(rewrite).collect();

@@ -1,6 +1,6 @@
 //! Caches the public view in sled, as a few thousand small keys that are valid for one ledger size and its roots.
 //!
-//! sled's `flush` does not fsync, so the single writer applies a batch, flushes, and then syncs the database file
+//! sled's `flush` does not fsync, so the single writer applies its changes, flushes, and then syncs the database file
 //! through the injected disk. Values stay far below the size at which sled writes separate files that it never syncs.
 
 use std::collections::BTreeMap;
@@ -23,7 +23,7 @@ use tamga_ledger::tree::{TreeHead, TreeSize};
 use tamga_platform::disk::{Disk, Open};
 use tamga_platform::panic_text;
 
-use super::database::{LastHandle, commit, open};
+use super::database::{LastHandle, META_KEY, Writer, open};
 use super::{Decisions, PieceView, Supplement, Turnout, UnitDetailsView, UnitView, View};
 
 /// The version of the layout of the database keys. A cache with a different version is rebuilt.
@@ -248,7 +248,7 @@ impl SledViews {
     }
 
     fn read_view(&self, head: &TreeHead) -> Result<Option<View>, ViewStoreError> {
-        let Some(meta) = self.read::<Meta>("meta")? else { return Ok(None) };
+        let Some(meta) = self.read::<Meta>(META_KEY)? else { return Ok(None) };
         if meta.layout != LAYOUT || meta.head != *head {
             return Ok(None);
         }
@@ -294,10 +294,82 @@ impl SledViews {
         }))
     }
 
-    /// Builds the batch of writes that turns `last` into `view`.
-    fn changes(view: &View, last: Option<&View>) -> Result<sled::Batch, ViewStoreError> {
-        let mut batch = sled::Batch::default();
-        let mut put = |key: String, value: Vec<u8>| batch.insert(key.as_bytes(), value);
+    /// Writes the changes that turn `last` into `view`.
+    fn write_changes(&self, writer: &mut Writer<'_>, view: &View, last: Option<&View>) -> Result<(), ViewStoreError> {
+        let mut put = |key: String, value: Vec<u8>| writer.insert(&key, value).map_err(self.error());
+        put("turnout".to_owned(), serde_json::to_vec(&view.turnout)?)?;
+        put("counts".to_owned(), serde_json::to_vec(&view.counts)?)?;
+        if last.is_none_or(|last| !Arc::ptr_eq(&last.results, &view.results)) {
+            // Everything but the constituencies, which have keys of their own.
+            let results = Tally { constituencies: Vec::new(), ..(*view.results).clone() };
+            put("results".to_owned(), serde_json::to_vec(&results)?)?;
+            for result in &view.results.constituencies {
+                put(format!("result/{:05}", result.constituency), serde_json::to_vec(result)?)?;
+            }
+        }
+        if last.is_none_or(|last| !Arc::ptr_eq(&last.decisions, &view.decisions)) {
+            put("decisions".to_owned(), serde_json::to_vec(&*view.decisions)?)?;
+        }
+        if last.is_none_or(|last| !Arc::ptr_eq(&last.equipment, &view.equipment)) {
+            let before: BTreeMap<u64, &Arc<PieceView>> = last
+                .map(|last| last.equipment.iter().map(|piece| (piece.entered, piece)).collect())
+                .unwrap_or_default();
+            for piece in view.equipment.iter() {
+                if before.get(&piece.entered).is_none_or(|before| !Arc::ptr_eq(before, piece)) {
+                    put(format!("piece/{:016}", piece.entered), serde_json::to_vec(&**piece)?)?;
+                }
+            }
+        }
+        let before: BTreeMap<UnitId, &Arc<UnitView>> =
+            last.map(|last| last.units.iter().map(|unit| (unit.unit, unit)).collect()).unwrap_or_default();
+        for unit in &view.units {
+            if before.get(&unit.unit).is_none_or(|before| !Arc::ptr_eq(before, unit)) {
+                let UnitId { station, unit: number } = unit.unit;
+                put(format!("unit/{station:010}/{number:010}"), serde_json::to_vec(&**unit)?)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes `supplement`, skipping units that have not changed since `last`.
+    fn write_supplement(
+        &self,
+        writer: &mut Writer<'_>,
+        head: TreeHead,
+        supplement: &Supplement,
+        last: &Supplement,
+    ) -> Result<(), ViewStoreError> {
+        let mut rest = supplement.clone();
+        let units = std::mem::take(&mut rest.units);
+        let assessed = std::mem::take(&mut rest.assessed);
+        let stored = StoredSupplement { head, units: units.len() as u64, assessed: assessed.len(), rest };
+        writer.insert("supplement", stored.to_bytes()?).map_err(self.error())?;
+        let key = |UnitId { station, unit }: UnitId| format!("assessed/{station:010}/{unit:010}");
+        for one in assessed.iter().filter(|one| last.assessed_unit(one.unit) != Some(*one)) {
+            writer.insert(&key(one.unit), serde_json::to_vec(&**one)?).map_err(self.error())?;
+        }
+        for one in last.assessed.iter().filter(|one| supplement.assessed_unit(one.unit).is_none()) {
+            writer.remove(&key(one.unit));
+        }
+        for details in units.iter().filter(|details| last.unit(details.unit) != Some(*details)) {
+            let UnitId { station, unit } = details.unit;
+            writer
+                .insert(&format!("details/{station:010}/{unit:010}"), serde_json::to_vec(&**details)?)
+                .map_err(self.error())?;
+        }
+        Ok(())
+    }
+
+    fn write(&self, view: &Arc<View>, supplement: Option<&Arc<Supplement>>) -> Result<(), ViewStoreError> {
+        let mut last = self.last.lock();
+        let mut last_supplement = self.last_supplement.lock();
+        // If this write fails halfway, the next one cannot skip anything.
+        let before = std::mem::take(&mut *last_supplement);
+        let mut writer = Writer::new(&self.database);
+        self.write_changes(&mut writer, view, last.take().as_deref())?;
+        if let Some(supplement) = supplement {
+            self.write_supplement(&mut writer, view.head, supplement, &before)?;
+        }
         let meta = Meta {
             layout: LAYOUT,
             head: view.head,
@@ -310,76 +382,8 @@ impl SledViews {
             constituencies: view.results.constituencies.len() as u64,
             pieces: view.equipment.len() as u64,
         };
-        put("meta".to_owned(), serde_json::to_vec(&meta)?);
-        put("turnout".to_owned(), serde_json::to_vec(&view.turnout)?);
-        put("counts".to_owned(), serde_json::to_vec(&view.counts)?);
-        if last.is_none_or(|last| !Arc::ptr_eq(&last.results, &view.results)) {
-            // Everything but the constituencies, which have keys of their own.
-            let results = Tally { constituencies: Vec::new(), ..(*view.results).clone() };
-            put("results".to_owned(), serde_json::to_vec(&results)?);
-            for result in &view.results.constituencies {
-                put(format!("result/{:05}", result.constituency), serde_json::to_vec(result)?);
-            }
-        }
-        if last.is_none_or(|last| !Arc::ptr_eq(&last.decisions, &view.decisions)) {
-            put("decisions".to_owned(), serde_json::to_vec(&*view.decisions)?);
-        }
-        if last.is_none_or(|last| !Arc::ptr_eq(&last.equipment, &view.equipment)) {
-            let before: BTreeMap<u64, &Arc<PieceView>> = last
-                .map(|last| last.equipment.iter().map(|piece| (piece.entered, piece)).collect())
-                .unwrap_or_default();
-            for piece in view.equipment.iter() {
-                if before.get(&piece.entered).is_none_or(|before| !Arc::ptr_eq(before, piece)) {
-                    put(format!("piece/{:016}", piece.entered), serde_json::to_vec(&**piece)?);
-                }
-            }
-        }
-        let before: BTreeMap<UnitId, &Arc<UnitView>> =
-            last.map(|last| last.units.iter().map(|unit| (unit.unit, unit)).collect()).unwrap_or_default();
-        for unit in &view.units {
-            if before.get(&unit.unit).is_none_or(|before| !Arc::ptr_eq(before, unit)) {
-                let UnitId { station, unit: number } = unit.unit;
-                put(format!("unit/{station:010}/{number:010}"), serde_json::to_vec(&**unit)?);
-            }
-        }
-        Ok(batch)
-    }
-
-    /// Adds the database writes that store `supplement` to `batch`, skipping units that have not changed since `last`.
-    fn add_supplement(
-        batch: &mut sled::Batch,
-        head: TreeHead,
-        supplement: &Supplement,
-        last: &Supplement,
-    ) -> Result<(), ViewStoreError> {
-        let mut rest = supplement.clone();
-        let units = std::mem::take(&mut rest.units);
-        let assessed = std::mem::take(&mut rest.assessed);
-        let stored = StoredSupplement { head, units: units.len() as u64, assessed: assessed.len(), rest };
-        batch.insert("supplement", stored.to_bytes()?);
-        let key = |UnitId { station, unit }: UnitId| format!("assessed/{station:010}/{unit:010}").into_bytes();
-        for one in assessed.iter().filter(|one| last.assessed_unit(one.unit) != Some(*one)) {
-            batch.insert(key(one.unit), serde_json::to_vec(&**one)?);
-        }
-        for one in last.assessed.iter().filter(|one| supplement.assessed_unit(one.unit).is_none()) {
-            batch.remove(key(one.unit));
-        }
-        for details in units.iter().filter(|details| last.unit(details.unit) != Some(*details)) {
-            let UnitId { station, unit } = details.unit;
-            batch.insert(format!("details/{station:010}/{unit:010}").as_bytes(), serde_json::to_vec(&**details)?);
-        }
-        Ok(())
-    }
-
-    fn write(&self, view: &Arc<View>, supplement: Option<&Arc<Supplement>>) -> Result<(), ViewStoreError> {
-        let mut last = self.last.lock();
-        let mut last_supplement = self.last_supplement.lock();
-        let mut batch = Self::changes(view, last.as_deref())?;
-        if let Some(supplement) = supplement {
-            Self::add_supplement(&mut batch, view.head, supplement, &last_supplement)?;
-        }
-        // A crash here is safe: the batch is atomic, and the stored view is only used if its size and roots match.
-        commit(&self.database, batch).map_err(self.error())?;
+        // A crash is safe: the stored view is only used if it was finished, and if its size and roots match.
+        writer.finish(serde_json::to_vec(&meta)?).map_err(self.error())?;
         let path = self.folder.join("db");
         let synced = self.disk.open(&path, Open::ReadWrite).and_then(|file| file.sync_data());
         synced.map_err(|source| ViewStoreError::Io { path, source })?;
