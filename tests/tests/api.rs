@@ -78,8 +78,12 @@ async fn the_quick_way_answers_like_the_long_one(address: SocketAddr) {
         assert_eq!(http::get(address, path).await.unwrap().status, status, "{path}");
     }
     let packed = [("Accept-Encoding", "gzip")];
-    let packed = http::ask(address, "GET", "/api/v1/proofs/inclusion?leaf=5", &packed).await.unwrap();
-    assert_eq!(packed.header("content-encoding"), Some("gzip"));
+    for (path, encoding) in [("/api/v1/proofs/inclusion?leaf=5", None), ("/ky/stations/1", Some("gzip"))] {
+        let long = http::ask(address, "HEAD", path, &packed).await.unwrap();
+        let quick = http::ask(address, "GET", path, &packed).await.unwrap();
+        assert_eq!(fields(&long), fields(&quick), "{path}");
+        assert_eq!(quick.header("content-encoding"), encoding, "{path}");
+    }
 }
 
 /// An act that another has cancelled, and a complaint, are listed with their current status.

@@ -26,9 +26,6 @@ const VERIFIER_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 
 /// At a given checkpoint, pages are the same for everyone, so a shared cache may serve them for two seconds.
 const CACHE: &str = "public, max-age=2";
 
-/// Marks the place of a part that was rendered earlier. Text from the ledger cannot contain it, because it is escaped.
-pub(super) const PLACEHOLDER: PreEscaped<&str> = PreEscaped("<!---->");
-
 /// The site sections that the footer always links to, regardless of the election.
 const MORE: [(&str, Phrase); 6] = [
     ("changes", words::CHANGES),
@@ -55,8 +52,6 @@ pub(super) struct PageContent<'a> {
     /// A short line above the title.
     kicker: Option<&'a str>,
     main: Markup,
-    /// The HTML that replaces each [`PLACEHOLDER`] in `main`.
-    parts: &'a [&'a [u8]],
     /// A one-line summary of the page, used when it is shared.
     about: Option<String>,
     json: Option<&'a str>,
@@ -67,17 +62,7 @@ pub(super) struct PageContent<'a> {
 impl<'a> PageContent<'a> {
     /// Creates a page from its path (without the language prefix), its heading and its content.
     pub(super) const fn new(path: &'a str, title: &'a str, main: Markup) -> Self {
-        Self {
-            path,
-            title,
-            kicker: None,
-            main,
-            parts: &[],
-            about: None,
-            json: None,
-            scripts: &[],
-            status: StatusCode::OK,
-        }
+        Self { path, title, kicker: None, main, about: None, json: None, scripts: &[], status: StatusCode::OK }
     }
 
     /// Makes `headline` the page's title, if there is one. The former title moves to a short line above it.
@@ -86,11 +71,6 @@ impl<'a> PageContent<'a> {
             Some(title) => Self { title, kicker: Some(self.title), ..self },
             None => self,
         }
-    }
-
-    /// Sets the HTML that replaces each [`PLACEHOLDER`] in the content, in order.
-    pub(super) fn parts(self, parts: &'a [&'a [u8]]) -> Self {
-        Self { parts, ..self }
     }
 
     /// Sets the page's summary, which appears in link previews and when a reader shares the page.
@@ -150,21 +130,11 @@ impl<'a> PageContent<'a> {
         );
         let frame = PageLayout { path: &path, title: self.title, about, time_ms };
         let whole = document(&scene.site, lang, &frame, &main, self.scripts).into_string();
-        let whole = fill_placeholders(whole, self.parts);
-        let tag = tag_of(&whole);
+        let tag = tag_of(whole.as_bytes());
         let mut answer = with_security_headers(with_etag(html_response(lang, whole), tag, CACHE), policy);
         *answer.status_mut() = self.status;
         answer
     }
-}
-
-fn fill_placeholders(page: String, parts: &[&[u8]]) -> Vec<u8> {
-    if parts.is_empty() {
-        return page.into_bytes();
-    }
-    let pieces = page.splitn(parts.len() + 1, PLACEHOLDER.0).map(str::as_bytes).enumerate();
-    let pieces = pieces.flat_map(|(index, piece)| [piece, parts.get(index).copied().unwrap_or_default()]);
-    pieces.collect::<Vec<_>>().concat()
 }
 
 fn html_response(lang: Lang, whole: impl Into<Vec<u8>>) -> Response {

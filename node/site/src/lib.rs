@@ -44,6 +44,7 @@
 //! | `territories`, `totals` | the pages of regions and districts; the page of holders and releases |
 //! | `embargo`, `unit_notes` | when counts will appear; a unit's scanner, capacity and hidden ballots |
 //! | `station_accounts` | the tables folded below a unit's result: its protocols and its balance |
+//! | `station_frame` | a station's page as its own content and a shared frame, which nodes keep separately |
 //! | `station_notes` | unusual figures, keys and signers that no verdict flags |
 //! | [`json`] | responses of the HTTP API that are built from a view |
 //! | `overview`, `results`, `constituency`, `station`, `lists`, `record` | the pages |
@@ -130,6 +131,7 @@ mod shown_state;
 mod stale_pages;
 mod station;
 mod station_accounts;
+mod station_frame;
 mod station_notes;
 mod tables;
 mod territories;
@@ -153,7 +155,7 @@ pub use rounds::RoundAddress;
 #[doc(hidden)]
 pub use shown_state::ShownState;
 #[doc(hidden)]
-pub use station::StationContent;
+pub use station_frame::{StationContent, StationFrame};
 
 #[doc(hidden)]
 pub use compat::root::*;

@@ -2,18 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Markup, PreEscaped, html};
 use tamga_labels::names::capitalise;
 use tamga_ledger::kinds::{Candidate, Form, LineValue, Station};
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::tally::ConstituencyResult;
 
-use super::frame::{PLACEHOLDER, PageContent, not_found};
+use super::frame::{PageContent, not_found};
 use super::ranking::RankingTable;
 use super::shares::ShareColumn;
 use super::{
-    Response, Scene, by_station, constituency, decisions, embargo, equipment, evidence, find, lists, local_time,
-    overview, publication, race, station_accounts, station_notes, tables, territories, unit_notes, words,
+    Response, Scene, StationContent, by_station, constituency, decisions, embargo, equipment, evidence, find, lists,
+    local_time, overview, publication, race, station_accounts, station_notes, tables, territories, unit_notes, words,
 };
 use crate::view::{ActView, UnitView};
 
@@ -199,18 +199,6 @@ pub(super) fn page(scene: Scene) -> Response {
     StationContent::render(&scene).map_or_else(|| not_found(&scene), |content| content.into_page(&scene))
 }
 
-/// The parts of a station's page that stay the same from one checkpoint to the next, unless
-/// [`ShownState`](crate::ShownState) reports the station as changed or a file of its documents arrives.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StationContent {
-    /// The HTML of the sections above the list of records.
-    pub sections: Vec<u8>,
-    /// The HTML of the list of records.
-    pub records: Vec<u8>,
-    /// The summary for link previews.
-    pub about: String,
-}
-
 impl StationContent {
     /// Renders the content for the requested station. Returns `None` if there is no such station, or if the ledger is
     /// a parallel count, whose stations have another page.
@@ -222,26 +210,16 @@ impl StationContent {
         for unit in scene.supplement.assessed_station(number).iter().filter(|unit| unit.needs_attention) {
             statements.extend(scene.wording().describe_problems(unit));
         }
-        Some(Self {
-            sections: render_sections(scene, station).into_string().into_bytes(),
-            records: lists::for_station(scene, number).into_string().into_bytes(),
-            about: statements.join(" "),
-        })
-    }
-
-    /// Adds the layout and the scene's checkpoint. The scene must request the same station, in the same language.
-    #[must_use]
-    pub fn into_page(self, scene: &Scene) -> Response {
-        let Some(station) = requested_station(scene) else { return not_found(scene) };
-        let main = html! {
-            (PLACEHOLDER)
-            details.more { (PLACEHOLDER) (lists::lag_notice(scene, scene.indexed)) }
+        let html = html! {
+            (render_sections(scene, station))
+            (PreEscaped(r#"<details class="more">"#)) (lists::for_station(scene, number))
         };
-        let path = format!("stations/{}", station.number);
-        let json = format!("/api/v1/{path}");
-        let title = scene.station_name(station);
-        let parts = [&self.sections[..], &self.records[..]];
-        PageContent::new(&path, &title, main).parts(&parts).about(self.about).json(&json).answer(scene)
+        Some(Self {
+            number: number.to_string(),
+            title: scene.station_name(station),
+            about: statements.join(" "),
+            html: html.into_string(),
+        })
     }
 }
 

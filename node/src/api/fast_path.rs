@@ -63,11 +63,11 @@ impl FastPath {
             (&self.sha256, self.tile::<Sha256Tree>(tile)?)
         } else if let Some(tile) = path.strip_prefix("/blake3/tile/") {
             (&self.blake3, self.tile::<Blake3Tree>(tile)?)
-        } else if path == INCLUSION && !accepts_compressed(request) {
+        } else if path == INCLUSION {
             let (json, cache) = proofs::inclusion_from_memory(&self.site, request.uri())?;
             (&self.inclusion, TreeData { content_type: JSON, cache, body: json.into() })
         } else {
-            return self.page(request, started);
+            return self.station(request, started).or_else(|| self.page(request, started));
         };
         if !caching::is_canonical(counted.route, request.uri()) {
             return None;
@@ -79,19 +79,14 @@ impl FastPath {
     }
 
     fn page<B>(&self, request: &Request<B>, started: Instant) -> Option<Response> {
-        let Some(cached) = response_cache::find(&self.site, request) else { return self.station(request, started) };
+        let cached = response_cache::find(&self.site, request)?;
         let body = self.charge(request, middleware::cost(cached.route), cached.body.clone())?;
         Some(self.finish_page(cached.to_response(request.headers(), body), cached.metrics(), started))
     }
 
     fn station<B>(&self, request: &Request<B>, started: Instant) -> Option<Response> {
-        // Compressing a page takes too long for this path, which does not yield to submissions.
-        if middleware::accepts_gzip(request.headers()) {
-            return None;
-        }
         let (mut head, body) = site::station_from_memory(&self.site, request)?.into_parts();
         let body = self.charge(request, middleware::cost(site::STATION), body.into())?;
-        middleware::vary_by_encoding(&mut head.headers);
         allow_any_origin(&mut head.headers);
         let response = middleware::unless_known(request.headers(), Response::from_parts(head, Body::from(body)));
         Some(self.finish_page(response, &self.station, started))
@@ -139,10 +134,6 @@ impl TreeData {
         fields.insert(header::CONTENT_TYPE, HeaderValue::from_static(self.content_type));
         fields.insert(header::CACHE_CONTROL, HeaderValue::from_static(self.cache));
         allow_any_origin(fields);
-        if self.content_type == JSON {
-            // Callers that accept compression get another answer, from the router.
-            fields.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
-        }
         answer
     }
 }
@@ -150,8 +141,4 @@ impl TreeData {
 fn allow_any_origin(fields: &mut HeaderMap) {
     fields.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
     fields.insert(header::ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static("*"));
-}
-
-fn accepts_compressed<B>(request: &Request<B>) -> bool {
-    request.headers().contains_key(header::ACCEPT_ENCODING)
 }

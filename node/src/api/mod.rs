@@ -7,9 +7,9 @@
 //! | `tiles` | `/tile/…`, `/blake3/tile/…`, `/tile/entries/…`, `/tile/confidential/…` (C2SP tlog-tiles) |
 //! | `bundles` | entry bundles: cached if small, streamed if large |
 //! | `tables` | `/{lang}/tables/{file}`: each table is built once and shared |
-//! | `tile_cache` | the in-memory cache for tiles and proofs |
+//! | `tile_cache`, `tree_edge` | the in-memory cache for tiles and proofs |
 //! | `response_cache`, `page_inputs` | finished pages, and what each of them depends on |
-//! | `station_pages` | the content of stations' pages, kept across checkpoints |
+//! | `station_pages`, `fragments` | stations' pages, kept across checkpoints in compressed parts |
 //! | `sized_cache` | a cache with a limit in bytes, for bundles and pages |
 //! | `fast_path` | cached tiles, proofs and pages, before the router runs |
 //! | `entries` | `/api/v1/records/{id}`, `/api/v1/entries/{index}` |
@@ -66,6 +66,7 @@ mod entries;
 mod events;
 mod fast_path;
 mod figures;
+mod fragments;
 mod grpc;
 mod inquiry;
 mod metering;
@@ -89,6 +90,7 @@ mod tables;
 mod territories;
 mod tile_cache;
 pub(crate) mod tiles;
+mod tree_edge;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -415,6 +417,9 @@ fn worth_compressing() -> impl Predicate {
         // A document's ETag and byte ranges refer to the file as it was filed.
         .and(|_: StatusCode, _: Version, headers: &HeaderMap, _: &Extensions| {
             !headers.contains_key(header::ACCEPT_RANGES)
+        })
+        .and(|_: StatusCode, _: Version, _: &HeaderMap, marks: &Extensions| {
+            marks.get::<proofs::Uncompressed>().is_none()
         })
         // Tables are compressed once, when they are built.
         .and(NotForContentType::const_new("text/csv"))

@@ -11,11 +11,12 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::note::Checkpoint;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
-use tamga_site::{Ledger, Page, Request, Response, Scene, SeenNode, ShownState, StationContent};
+use tamga_site::{Ledger, Page, Request, Response, Scene, SeenNode, ShownState, StationContent, StationFrame};
 
 use super::Site;
 use super::address::OwnAddress;
-use super::station_pages::KeptContent;
+use super::response_cache::SiteVersion;
+use super::station_pages::{KeptContent, KeptFrame, StationRequest};
 use crate::core::{Core, PublishedState};
 
 /// The inputs of one page that can change while the published checkpoint stays the same.
@@ -30,6 +31,8 @@ pub(super) struct PageInputs {
     pub(super) is_volatile: bool,
     /// Whether a read was skipped because it might have blocked. The page is then incomplete and must be discarded.
     is_incomplete: bool,
+    /// Whether the page comes from `station_pages`, which has already encoded it and set its caching headers.
+    pub(super) is_joined: bool,
 }
 
 impl PageInputs {
@@ -56,8 +59,8 @@ pub(super) struct PageJob {
     pub(super) page: Page,
     pub(super) published: Arc<PublishedState>,
     pub(super) request: Request,
-    /// The station, if this is its current page, whose content may be kept across checkpoints.
-    pub(super) station: Option<u32>,
+    /// Set for a station's current page, whose content may be kept across checkpoints.
+    pub(super) station: Option<StationRequest>,
 }
 
 impl PageJob {
@@ -73,12 +76,10 @@ impl PageJob {
     }
 
     fn render_with(self, site: &Site, may_block: bool) -> (Response, PageInputs) {
-        let kept = self.station.map(|station| {
-            let shown = ShownState::new(&site.pages, &self.published);
-            let content = site.station_pages.get(&site.pages, &shown, station, self.request.lang);
-            (station, shown, content)
+        let station = self.station.map(|request| {
+            let version = SiteVersion::current(site).filter(|version| version.shows(&self.published));
+            StationJob { request, version, shown: ShownState::new(&site.pages, &self.published) }
         });
-        let lang = self.request.lang;
         let ledger = Arc::new(RecordingLedger { core: Arc::clone(&site.core), may_block, inputs: Mutex::default() });
         let sources = Arc::new(tamga_site::Site {
             core: Arc::clone(&ledger) as Arc<dyn Ledger>,
@@ -87,33 +88,54 @@ impl PageJob {
             is_mirror: false,
         });
         let render = |scene: Scene| {
-            let Some((station, shown, kept)) = kept else { return (self.page)(scene) };
-            if let Some(content) = kept.and_then(|kept| ledger.reuse(&kept)) {
-                return content.into_page(&scene);
-            }
-            let Some(content) = StationContent::render(&scene) else { return (self.page)(scene) };
-            let inputs = ledger.inputs.lock().clone();
-            if !inputs.is_volatile && !inputs.is_incomplete {
-                site.station_pages.insert(&shown, station, lang, KeptContent::new(&content, inputs));
-            }
-            content.into_page(&scene)
+            let scene = scene.with_other_round(site.address.as_ref().and_then(|address| address.other_round.clone()));
+            let joined = station.and_then(|station| station.render(site, &ledger, &scene));
+            ledger.inputs.lock().is_joined = joined.is_some();
+            joined.unwrap_or_else(|| (self.page)(scene))
         };
-        let scene = open_scene(site, &sources, self.published, self.request);
-        let response = scene.map_or_else(|refusal| *refusal, render);
+        let response = Scene::new(&sources, self.published, self.request).map_or_else(|refusal| *refusal, render);
         let inputs = std::mem::take(&mut *ledger.inputs.lock());
         (response, inputs)
     }
 }
 
-/// Gathers a page's inputs from `sources`, and adds the node's own settings. Fails with an error page.
-pub(super) fn open_scene(
-    site: &Site,
-    sources: &Arc<tamga_site::Site>,
-    published: Arc<PublishedState>,
-    request: Request,
-) -> Result<Scene, Box<Response>> {
-    let other_round = site.address.as_ref().and_then(|address| address.other_round.clone());
-    Ok(Scene::new(sources, published, request)?.with_other_round(other_round))
+/// A request for a station's current page, with the state of the site before its scene was gathered.
+struct StationJob {
+    request: StationRequest,
+    /// `None` if a newer checkpoint has been published since the request arrived.
+    version: Option<SiteVersion>,
+    shown: ShownState,
+}
+
+impl StationJob {
+    /// Renders and keeps whichever parts of the page are missing. Returns `None` if the page has no such parts.
+    fn render(self, site: &Site, ledger: &RecordingLedger, scene: &Scene) -> Option<Response> {
+        let content = self.render_content(site, ledger, scene)?;
+        // If the version has changed meanwhile, a frame may belong to another state than the content.
+        let is_current = |version: &SiteVersion| SiteVersion::current(site).as_ref() == Some(version);
+        let version = self.version.filter(is_current);
+        if let Some(kept) = version.as_ref().and_then(|version| site.station_pages.frame(version, &self.request)) {
+            return kept.fill(&content);
+        }
+        let frame = Arc::new(KeptFrame::new(StationFrame::render(scene), &self.request)?);
+        if let Some(version) = version.filter(|version| is_current(version) && ledger.may_keep()) {
+            site.station_pages.insert_frame(&self.shown, version, &self.request, Arc::clone(&frame));
+        }
+        frame.fill(&content)
+    }
+
+    fn render_content(&self, site: &Site, ledger: &RecordingLedger, scene: &Scene) -> Option<Arc<KeptContent>> {
+        let kept = site.station_pages.content(&site.pages, &self.shown, &self.request);
+        if let Some(kept) = kept.filter(|kept| ledger.has_same_documents(&kept.inputs)) {
+            return Some(kept);
+        }
+        let slots = StationContent::render(scene)?.into_slots();
+        let content = Arc::new(KeptContent::new(&slots, self.request.is_gzip, ledger.inputs.lock().clone())?);
+        if ledger.may_keep() {
+            site.station_pages.insert_content(&self.shown, &self.request, Arc::clone(&content));
+        }
+        Some(content)
+    }
 }
 
 /// The node's ledger as one page sees it.
@@ -125,14 +147,17 @@ struct RecordingLedger {
 }
 
 impl RecordingLedger {
-    /// Returns kept content if its documents are unchanged. They are read again, and so become this page's inputs.
-    fn reuse(&self, kept: &KeptContent) -> Option<StationContent> {
-        let is_current = kept.inputs.documents.iter().all(|(filter, listed)| self.documents(*filter) == *listed);
-        if !is_current {
-            self.inputs.lock().documents.clear();
-            return None;
-        }
-        kept.decompress()
+    /// Returns whether the documents that kept content lists are unchanged. Call this before rendering anything.
+    fn has_same_documents(&self, kept: &PageInputs) -> bool {
+        let is_current = kept.documents.iter().all(|(filter, listed)| self.documents(*filter) == *listed);
+        self.inputs.lock().documents.clear();
+        is_current
+    }
+
+    /// Returns whether everything that was read so far can be checked again.
+    fn may_keep(&self) -> bool {
+        let inputs = self.inputs.lock();
+        !inputs.is_volatile && !inputs.is_incomplete
     }
 
     /// Runs a read that may block. If that is not allowed, marks the page as incomplete and returns an empty result.

@@ -1,26 +1,23 @@
 //! Proofs in both trees, and receipts.
 
+use std::io::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Json;
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse as _, Response};
+use axum::{Extension, Json};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use http::{HeaderMap, HeaderValue, Uri, header};
-use serde::Serialize;
-use serde::ser::{SerializeStruct as _, Serializer};
 use serde_json::{Value, json};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::store::{StoreError, StoredTree};
-use tamga_ledger::tree::{
-    Blake3Tree, Hash, InclusionProof, LeafIndex, ProveError, Roots, Sha256Tree, TreeHead, TreeSize, prove_consistency,
-    prove_inclusion, root_at,
-};
+use tamga_ledger::tree::{Blake3Tree, Hash, LeafIndex, ProveError, Sha256Tree, TreeSize, prove_consistency, root_at};
 
 use super::problem::{self, Problem};
-use super::tile_cache::ProofTiles;
+use super::tile_cache::{Edges, ProofTiles};
+use super::tree_edge::TreeEdge;
 use super::{Site, SiteState, number, parameters, tiles};
 
 /// `GET /api/v1/proofs/inclusion?leaf=&size=`. `size` defaults to that of the latest published checkpoint.
@@ -28,19 +25,25 @@ use super::{Site, SiteState, number, parameters, tiles};
 /// The tiles are fetched first, from memory or from the store, and then the proof is computed.
 pub(super) async fn inclusion(State(site): SiteState, uri: Uri) -> Result<Response, Problem> {
     let asked = parse_inclusion_request(&site, &uri)?;
-    let tiles = Tiles::fetch(&site, asked.places(), asked.published.size).await?;
-    let proof = asked.prove(&tiles).map_err(|error| Problem::internal(&error))?;
-    Ok(cached(proof, asked.named))
+    let tiles = Tiles::fetch(&site, [asked.leaf.get(), asked.size.get()], asked.published).await?;
+    let edges = tiles.read_edges(asked.size).map_err(|error| Problem::internal(&error))?;
+    let json = asked.prove(&tiles, &edges).map_err(|error| Problem::internal(&error))?;
+    site.tile_cache.keep_edges(asked.size, edges);
+    let headers = [(header::CONTENT_TYPE, "application/json"), (header::CACHE_CONTROL, cache_of(asked.named))];
+    Ok((headers, Extension(Uncompressed), json).into_response())
 }
 
-/// Builds an inclusion proof from cached tiles only, and returns its JSON and `Cache-Control` value. Used by
-/// `fast_path`. Returns `None`, before computing anything, if a tile is not cached or the request is invalid.
+/// Marks an inclusion proof, which is sent as it is. Compression would save a kilobyte, and cost more than the proof.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Uncompressed;
+
+/// Builds an inclusion proof from the cache alone, and returns its JSON and `Cache-Control` value. Used by `fast_path`.
+/// Returns `None`, before computing anything, if something is not cached or the request is invalid.
 pub(super) fn inclusion_from_memory(site: &Site, uri: &Uri) -> Option<(Vec<u8>, &'static str)> {
     let asked = parse_inclusion_request(site, uri).ok()?;
-    let proof = asked.prove(&Tiles::kept(site, &asked.places(), asked.published.size)?).ok()?;
-    let mut json = Vec::with_capacity(ANSWER_BYTES);
-    serde_json::to_writer(&mut json, &proof).ok()?;
-    Some((json, cache_of(asked.named)))
+    let edges = site.tile_cache.edges(asked.size)?;
+    let tiles = Tiles::kept(site, &[asked.leaf.get()], asked.published)?;
+    Some((asked.prove(&tiles, &edges).ok()?, cache_of(asked.named)))
 }
 
 /// The buffer size for a proof response. It comfortably holds two Merkle paths of 23 hashes, which is enough for eight
@@ -53,14 +56,12 @@ struct InclusionRequest {
     size: TreeSize,
     /// Whether the caller specified the tree size explicitly.
     named: bool,
-    /// The latest published tree head.
-    published: TreeHead,
+    published: TreeSize,
 }
 
 fn parse_inclusion_request(site: &Site, uri: &Uri) -> Result<InclusionRequest, Problem> {
     let given = parameters(uri, &["leaf", "size"])?;
-    let head = site.latest_published()?.checkpoint.head();
-    let published = head.size;
+    let published = site.published_size()?;
     let size = match given.get("size") {
         Some(text) => problem::size(number("size", text)?, published)?,
         None => published,
@@ -70,59 +71,48 @@ fn parse_inclusion_request(site: &Site, uri: &Uri) -> Result<InclusionRequest, P
     if leaf.within(size).is_err() {
         return Err(Problem::bad_parameter(format!("leaf {leaf} is not among the first {size} entries")));
     }
-    Ok(InclusionRequest { leaf, size, named: given.contains_key("size"), published: head })
-}
-
-/// An inclusion proof that is serialised straight to JSON text. Going through an intermediate JSON value would allocate
-/// a string for each of the proof's roughly fifty hashes.
-#[derive(Serialize)]
-struct Inclusion {
-    blake3: TreeProof<Blake3Tree>,
-    leaf: LeafIndex,
-    sha256: TreeProof<Sha256Tree>,
-    size: TreeSize,
-}
-
-struct TreeProof<H> {
-    proof: InclusionProof<H>,
-    root: Hash,
-}
-
-impl<H> Serialize for TreeProof<H> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut side = serializer.serialize_struct("Side", 2)?;
-        side.serialize_field("path", self.proof.path())?;
-        side.serialize_field("root", &self.root)?;
-        side.end()
-    }
+    Ok(InclusionRequest { leaf, size, named: given.contains_key("size"), published })
 }
 
 impl InclusionRequest {
-    /// Returns the leaf index and the tree size, which determine the Merkle tree tiles that the proof needs.
-    const fn places(&self) -> [u64; 2] {
-        [self.leaf.get(), self.size.get()]
+    /// Returns the proof as JSON. It only has digits, so it is written directly: a serialiser would spend more time
+    /// looking for characters to escape than the proof takes to compute.
+    fn prove(&self, tiles: &Tiles, edges: &Edges) -> Result<Vec<u8>, StoreError> {
+        let mut json = Vec::with_capacity(ANSWER_BYTES);
+        json.extend(br#"{"blake3":"#);
+        self.write_side(&mut json, &tiles.blake3, &edges.blake3)?;
+        // Writing to a vector cannot fail.
+        let _ = write!(json, r#","leaf":{},"sha256":"#, self.leaf.get());
+        self.write_side(&mut json, &tiles.sha256, &edges.sha256)?;
+        let _ = write!(json, r#","size":{}}}"#, self.size.get());
+        Ok(json)
     }
 
-    fn prove(&self, tiles: &Tiles) -> Result<Inclusion, NoProof> {
-        let Roots { sha256, blake3 } = self.published.roots;
-        Ok(Inclusion {
-            blake3: self.prove_in(&tiles.blake3, blake3)?,
-            leaf: self.leaf,
-            sha256: self.prove_in(&tiles.sha256, sha256)?,
-            size: self.size,
-        })
+    fn write_side<H: StoredTree>(
+        &self,
+        json: &mut Vec<u8>,
+        tiles: &ProofTiles<H>,
+        edge: &TreeEdge,
+    ) -> Result<(), StoreError> {
+        json.extend(br#"{"path":["#);
+        for (index, hash) in edge.prove(&mut tiles.hashes(self.size), self.leaf)?.iter().enumerate() {
+            if index > 0 {
+                json.push(b',');
+            }
+            write_hash(json, hash);
+        }
+        json.extend(br#"],"root":"#);
+        write_hash(json, &edge.root);
+        json.push(b'}');
+        Ok(())
     }
+}
 
-    fn prove_in<H: StoredTree>(&self, tiles: &ProofTiles<H>, published: Hash) -> Result<TreeProof<H>, NoProof> {
-        let mut hashes = tiles.hashes(self.size);
-        let proof = prove_inclusion::<H, _>(&mut hashes, self.leaf, self.size)?;
-        // Most requests are for the published size, whose signed root need not be recomputed.
-        let root = match self.size == self.published.size {
-            true => published,
-            false => root_at::<H, _>(&mut hashes, self.size).map_err(ProveError::Read)?,
-        };
-        Ok(TreeProof { proof, root })
-    }
+fn write_hash(json: &mut Vec<u8>, hash: &Hash) {
+    let digit = |value: u8| b"0123456789abcdef"[usize::from(value & 15)];
+    json.push(b'"');
+    json.extend_from_slice(hash.as_bytes().map(|byte| [digit(byte >> 4), digit(byte)]).as_flattened());
+    json.push(b'"');
 }
 
 type NoProof = ProveError<StoreError>;
@@ -134,6 +124,13 @@ struct Tiles {
 }
 
 impl Tiles {
+    fn read_edges(&self, size: TreeSize) -> Result<Edges, StoreError> {
+        Ok(Edges {
+            sha256: TreeEdge::read::<Sha256Tree, _>(&mut self.sha256.hashes(size), size)?,
+            blake3: TreeEdge::read::<Blake3Tree, _>(&mut self.blake3.hashes(size), size)?,
+        })
+    }
+
     /// Returns the Merkle tree tiles needed for a proof, or `None` unless all are cached. `places` holds the leaf
     /// indexes and tree sizes that the proof involves.
     fn kept(site: &Site, places: &[u64], published: TreeSize) -> Option<Self> {
@@ -177,7 +174,7 @@ pub(super) async fn consistency(State(site): SiteState, uri: Uri) -> Result<Resp
     }
     let tiles = Tiles::fetch(&site, [from.get() - 1, from.get(), to.get()], published).await?;
     let proof = consistency_json(&tiles, from, to).map_err(|error| Problem::internal(&error))?;
-    Ok(cached(proof, given.contains_key("to")))
+    Ok(([(header::CACHE_CONTROL, cache_of(given.contains_key("to")))], Json(proof)).into_response())
 }
 
 fn consistency_json(tiles: &Tiles, from: TreeSize, to: TreeSize) -> Result<Value, NoProof> {
@@ -195,12 +192,6 @@ fn consistency_json(tiles: &Tiles, from: TreeSize, to: TreeSize) -> Result<Value
         "sha256": side(&tiles.sha256, from, to)?,
         "blake3": side(&tiles.blake3, from, to)?,
     }))
-}
-
-/// Responds with a proof and its `Cache-Control` header. `named` is true if the URL specifies the tree sizes, in which
-/// case the proof never changes. Otherwise, the proof changes with the latest checkpoint.
-fn cached(proof: impl Serialize, named: bool) -> Response {
-    ([(header::CACHE_CONTROL, cache_of(named))], Json(proof)).into_response()
 }
 
 /// Returns the `Cache-Control` value for a proof. If the URL specifies the tree sizes (`named`), the proof is

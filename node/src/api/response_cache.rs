@@ -74,7 +74,7 @@ impl Key {
 
 /// Identifies the state that all responses are built from. The pointers are weak so that they keep no old view alive.
 #[derive(Debug)]
-struct SiteVersion {
+pub(super) struct SiteVersion {
     /// A late cosignature replaces the published state too.
     published: Weak<PublishedState>,
     trust: Weak<Trust>,
@@ -86,7 +86,7 @@ struct SiteVersion {
 
 impl SiteVersion {
     /// Returns `None` if nothing is published or the ledger is damaged.
-    fn current(site: &Site) -> Option<Self> {
+    pub(super) fn current(site: &Site) -> Option<Self> {
         let published = site.latest_published().ok()?;
         Some(Self {
             published: Arc::downgrade(&published),
@@ -95,6 +95,11 @@ impl SiteVersion {
             moments: site.moments.revision(),
             is_roll_due: published.view.is_roll_due(site.core.now_ms()),
         })
+    }
+
+    /// Returns whether this version has that very checkpoint.
+    pub(super) fn shows(&self, published: &Arc<PublishedState>) -> bool {
+        std::ptr::eq(self.published.as_ptr(), Arc::as_ptr(published))
     }
 }
 

@@ -15,11 +15,13 @@ use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{FlagKind, RefusalKind};
 use tamga_site::download::TableFile;
 use tamga_site::view::CountersignedView;
-use tamga_site::{Lang, Ledger, Page, SeenNode, ShownState, encoded};
+use tamga_site::{Lang, Ledger, Page, SeenNode, encoded};
 
 use super::address::OwnAddress;
-use super::page_inputs::{PageJob, open_scene};
+use super::page_inputs::PageJob;
 use super::problem::Problem;
+use super::response_cache::SiteVersion;
+use super::station_pages::StationRequest;
 use super::tables::{self, TableRequest};
 use super::{Site, SiteState, caching, middleware};
 use crate::core::Core;
@@ -123,6 +125,7 @@ pub(crate) fn not_found(site: &Arc<Site>, headers: &HeaderMap, path: &str) -> Re
 
 /// Renders a page, and tells the response cache what it depends on.
 async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Response {
+    let station = parse_station_request(&site, &request);
     let (mut parts, _) = request.into_parts();
     let segments = match RawPathParams::from_request_parts(&mut parts, &site).await {
         Ok(found) => found.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect::<Vec<_>>(),
@@ -151,7 +154,6 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
     if let Err(busy) = load_moments(&site, route, &request, caller).await {
         return busy.into_response();
     }
-    let station = parse_station_url(&parts.uri).map(|(_, station)| station);
     let job = PageJob { page, published, request, station };
     let at_once = is_light(&job).then(|| job.clone().render_from_memory(&site)).flatten();
     let (rendered, mut inputs) = match at_once {
@@ -162,6 +164,9 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
         }
     };
     let mut response = to_http_response(&headers, rendered);
+    if inputs.is_joined {
+        return response;
+    }
     if shows_address {
         response = address.restrict_caching(response);
         inputs.address = Some(address);
@@ -175,34 +180,30 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
 /// Switching threads would add much to the little that a station's page costs. Observers' statements are read from the
 /// disk, so a station that has any goes straight to a thread.
 fn is_light(job: &PageJob) -> bool {
-    job.station.is_some_and(|station| {
+    job.station.as_ref().map(|request| request.station).is_some_and(|station| {
         job.published.view.units_of(station).iter().all(|unit| unit.countersigned == CountersignedView::default())
     })
 }
 
-/// Returns the language and the station if `uri` is the canonical URL of a station's current page.
-fn parse_station_url(uri: &Uri) -> Option<(Lang, u32)> {
-    let (lang, number) = uri.path().strip_prefix('/')?.split_once("/stations/")?;
-    let is_canonical = uri.query().is_none() && caching::is_canonical(STATION, uri);
-    Some((Lang::parse(lang)?, number.parse().ok().filter(|_| is_canonical)?))
+/// Returns `None` unless the request has the canonical URL of a station's current page.
+pub(super) fn parse_station_request<B>(site: &Site, request: &http::Request<B>) -> Option<StationRequest> {
+    let uri = request.uri();
+    let (lang, rest) = uri.path().strip_prefix('/')?.split_once('/')?;
+    let station = rest.strip_prefix("stations/")?.parse().ok();
+    Some(StationRequest {
+        station: station.filter(|_| uri.query().is_none() && caching::is_canonical(STATION, uri))?,
+        lang: Lang::parse(lang)?,
+        is_gzip: middleware::accepts_gzip(request.headers()),
+        address: OwnAddress::new(site, request.headers(), uri, request.extensions()),
+    })
 }
 
-/// Builds a station's page from its kept content, for `fast_path`. Returns `None` if the request is for anything else,
-/// or if the content would have to be rendered. Does not wait for the disk or the judging state.
+/// Builds a station's page from its kept parts, for `fast_path`. Returns `None` if the request is for anything else,
+/// or if a part would have to be rendered. Does not wait for the disk or the judging state.
 pub(super) fn station_from_memory<B>(site: &Site, request: &http::Request<B>) -> Option<tamga_site::Response> {
-    let (lang, station) = parse_station_url(request.uri())?;
-    let published = site.latest_published().ok()?;
-    let kept = site.station_pages.get(&site.pages, &ShownState::new(&site.pages, &published), station, lang)?;
-    let caller = request.extensions().get().copied();
-    if !site.budgets.can_pay(caller, middleware::cost(STATION)) || !kept.inputs.are_current(site, request) {
-        return None;
-    }
-    let address = OwnAddress::new(site, request.headers(), request.uri(), request.extensions());
-    let own = address.url.clone().unwrap_or_else(|| UNKNOWN_ADDRESS.to_owned());
-    let segments = vec![("number".to_owned(), station.to_string())];
-    let request = tamga_site::Request { lang, segments, query: Vec::new(), own };
-    let scene = open_scene(site, &site.pages, published, request).ok()?;
-    Some(address.restrict_caching(kept.decompress()?.into_page(&scene)))
+    let station = parse_station_request(site, request)?;
+    let (frame, content) = site.station_pages.find(&SiteVersion::current(site)?, &station)?;
+    content.inputs.are_current(site, request).then(|| frame.fill(&content))?
 }
 
 /// Preloads the moments (snapshots of past views) that a page needs. Otherwise they would be loaded during rendering,

@@ -15,6 +15,8 @@ use parking_lot::Mutex;
 use tamga_ledger::store::{Store, StoreError, StoredTree};
 use tamga_ledger::tree::{Hash, HashReader, TILE_HEIGHT, TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
 
+use super::tree_edge::TreeEdge;
+
 /// The number of Merkle tree tiles in the cache. At 8 KiB each, they take 8 MiB and cover both trees for 130,000
 /// entries.
 const TILES_KEPT: NonZeroUsize = NonZeroUsize::new(1_024).unwrap();
@@ -22,6 +24,8 @@ const TILES_KEPT: NonZeroUsize = NonZeroUsize::new(1_024).unwrap();
 /// far cheaper than hashing it. At 2 KiB each, they take 8 MiB and cover both trees for 520,000 entries, which is more
 /// than the country's busiest two hours.
 const SUBTREES_KEPT: NonZeroUsize = NonZeroUsize::new(4_096).unwrap();
+/// The number of sizes whose edges are cached. Most readers hold one of the last few checkpoints.
+const EDGES_KEPT: NonZeroUsize = NonZeroUsize::new(256).unwrap();
 /// The minimum height of a subtree whose hash is cached. Smaller subtrees are hashed on demand, which costs four hashes
 /// per proof but saves three quarters of the memory.
 const HEIGHT_KEPT_MIN: u8 = 3;
@@ -74,21 +78,42 @@ impl Tile {
     }
 }
 
+/// The edges of both trees at one size.
+#[derive(Debug)]
+pub(super) struct Edges {
+    pub(super) sha256: TreeEdge,
+    pub(super) blake3: TreeEdge,
+}
+
 /// The cached hash tiles of the SHA-256 and BLAKE3 Merkle trees.
 #[derive(Debug)]
 pub(super) struct TileCache {
     tiles: Mutex<LruCache<TileKey, Arc<Tile>>>,
     /// The subtree hashes of full tiles.
     subtrees: Mutex<LruCache<TileKey, Arc<SubtreeHashes>>>,
+    edges: Mutex<LruCache<u64, Arc<Edges>>>,
 }
 
 impl Default for TileCache {
     fn default() -> Self {
-        Self { tiles: Mutex::new(LruCache::new(TILES_KEPT)), subtrees: Mutex::new(LruCache::new(SUBTREES_KEPT)) }
+        Self {
+            tiles: Mutex::new(LruCache::new(TILES_KEPT)),
+            subtrees: Mutex::new(LruCache::new(SUBTREES_KEPT)),
+            edges: Mutex::new(LruCache::new(EDGES_KEPT)),
+        }
     }
 }
 
 impl TileCache {
+    pub(super) fn edges(&self, size: TreeSize) -> Option<Arc<Edges>> {
+        self.edges.lock().get(&size.get()).cloned()
+    }
+
+    /// Keeps the edges at a published size, which never change.
+    pub(super) fn keep_edges(&self, size: TreeSize, edges: Edges) {
+        self.edges.lock().put(size.get(), Arc::new(edges));
+    }
+
     /// Returns a hash tile if it is cached.
     pub(super) fn kept<H: StoredTree>(&self, path: &TilePath) -> Option<Arc<Tile>> {
         self.tiles.lock().get(&(H::NAME, *path)).map(Arc::clone)

@@ -13,7 +13,7 @@ use tamga_test_election::{EMBARGO_MS, World, member_key, voter};
 use super::build_site;
 use super::version_4::NO_BALLOTS;
 use crate::view::Views;
-use crate::{PublishedState, Scene, ShownState, Site, StationContent, files};
+use crate::{PublishedState, Scene, ShownState, Site, StationContent, StationFrame, files};
 
 /// The content of every station's page at the last state that was checked.
 #[derive(Default)]
@@ -28,9 +28,17 @@ impl KeptStations {
         let now = ShownState::new(site, latest);
         let changed = self.shown.as_ref().and_then(|before| now.changed_stations(before, site));
         let stations: Vec<u32> = site.definition().stations().keys().copied().collect();
+        let mut frame = None;
         for station in stations {
-            let (_, request) = files::resolve(&format!("/en/stations/{station}"), "https://site.example").unwrap();
-            let content = StationContent::render(&Scene::new(site, Arc::clone(latest), request).unwrap());
+            let (page, request) = files::resolve(&format!("/en/stations/{station}"), "https://site.example").unwrap();
+            let scene = Scene::new(site, Arc::clone(latest), request).unwrap();
+            let content = StationContent::render(&scene);
+            if let Some(slots) = content.clone().map(StationContent::into_slots) {
+                let pieces = frame.get_or_insert_with(|| StationFrame::render(&scene)).pieces.iter();
+                let joined: String =
+                    pieces.flat_map(|(html, slot)| [html.as_str(), slot.map_or("", |at| &slots[at])]).collect();
+                assert!(joined.as_bytes() == page(scene).body(), "station {station} does not fit the shared frame");
+            }
             let is_kept = changed.as_ref().is_some_and(|changed| !changed.contains(&station));
             assert!(!is_kept || self.contents[&station] == content, "station {station} went stale");
             self.contents.insert(station, content);

@@ -17,7 +17,7 @@ use tamga_platform::clock::{Clock, SystemClock};
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_site::download::gunzip;
-use tamga_site::{Lang, ShownState, StationContent};
+use tamga_site::{Lang, ShownState};
 use tamga_test_election::unit;
 use tamga_test_election::version_4::legal_act;
 use tempfile::TempDir;
@@ -26,6 +26,7 @@ use tower::ServiceExt as _;
 use super::*;
 use crate::api::fast_path::FastPath;
 use crate::api::page_inputs::PageJob;
+use crate::api::site::parse_station_request;
 use crate::api::station_pages::KeptContent;
 use crate::config::Limits;
 use crate::server::{Caller, Stopper};
@@ -217,8 +218,10 @@ async fn station_page_outlives_a_checkpoint_unless_its_station_changes() {
     for is_indexed in [false, true] {
         if is_indexed {
             served.index();
-            assert!(served.fast_path.answer(&get(paths[0], &[])).is_none());
         }
+        // Any station's page renders the new frame.
+        assert!(paths.iter().all(|path| served.fast_path.answer(&get(path, &[])).is_none()));
+        assert_ne!(served.current(paths[0], &[]).await, before[0]);
         let (mut fast, body) = read(served.fast_path.answer(&get(paths[1], &[])).unwrap()).await;
         let (_, rendered) = served.route(get("/ru/stations/2?x=1", &[])).await;
         assert!(body == rendered && body != before[1]);
@@ -229,7 +232,35 @@ async fn station_page_outlives_a_checkpoint_unless_its_station_changes() {
             head.headers.remove(header::CONTENT_LENGTH);
         }
         assert_eq!(fast.headers, routed.headers);
-        assert_ne!(served.current(paths[0], &[]).await, before[0]);
+    }
+    served.alone.core.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn station_pages_have_the_same_text_and_tag_in_both_encodings() {
+    let served = TestSite::start(Limits::default()).await;
+    let mut tags = Vec::new();
+    for station in [1, 2] {
+        served.publish(vec![served.election.phase(station, Phase::Open)]).await;
+        served.index();
+        for path in ["/ky/stations/1", "/ky/stations/2", "/en/stations/2"] {
+            let text = served.current(path, &[]).await;
+            let (mut routed, first) = served.serve(path, &[GZIP]).await;
+            let (mut fast, body) = read(served.fast_path.answer(&get(path, &[GZIP])).unwrap()).await;
+            assert!(body == first && std::io::read_to_string(gunzip(&body[..])).unwrap() == text, "{path}");
+            for head in [&mut fast, &mut routed] {
+                head.headers.remove(middleware::REQUEST_ID);
+                head.headers.remove(header::CONTENT_LENGTH);
+            }
+            assert_eq!(fast.headers, routed.headers);
+            assert_eq!(fast.headers[header::CONTENT_ENCODING], "gzip");
+
+            let earlier = tags.join(", ");
+            assert_eq!(served.serve(path, &[("if-none-match", &earlier)]).await.0.status, StatusCode::OK);
+            let tag = fast.headers[header::ETAG].to_str().unwrap();
+            assert_eq!(served.serve(path, &[("if-none-match", tag)]).await.0.status, StatusCode::NOT_MODIFIED);
+            tags.push(tag.to_owned());
+        }
     }
     served.alone.core.shutdown().await;
 }
@@ -253,14 +284,18 @@ async fn kept_station_content_is_only_used_while_its_documents_are_unchanged() {
         listings.push(page_job(site, "/{lang}/stations/{number}", "number").render(site).1);
     }
     let shown = ShownState::new(&site.pages, &site.latest_published().unwrap());
-    assert!(site.station_pages.get(&site.pages, &shown, 1, Lang::En).is_none());
-    let marked = StationContent { sections: b"KEPT".to_vec(), records: Vec::new(), about: String::new() };
+    let request = parse_station_request(site, &get(PATH, &[])).unwrap();
+    assert!(site.station_pages.content(&site.pages, &shown, &request).is_none());
+    let marked = ["1", "", "", "KEPT"].map(str::to_owned);
     for is_current in [true, false] {
         let inputs = listings.pop().unwrap();
-        site.station_pages.insert(&shown, 1, Lang::En, KeptContent::new(&marked, inputs));
+        site.station_pages.insert_content(
+            &shown,
+            &request,
+            Arc::new(KeptContent::new(&marked, false, inputs).unwrap()),
+        );
         let (_, body) = served.serve(PATH, &[]).await;
         assert_eq!(String::from_utf8_lossy(&body).contains("KEPT"), is_current);
-        site.responses.responses.lock().take();
     }
     served.alone.core.shutdown().await;
 }
