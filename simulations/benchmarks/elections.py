@@ -4,8 +4,7 @@ from pathlib import Path
 
 from .bench import Bench, Command, Figures, log, measure_folder, read_peak_mib
 from .day import LANGUAGES, Day, start_day
-from .readers import HOME_PAGE
-from .web import Turns, compare_with_nginx, list_station_pages, run_wrk
+from .web import Turns, compare_pages, run_wrk
 
 READERS = 100
 TABLES = [f"/{language}/tables/stations.{suffix}" for language in LANGUAGES for suffix in ("csv", "xlsx")]
@@ -36,8 +35,7 @@ def measure_parliament(bench: Bench) -> Figures:
         report = day.read_report()
         node = day.find_node("follower")
         turns = Turns(1, 1) if bench.is_quick else Turns(3, 3)
-        targets = {"home page": [HOME_PAGE], "station pages": list_station_pages(report["stations"])}
-        pages = [compare_with_nginx(bench, node, name, paths, turns) for name, paths in targets.items()]
+        pages = compare_pages(bench, node, report["stations"], turns)
         # The day's readers rarely ask for the largest tables, which take the most memory to build.
         run_wrk(bench, node.read_address("public"), TABLES, seconds=2 * turns.count * turns.seconds)
         memory = read_peak_memory(day)

@@ -5,10 +5,18 @@ from dataclasses import dataclass
 
 from .bench import Bench, BenchmarkError, Command, Figures, log
 from .day import NATIONAL_VOTERS, Day, Node, start_day
-from .web import CONNECTIONS, Turns, compare_with_nginx, list_station_pages, run_wrk, serve_copy, summarise_runs
+from .web import (
+    CONNECTIONS,
+    HOME_PAGE,
+    Turns,
+    compare_with_nginx,
+    list_station_pages,
+    run_wrk,
+    serve_copy,
+    summarise_runs,
+)
 
 NATIONAL_STATIONS = 2_619
-HOME_PAGE = "/ru/"
 FULL_TILE = "/tile/0/000"
 TILE_WIDTH = 256
 PROOFS = 1_000

@@ -1,7 +1,8 @@
 """Compares a node with nginx serving the same bytes as files, under the same requests from wrk.
 
 The two servers take turns in short runs, so that changes in the machine's speed or in the cluster's work affect both.
-Requests use plain HTTP/1.1 on open connections, without compression or validators. Only successful responses count.
+Requests use plain HTTP/1.1 on open connections, without validators. Only successful responses count. If the requests
+accept gzip, nginx serves the bytes that the node compressed, as it would with `gzip_static`.
 """
 
 import http.client
@@ -18,6 +19,7 @@ from pathlib import Path
 from .bench import Bench, BenchmarkError, CheckError, Figures, find_free_ports, log
 from .day import LANGUAGES, Node
 
+HOME_PAGE = "/ru/"
 CONNECTIONS = 32
 COPY_CONNECTIONS = 8
 ANSWER_SECONDS_MAX = 30
@@ -63,7 +65,9 @@ def list_station_pages(stations: int) -> list[str]:
     return [f"/{language}/stations/{number}" for language in LANGUAGES for number in range(1, stations + 1)]
 
 
-def run_wrk(bench: Bench, address: str, paths: list[str], seconds: int, seed: int = 1, pause_ms: int = 0) -> Figures:
+def run_wrk(
+    bench: Bench, address: str, paths: list[str], seconds: int, seed: int = 1, pause_ms: int = 0, gzip: bool = False
+) -> Figures:
     """Requests random members of `paths`, and returns wrk's counts. Each connection pauses between its requests."""
     script = bench.work / "wrk.lua"
     listing = bench.work / "wrk.paths"
@@ -71,6 +75,7 @@ def run_wrk(bench: Bench, address: str, paths: list[str], seconds: int, seed: in
     script.write_text(PRINT_SUMMARY + (CHOOSE_AT_RANDOM if len(paths) > 1 else "") + pause)
     listing.write_text("".join(f"{path}\n" for path in paths))
     options = ["-t1", f"-c{CONNECTIONS}", f"-d{seconds}s", f"--timeout={ANSWER_SECONDS_MAX}s", f"--script={script}"]
+    options += ["--header", "Accept-Encoding: gzip"] if gzip else []
     with bench.start("wrk", [bench.tools["wrk"], *options, f"http://{address}{paths[0]}", listing, seed]) as wrk:
         if wrk.process.wait() != 0:
             raise BenchmarkError(str(wrk.describe_failure("failed")))
@@ -93,7 +98,7 @@ def summarise_runs(runs: list[Figures]) -> Figures:
     }
 
 
-def copy_responses(address: str, paths: list[str], folder: Path) -> int:
+def copy_responses(address: str, paths: list[str], folder: Path, gzip: bool = False) -> int:
     """Saves the response to each path in a file that is named after its position. Returns their mean size."""
     folder.mkdir(parents=True)
 
@@ -101,7 +106,7 @@ def copy_responses(address: str, paths: list[str], folder: Path) -> int:
         size = 0
         with closing(http.client.HTTPConnection(address, timeout=ANSWER_SECONDS_MAX)) as connection:
             for position in range(first, len(paths), COPY_CONNECTIONS):
-                connection.request("GET", paths[position])
+                connection.request("GET", paths[position], headers={"Accept-Encoding": "gzip"} if gzip else {})
                 answer = connection.getresponse()
                 size += (folder / str(position)).write_bytes(answer.read())
                 if answer.status != 200:
@@ -113,10 +118,12 @@ def copy_responses(address: str, paths: list[str], folder: Path) -> int:
 
 
 @contextmanager
-def serve_copy(bench: Bench, node: Node, name: str, paths: list[str]) -> Iterator[tuple[str, list[str], int]]:
+def serve_copy(
+    bench: Bench, node: Node, name: str, paths: list[str], gzip: bool = False
+) -> Iterator[tuple[str, list[str], int]]:
     """Starts nginx on a copy of a node's responses. Returns its address, its paths and the files' mean size."""
     folder = bench.work / f"nginx-{name.replace(' ', '-')}"
-    size = copy_responses(node.read_address("public"), paths, folder / "files")
+    size = copy_responses(node.read_address("public"), paths, folder / "files", gzip)
     address = f"127.0.0.1:{find_free_ports(1)[0]}"
     # Started by root, nginx would switch to a user who may not read this folder.
     user = "user root;" if os.geteuid() == 0 else ""
@@ -130,17 +137,19 @@ def serve_copy(bench: Bench, node: Node, name: str, paths: list[str]) -> Iterato
         yield address, [f"/{position}" for position in range(len(paths))], size
 
 
-def compare_with_nginx(bench: Bench, node: Node, name: str, paths: list[str], turns: Turns) -> Figures:
+def compare_with_nginx(
+    bench: Bench, node: Node, name: str, paths: list[str], turns: Turns, gzip: bool = False
+) -> Figures:
     """Measures both servers, and the number of records a second that the node applied during each one's turns."""
     runs: dict[str, list[Figures]] = {"node": [], "nginx": []}
-    with serve_copy(bench, node, name, paths) as (nginx, files, size):
+    with serve_copy(bench, node, name, paths, gzip) as (nginx, files, size):
         servers = [("node", node.read_address("public"), paths), ("nginx", nginx, files)]
         for turn in range(1, turns.count + 1):
             for server, address, targets in servers:
                 entries = node.count_entries()
                 started = time.monotonic()
                 # With one seed, each turn would repeat the requests of the last, and favour a small cache.
-                run = run_wrk(bench, address, targets, turns.seconds, seed=turn)
+                run = run_wrk(bench, address, targets, turns.seconds, seed=turn, gzip=gzip)
                 run["records_per_s"] = round((node.count_entries() - entries) / (time.monotonic() - started))
                 runs[server].append(run)
     row: Figures = {"what": name, "paths": len(paths), "bytes": size}
@@ -155,3 +164,13 @@ def compare_with_nginx(bench: Bench, node: Node, name: str, paths: list[str], tu
         f"{row['node']['records_per_s']} and {row['nginx']['records_per_s']} records/s meanwhile"
     )
     return row
+
+
+def compare_pages(bench: Bench, node: Node, stations: int, turns: Turns) -> list[Figures]:
+    """Compares the home page and the stations' pages. Browsers always accept gzip, so that has its own row."""
+    paths = list_station_pages(stations)
+    return [
+        compare_with_nginx(bench, node, "home page", [HOME_PAGE], turns),
+        compare_with_nginx(bench, node, "station pages", paths, turns),
+        compare_with_nginx(bench, node, "station pages with gzip", paths, turns, gzip=True),
+    ]
