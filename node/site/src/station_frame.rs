@@ -39,7 +39,7 @@ impl StationContent {
     }
 }
 
-/// What the pages of all stations have in common, for one language, address and state of the site.
+/// The part of the page that all stations share, for one language, address and state of the site.
 #[derive(Debug)]
 pub struct StationFrame {
     /// The response headers. The ETag only covers the frame.

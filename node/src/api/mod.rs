@@ -419,7 +419,7 @@ fn worth_compressing() -> impl Predicate {
             !headers.contains_key(header::ACCEPT_RANGES)
         })
         .and(|_: StatusCode, _: Version, _: &HeaderMap, marks: &Extensions| {
-            marks.get::<proofs::Uncompressed>().is_none()
+            marks.get::<proofs::NoCompression>().is_none()
         })
         // Tables are compressed once, when they are built.
         .and(NotForContentType::const_new("text/csv"))

@@ -30,12 +30,12 @@ pub(super) async fn inclusion(State(site): SiteState, uri: Uri) -> Result<Respon
     let json = asked.prove(&tiles, &edges).map_err(|error| Problem::internal(&error))?;
     site.tile_cache.keep_edges(asked.size, edges);
     let headers = [(header::CONTENT_TYPE, "application/json"), (header::CACHE_CONTROL, cache_of(asked.named))];
-    Ok((headers, Extension(Uncompressed), json).into_response())
+    Ok((headers, Extension(NoCompression), json).into_response())
 }
 
 /// Marks an inclusion proof, which is sent as it is. Compression would save a kilobyte, and cost more than the proof.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Uncompressed;
+pub(super) struct NoCompression;
 
 /// Builds an inclusion proof from the cache alone, and returns its JSON and `Cache-Control` value. Used by `fast_path`.
 /// Returns `None`, before computing anything, if something is not cached or the request is invalid.
