@@ -63,7 +63,7 @@ impl Folder {
 #[test]
 fn volunteers_get_their_own_names_and_stations_and_vacancies_get_no_link() {
     let folder = Folder::new("УИК\n1\n2\n");
-    folder.run(CREATE, 0, &["Ballot 1: Асанов Азамат; Бекова Айгуль"]);
+    folder.run(CREATE, 0, &["Ballot 1: Asanov Azamat; Bekova Aigul"]);
     for table in [
         "ФИО;Телефон\nУИК № 1;\nАйжан;01\nУИК № 2;\nБакыт;02\n",
         "№;ФИО;Телефон\n;Участок 1;\n1;Айжан;01\n;Участок 2;\n2;Бакыт;02\n",
@@ -107,7 +107,7 @@ fn rows_that_are_not_candidates_are_named_and_a_repeated_name_is_reported() {
 fn ignoring_the_status_of_stations_keeps_that_of_candidates() {
     let folder = Folder::new("УИК;Статус\n1;новый\n");
     folder.write("candidates", "ФИО;Пол;Статус\nАсанов;м;\nБекова;ж;выбыла\nИсаков;м;\n");
-    folder.run(&format!("{CREATE} --ignore-column Статус"), 0, &["Ballot 1: Асанов; Исаков\n"]);
+    folder.run(&format!("{CREATE} --ignore-column Статус"), 0, &["Ballot 1: Asanov; Isakov\n"]);
 }
 
 #[test]

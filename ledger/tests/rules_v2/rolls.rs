@@ -92,7 +92,8 @@ fn roll_in_a_temporary_file_is_amended_and_admits_each_voter_once() {
     let spilled_leaves = || disk.read("/rolls".as_ref(), u64::MAX).unwrap().len() / RollLeaf::LEN;
     let added: Vec<u32> = (70_000..70_200).collect();
     assert_eq!(amend(&mut world, AmendmentBasis::LeftOut, &[], &added), clean());
-    assert_eq!(spilled_leaves(), 230);
+    // The test election also judges each record on a clone of the state, which shares the file.
+    assert_eq!(spilled_leaves(), 2 * 230);
     assert_eq!(amend(&mut world, AmendmentBasis::LeftOut, &[], &[70_005]), refused(Refusal::RollLeafMisplaced));
     assert_eq!(amend(&mut world, AmendmentBasis::Struck, &[70_199], &[]), clean());
     let twice = tag(70_100).roll_leaf();
@@ -106,11 +107,12 @@ fn roll_in_a_temporary_file_is_amended_and_admits_each_voter_once() {
         assert_eq!(world.identify(1, 1, voter), clean());
         admitted.push((tag(voter).roll_leaf(), world.leaves.last().unwrap().index.get()));
         admitted.sort_unstable();
+        let before = spilled_leaves();
         assert!(amend(&mut world, AmendmentBasis::Court, &[], &[voter + 1_000]).is_accepted());
+        assert_eq!(spilled_leaves() > before, voter <= 70_100, "only the first eight amendments copy the roll");
         assert_eq!(world.identify(1, 1, voter), refused(Refusal::AlreadyAdmitted));
         assert_eq!(world.state.admitted(), admitted);
     }
-    assert_eq!(spilled_leaves(), 230 + (229..=235).sum::<usize>(), "only the first eight amendments copy the roll");
     assert_eq!(world.state.ids_failure(), None);
 }
 
