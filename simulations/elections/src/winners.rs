@@ -7,13 +7,22 @@ use crate::story::{Counts, add};
 use crate::world::{UnitTruth, World};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
-use tamga_ledger::assessment::{ContestAssessment, Standing, assess_contests};
+use tamga_ledger::assessment::{ContestAssessment, Standing, assess_contests, certain_results};
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{CertainResult, Outcome};
 
 pub(crate) fn assess(world: &World<'_>) -> Vec<ContestAssessment> {
     assess_contests(world.state(), &world.state().legal())
+}
+
+/// Returns a contest's results that carry no warning. Version 5 may have two, each with its own warning: the frozen
+/// one, and one by a later revision that is displayed because it names less.
+fn list_undisputed_results(world: &World<'_>, cell: usize) -> Vec<CertainResult> {
+    let displayed = assess(world).swap_remove(cell);
+    let frozen = certain_results(world.state()).swap_remove(cell);
+    let frozen = Some(frozen).filter(|frozen| frozen.revision != displayed.result.revision && frozen.doubts.is_empty());
+    frozen.into_iter().chain((displayed.standing < Standing::Disputed).then_some(displayed.result)).collect()
 }
 
 /// Returns the paper that the tally may rely on. A protocol excuses nothing once its recount is ordered.
@@ -45,9 +54,13 @@ pub(crate) fn check_winners(world: &World<'_>, result: &CertainResult) -> Option
         // An annulled unit cannot be recounted, so its protocol is final.
         if law.annuls(*unit) { vec![*paper] } else { world.units[unit].list_evidenced_papers(cell, is_shown, *paper) }
     });
-    let mut readings = accounts.multi_cartesian_product().map(|papers| excused.keys().copied().zip(papers).collect());
-    let evidenced = readings.find_map(|papers| find_contradiction(world, result, &papers))?;
-    is_undisputed().then(|| (Symptom::EvidenceIgnored, format!("{detail}; entries support {evidenced:?}")))
+    let readings = accounts.multi_cartesian_product().map(|papers| excused.keys().copied().zip(papers).collect());
+    let mut contrary = readings.filter(|papers| find_contradiction(world, result, papers).is_some()).peekable();
+    contrary.peek()?;
+    let undisputed = Some(list_undisputed_results(world, cell)).filter(|results| !results.is_empty())?;
+    let evidenced =
+        contrary.find_map(|papers| undisputed.iter().find_map(|result| find_contradiction(world, result, &papers)))?;
+    Some((Symptom::EvidenceIgnored, format!("{detail}; entries support {evidenced:?}")))
 }
 
 /// Checks that the paper lies within the bound. This finds a miscounted ballot even if the race is not close.

@@ -63,6 +63,16 @@ fn version_6_keeps_every_invariant_in_rare_stories() {
     }
 }
 
+/// In this seed, the frozen result names a wrong winner with doubts, and the displayed one names nobody.
+#[test]
+fn version_5_result_that_a_later_revision_withholds_needs_no_dispute() {
+    let play = |rules: &Rules| play_seed(rules, 312).0.iter().map(|one| one.symptom).collect::<Vec<_>>();
+    let mut rules = Rules::new(5);
+    assert_eq!(play(&rules), []);
+    rules.without.push(Guard::Doubts);
+    assert!(play(&rules).contains(&Symptom::EvidenceIgnored));
+}
+
 fn check_300_seeds(version: u32) {
     let occurred = play_seeds(&Rules::new(version), 300, &[]).0;
     // The invariants would also hold if no story ever reached an outcome.
