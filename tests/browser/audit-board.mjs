@@ -29,11 +29,11 @@ async function planAndRoll() {
   tamga(0, "record", "submit", "dice.record", "demo", "--yes");
 }
 
-/** Returns the counts with one vote moved to the next position. @param {Bag} bag */
-function moveOneVote(bag) {
-  const from = countsOf(bag).findIndex((count) => count > 0);
+/** Returns the counts with some votes moved to the next position. @param {Bag} bag @param {number} votes */
+function moveVotes(bag, votes) {
+  const from = countsOf(bag).findIndex((count) => count >= votes);
   const to = (from + 1) % countsOf(bag).length;
-  return countsOf(bag).map((count, index) => count - Number(index === from) + Number(index === to));
+  return countsOf(bag).map((count, index) => count + votes * (Number(index === to) - Number(index === from)));
 }
 
 await planAndRoll();
@@ -49,7 +49,8 @@ assert.ok(shown && broken && hidden);
 
 // Published counts: a wrong total is caught, and a real difference appears only after signing.
 await openUnit(page, "ru", shown);
-await enterCounts(page, moveOneVote(shown), totalOf(shown) + 1, totalOf(shown));
+// One vote would be a slight difference, which the status board only lists if it threatens the outcome.
+await enterCounts(page, moveVotes(shown, 2), totalOf(shown) + 1, totalOf(shown));
 await follow(page, "#review");
 assert.doesNotMatch(await page.innerText("#total-1-error"), /\d/);
 await inspect(page, "board-form-ru");
@@ -64,7 +65,7 @@ await inspect(page, "board-finding-ru");
 
 // Hidden counts: another unit's code is refused, and a miscount can be corrected before signing.
 await openUnit(page, "ky", hidden);
-await enterCounts(page, moveOneVote(hidden), totalOf(hidden), hidden.signatures);
+await enterCounts(page, moveVotes(hidden, 1), totalOf(hidden), hidden.signatures);
 await page.fill("#code", shown.audit_code);
 await follow(page, "#review");
 assert.ok(await page.isVisible("#code-error"));
@@ -98,7 +99,7 @@ const seal = "record draft seal results demo --by cec --by university --yes --ou
 assert.match(tamga(0, ...seal), /The paper audit has not confirmed the outcome/);
 const central = await startConsole("cec");
 await central.waitForSelector("#board #paper-audit[data-decision=not-confirmed]");
-assert.ok(await central.isVisible(`[data-station="${shown.unit.station}"][data-problem=audit-differs]`));
+assert.equal(await central.getAttribute(`[data-station="${shown.unit.station}"]:visible`, "data-problem"), "audit-differs");
 await inspect(central, "console-stations", [1280]);
 await visit(central, "/en/next/seal/results");
 assert.match(await central.innerText("#warnings"), /The paper audit has not confirmed the outcome/);
