@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 use std::collections::BTreeSet;
+use std::io::Write as _;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use tamga_tests::Voter;
@@ -52,13 +53,15 @@ fn read_setting(name: &str, default: u64) -> u64 {
 fn run_seed(seed: u64) -> bool {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let result = catch_unwind(AssertUnwindSafe(|| runtime.block_on(run_drill(&Schedule::from_seed(seed)))));
-    match &result {
-        Ok(summary) => println!("seed {seed} passed: {summary}"),
-        Err(_) => println!(
+    let report = match &result {
+        Ok(summary) => format!("seed {seed} passed: {summary}"),
+        Err(_) => format!(
             "seed {seed} FAILED. To replay it:\n  TAMGA_DRILL_FIRST={seed} TAMGA_DRILL_SEEDS=1 \
              cargo test --workspace --test stories seeded_outages -- --ignored --nocapture"
         ),
-    }
+    };
+    // The test harness would hold back `println!` until the last seed has ended.
+    writeln!(std::io::stderr(), "{report}").unwrap();
     result.is_ok()
 }
 
