@@ -61,12 +61,12 @@ fn run_seed(seed: u64) -> bool {
         ),
     };
     // The test harness would hold back `println!` until the last seed has ended.
-    writeln!(std::io::stderr(), "{report}").unwrap();
+    let _ = writeln!(std::io::stderr(), "{report}");
     result.is_ok()
 }
 
 #[test]
-#[ignore = ".ci/release: 50 seeds; needs root and libfaketime"]
+#[ignore = ".ci/release: 50 seeds; runs alone; needs root and libfaketime"]
 fn parliament_is_elected_as_on_paper_despite_seeded_outages() {
     let first = read_setting("TAMGA_DRILL_FIRST", 1);
     let seeds = Mutex::new(first..first + read_setting("TAMGA_DRILL_SEEDS", 50));
