@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod accounts;
+mod figures;
 mod national;
 mod oracle;
 mod paper;

@@ -5,6 +5,7 @@ use crate::counting::define_rule;
 use kit::EMBARGO_MS;
 use kit::parallel::{lines_for, plan};
 use tamga_ledger::parallel::{ParallelCount, count_overtakes_estimate, sample_supports_estimate};
+use tamga_ledger::tally::Effect;
 
 fn found(rules: u32) -> World {
     World { time_ms: EMBARGO_MS, ..World::defined_4(&under(rules, plan())) }
@@ -27,6 +28,17 @@ fn official_gains_are_added_up_and_a_later_version_replaces_an_earlier_one() {
         accepted(world.import_figures(1, 3, 2, &[10, 0, 20, 0, 1]));
         assert_eq!((station(&world, 3).difference, station(&world, 3).needs_attention), (1, true));
     }
+}
+
+#[test]
+fn official_figures_that_version_5_withholds_may_have_more_or_fewer_ballots() {
+    let mut world = found(5);
+    for (station, counts) in (1..).zip([TRUE, SWAPPED, SECOND, SECOND]) {
+        accepted(world.file_copy(1, station, &counts, None));
+    }
+    accepted(world.import_figures(1, 1, 1, &[10, 0, 19, 0, 0]));
+    let effects = contest(&world).result.doubts.into_iter().map(|doubt| doubt.effect).sorted().collect_vec();
+    assert_eq!(effects, [Effect::Missing, Effect::Excess]);
 }
 
 #[test]

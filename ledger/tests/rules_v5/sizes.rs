@@ -8,6 +8,7 @@ use super::{
     EMPTY, check_story, clean, confirm, counted, enact, evening, file, last_id, presidential, reasons, refused, result,
     under,
 };
+use tamga_ledger::assessment::assess;
 use tamga_ledger::definition::{Base, StationLimits};
 use tamga_ledger::irregularities::{UnitNote, notes_of};
 use tamga_ledger::kinds::{ActEffect, Counters, Phase, Setup, UnitSetup};
@@ -45,6 +46,15 @@ fn line_below_the_units_ballots_does_not_elect_a_candidate_without_a_majority() 
     assert_eq!(count(4, 30).doubts, []);
     let mistyped = count(4, 3);
     assert_eq!((mistyped.outcome, reasons(&mistyped.doubts)), (Outcome::Elected, vec![Reason::LineUnconfirmed]));
+}
+
+#[test]
+fn line_that_differs_from_the_voters_by_one_is_objected_to() {
+    for line in [29, 30, 31] {
+        let world = count_with_line(6, [16, 8, 6, 0, 0], [15, 9, 6, 0, 0], line);
+        let expected = Vec::from_iter((line != 30).then_some(Reason::LineUnconfirmed));
+        assert_eq!(assess(&world.state).unit(unit(2)).unwrap().objections, expected, "{line}");
+    }
 }
 
 #[test]
