@@ -74,3 +74,13 @@ fn dispute_over_missing_or_surplus_ballots_does_not_blame_a_harmless_difference(
         assert_eq!(disputed(&world), [(1, 6, reason, Step::Confirm)]);
     }
 }
+
+#[test]
+fn version_3_station_without_a_protocol_may_hold_its_whole_roll_only_if_it_opened() {
+    for (opened, expected) in [(&[1, 2][..], Some(u64::from(kit::VOTERS_A_STATION))), (&[1], None)] {
+        let mut world = World::evening_under(3, opened);
+        accepted(world.file_protocol(1, &protocol_4(1, &[20, 10, 0, 0, 0], &[(2, EMPTY)])));
+        let doubt = contest(&world).result.doubts.into_iter().find(|doubt| doubt.reason == Reason::ProtocolMissing);
+        assert_eq!(doubt.map(|doubt| doubt.ballots), expected);
+    }
+}

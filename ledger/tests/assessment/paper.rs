@@ -100,6 +100,16 @@ fn count_above_a_stations_own_pile_is_impossible_however_many_visitors_it_had() 
 }
 
 #[test]
+fn unit_is_listed_as_unaudited_from_the_plan_until_its_count() {
+    let is_listed = |world: &World| station(world, 1).not_compared.iter().any(|one| one.source == Source::Audit);
+    assert!(!is_listed(&election(6, SWAPPED)));
+    let (mut world, plan) = audit(6);
+    assert!(is_listed(&world));
+    report(&mut world, FIRST_BOARD, 1, figures(plan, &SWAPPED));
+    assert!(!is_listed(&world));
+}
+
+#[test]
 fn ballots_under_broken_seals_may_be_marked_in_any_way() {
     let (mut world, plan) = audit(5);
     report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));

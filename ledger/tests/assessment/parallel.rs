@@ -5,7 +5,7 @@ use crate::counting::define_rule;
 use kit::EMBARGO_MS;
 use kit::parallel::{lines_for, plan};
 use tamga_ledger::parallel::{ParallelCount, count_overtakes_estimate, sample_supports_estimate};
-use tamga_ledger::tally::Effect;
+use tamga_ledger::tally::{Effect, Remedy};
 
 fn found(rules: u32) -> World {
     World { time_ms: EMBARGO_MS, ..World::defined_4(&under(rules, plan())) }
@@ -37,8 +37,18 @@ fn official_figures_that_version_5_withholds_may_have_more_or_fewer_ballots() {
         accepted(world.file_copy(1, station, &counts, None));
     }
     accepted(world.import_figures(1, 1, 1, &[10, 0, 19, 0, 0]));
-    let effects = contest(&world).result.doubts.into_iter().map(|doubt| doubt.effect).sorted().collect_vec();
-    assert_eq!(effects, [Effect::Missing, Effect::Excess]);
+    let doubts = contest(&world).result.doubts.into_iter().map(|one| (one.reason, one.effect)).sorted().collect_vec();
+    assert_eq!(doubts, [Effect::Missing, Effect::Excess].map(|effect| (Reason::AccountsDiffer, effect)));
+}
+
+#[test]
+fn copy_with_too_few_ballots_to_show_leaves_them_to_the_official_result() {
+    let mut world = found(6);
+    for (station, counts) in (1..).zip([TRUE, TRUE, TRUE, [1, 0, 1, 0, 0]]) {
+        accepted(world.file_copy(1, station, &counts, None));
+    }
+    let causes = contest(&world).result.bound.causes.iter().map(|cause| (cause.reason, cause.remedy)).collect_vec();
+    assert_eq!(causes, [(Reason::TooFewBallots, Remedy::OfficialResult)]);
 }
 
 #[test]

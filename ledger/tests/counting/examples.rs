@@ -71,6 +71,12 @@ fn tie_rejects_a_proposal_but_needs_a_lot_in_a_choice() {
 }
 
 #[test]
+fn open_majority_lists_only_those_who_can_win_or_advance() {
+    let counted = count("majority", 1, Totals { missing: 2, ..exact(&[50, 40, 10, 0, 0]) });
+    assert_eq!((counted.outcome, counted.contenders), (Outcome::Undecided, vec![1, 2]));
+}
+
+#[test]
 fn extreme_figures_do_not_overflow() {
     let lists = [HARE, DHONDT].map(|rule| format!("{rule} cap=4000 threshold=1/999999999"));
     for rule in [&lists[0], &lists[1], "majority", "reserved-seats women=100%", "referendum proposal=1 turnout=>100%"] {

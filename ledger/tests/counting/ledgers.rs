@@ -160,6 +160,24 @@ fn rule_fits_a_ballot_up_to_its_last_seat_and_option() {
 }
 
 #[test]
+fn only_a_rule_that_reads_the_electorate_needs_one() {
+    for (rule, needs_electorate) in [
+        ("plurality", false),
+        ("majority", false),
+        ("majority base=electorate", true),
+        ("referendum proposal=1", false),
+        ("referendum proposal=1 turnout=30%", true),
+        ("closed-lists method=dhondt threshold=5%", false),
+        ("closed-lists method=dhondt threshold=5% threshold-base=electorate", true),
+    ] {
+        let mut plan = ProtocolsPlan::with_stations(&[3, 3], &[(1, 100), (2, 0)]);
+        plan.extra.counting_rules = vec![define_rule(rule)];
+        let error = check_rules(plan.found().state.definition()).err();
+        assert_eq!(error, needs_electorate.then_some(RuleError::NoElectorate { constituency: 2 }), "{rule}");
+    }
+}
+
+#[test]
 fn steps_give_every_figure_needed_to_repeat_the_calculation() {
     let lists = describe(&publish(&format!("{HARE} regional-threshold=0.5% cap=6"), 4));
     let dhondt = describe(&publish("closed-lists method=dhondt", 4));

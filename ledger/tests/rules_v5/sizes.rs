@@ -3,7 +3,7 @@
 
 use super::kit::version_2::CLOSES_MS;
 use super::kit::version_4::{Plan4, members, protocol_4};
-use super::kit::{World, unit};
+use super::kit::{EMBARGO_MS, World, unit};
 use super::{
     EMPTY, check_story, clean, confirm, counted, enact, evening, file, last_id, presidential, reasons, refused, result,
     under,
@@ -119,6 +119,18 @@ fn confirmation_needs_two_organisations_and_ends_with_its_act_or_its_protocol() 
     file(&mut world, 2, [30, 0, 0, 0, 0]);
     assert_eq!(reasons(&result(&world, 1).bound.causes), [Reason::ProtocolUnconfirmed]);
     check_story(&world);
+}
+
+#[test]
+fn nobody_is_named_before_the_voting_seal_even_after_the_embargo() {
+    let mut world = World::open_4(&under(6, presidential()), &[1, 2, 3, 4]);
+    world.admit(1, 1, 0..30);
+    (1..).zip([30, 0, 0, 0]).for_each(|(station, ballots)| world.close_4(station, [ballots, 0]));
+    world.time_ms = EMBARGO_MS;
+    (1..).zip([[30, 0, 0, 0, 0], EMPTY, EMPTY, EMPTY]).for_each(|(station, counts)| file(&mut world, station, counts));
+    assert_eq!(result(&world, 1).outcome, Outcome::Voting);
+    assert!(world.seal_voting_4().is_accepted());
+    assert_eq!(result(&world, 1).outcome, Outcome::Elected);
 }
 
 #[test]
