@@ -109,7 +109,7 @@ fn inbox_is_not_served_beyond_this_machine_without_a_matching_certificate_and_ke
 }
 
 #[test]
-#[ignore = ".ci/run: needs Chromium and the npm packages"]
+#[ignore = ".ci/release stories: needs Chromium and the npm packages"]
 fn typists_settle_a_dispute_and_move_a_copy_in_a_browser_while_the_coordinator_watches() {
     let folder = write_tables("ФИО;Пол\nАсанов;м\nБекова;ж\n", "УИК;Область\n1001;Чуйская\n1002;Ошская\n1003;Ошская\n");
     let client = Path::new(env!("CARGO_MANIFEST_DIR"));

@@ -91,7 +91,7 @@ fn changing_any_tile_hash_of_a_small_ledger_is_detected() {
 }
 
 #[test]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 fn changing_any_byte_of_an_archived_checkpoint_or_the_index_is_detected() {
     let copy = small();
     let archived: Vec<String> = copy.files.keys().filter(|name| name.starts_with("checkpoints/")).cloned().collect();
@@ -154,7 +154,7 @@ fn cosignature_swapped_for_another_by_the_same_key_is_detected() {
 
 /// Alters every file in a copy, whatever its name. A new kind of file is covered too, and must be added to the list.
 #[test]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 fn changing_any_byte_of_any_file_in_a_copy_is_detected() {
     let copy = governed();
     let kinds: BTreeSet<&str> = copy.files.keys().map(|name| kind_of(name)).collect();

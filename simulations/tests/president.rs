@@ -8,7 +8,7 @@ use tamga_simulations::console::Console;
 use tamga_simulations::election_day::run_election;
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 async fn both_rounds_pass_their_audits_and_elect_a_president() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let arguments = "election-day --election president --scale 0.0005 --nodes 3 --readers 2 --report".split(' ');

@@ -145,7 +145,7 @@ fn attacker_learns_no_votes_in_a_larger_election() {
 
 /// One test, because proving the day's cells takes most of its time.
 #[test]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 fn under_version_4_one_holder_with_a_nodes_disk_gains_nothing_and_two_holders_read_every_cell() {
     let day = Day::with_rules(4, 19, 0.002);
     let DryRun { world, measures, state, .. } = &day.dry;

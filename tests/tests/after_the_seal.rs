@@ -252,7 +252,7 @@ async fn late_couriers_admissions_count_once_two_organisations_confirm_them() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 async fn second_organisation_decrypts_the_scan_and_types_the_hidden_votes() {
     let evening = ClosedElection::start().await;
     let commission = &evening.consoles[0];
@@ -295,7 +295,7 @@ async fn second_organisation_decrypts_the_scan_and_types_the_hidden_votes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 async fn court_gets_a_further_sum_or_declares_the_winners_below_the_minimum() {
     let mut evening = ClosedElection::start().await;
     // Candidate 2 has the woman's seat. Candidate 3 beats candidate 1 by 7 to 4, with four votes from station 5.
@@ -341,7 +341,7 @@ async fn court_gets_a_further_sum_or_declares_the_winners_below_the_minimum() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 async fn station_page_explains_a_blocked_protocol_and_its_button_unblocks_it() {
     let evening = ClosedElection::start().await;
     let world = &evening.rehearsal.world;

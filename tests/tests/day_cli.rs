@@ -218,7 +218,7 @@ async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
 /// Follows a ballot scanner's counts from the first batch to the nationwide sum. Cells with fewer than three ballots
 /// are never shown individually.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 async fn scanner_counts_are_committed_and_opened_from_the_command_line() {
     let mut rehearsal = Rehearsal::start(Plan::version_1(3)).await;
     let desk = Desk::new(&rehearsal);

@@ -106,7 +106,7 @@ async fn compare_all_readers(demo: &Demo) -> Figures {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 async fn every_reader_of_a_parliamentary_demo_gives_the_same_figures() {
     with_demo(&format!("--scale {SCALE} --manual-audit"), "", async |demo| {
         let figures = compare_all_readers(&demo).await;

@@ -5,7 +5,7 @@ use tamga_test_election::tools;
 use tamga_tests::program::{tamga, tamga_node};
 
 #[tokio::test]
-#[ignore = ".ci/run: needs Chromium and the npm packages"]
+#[ignore = ".ci/release stories: needs Chromium and the npm packages"]
 async fn stations_enrol_in_a_browser_and_replace_members_and_computers() {
     run_story("browser/enrolment-story.mjs").await;
 }

@@ -263,7 +263,7 @@ async fn complain(reader: &mut Reader, record: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: waits minutes for the polls to close"]
+#[ignore = ".ci/release stories: waits minutes for the polls to close"]
 async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     let mut reader = Reader::new();
     let reader = &mut reader;

@@ -19,7 +19,7 @@ async fn a_board_counts_the_drawn_ballots_in_a_browser() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: needs Chromium and the npm packages"]
+#[ignore = ".ci/release stories: needs Chromium and the npm packages"]
 async fn boards_with_their_own_keys_correct_a_miscount_and_confirm_the_outcome() {
     play_story(5, "audit-second-count.mjs").await;
 }

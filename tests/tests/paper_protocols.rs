@@ -7,7 +7,7 @@ use tamga_tests::program::{tamga, tamga_node};
 
 /// The ledger rejects a sequence number that is 256 or more below its author's highest.
 #[test]
-#[ignore = ".ci/run: needs Python"]
+#[ignore = ".ci/release stories: needs Python"]
 fn a_table_longer_than_the_sequence_window_is_entered_with_one_command() {
     let tamga = tamga();
     let programs = tamga.parent().unwrap();

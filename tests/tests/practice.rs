@@ -170,13 +170,13 @@ async fn one_person_plays_both_rounds_of_the_practice_election_and_takes_each_ro
 }
 
 #[tokio::test]
-#[ignore = ".ci/run: needs Chromium and the npm packages"]
+#[ignore = ".ci/release stories: needs Chromium and the npm packages"]
 async fn a_volunteers_mistyped_copy_is_corrected_and_shown_beside_the_falsified_protocol() {
     play("practice-volunteer.mjs").await;
 }
 
 #[tokio::test]
-#[ignore = ".ci/run: slow; needs Chromium and the npm packages"]
+#[ignore = ".ci/release stories: slow; needs Chromium and the npm packages"]
 async fn parliamentary_practice_election_elects_the_winners_of_the_paper_ballots() {
     play("practice-parliament.mjs").await;
 }

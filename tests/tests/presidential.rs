@@ -397,7 +397,7 @@ async fn establish_second_result(guide: &mut Guide) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: waits minutes for the polls to close"]
+#[ignore = ".ci/release stories: waits minutes for the polls to close"]
 async fn a_commission_runs_a_real_presidential_election_as_the_guide_says() {
     let guide = &mut Guide::default();
     guide.reader.add_program(&tamga_tests::program::tamga_node());

@@ -8,7 +8,7 @@ use tamga_test_election::tools;
 use tamga_tests::program::{tamga, tamga_node};
 
 #[tokio::test]
-#[ignore = ".ci/run: needs Chromium and the npm packages"]
+#[ignore = ".ci/release stories: needs Chromium and the npm packages"]
 async fn photographed_printout_and_courier_file_publish_a_station_that_never_connected() {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut command = tokio::process::Command::new("node");

@@ -323,7 +323,7 @@ async fn a_rolling_upgrade_from_an_earlier_commit_fails_no_request() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 async fn an_upgrade_can_be_rehearsed_by_announcing_another_version() {
     let node = program::tamga_node();
     let upgraded = BTreeSet::new();

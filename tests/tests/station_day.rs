@@ -8,7 +8,7 @@ use tamga_test_election::tools;
 use tamga_tests::program::{tamga, tamga_node};
 
 #[tokio::test]
-#[ignore = ".ci/run: needs Chromium and the npm packages"]
+#[ignore = ".ci/release stories: needs Chromium and the npm packages"]
 async fn two_desks_and_a_station_without_a_scanner_reach_the_site_with_only_the_scanners_difference() {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
     let chromium = tools::chromium();

@@ -176,7 +176,7 @@ fn play_cancelled_lot(assert_agrees: fn(&Election, Decision)) {
 }
 
 #[test]
-#[ignore = ".ci/run: needs the Python checker's packages"]
+#[ignore = ".ci/release stories: needs the Python checker's packages"]
 fn the_python_checker_follows_every_act_and_its_cancellation() {
     for (rules, timing) in [(4, Timing::CancelledLater), (5, Timing::AfterPlan)] {
         let reported = count_election(rules, &REPORTED);

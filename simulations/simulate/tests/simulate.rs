@@ -49,7 +49,7 @@ fn assert_seeds_pass(seeds: u64) {
 }
 
 #[test]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 fn the_same_seed_gives_the_same_trace_in_two_processes() {
     let folder = tempfile::tempdir().unwrap();
     for seed in ["1", "2", "3"] {

@@ -164,8 +164,8 @@ fn comment_width_counts_characters_and_exempts_tables_and_urls() {
 /// `.ci/tests` selects tests by these prefixes, so a test with any other reason would silently never run.
 #[test]
 fn every_ignored_test_names_its_level_and_reason() {
-    let prefixes =
-        [".ci/run: ", ".ci/release: ", ".ci/upgrade: ", "manual: "].map(|level| format!("#[ignore = \"{level}"));
+    let prefixes = [".ci/run: ", ".ci/release: ", ".ci/release stories: ", ".ci/upgrade: ", "manual: "]
+        .map(|level| format!("#[ignore = \"{level}"));
     let sources = read_sources(".rs");
     let mut ignored = 0;
     for (path, text) in &sources {
