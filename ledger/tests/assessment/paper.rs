@@ -93,7 +93,7 @@ fn impossible_count_refutes_nothing_unless_a_second_board_repeats_it() {
 fn count_above_a_stations_own_pile_is_impossible_however_many_visitors_it_had() {
     for (ballots, expected) in [(12, Standing::Refuted), (13, Standing::Disputed)] {
         let mut world = with_opened_total();
-        let plan = start(&mut world, &[2], None);
+        let plan = start(&mut world, &[1, 2], None);
         accepted(world.by_organisations(&[3, 4], Scope::Unit(unit(3)), &figures(plan, &[0, 0, ballots, 0, 0])));
         assert_eq!(assess(&world.state).contest(2).unwrap().standing, expected);
     }
