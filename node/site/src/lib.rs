@@ -45,6 +45,7 @@
 //! | `embargo`, `unit_notes` | when counts will appear; a unit's scanner, capacity and hidden ballots |
 //! | `station_accounts` | the tables folded below a unit's result: its protocols and its balance |
 //! | `station_frame` | a station's page as its own content and a shared frame, which nodes keep separately |
+//! | `voter_counts` | the parts of a station's page that change with every voter |
 //! | `station_notes` | unusual figures, keys and signers that no verdict flags |
 //! | [`json`] | responses of the HTTP API that are built from a view |
 //! | `overview`, `results`, `constituency`, `station`, `lists`, `record` | the pages |
@@ -142,6 +143,7 @@ mod turnout;
 mod unit_notes;
 pub mod view;
 mod vote_table;
+mod voter_counts;
 mod words;
 
 pub use answer::{Response, tag_of};
@@ -156,6 +158,8 @@ pub use rounds::RoundAddress;
 pub use shown_state::ShownState;
 #[doc(hidden)]
 pub use station_frame::{StationContent, StationFrame};
+#[doc(hidden)]
+pub use voter_counts::{GappedHtml, VoterCount};
 
 #[doc(hidden)]
 pub use compat::root::*;

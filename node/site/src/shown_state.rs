@@ -10,7 +10,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Kind;
 
 use crate::record_index::Lists;
-use crate::view::{CaseView, Supplement, View};
+use crate::view::{CaseView, Supplement, UnitView, View};
+use crate::voter_counts::differs_only_in_voters;
 use crate::{PublishedState, Site};
 
 /// The state from which pages are rendered: a checkpoint, and the record index as far as it has followed.
@@ -51,9 +52,16 @@ impl ShownState {
         self.published.checkpoint.size < other.published.checkpoint.size || self.indexed < other.indexed
     }
 
-    /// Returns the stations that have changed since `before`, or `None` if the change could affect every station.
+    /// Returns the stations whose pages have changed since `before`, or `None` if the change could affect every one.
+    pub(crate) fn changed_pages(&self, before: &Self, site: &Site) -> Option<BTreeSet<u32>> {
+        let mut stations = self.changed_contents(before, site)?;
+        stations.extend(changed_units(&before.published.view, &self.published.view).map(|(_, new)| new.unit.station));
+        Some(stations)
+    }
+
+    /// Like `changed_pages`, but omits the stations at which only a [`VoterCount`](crate::VoterCount) has changed.
     #[must_use]
-    pub fn changed_stations(&self, before: &Self, site: &Site) -> Option<BTreeSet<u32>> {
+    pub fn changed_contents(&self, before: &Self, site: &Site) -> Option<BTreeSet<u32>> {
         let embargo_ms = site.core.trust().election().embargo_ms;
         let lists = site.record_index.now();
         if !self.has_same_shared_inputs(before, embargo_ms) || has_new_records(&lists, Kind::Seal, before.indexed) {
@@ -105,9 +113,15 @@ fn has_new_records(lists: &Lists, kind: Kind, first_new: u64) -> bool {
     lists.dropped() > 0 || lists.kind(kind as u16).last().is_some_and(|last| last.leaf >= first_new)
 }
 
-/// Adds the stations whose units or equipment differ. Views share their unchanged parts, which makes this cheap.
+/// Returns both states of each unit that differs. Views share their unchanged parts, which makes this cheap.
+fn changed_units<'a>(old: &'a View, new: &'a View) -> impl Iterator<Item = (&'a UnitView, &'a UnitView)> {
+    old.units.iter().zip(&new.units).filter(|(old, new)| old != new).map(|(old, new)| (&**old, &**new))
+}
+
+/// Adds the stations whose units or equipment differ in more than their content's gaps show.
 fn compare_views(old: &View, new: &View, stations: &mut BTreeSet<u32>) {
-    let units = old.units.iter().zip(&new.units).filter(|(old, new)| old != new);
+    let has_gaps = !new.voting_sealed;
+    let units = changed_units(old, new).filter(|(old, new)| !(has_gaps && differs_only_in_voters(old, new)));
     stations.extend(units.flat_map(|(old, new)| [old.unit.station, new.unit.station]));
     if old.results.awaiting_recount != new.results.awaiting_recount {
         let recounts = old.results.awaiting_recount.iter().chain(&new.results.awaiting_recount);

@@ -55,7 +55,7 @@ impl ChangedStations {
         site: &Site,
     ) -> Option<Self> {
         let before = &rendered.shown;
-        let mut stations = now.changed_stations(before, site)?;
+        let mut stations = now.changed_pages(before, site)?;
         let with_new_files = documents.iter().filter(|(station, now)| rendered.documents.get(station) != Some(now));
         stations.extend(with_new_files.map(|(station, _)| *station));
         let mut announced = BTreeMap::new();

@@ -11,9 +11,10 @@ use tamga_ledger::tally::ConstituencyResult;
 use super::frame::{PageContent, not_found};
 use super::ranking::RankingTable;
 use super::shares::ShareColumn;
+use super::voter_counts::{VoterCount, split_at_gaps};
 use super::{
     Response, Scene, StationContent, by_station, constituency, decisions, embargo, equipment, evidence, find, lists,
-    local_time, overview, publication, race, station_accounts, station_notes, tables, territories, unit_notes, words,
+    local_time, publication, race, station_accounts, station_notes, tables, territories, unit_notes, words,
 };
 use crate::view::{ActView, UnitView};
 
@@ -218,7 +219,7 @@ impl StationContent {
             number: number.to_string(),
             title: scene.station_name(station),
             about: statements.join(" "),
-            html: html.into_string(),
+            html: split_at_gaps(scene, number, html.into_string()),
         })
     }
 }
@@ -326,32 +327,11 @@ fn about(scene: &Scene, station: &Station) -> Markup {
     }
 }
 
-/// Renders a station's turnout. Visitors are not on its roll, so they are counted separately.
 fn key_figures(scene: &Scene, station: u32) -> Markup {
-    if !scene.has_roll() {
-        return html! { @for unit in units_of(scene, station) { (publication::station_figures(scene, unit)) } };
+    if scene.has_roll() {
+        return VoterCount::Turnout { station }.render_or_mark(scene);
     }
-    let lang = scene.lang;
-    let roll = units_of(scene, station).next().map_or(0, |unit| unit.roll);
-    let own: u64 = units_of(scene, station).map(|unit| u64::from(unit.identified_local)).sum();
-    let visitors: u64 = units_of(scene, station).map(|unit| u64::from(unit.identified_remote)).sum();
-    html! {
-        dl.figures {
-            @if roll > 0 {
-                div {
-                    dt { (scene.say("Turnout, as a share of the roll")) }
-                    dd { strong { (lang.share(own, roll)) } (overview::meter(own, roll)) }
-                }
-                div {
-                    dt { (scene.say("Voted at their own polling station")) }
-                    dd { strong { (lang.number(own)) } " / " (lang.number(roll)) }
-                }
-            }
-            @if visitors > 0 || roll == 0 {
-                div { dt { (scene.say("Visitors from other stations' rolls")) } dd { strong { (lang.number(visitors)) } } }
-            }
-        }
-    }
+    html! { @for unit in units_of(scene, station) { (publication::station_figures(scene, unit)) } }
 }
 
 fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {

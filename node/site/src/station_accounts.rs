@@ -3,9 +3,10 @@
 use maud::{Markup, html};
 use tamga_labels::ballot::omits_against_all;
 use tamga_labels::names::capitalise;
-use tamga_ledger::kinds::Station;
+use tamga_ledger::kinds::{Counters, Station};
 
 use super::lang::{Lang, Phrase};
+use super::voter_counts::VoterCount;
 use super::{Scene, constituency, hyphens, race, station, words};
 use crate::view::{ProtocolView, Scanner, UnitView};
 
@@ -37,28 +38,15 @@ pub(super) fn folded_balance(scene: &Scene, unit: &UnitView) -> Markup {
 }
 
 fn balance(scene: &Scene, unit: &UnitView) -> Markup {
-    let lang = scene.lang;
-    let report = |of: fn(&tamga_ledger::kinds::Counters) -> u32| unit.reported.as_ref().map(of);
+    let report = |of: fn(&Counters) -> u32| unit.reported.as_ref().map(of);
+    let row = |word, ledger, report| balance_row(scene.lang, unit, word, ledger, report);
     let has_scanner = scene.supplement.unit(unit.unit).is_none_or(|details| details.scanner != Scanner::Absent);
-    let [local, remote, printed_own, printed_other] = if scene.is_single_office() {
-        [words::IDENTIFIED_HOME, words::IDENTIFIED_VISITORS, words::PRINTED_HOME, words::PRINTED_VISITORS]
+    let is_single_office = scene.is_single_office();
+    let [printed_own, printed_other] = if is_single_office {
+        [words::PRINTED_HOME, words::PRINTED_VISITORS]
     } else {
-        [words::IDENTIFIED_LOCAL, words::IDENTIFIED_REMOTE, words::PRINTED_OWN, words::PRINTED_OTHER]
+        [words::PRINTED_OWN, words::PRINTED_OTHER]
     };
-    let rows: [(Phrase, Option<u64>, Option<u32>); 12] = [
-        (words::ON_ROLL, Some(unit.roll), None),
-        (local, Some(unit.identified_local.into()), report(|c| c.identified_local)),
-        (remote, Some(unit.identified_remote.into()), report(|c| c.identified_remote)),
-        (words::WITHOUT_BALLOT, Some(unit.without_ballot.into()), None),
-        (words::PAPERS, has_scanner.then_some(unit.papers), report(|c| c.scanned).filter(|_| has_scanner)),
-        (words::SLIPS, None, report(|c| c.slips)),
-        (words::SIGNATURES, None, report(|c| c.signatures)),
-        (printed_own, None, report(|c| c.printed_own)),
-        (printed_other, None, report(|c| c.printed_other)),
-        (words::SPOILED, None, report(|c| c.spoiled)),
-        (words::REFUSED_IDENTIFICATIONS, Some(unit.refused.into()), None),
-        (words::CONFLICTS, Some(unit.conflicts.into()), None),
-    ];
     html! {
         table {
             caption.unseen { (scene.t(words::BALANCE)) }
@@ -70,16 +58,47 @@ fn balance(scene: &Scene, unit: &UnitView) -> Markup {
                 }
             }
             tbody {
-                // Omit rows that only come from a report until the first report arrives.
-                @for (word, ledger, report) in rows.into_iter().filter(|(_, ledger, report)| ledger.is_some() || report.is_some()) {
-                    // While polls are open, the report and the ledger describe different moments, so differences are
-                    // expected.
-                    @let differs = unit.closing.is_some() && ledger.zip(report).is_some_and(|(ledger, report)| ledger != u64::from(report));
-                    tr.differs[differs] {
-                        th scope="row" { (scene.t(word)) }
-                        td.n { (ledger.map_or_else(|| "–".to_owned(), |figure| lang.number(figure))) }
-                        td.n { (report.map_or_else(|| "–".to_owned(), |figure| lang.number(figure.into()))) }
-                    }
+                (row(words::ON_ROLL, Some(unit.roll), None))
+                (VoterCount::BalanceRows { unit: unit.unit, is_single_office }.render_or_mark(scene))
+                (row(words::WITHOUT_BALLOT, Some(unit.without_ballot.into()), None))
+                @if has_scanner { (row(words::PAPERS, Some(unit.papers), report(|c| c.scanned))) }
+                (row(words::SLIPS, None, report(|c| c.slips)))
+                (row(words::SIGNATURES, None, report(|c| c.signatures)))
+                (row(printed_own, None, report(|c| c.printed_own)))
+                (row(printed_other, None, report(|c| c.printed_other)))
+                (row(words::SPOILED, None, report(|c| c.spoiled)))
+                (row(words::REFUSED_IDENTIFICATIONS, Some(unit.refused.into()), None))
+                (row(words::CONFLICTS, Some(unit.conflicts.into()), None))
+            }
+        }
+    }
+}
+
+/// Renders the balance's rows of local and remote voters.
+pub(super) fn voter_rows(lang: Lang, unit: &UnitView, is_single_office: bool) -> Markup {
+    let report = unit.reported.as_ref();
+    let [local, remote] = if is_single_office {
+        [words::IDENTIFIED_HOME, words::IDENTIFIED_VISITORS]
+    } else {
+        [words::IDENTIFIED_LOCAL, words::IDENTIFIED_REMOTE]
+    };
+    html! {
+        (balance_row(lang, unit, local, Some(unit.identified_local.into()), report.map(|c| c.identified_local)))
+        (balance_row(lang, unit, remote, Some(unit.identified_remote.into()), report.map(|c| c.identified_remote)))
+    }
+}
+
+/// Renders one row of the balance. A row that only comes from a report is omitted until the first report arrives.
+fn balance_row(lang: Lang, unit: &UnitView, word: Phrase, ledger: Option<u64>, report: Option<u32>) -> Markup {
+    let report = report.map(u64::from);
+    // While polls are open, the report and the ledger describe different moments, so differences are expected.
+    let differs = unit.closing.is_some() && ledger.zip(report).is_some_and(|(ledger, report)| ledger != report);
+    html! {
+        @if ledger.is_some() || report.is_some() {
+            tr.differs[differs] {
+                th scope="row" { (lang.phrase(word)) }
+                @for figure in [ledger, report] {
+                    td.n { @if let Some(figure) = figure { (lang.number(figure)) } @else { "–" } }
                 }
             }
         }

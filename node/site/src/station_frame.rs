@@ -7,10 +7,10 @@ use http::HeaderMap;
 use maud::{PreEscaped, html};
 
 use super::frame::PageContent;
-use super::{Response, Scene, lists};
+use super::{GappedHtml, Response, Scene, lists};
 
 /// The parts of a station's page that stay the same from one checkpoint to the next, unless
-/// [`ShownState`](crate::ShownState) reports the station as changed or a file of its documents arrives.
+/// [`ShownState`](crate::ShownState) reports them as changed or a file of the station's documents arrives.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StationContent {
     pub(super) number: String,
@@ -18,21 +18,26 @@ pub struct StationContent {
     /// The summary for link previews.
     pub(super) about: String,
     /// The HTML up to the last of the station's records. It leaves their `details` element open.
-    pub(super) html: String,
+    pub(super) html: GappedHtml,
 }
 
 impl StationContent {
     /// Returns the HTML for each slot of a [`StationFrame`].
     #[must_use]
-    pub fn into_slots(self) -> [String; 4] {
-        let escape = |text: String| html! { (text) }.into_string();
+    pub fn into_slots(self) -> [GappedHtml; 4] {
+        let escape = |text: String| vec![(html! { (text) }.into_string(), None)];
         [escape(self.number), escape(self.title), escape(self.about), self.html]
     }
 
     /// Adds the layout and the scene's checkpoint. The layout must show the content without inspecting it.
     pub(super) fn into_page(self, scene: &Scene) -> Response {
-        let main =
-            html! { (PreEscaped(self.html)) (lists::lag_notice(scene, scene.indexed)) (PreEscaped("</details>")) };
+        let main = html! {
+            @for (piece, count) in &self.html {
+                (PreEscaped(piece))
+                @if let Some(count) = count { (PreEscaped(count.render(scene.view(), scene.lang))) }
+            }
+            (lists::lag_notice(scene, scene.indexed)) (PreEscaped("</details>"))
+        };
         let path = format!("stations/{}", self.number);
         let json = format!("/api/v1/{path}");
         PageContent::new(&path, &self.title, main).about(self.about).json(&json).answer(scene)
@@ -55,6 +60,7 @@ impl StationFrame {
         // No entry can contain a root that covers it, and no address contains a control character.
         let marker = format!("\u{1}{}", scene.published.checkpoint.roots.blake3);
         let [number, title, about, html] = [0, 1, 2, 3].map(|slot| format!("{marker}{slot}{marker}"));
+        let html = vec![(html, None)];
         let (head, page) = StationContent { number, title, about, html }.into_page(scene).into_parts();
         let page = String::from_utf8_lossy(&page);
         let mut parts = page.split(&marker);

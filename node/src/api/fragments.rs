@@ -10,7 +10,7 @@ const GZIP_HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255];
 /// An empty deflate block that is marked as the last.
 const LAST_BLOCK: [u8; 2] = [3, 0];
 /// The length below which compression saves too little to be worth its time.
-const COMPRESSED_BYTES_MIN: u16 = 256;
+const COMPRESSED_BYTES_MIN: usize = 256;
 
 /// A part of a response body.
 #[derive(Debug)]
@@ -42,7 +42,7 @@ impl Fragment {
     /// Makes a plain fragment take less memory, and more time to send.
     pub(super) fn shrink(self) -> Self {
         match self {
-            Self::Plain(text) if text.len() >= COMPRESSED_BYTES_MIN.into() => {
+            Self::Plain(text) if text.len() >= COMPRESSED_BYTES_MIN => {
                 // The compressor's buffer has room for the worst case. Shrinking it in place would fragment the heap.
                 Self::Lz4 { block: lz4_flex::block::compress(&text)[..].into(), plain_bytes: text.len() }
             }
@@ -56,7 +56,8 @@ impl Fragment {
         size_of::<Self>() + data.len()
     }
 
-    fn sent_bytes(&self) -> usize {
+    /// Returns the room that the fragment takes in a body.
+    pub(super) fn sent_bytes(&self) -> usize {
         match self {
             Self::Plain(data) | Self::Deflated { blocks: data, .. } => data.len(),
             Self::Lz4 { plain_bytes, .. } => *plain_bytes,
@@ -66,9 +67,10 @@ impl Fragment {
 
 /// Returns deflate blocks that end on a byte boundary, none of which is marked as the last.
 fn deflate(text: &[u8]) -> Option<Box<[u8]>> {
-    if let Ok(length @ ..COMPRESSED_BYTES_MIN) = u16::try_from(text.len()) {
-        // A stored block (RFC 1951 §3.2.4).
-        return Some([&[0][..], &length.to_le_bytes(), &(!length).to_le_bytes(), text].concat().into());
+    if text.len() < COMPRESSED_BYTES_MIN {
+        let mut blocks = Vec::new();
+        write_stored_blocks(&mut blocks, text);
+        return Some(blocks.into());
     }
     let mut blocks = Vec::with_capacity(2 * text.len());
     let mut compressor = Compress::new(Compression::default(), false);
@@ -78,35 +80,70 @@ fn deflate(text: &[u8]) -> Option<Box<[u8]>> {
     is_complete.then(|| blocks[..].into())
 }
 
-/// Joins fragments into a body. Returns `None` if one was prepared for the other encoding.
-pub(super) fn join<'a>(fragments: impl Iterator<Item = &'a Fragment> + Clone, is_gzip: bool) -> Option<Vec<u8>> {
-    let bytes: usize = fragments.clone().map(Fragment::sent_bytes).sum();
-    let mut body = Vec::with_capacity(GZIP_HEADER.len() + bytes + LAST_BLOCK.len() + 2 * size_of::<u32>());
-    let mut total = Crc::new();
-    if is_gzip {
-        body.extend(GZIP_HEADER);
+/// Appends deflate blocks that hold `text` without compression (RFC 1951 §3.2.4).
+fn write_stored_blocks(blocks: &mut Vec<u8>, text: &[u8]) {
+    for block in text.chunks(u16::MAX.into()) {
+        let length = block.len() as u16;
+        blocks.push(0);
+        blocks.extend(length.to_le_bytes());
+        blocks.extend((!length).to_le_bytes());
+        blocks.extend_from_slice(block);
     }
-    for fragment in fragments {
-        match (fragment, is_gzip) {
-            (Fragment::Plain(text), false) => body.extend_from_slice(text),
-            (Fragment::Lz4 { block, plain_bytes }, false) => {
-                let start = body.len();
-                body.resize(start + plain_bytes, 0);
-                lz4_flex::block::decompress_into(block, body.get_mut(start..)?).ok()?;
+}
+
+/// A response body that is being joined from fragments.
+pub(super) struct BodyBuilder {
+    bytes: Vec<u8>,
+    /// The checksum of the text so far, if the body is compressed with gzip.
+    checksum: Option<Crc>,
+}
+
+impl BodyBuilder {
+    pub(super) fn new(is_gzip: bool, capacity: usize) -> Self {
+        let mut bytes = Vec::with_capacity(capacity);
+        if is_gzip {
+            bytes.extend(GZIP_HEADER);
+        }
+        Self { bytes, checksum: is_gzip.then(Crc::new) }
+    }
+
+    /// Appends a fragment. Returns `None` if it was prepared for the other encoding.
+    pub(super) fn push(&mut self, fragment: &Fragment) -> Option<()> {
+        match (fragment, &mut self.checksum) {
+            (Fragment::Plain(text), None) => self.bytes.extend_from_slice(text),
+            (Fragment::Lz4 { block, plain_bytes }, None) => {
+                let start = self.bytes.len();
+                self.bytes.resize(start + plain_bytes, 0);
+                lz4_flex::block::decompress_into(block, self.bytes.get_mut(start..)?).ok()?;
             }
-            (Fragment::Deflated { blocks, checksum }, true) => {
-                body.extend_from_slice(blocks);
+            (Fragment::Deflated { blocks, checksum }, Some(total)) => {
+                self.bytes.extend_from_slice(blocks);
                 total.combine(checksum);
             }
             _ => return None,
         }
+        Some(())
     }
-    if is_gzip {
-        body.extend(LAST_BLOCK);
-        body.extend(total.sum().to_le_bytes());
-        body.extend(total.amount().to_le_bytes());
+
+    /// Appends a text that is only sent once, without compressing it.
+    pub(super) fn push_text(&mut self, text: &str) {
+        match &mut self.checksum {
+            None => self.bytes.extend_from_slice(text.as_bytes()),
+            Some(total) => {
+                write_stored_blocks(&mut self.bytes, text.as_bytes());
+                total.update(text.as_bytes());
+            }
+        }
     }
-    Some(body)
+
+    pub(super) fn finish(mut self) -> Vec<u8> {
+        if let Some(total) = self.checksum {
+            self.bytes.extend(LAST_BLOCK);
+            self.bytes.extend(total.sum().to_le_bytes());
+            self.bytes.extend(total.amount().to_le_bytes());
+        }
+        self.bytes
+    }
 }
 
 #[cfg(test)]
@@ -124,10 +161,17 @@ mod tests {
             .map(|length| (0..length).map(|_| char::from(b'a' + draw(20) as u8)).collect::<String>());
         for is_gzip in [false, true] {
             let fragments = texts.each_ref().map(|text| Fragment::new(text, is_gzip).unwrap().shrink());
-            assert!(join(fragments.iter(), !is_gzip).is_none());
+            assert!(fragments.iter().all(|fragment| BodyBuilder::new(!is_gzip, 0).push(fragment).is_none()));
             for count in 0..20 {
                 let order: Vec<usize> = (0..count).map(|_| draw(texts.len())).collect();
-                let body = join(order.iter().map(|index| &fragments[*index]), is_gzip).unwrap();
+                let mut body = BodyBuilder::new(is_gzip, 0);
+                for index in &order {
+                    match draw(3) {
+                        0 => body.push_text(&texts[*index]),
+                        _ => body.push(&fragments[*index]).unwrap(),
+                    }
+                }
+                let body = body.finish();
                 let text = match is_gzip {
                     true => std::io::read_to_string(gunzip(&body[..])).unwrap(),
                     false => String::from_utf8(body).unwrap(),

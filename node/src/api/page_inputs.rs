@@ -78,7 +78,8 @@ impl PageJob {
     fn render_with(self, site: &Site, may_block: bool) -> (Response, PageInputs) {
         let station = self.station.map(|request| {
             let version = SiteVersion::current(site).filter(|version| version.shows(&self.published));
-            StationJob { request, version, shown: ShownState::new(&site.pages, &self.published) }
+            let shown = ShownState::new(&site.pages, &self.published);
+            StationJob { request, version, shown, published: Arc::clone(&self.published) }
         });
         let ledger = Arc::new(RecordingLedger { core: Arc::clone(&site.core), may_block, inputs: Mutex::default() });
         let sources = Arc::new(tamga_site::Site {
@@ -105,6 +106,7 @@ struct StationJob {
     /// `None` if a newer checkpoint has been published since the request arrived.
     version: Option<SiteVersion>,
     shown: ShownState,
+    published: Arc<PublishedState>,
 }
 
 impl StationJob {
@@ -117,7 +119,7 @@ impl StationJob {
         if let Some(kept) = version.as_ref().and_then(|version| site.station_pages.frame(version, &self.request)) {
             return kept.fill(&content);
         }
-        let frame = Arc::new(KeptFrame::new(StationFrame::render(scene), &self.request)?);
+        let frame = Arc::new(KeptFrame::new(StationFrame::render(scene), &self.request, self.published)?);
         if let Some(version) = version.filter(|version| is_current(version) && ledger.may_keep()) {
             site.station_pages.insert_frame(&self.shown, version, &self.request, Arc::clone(&frame));
         }

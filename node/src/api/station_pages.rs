@@ -3,16 +3,16 @@
 //! Readers ask for their own station, so the requests are spread over thousands of pages. The response cache would hold
 //! few of them, and drop them at every checkpoint, although most stations have not changed. This cache keeps each
 //! page's content until its station changes, and one frame with the layout and the checkpoint. The two are joined for
-//! each request, so the page is the same as a newly rendered one.
+//! each request, with the current numbers of voters, so the page is the same as a newly rendered one.
 
 use std::sync::Arc;
 
 use http::{HeaderMap, HeaderValue, header};
 use parking_lot::Mutex;
-use tamga_site::{Lang, Response, ShownState, StationFrame, tag_of};
+use tamga_site::{GappedHtml, Lang, PublishedState, Response, ShownState, StationFrame, VoterCount, tag_of};
 
 use super::address::OwnAddress;
-use super::fragments::{Fragment, join};
+use super::fragments::{BodyBuilder, Fragment};
 use super::middleware;
 use super::page_inputs::PageInputs;
 use super::response_cache::SiteVersion;
@@ -23,9 +23,11 @@ const CONTENTS_BYTES_MAX: usize = 56 << 20;
 /// The memory limit for frames. Unless the site's address is configured, readers can ask for any number of them.
 const FRAMES_BYTES_MAX: usize = 1 << 20;
 /// The estimated memory for a content's place in the cache.
-const ENTRY_BYTES: usize = 256;
+const ENTRY_BYTES: usize = 512;
 /// The estimated memory for a frame's headers and its place in the cache.
 const FRAME_ENTRY_BYTES: usize = 4 << 10;
+/// The room in a body for the numbers of voters, and for the short slots that a frame repeats.
+const SPARE_BYTES: usize = 4 << 10;
 
 /// A language code, and whether the page is compressed with gzip.
 type Variant = (&'static str, bool);
@@ -52,20 +54,25 @@ impl StationRequest {
 /// One station's part of its page.
 #[derive(Debug)]
 pub(super) struct KeptContent {
-    slots: Vec<Fragment>,
+    slots: Vec<Vec<(Fragment, Option<VoterCount>)>>,
     digest: blake3::Hash,
     /// The documents that the content lists.
     pub(super) inputs: PageInputs,
 }
 
 impl KeptContent {
-    pub(super) fn new(slots: &[String], is_gzip: bool, inputs: PageInputs) -> Option<Self> {
+    pub(super) fn new(slots: &[GappedHtml], is_gzip: bool, inputs: PageInputs) -> Option<Self> {
         let mut hasher = blake3::Hasher::new();
-        for html in slots {
+        for (html, _) in slots.iter().flatten() {
             hasher.update(blake3::hash(html.as_bytes()).as_bytes());
         }
-        let slots = slots.iter().map(|html| Some(Fragment::new(html, is_gzip)?.shrink())).collect::<Option<_>>()?;
+        let prepare = |(html, count): &(String, _)| Some((Fragment::new(html, is_gzip)?.shrink(), *count));
+        let slots = slots.iter().map(|slot| slot.iter().map(prepare).collect()).collect::<Option<_>>()?;
         Some(Self { slots, digest: hasher.finalize(), inputs })
+    }
+
+    fn fragments(&self) -> impl Iterator<Item = &Fragment> {
+        self.slots.iter().flatten().map(|(fragment, _)| fragment)
     }
 }
 
@@ -75,10 +82,13 @@ pub(super) struct KeptFrame {
     headers: HeaderMap,
     pieces: Vec<(Fragment, Option<usize>)>,
     is_gzip: bool,
+    lang: Lang,
+    /// The state that the frame shows, which also supplies the numbers of voters. The frame's ETag thus covers them.
+    published: Arc<PublishedState>,
 }
 
 impl KeptFrame {
-    pub(super) fn new(frame: StationFrame, request: &StationRequest) -> Option<Self> {
+    pub(super) fn new(frame: StationFrame, request: &StationRequest, published: Arc<PublishedState>) -> Option<Self> {
         let is_gzip = request.is_gzip;
         let mut head = http::Response::new(());
         *head.headers_mut() = frame.headers;
@@ -88,13 +98,23 @@ impl KeptFrame {
             headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
         }
         let pieces = frame.pieces.iter().map(|(html, slot)| Some((Fragment::new(html, is_gzip)?, *slot)));
-        Some(Self { headers, pieces: pieces.collect::<Option<_>>()?, is_gzip })
+        Some(Self { headers, pieces: pieces.collect::<Option<_>>()?, is_gzip, lang: request.lang, published })
     }
 
     /// Builds the response for one station.
     pub(super) fn fill(&self, content: &KeptContent) -> Option<Response> {
-        let pairs = self.pieces.iter().map(|(piece, slot)| [Some(piece), slot.and_then(|at| content.slots.get(at))]);
-        let mut response = Response::new(join(pairs.flatten().flatten(), self.is_gzip)?);
+        let fragments = self.pieces.iter().map(|(piece, _)| piece).chain(content.fragments());
+        let mut body = BodyBuilder::new(self.is_gzip, fragments.map(Fragment::sent_bytes).sum::<usize>() + SPARE_BYTES);
+        for (piece, slot) in &self.pieces {
+            body.push(piece)?;
+            for (fragment, count) in slot.and_then(|at| content.slots.get(at)).into_iter().flatten() {
+                body.push(fragment)?;
+                if let Some(count) = count {
+                    body.push_text(&count.render(&self.published.view, self.lang));
+                }
+            }
+        }
+        let mut response = Response::new(body.finish());
         response.headers_mut().clone_from(&self.headers);
         let tag = response.headers_mut().get_mut(header::ETAG)?;
         *tag = tag_of(&[tag.as_bytes(), content.digest.as_bytes()].concat()).try_into().ok()?;
@@ -119,7 +139,7 @@ impl Parts {
     /// Drops everything that differs at the state `now`.
     fn advance(&mut self, site: &tamga_site::Site, now: &ShownState) {
         let before = std::mem::replace(self, Self::new(now));
-        let Some(changed) = now.changed_stations(&before.shown, site) else { return };
+        let Some(changed) = now.changed_contents(&before.shown, site) else { return };
         self.contents = before.contents;
         let variants = Lang::ALL.map(|lang| [(lang.code(), false), (lang.code(), true)]);
         for station in changed {
@@ -172,7 +192,7 @@ impl StationPages {
 
     /// Keeps content that was rendered from the state `rendered`, unless the cache has moved on meanwhile.
     pub(super) fn insert_content(&self, rendered: &ShownState, request: &StationRequest, content: Arc<KeptContent>) {
-        let bytes = ENTRY_BYTES + content.slots.iter().map(Fragment::bytes).sum::<usize>() + content.inputs.bytes();
+        let bytes = ENTRY_BYTES + content.fragments().map(Fragment::bytes).sum::<usize>() + content.inputs.bytes();
         if let Some(parts) = self.0.lock().as_mut().filter(|parts| parts.shown.is_same(rendered)) {
             parts.contents.insert(request.content_key(), content, bytes);
         }

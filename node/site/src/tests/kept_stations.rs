@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use tamga_ledger::kinds::{ActEffect, Issuer};
 use tamga_ledger::record::Scope;
+use tamga_ledger::state::UnitStatus;
 use tamga_platform::entropy::{SeededEntropy, random_bytes};
 use tamga_test_election::doubts::{confirm, file_copy};
 use tamga_test_election::version_4::{Plan4, legal_act, protocol_4, replacement};
@@ -12,28 +13,37 @@ use tamga_test_election::{EMBARGO_MS, World, member_key, voter};
 
 use super::build_site;
 use super::version_4::NO_BALLOTS;
-use crate::view::Views;
-use crate::{PublishedState, Scene, ShownState, Site, StationContent, StationFrame, files};
+use crate::view::{UnitView, Views};
+use crate::voter_counts::differs_only_in_voters;
+use crate::{Lang, PublishedState, Scene, ShownState, Site, StationContent, StationFrame, VoterCount, files};
 
 /// The content of every station's page at the last state that was checked.
 #[derive(Default)]
 pub(super) struct KeptStations {
     shown: Option<ShownState>,
     contents: BTreeMap<u32, Option<StationContent>>,
+    /// Every station's slots, with their gaps filled.
+    filled: BTreeMap<u32, Option<[String; 4]>>,
 }
 
 impl KeptStations {
     /// Renders every station, and asserts that only the reported ones differ. Returns those, or `None` for all.
     pub(super) fn check(&mut self, site: &Arc<Site>, latest: &Arc<PublishedState>) -> Option<BTreeSet<u32>> {
         let now = ShownState::new(site, latest);
-        let changed = self.shown.as_ref().and_then(|before| now.changed_stations(before, site));
+        let changed = self.shown.as_ref().and_then(|before| now.changed_contents(before, site));
+        let changed_pages = self.shown.as_ref().and_then(|before| now.changed_pages(before, site));
         let stations: Vec<u32> = site.definition().stations().keys().copied().collect();
         let mut frame = None;
         for station in stations {
             let (page, request) = files::resolve(&format!("/en/stations/{station}"), "https://site.example").unwrap();
             let scene = Scene::new(site, Arc::clone(latest), request).unwrap();
             let content = StationContent::render(&scene);
-            if let Some(slots) = content.clone().map(StationContent::into_slots) {
+            let fill = |(html, count): (String, Option<VoterCount>)| {
+                html + &count.map(|count| count.render(&latest.view, Lang::En)).unwrap_or_default()
+            };
+            let slots = content.clone().map(StationContent::into_slots);
+            let filled = slots.map(|slots| slots.map(|slot| slot.into_iter().map(fill).collect::<String>()));
+            if let Some(slots) = &filled {
                 let pieces = frame.get_or_insert_with(|| StationFrame::render(&scene)).pieces.iter();
                 let joined: String =
                     pieces.flat_map(|(html, slot)| [html.as_str(), slot.map_or("", |at| &slots[at])]).collect();
@@ -42,6 +52,9 @@ impl KeptStations {
             let is_kept = changed.as_ref().is_some_and(|changed| !changed.contains(&station));
             assert!(!is_kept || self.contents[&station] == content, "station {station} went stale");
             self.contents.insert(station, content);
+            let is_kept = changed_pages.as_ref().is_some_and(|changed| !changed.contains(&station));
+            assert!(!is_kept || self.filled[&station] == filled, "a mirror's page of station {station} went stale");
+            self.filled.insert(station, filled);
         }
         self.shown = Some(now);
         changed
@@ -84,15 +97,28 @@ impl Day {
 }
 
 #[test]
-fn voter_or_protocol_changes_only_its_own_station() {
+fn voter_changes_only_a_count_and_protocol_only_its_own_station() {
     let mut day = Day::open();
     assert_eq!(day.step(|_| ()), Some(BTreeSet::new()));
-    assert_eq!(day.step(|world| world.admit(2, 2, 0..1)), Some(BTreeSet::from([2])));
+    let before = day.kept.filled.clone();
+    assert_eq!(day.step(|world| world.admit(2, 2, 0..1)), Some(BTreeSet::new()));
+    assert!(day.kept.filled[&1] == before[&1] && day.kept.filled[&2] != before[&2]);
     day.vote();
     day.step(|world| world.count_4(2, &[2, 17, 1, 0, 0], &NO_BALLOTS));
     let changed = day.step(|world| assert!(world.count_4(1, &[2, 16, 2, 0, 0], &NO_BALLOTS).is_accepted()));
     assert_eq!(changed, Some(BTreeSet::from([1])));
     assert_eq!(day.step(|world| confirm(world, 1)), None);
+}
+
+#[test]
+fn first_voter_of_an_unopened_unit_changes_more_than_a_count() {
+    let day = Day::open();
+    let unit = &*day.kept.shown.as_ref().unwrap().published.view.units[0];
+    let state = |status, identified_local| UnitView { status, identified_local, ..unit.clone() };
+    assert!(differs_only_in_voters(&state(UnitStatus::Open, 0), &state(UnitStatus::Open, 1)));
+    assert!(differs_only_in_voters(&state(UnitStatus::NotOpened, 1), &state(UnitStatus::NotOpened, 2)));
+    assert!(!differs_only_in_voters(&state(UnitStatus::NotOpened, 0), &state(UnitStatus::NotOpened, 1)));
+    assert!(!differs_only_in_voters(&state(UnitStatus::Open, 0), &state(UnitStatus::Closed, 1)));
 }
 
 #[test]

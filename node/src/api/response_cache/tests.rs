@@ -58,6 +58,22 @@ struct TestSite {
 
 impl TestSite {
     async fn start(limits: Limits) -> Self {
+        let served = Self::start_empty(limits).await;
+        served.publish(served.election.preparation()).await;
+        served.index();
+        served
+    }
+
+    async fn start_voting() -> Self {
+        let served = Self::start_empty(Limits::default()).await;
+        let submit =
+            async |record| served.alone.submit(record, PATIENCE).await.unwrap().judged.unwrap().verdict.is_accepted();
+        let pause = async || tokio::time::sleep(Duration::from_secs(1)).await;
+        served.election.open_polls(&served.alone.core, submit, pause).await;
+        served
+    }
+
+    async fn start_empty(limits: Limits) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let clock = Arc::<SlowClock>::default();
         let election = TestElection::under_rules(2, 1, 2, 10, clock.now_ms());
@@ -70,10 +86,7 @@ impl TestSite {
         let site = Site::without_tasks(core, Arc::new(ThreadPool), clock.clone(), limits, Stopper::new().1, None);
         let router = crate::api::router(&site);
         let fast_path = FastPath::new(Arc::clone(&site));
-        let served = Self { election, alone, clock, site, router, fast_path, folder };
-        served.publish(served.election.preparation()).await;
-        served.index();
-        served
+        Self { election, alone, clock, site, router, fast_path, folder }
     }
 
     /// Submits records, and waits for a checkpoint that covers them. Returns the last one's id and leaf.
@@ -237,6 +250,33 @@ async fn station_page_outlives_a_checkpoint_unless_its_station_changes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn station_page_shows_each_new_voter_without_being_rendered_again() {
+    const PATH: &str = "/en/stations/1";
+    let served = TestSite::start_voting().await;
+    let mut tags = Vec::new();
+    for voter in 0..3 {
+        served.publish(vec![served.election.identification(1, 1, voter, served.clock.now_ms())]).await;
+        served.index();
+        let (_, rendered) = served.route(get(&format!("{PATH}?x=1"), &[])).await;
+        let rendered = String::from_utf8(rendered.into()).unwrap();
+        assert!(rendered.contains(&format!("<strong>{}</strong> / 10", voter + 1)), "{rendered}");
+        for headers in [&[][..], &[GZIP]] {
+            // After the first voter, only another station's page is rendered, for the sake of the new frame.
+            served.serve(if voter == 0 { PATH } else { "/en/stations/2" }, headers).await;
+            assert!(served.alone.eventually(|_| served.fast_path.answer(&get(PATH, headers)).is_some()).await);
+            let (head, body) = served.serve(PATH, headers).await;
+            let body =
+                if headers.is_empty() { body } else { std::io::read_to_string(gunzip(&body[..])).unwrap().into() };
+            assert!(body == rendered, "the page is stale after voter {voter}");
+            tags.push(head.headers[header::ETAG].clone());
+        }
+    }
+    tags.dedup();
+    assert_eq!(tags.len(), 3);
+    served.alone.core.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn station_pages_have_the_same_text_and_tag_in_both_encodings() {
     let served = TestSite::start(Limits::default()).await;
     let mut tags = Vec::new();
@@ -286,7 +326,7 @@ async fn kept_station_content_is_only_used_while_its_documents_are_unchanged() {
     let shown = ShownState::new(&site.pages, &site.latest_published().unwrap());
     let request = parse_station_request(site, &get(PATH, &[])).unwrap();
     assert!(site.station_pages.content(&site.pages, &shown, &request).is_none());
-    let marked = ["1", "", "", "KEPT"].map(str::to_owned);
+    let marked = ["1", "", "", "KEPT"].map(|html| vec![(html.to_owned(), None)]);
     for is_current in [true, false] {
         let inputs = listings.pop().unwrap();
         site.station_pages.insert_content(
