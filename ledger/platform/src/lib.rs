@@ -29,11 +29,13 @@
 //! [`calendar`] formats and parses timestamps, and defines Bishkek time. `open_files` raises the open-file limit for
 //! programs that serve many connections. [`port`] reserves a port for a server that a rehearsal or a test starts later.
 //! [`process`] runs shell commands, opens the browser and waits for stop signals. [`paths`] locates the user's
-//! folders, and [`permissions`] finds out whether a file is private.
+//! folders, and [`permissions`] finds out whether a file is private. `allocator` limits the memory that glibc retains.
 //!
 //! Architecture invariant: no code outside this crate and the two `main` functions calls `SystemTime::now`,
 //! `getrandom`, `std::fs` or `spawn_blocking`.
 
+#[doc(hidden)]
+pub mod allocator;
 pub mod blocking;
 pub mod calendar;
 pub mod clock;

@@ -22,7 +22,7 @@ mod help;
 mod support;
 
 use command_line::parse_command_line;
-use commands::args::Arguments;
+use commands::args::{Arguments, Command};
 use std::process::ExitCode;
 use std::sync::Arc;
 use support::source::report_unknown_certificates;
@@ -37,6 +37,10 @@ fn main() -> ExitCode {
 fn run() -> ExitCode {
     // clap exits with 2 on a usage error, which matches our "could not check".
     let Arguments { json, lang, wait, command } = parse_command_line();
+    // A mirror runs all night on a small server, and would otherwise take half as much memory again.
+    if matches!(command, Command::Mirror(_)) {
+        tamga_platform::allocator::restart_with_limits();
+    }
     let output = open_terminal(json, lang);
     set_first_checkpoint_wait(wait, output.clone());
     support::programs::follow_parent();

@@ -106,6 +106,7 @@ impl Program {
         let mut command = self.build_command();
         if self.is_node {
             command.arg("--until-input-ends").stdout(file.try_clone().map_err(library_error)?);
+            command.envs(tamga_platform::allocator::node_variables());
         }
         if matches!(readiness, Readiness::Announces) {
             command.arg("--json").stdout(Stdio::piped());

@@ -258,11 +258,7 @@ fn spawn(
         [] => Command::new(binary),
     };
     command.arg("run").arg("--config").arg(config);
-    // Use the same allocator settings as the packaged service.
-    command
-        .env("MALLOC_ARENA_MAX", "2")
-        .env("MALLOC_MMAP_THRESHOLD_", "2097152")
-        .env("MALLOC_TRIM_THRESHOLD_", "4194304");
+    command.envs(tamga_platform::allocator::node_variables());
     command.stdin(Stdio::null()).stdout(out).stderr(err).kill_on_drop(true);
     // In its own process group, the node does not receive Ctrl+C. This program does, and then stops the nodes.
     #[cfg(unix)]

@@ -73,6 +73,7 @@ async fn run_all(paths: &[PathBuf], passphrase_file: Option<&Path>) -> Result<()
 fn start(config: &Path, log: &Path, passphrase_file: Option<&Path>) -> std::io::Result<Child> {
     let mut command = Command::new(std::env::current_exe()?);
     command.args(["run", "--until-input-ends", "--config"]).arg(config);
+    command.envs(tamga_platform::allocator::node_variables());
     if let Some(file) = passphrase_file {
         command.arg("--passphrase-file").arg(file);
     }
