@@ -12,15 +12,18 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use store::StoreSource;
 use tamga_client::author::{archive_seal, results_seal};
+use tamga_client::evidence::Language;
 use tamga_client::mirror::{Mirror, MirrorError, Update};
+use tamga_client::report::{Stamp, all_result_tables};
 use tamga_client::site::MirrorSite;
 use tamga_client::source::{DirectorySource, FetchOutcome, Resource, Source, SourceError, Tree, download};
-use tamga_client::verify::{FailureKind, VerifiedSource, audit};
+use tamga_client::verify::{CertainView, FailureKind, VerifiedSource, audit, results};
 use tamga_ledger::audit::Report;
 use tamga_ledger::ids::{Digest, ElectionId, RecordId};
 use tamga_ledger::tree::{LeafIndex, TileKind, TilePath, TreeSize};
 use tamga_platform::disk::{Disk, MemDisk, OsDisk, PublicDisk};
 use tamga_platform::failing_disk::FailingDisk;
+use tamga_tables::write::Form;
 use tempfile::TempDir;
 
 /// One election at three points: within a bundle, later in the same bundle, and sealed several bundles later.
@@ -130,6 +133,61 @@ fn mirror_is_created_and_updated_and_passes_an_audit() {
     let second = TestMirror::new(days.election);
     second.update(&DirectorySource::new(Arc::new(OsDisk), &place.folder())).unwrap();
     assert_eq!(second.audited(), before.unwrap());
+}
+
+#[test]
+fn streamed_tables_equal_the_exported_ones_before_the_count() {
+    let mut world = World::version_1().opened();
+    world.vote();
+    world.count_and_close();
+    world.seal_voting();
+    let election = *world.scribe.election();
+    let place = TestMirror::new(election);
+    let update = place.update(&StoreSource::new(&world, world.checkpoint(&ORGANISATIONS))).unwrap();
+    let head = update.checkpoint.checkpoint();
+    let stamp = Stamp {
+        election: election.to_string(),
+        size: head.size.get(),
+        sha256: head.roots.sha256.to_base64(),
+        rehearsal: update.trust.election().real == 0,
+    };
+    let state = &world.state;
+    let tables = all_result_tables(&results(state), &CertainView::new(state), state.definition(), &stamp, Language::En);
+    assert!(tables.iter().any(|(name, table)| *name == "uncounted.csv" && table.rows().len() > 1));
+    let files = place.files();
+    for (name, table) in tables {
+        assert!(files[&format!("data/{name}")] == table.write(Form::Plain).unwrap(), "{name}");
+    }
+}
+
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[test]
+fn mirror_command_adds_the_allocators_missing_settings_and_keeps_its_process() {
+    use std::io::Read as _;
+    use std::process::{Command, Stdio};
+
+    let days = days();
+    let place = TestMirror::new(days.election);
+    place.update(&days.moments[0]).unwrap();
+    let mut mirror = Command::new(env!("CARGO_BIN_EXE_tamga"))
+        .args(["--json", "mirror", "mirror", "second", "--every", "60", "--genesis", &days.election.to_string()])
+        .current_dir(place.root.path())
+        .env_clear()
+        .env("HOME", place.root.path())
+        .env("MALLOC_ARENA_MAX", "7")
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    // The first output follows the first update.
+    let printed = mirror.stdout.as_mut().unwrap().read_exact(&mut [0]);
+    let environment = std::fs::read_to_string(format!("/proc/{}/environ", mirror.id()));
+    mirror.kill().unwrap();
+    mirror.wait().unwrap();
+    assert!(printed.is_ok() && place.root.path().join("second/checkpoint").exists());
+    let environment = environment.unwrap();
+    let settings: BTreeSet<_> = environment.split('\0').filter(|pair| pair.starts_with("MALLOC_")).collect();
+    let expected = ["MALLOC_ARENA_MAX=7", "MALLOC_MMAP_THRESHOLD_=2097152", "MALLOC_TRIM_THRESHOLD_=4194304"];
+    assert_eq!(settings, BTreeSet::from(expected));
 }
 
 #[test]
@@ -628,13 +686,15 @@ fn interrupted_download_resumes_and_repairs_damaged_files() {
     assert!(download(last, &opened.trust, &FailingDisk::after(OsDisk, 90), copy.path(), |_, _| {}).is_err());
     let done = download(last, &opened.trust, &OsDisk, copy.path(), |_, _| {}).unwrap();
     assert!(done.kept >= 3, "{done:?}");
-    // All full files are kept, and a damaged bundle is fetched again.
+    // All full files are kept, and a damaged bundle or tile is fetched again.
     let again = download(last, &opened.trust, &OsDisk, copy.path(), |_, _| {}).unwrap();
     assert!(again.kept >= done.kept, "{again:?}");
-    let bundle = copy.path().join("tile/entries/000");
-    let mut bytes = std::fs::read(&bundle).unwrap();
-    bytes[40] ^= 1;
-    std::fs::write(&bundle, bytes).unwrap();
-    download(last, &opened.trust, &OsDisk, copy.path(), |_, _| {}).unwrap();
-    assert!(audited(copy.path(), &days.election).ok);
+    for name in ["tile/entries/000", "tile/0/000"] {
+        let file = copy.path().join(name);
+        let mut bytes = std::fs::read(&file).unwrap();
+        bytes[40] ^= 1;
+        std::fs::write(&file, bytes).unwrap();
+        download(last, &opened.trust, &OsDisk, copy.path(), |_, _| {}).unwrap();
+        assert!(audited(copy.path(), &days.election).ok, "{name}");
+    }
 }

@@ -22,7 +22,8 @@ const FILES_MAX: usize = 8_192;
 const BYTES_MAX: usize = 256 << 20;
 
 /// A disk on which [`replace`](Disk::replace) creates the file's folder, and is only durable after
-/// [`commit`](Self::commit). Until then, only [`open`](Disk::open) on this handle sees the new file.
+/// [`commit`](Self::commit). Until then, only [`open`](Disk::open) on this handle sees the new file. Two threads must
+/// not write the same file at once.
 #[derive(Debug)]
 pub(super) struct FileBatch {
     disk: Arc<dyn Disk>,
@@ -104,15 +105,16 @@ impl Disk for FileBatch {
             Some(created) => created?,
             None => self.disk.create_dir_all(folder)?,
         }
-        let mut pending = self.pending();
-        // If this write fails, its remains must not be moved into place.
-        pending.paths.remove(path);
+        // If this write fails, its remains must not be moved into place. Nor can a commit then move the file while it
+        // is being written, so threads write different files without holding the lock.
+        self.pending().paths.remove(path);
         let file = self.disk.open(&staged_path(path), Open::ReadWrite)?;
         file.write_all_at(bytes, 0)?;
         if file.len()? > bytes.len() as u64 {
             file.set_len(bytes.len() as u64)?;
         }
         drop(file);
+        let mut pending = self.pending();
         pending.paths.insert(path.to_owned());
         pending.bytes += bytes.len();
         let is_full = pending.paths.len() >= FILES_MAX || pending.bytes >= BYTES_MAX;

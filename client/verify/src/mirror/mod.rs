@@ -52,8 +52,10 @@ use crate::verify::{
 };
 use layered::LayeredSource;
 use std::io;
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::thread;
 use tamga_ledger::audit::Report;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Stage;
@@ -333,10 +335,15 @@ impl Mirror {
             return Err(MirrorError::Rewritten(bodies.to_string()));
         }
         let mut batch = FileBatch::new(&self.disk, &self.folder);
-        let mut made = self.write_tables(&ledger, &audited.state, &batch)?;
-        self.publish_files(&ledger, &mut |done, all| progress(UpdateStep::Publishing, done, all))?;
-        let documents = self.update_documents(&audited.state, source, site)?;
-        made += site.write_batched(&ledger, &audited.state, &mut batch)?;
+        // The tables need the processor, whereas moving the files mostly waits for the disk.
+        let (tables, documents) = thread::scope(|scope| {
+            let tables = scope.spawn(|| self.write_tables(&ledger, &audited.state, &batch));
+            let moved = self.publish_files(&ledger, &mut |done, all| progress(UpdateStep::Publishing, done, all));
+            let documents = moved.and_then(|()| self.update_documents(&audited.state, source, site));
+            (tables.join().unwrap_or_else(|panic| resume_unwind(panic)), documents)
+        });
+        let documents = documents?;
+        let made = tables? + site.write_batched(&ledger, &audited.state, &mut batch)?;
         batch.commit()?;
         self.publish_checkpoint(&ledger, here)?;
         self.save_unavailable(&documents)?;

@@ -5,12 +5,14 @@ pub(super) mod assessment;
 mod certain;
 mod paper_audit;
 mod remote;
+mod streaming;
 mod units;
 
 use super::labels::{describe_act_subject, effect_word, issuer_word, outcome};
 use super::outcome::is_single_office;
 use crate::evidence::Language;
 use crate::verify::{CertainView, ResultsView};
+use streaming::LongRows;
 use tamga_labels::ballot::{self, BallotKind};
 use tamga_labels::names::{candidate_name, export_language};
 use tamga_labels::parallel::{ParallelReport, tables as parallel};
@@ -72,7 +74,7 @@ pub fn result_tables(
     language: Language,
 ) -> Vec<(&'static str, Sheet)> {
     let builder = TableBuilder { results, certain: None, definition, stamp, language };
-    builder.tables(TableBuilder::units)
+    builder.tables(LongRows::Included)
 }
 
 /// Like [`result_tables`], but appends the tables of the certain result and the paper audit. Under rules version 4 and
@@ -86,7 +88,7 @@ pub fn all_result_tables(
     stamp: &Stamp,
     language: Language,
 ) -> Vec<(&'static str, Sheet)> {
-    TableBuilder { results, certain: Some(certain), definition, stamp, language }.all_tables(TableBuilder::units)
+    TableBuilder { results, certain: Some(certain), definition, stamp, language }.all_tables(LongRows::Included)
 }
 
 /// The inputs of the result tables.
@@ -157,23 +159,23 @@ fn shown_if(applies: bool, column: Column) -> Column {
 }
 
 impl TableBuilder<'_> {
-    fn all_tables(&self, units: fn(&Self) -> Sheet) -> Vec<(&'static str, Sheet)> {
+    fn all_tables(&self, rows: LongRows) -> Vec<(&'static str, Sheet)> {
         let parallel = self.certain.and_then(|certain| certain.parallel.as_ref());
-        let mut tables = parallel.map_or_else(|| self.tables(units), |report| self.parallel_tables(report));
+        let mut tables = parallel.map_or_else(|| self.tables(rows), |report| self.parallel_tables(report));
         tables.extend(self.certain.into_iter().flat_map(|certain| self.assessment_tables(&certain.assessment)));
         tables
     }
 
-    fn tables(&self, units: fn(&Self) -> Sheet) -> Vec<(&'static str, Sheet)> {
+    fn tables(&self, rows: LongRows) -> Vec<(&'static str, Sheet)> {
         let mut tables = vec![
             ("candidates.csv", self.candidates()),
             ("constituencies.csv", self.constituencies()),
-            (units::FILE, units(self)),
+            (units::FILE, self.units(rows)),
             ("differences.csv", self.differences()),
             ("acts.csv", self.acts()),
             ("turnout.csv", self.turnout()),
         ];
-        tables.extend(self.certain.into_iter().flat_map(|certain| self.certain_tables(certain)));
+        tables.extend(self.certain.into_iter().flat_map(|certain| self.certain_tables(certain, rows)));
         tables.extend(self.certain.into_iter().flat_map(|certain| self.paper_audit_tables(certain)));
         if let Some(balances) = self.certain.and_then(|certain| certain.balances.as_ref()) {
             let stamp: Vec<_> = self.stamp_columns().into_iter().zip(self.stamp_cells()).collect();

@@ -117,7 +117,8 @@ pub(crate) fn download_with_base(
         sum.add(copy_all(&tiles, |path| copy.copy_file(Resource::Tile(tree, *path)), &mut step)?);
     }
     let bundles: Vec<_> = (0..bundles).filter_map(|index| TilePath::in_tree(TileKind::Entries, index, size)).collect();
-    sum.add(copy_all(&bundles, |path| copy.copy_entries(*path), &mut step)?);
+    let has_old_tiles = base.is_none() && sum.kept > 0;
+    sum.add(copy_all(&bundles, |path| copy.copy_entries(*path, has_old_tiles), &mut step)?);
     // If the source withholds the first confidential bundle, do not ask for the others.
     let (first, others) = bundles.split_at(bundles.len().min(1));
     let take = |path: &TilePath| copy.copy_if_public(Resource::Confidential(*path));
@@ -221,13 +222,12 @@ impl Downloader<'_> {
         }
     }
 
-    /// Fetches an entry bundle and checks it against its hash tiles. On a mismatch, the tiles are fetched again,
-    /// because the damage may be in them rather than in the bundle. The check is skipped if the download extends an
-    /// existing copy (`base`).
-    fn copy_entries(&self, path: TilePath) -> Result<FileCounts, DownloadError> {
+    /// Fetches an entry bundle. Hash tiles that an earlier download left in the folder may have been damaged since, so
+    /// if there are any, the bundle is checked against its tiles, and those are fetched again on a mismatch.
+    fn copy_entries(&self, path: TilePath, has_old_tiles: bool) -> Result<FileCounts, DownloadError> {
         let mut taken = self.copy_file(Resource::Entries(path))?;
-        let is_plain = self.base.is_none() && path.width() == TileWidth::Full;
-        if is_plain && taken.written > 0 && !entries_match(self.disk, self.folder, path) {
+        let is_suspect = has_old_tiles && path.width() == TileWidth::Full;
+        if is_suspect && taken.written > 0 && !entries_match(self.disk, self.folder, path) {
             let Ok(tile) = TilePath::new(TileKind::Hashes(0), path.index(), TileWidth::Full) else { return Ok(taken) };
             for resource in [Resource::Tile(Tree::Sha256, tile), Resource::Tile(Tree::Blake3, tile)] {
                 taken.add(self.write(&resource, &self.files.fetch_required(resource)?)?);

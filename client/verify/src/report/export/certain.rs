@@ -1,6 +1,6 @@
 //! The tables of the certain result: outcomes, the units whose ballots are uncounted, and territories.
 
-use super::{TableBuilder, share_cell, shown_if};
+use super::{LongRows, TableBuilder, share_cell, shown_if};
 use crate::report::outcome::candidate_names;
 use crate::verify::CertainView;
 use tamga_labels::assessment::terms;
@@ -9,6 +9,9 @@ use tamga_labels::{ballot, causes as sentences, places, publication};
 use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, TerritoryResult};
 use tamga_tables::write::{Cell, Column, Table as Sheet};
 use tamga_words::results as words;
+
+pub(super) const UNCOUNTED: &str = "uncounted.csv";
+pub(super) const DOUBTS: &str = "doubts.csv";
 
 /// Builds a table cell that shows `slug` in machine-readable output, and its translated label in human-readable output.
 fn labelled_cell(slug: &str, words: &str) -> Cell {
@@ -19,17 +22,15 @@ impl TableBuilder<'_> {
     /// Builds the tables for the certain result and, if the election has any, for the territories. Under rules versions
     /// 1 to 3 the certain result is only advisory, so its tables are omitted unless there are uncounted ballots or
     /// doubts.
-    pub(super) fn certain_tables(&self, certain: &CertainView) -> Vec<(&'static str, Sheet)> {
+    pub(super) fn certain_tables(&self, certain: &CertainView, rows: LongRows) -> Vec<(&'static str, Sheet)> {
         let mut tables = Vec::new();
         let results = &certain.constituencies;
         if certain.has_doubts() || results.iter().any(|result| !result.advisory || !result.bound.causes.is_empty()) {
             tables.push(("outcomes.csv", self.build_outcomes(results)));
-            let title = self.language.say("Uncounted ballots");
-            tables.push(("uncounted.csv", self.build_causes(title, results, |result| &result.bound.causes)));
+            tables.push((UNCOUNTED, self.build_causes(UNCOUNTED, self.language.say("Uncounted ballots"), rows)));
         }
         if certain.has_doubts() {
-            let title = self.language.say("Doubtful outcome");
-            tables.push(("doubts.csv", self.build_causes(title, results, |result| &result.doubts)));
+            tables.push((DOUBTS, self.build_causes(DOUBTS, self.language.say("Doubtful outcome"), rows)));
         }
         if !certain.territories.is_empty() {
             tables.push(("territories.csv", self.build_territories(&certain.territories)));
@@ -106,7 +107,7 @@ impl TableBuilder<'_> {
         self.sheet(language.say("Outcomes"), columns, rows)
     }
 
-    fn build_causes(&self, title: &str, results: &[CertainResult], causes: fn(&CertainResult) -> &Vec<Cause>) -> Sheet {
+    fn build_causes(&self, file: &'static str, title: &str, rows: LongRows) -> Sheet {
         let language = self.language;
         let columns = vec![
             Column::from(language.say("Station name")).name().for_people(),
@@ -118,27 +119,39 @@ impl TableBuilder<'_> {
             Column::new("ballots", language.say("Ballots")),
             Column::new("remedy", language.say("Remedy")),
         ];
-        let mut rows = Vec::new();
-        for result in results {
-            for cause in causes(result) {
-                // A remote total belongs to no unit.
-                let whole = cause.units.is_empty().then_some((None, cause.ballots));
-                let parts = cause.units.iter().map(|one| (Some(one.unit), one.ballots)).chain(whole);
-                rows.extend(parts.map(|(unit, ballots)| {
-                    vec![
-                        unit.map(|unit| self.station(unit.station)).into(),
-                        result.constituency.into(),
-                        unit.map(|unit| places::station_cell(self.definition, unit.station)).into(),
-                        unit.map(|unit| unit.unit).into(),
-                        labelled_cell(cause.reason.slug(), sentences::reason(self.definition, cause.reason, language)),
-                        labelled_cell(cause.effect.slug(), words::effect(cause.effect.slug(), language)),
-                        ballots.into(),
-                        labelled_cell(cause.remedy.slug(), sentences::remedy(self.definition, cause.remedy, language)),
-                    ]
-                }));
-            }
+        let mut sheet = self.sheet(title, columns, []);
+        if rows == LongRows::Included {
+            self.cause_rows(file).for_each(|row| sheet.push(row));
         }
-        self.sheet(title, columns, rows)
+        sheet
+    }
+
+    /// Yields the rows of [`UNCOUNTED`] or of [`DOUBTS`].
+    pub(super) fn cause_rows(&self, file: &'static str) -> impl Iterator<Item = Vec<Cell>> {
+        self.certain.into_iter().flat_map(|certain| &certain.constituencies).flat_map(move |result| {
+            let causes = if file == DOUBTS { &result.doubts } else { &result.bound.causes };
+            causes.iter().flat_map(move |cause| self.rows_of_cause(result.constituency, cause))
+        })
+    }
+
+    fn rows_of_cause(&self, constituency: u32, cause: &Cause) -> impl Iterator<Item = Vec<Cell>> {
+        let language = self.language;
+        // A remote total belongs to no unit.
+        let whole = cause.units.is_empty().then_some((None, cause.ballots));
+        let parts = cause.units.iter().map(|one| (Some(one.unit), one.ballots)).chain(whole);
+        parts.map(move |(unit, ballots)| {
+            let cells = [
+                unit.map(|unit| self.station(unit.station)).into(),
+                constituency.into(),
+                unit.map(|unit| places::station_cell(self.definition, unit.station)).into(),
+                unit.map(|unit| unit.unit).into(),
+                labelled_cell(cause.reason.slug(), sentences::reason(self.definition, cause.reason, language)),
+                labelled_cell(cause.effect.slug(), words::effect(cause.effect.slug(), language)),
+                ballots.into(),
+                labelled_cell(cause.remedy.slug(), sentences::remedy(self.definition, cause.remedy, language)),
+            ];
+            self.stamp_cells().into_iter().chain(cells).collect()
+        })
     }
 
     /// Builds one row per territory, constituency and ballot position. A territory whose stations show no counts gets

@@ -1,30 +1,21 @@
-//! The table of units. It has a row for each unit and ballot position, so a mirror never holds all of it in memory.
+//! The table of units, which has a row for each unit and ballot position.
 
-use super::{TableBuilder, code, shown_if};
+use super::{LongRows, TableBuilder, code, shown_if};
 use crate::report::labels::explain_withheld;
 use tamga_labels::causes;
 use tamga_labels::places::station_cell;
 use tamga_ledger::record::UnitId;
-use tamga_tables::write::{Cell, Column, Form, Table as Sheet};
+use tamga_tables::write::{Cell, Column, Table as Sheet};
 
 pub(super) const FILE: &str = "units.csv";
 
 impl TableBuilder<'_> {
-    /// Returns all result tables, without the rows that [`remaining_rows`](Self::remaining_rows) yields.
-    pub(crate) fn start_tables(&self) -> Vec<(&'static str, Sheet)> {
-        self.all_tables(Self::units_heading)
-    }
-
-    /// Yields the rows that complete one of the tables from [`start_tables`](Self::start_tables).
-    pub(crate) fn remaining_rows(&self, file: &'static str, form: Form) -> impl Iterator<Item = Vec<Cell>> {
-        let remote = || self.remote_unit_rows().filter(move |_| form != Form::Plain);
-        (file == FILE).then(|| self.unit_rows().chain(remote())).into_iter().flatten()
-    }
-
-    pub(super) fn units(&self) -> Sheet {
+    pub(super) fn units(&self, rows: LongRows) -> Sheet {
         let mut sheet = self.units_heading();
-        self.unit_rows().for_each(|row| sheet.push(row));
-        self.remote_unit_rows().for_each(|row| sheet.push_for_people(row));
+        if rows == LongRows::Included {
+            self.unit_rows().for_each(|row| sheet.push(row));
+            self.remote_unit_rows().for_each(|row| sheet.push_for_people(row));
+        }
         sheet
     }
 
@@ -58,7 +49,7 @@ impl TableBuilder<'_> {
     }
 
     /// Yields one row per unit and ballot position. A unit whose counts are not shown gets one row without a position.
-    fn unit_rows(&self) -> impl Iterator<Item = Vec<Cell>> {
+    pub(super) fn unit_rows(&self) -> impl Iterator<Item = Vec<Cell>> {
         let explain = |why| explain_withheld(self.definition, self.is_official(), why, self.language);
         self.results.units.iter().flat_map(move |unit| {
             let known = self.definition.constituency(unit.constituency);
@@ -92,7 +83,7 @@ impl TableBuilder<'_> {
     }
 
     /// Yields the rows of the remote votes, with which the human-readable sheet adds up to the results.
-    fn remote_unit_rows(&self) -> impl Iterator<Item = Vec<Cell>> {
+    pub(super) fn remote_unit_rows(&self) -> impl Iterator<Item = Vec<Cell>> {
         self.remote_votes().map(|remote| {
             let names =
                 [self.remote_label().into(), remote.choice, Cell::Empty, Cell::Empty, remote.constituency.into()];
