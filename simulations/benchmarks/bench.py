@@ -79,7 +79,9 @@ class Child:
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=errors,
-                start_new_session=True,
+                # Linux shares the cores equally between sessions (sched(7), "autogroup"). In a session of its own,
+                # nginx would starve the cluster, whose backlog would then slow down the node's turn.
+                process_group=0,
             )
 
     def is_running(self) -> bool:

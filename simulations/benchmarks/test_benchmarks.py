@@ -5,6 +5,7 @@ import dataclasses
 import io
 import itertools
 import json
+import os
 import subprocess
 import tempfile
 import unittest
@@ -315,3 +316,12 @@ class RateTest(unittest.TestCase):
     def test_refused_requests_do_not_count_towards_the_rate(self) -> None:
         run = {"us": 2_000_000, "requests": 1_000, "bytes": 0, "not_2xx": 0, "broken": 0, "p99_us": 0}
         self.assertEqual(web.summarise_runs([run, run | {"not_2xx": 800}])["per_s"], 300)
+
+
+class SchedulingTest(unittest.TestCase):
+    def test_programs_share_a_session_but_can_be_stopped_separately(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            bench = Bench(Path(folder), {}, Path(folder), is_quick=True)
+            with bench.start("sleep", ["sleep", 60]) as child:
+                self.assertEqual(os.getsid(child.process.pid), os.getsid(0))
+                self.assertEqual(os.getpgid(child.process.pid), child.process.pid)
