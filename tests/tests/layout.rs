@@ -404,7 +404,7 @@ fn find_words(folder: &str, words: &[&str]) -> Vec<String> {
 
 #[test]
 fn workflows_know_no_terminal_or_page_and_their_support_imports_none_of_them() {
-    let terminal = ["println", "eprint", "eprintln", "stdin", "stdout", "stderr", "indicatif", "ratatui"];
+    let terminal = ["println", "eprint", "eprintln", "stdin", "stdout", "stderr", "indicatif", "crossterm"];
     // The runner connects its children's streams.
     assert_eq!(find_words("client/workflows/src", &terminal), ["support::programs"]);
     assert_eq!(find_words("client/office/src", &terminal), [""; 0]);

@@ -2,17 +2,15 @@
 //! quits.
 
 use crate::support::labels::alarm_label;
-use ratatui::backend::CrosstermBackend;
-use ratatui::crossterm::event::{self, Event as Input, KeyCode, KeyModifiers};
-use ratatui::crossterm::execute;
-use ratatui::crossterm::terminal::{EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode, enable_raw_mode};
-use ratatui::layout::{Constraint, Layout};
-use ratatui::style::{Color, Style};
-use ratatui::text::{Line, Span};
-use ratatui::widgets::{Block, Paragraph, Row, Table, Wrap};
-use ratatui::{Frame, Terminal};
+use crossterm::cursor::{Hide, MoveTo, Show};
+use crossterm::event::{self, Event as Input, KeyCode, KeyModifiers};
+use crossterm::style::{Color, Print, SetForegroundColor};
+use crossterm::terminal::{
+    self, Clear, ClearType, EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode, enable_raw_mode,
+};
+use crossterm::{execute, queue};
 use std::collections::VecDeque;
-use std::io::{self, Stdout, stdout};
+use std::io::{self, Write as _, stdout};
 use std::time::{Duration, Instant};
 use tamga_client::monitor::{Alarm, Event, Monitor, Round};
 use tamga_words::{Language, say};
@@ -20,46 +18,47 @@ use tamga_words::{Language, say};
 /// The number of past events that the screen keeps.
 const LINES_MAX: usize = 200;
 
+/// A line of text and its colour.
+type Line = (Color, String);
+
 pub(super) struct Screen {
-    terminal: Terminal<CrosstermBackend<Stdout>>,
-    lines: VecDeque<(bool, String)>,
-    last: Option<(Round, Vec<String>, String)>,
+    /// The result of the last polling round.
+    summary: Vec<Line>,
+    /// Past events, the newest first.
+    events: VecDeque<Line>,
     language: Language,
 }
 
 impl Screen {
     pub(super) fn open(language: Language) -> io::Result<Self> {
         enable_raw_mode()?;
-        execute!(stdout(), EnterAlternateScreen)?;
-        let terminal = Terminal::new(CrosstermBackend::new(stdout()))?;
-        Ok(Self { terminal, lines: VecDeque::new(), last: None, language })
+        execute!(stdout(), EnterAlternateScreen, Hide)?;
+        Ok(Self { summary: Vec::new(), events: VecDeque::new(), language })
     }
 
     pub(super) fn show(&mut self, monitor: &Monitor, round: &Round) -> io::Result<()> {
         for event in &round.events {
-            let bad = event.alarm().is_some_and(|alarm| alarm.kind.is_lie());
-            self.lines.push_front((bad, format_event(event, self.language)));
+            let is_lie = event.alarm().is_some_and(|alarm| alarm.kind.is_lie());
+            let colour = if is_lie { Color::Red } else { Color::Reset };
+            self.events.push_front((colour, format_event(event, self.language)));
         }
-        self.lines.truncate(LINES_MAX);
-        let standing = monitor.standing().into_iter();
-        let standing = standing.map(|(kind, about)| format!("{}: {about}", alarm_label(kind, self.language))).collect();
-        let title = &monitor.trust().election().title;
-        let title = match self.language {
-            Language::Ky => &title.ky,
-            Language::Ru => &title.ru,
-            Language::En => &title.en,
-        };
-        self.last = Some((round.clone(), standing, title.clone()));
+        self.events.truncate(LINES_MAX);
+        self.summary = summarise_round(monitor, round, self.language);
+        self.summary.extend(list_sources(round, self.language));
+        self.summary.push(plain(""));
+        self.summary.push(plain(self.language.say(" events (press q to quit) ").trim()));
         self.draw()
     }
 
-    fn draw(&mut self) -> io::Result<()> {
-        let Self { terminal, lines, last, language } = self;
-        if let Some((round, standing, title)) = last {
-            let view = RoundView { round, standing, title, language: *language };
-            terminal.draw(|frame| paint(frame, &view, lines))?;
+    fn draw(&self) -> io::Result<()> {
+        let (width, height) = terminal::size()?;
+        let mut rows = self.summary.iter().chain(&self.events).flat_map(|line| wrap_line(line, width.into()));
+        let mut out = io::BufWriter::new(stdout());
+        for row in 0..height {
+            let (colour, text) = rows.next().unwrap_or_else(|| plain(""));
+            queue!(out, MoveTo(0, row), Clear(ClearType::CurrentLine), SetForegroundColor(colour), Print(text))?;
         }
-        Ok(())
+        out.flush()
     }
 
     /// Waits for `pause`, redrawing on resize. Returns false if the user quits.
@@ -82,7 +81,7 @@ impl Drop for Screen {
     fn drop(&mut self) {
         // Ignore errors: nothing can be done if the terminal cannot be restored.
         let _ = disable_raw_mode();
-        let _ = execute!(stdout(), LeaveAlternateScreen);
+        let _ = execute!(stdout(), SetForegroundColor(Color::Reset), Show, LeaveAlternateScreen);
     }
 }
 
@@ -91,40 +90,27 @@ fn is_quit_key(code: KeyCode, modifiers: KeyModifiers) -> bool {
         || (code == KeyCode::Char('c') && modifiers.contains(KeyModifiers::CONTROL))
 }
 
-/// The result of the last polling round.
-struct RoundView<'a> {
-    round: &'a Round,
-    standing: &'a [String],
-    title: &'a str,
-    language: Language,
+fn plain(text: &str) -> Line {
+    (Color::Reset, text.to_owned())
 }
 
-fn paint(frame: &mut Frame<'_>, view: &RoundView<'_>, lines: &VecDeque<(bool, String)>) {
-    let round = view.round;
-    let language = view.language;
-    let sources = u16::try_from(round.sources.len()).unwrap_or(u16::MAX).saturating_add(3);
-    let areas = Layout::vertical([
-        Constraint::Length(5),
-        Constraint::Length(sources.min(frame.area().height / 2)),
-        Constraint::Min(3),
-    ])
-    .split(frame.area());
-    let [head, table, history] = areas.as_ref() else { return };
-    frame.render_widget(summary_widget(view), *head);
-    frame.render_widget(sources_table(round, language), *table);
-    let text: Vec<Line<'_>> = lines.iter().map(|(bad, text)| coloured(*bad, text)).collect();
-    let title = language.say(" events (press q to quit) ");
-    let block = Block::bordered().title(title);
-    frame.render_widget(Paragraph::new(text).wrap(Wrap { trim: false }).block(block), *history);
+/// Splits a line into rows of at most `width` characters. Control characters become spaces, because a source's text
+/// must not command the terminal.
+fn wrap_line((colour, text): &Line, width: usize) -> Vec<Line> {
+    let characters: Vec<char> = text.chars().map(|it| if it.is_control() { ' ' } else { it }).collect();
+    if characters.is_empty() {
+        return vec![plain("")];
+    }
+    characters.chunks(width.max(1)).map(|row| (*colour, row.iter().collect())).collect()
 }
 
-fn coloured(bad: bool, text: &str) -> Line<'_> {
-    let style = if bad { Style::default().fg(Color::Red) } else { Style::default() };
-    Line::from(Span::styled(text, style))
-}
-
-fn summary_widget<'a>(view: &RoundView<'a>) -> Paragraph<'a> {
-    let RoundView { round, standing, title, language } = view;
+fn summarise_round(monitor: &Monitor, round: &Round, language: Language) -> Vec<Line> {
+    let title = &monitor.trust().election().title;
+    let title = match language {
+        Language::Ky => &title.ky,
+        Language::Ru => &title.ru,
+        Language::En => &title.en,
+    };
     let cosigned = round.cosigned_s.map_or_else(String::new, |time_s| {
         let ago_s = (round.at_ms / 1_000).saturating_sub(time_s);
         say!(language, ", latest cosignature {ago_s} s ago", ago_s)
@@ -144,24 +130,28 @@ fn summary_widget<'a>(view: &RoundView<'a>) -> Paragraph<'a> {
         cosigned,
         judged
     );
-    let (colour, state) = if standing.is_empty() {
+    let alarms = monitor.standing().into_iter();
+    let alarms: Vec<_> = alarms.map(|(kind, about)| format!("{}: {about}", alarm_label(kind, language))).collect();
+    let state = if alarms.is_empty() {
         (Color::Green, language.say("no problems").to_owned())
     } else {
-        (Color::Yellow, standing.join("; "))
+        (Color::Yellow, alarms.join("; "))
     };
-    let lines = vec![Line::from(published), Line::from(Span::styled(state, Style::default().fg(colour)))];
-    Paragraph::new(lines).wrap(Wrap { trim: false }).block(Block::bordered().title(format!(" {title} ")))
+    vec![plain(title), plain(&published), state, plain("")]
 }
 
-fn sources_table(round: &Round, language: Language) -> Table<'_> {
-    let rows = round.sources.iter().map(|source| {
+fn list_sources(round: &Round, language: Language) -> Vec<Line> {
+    let heading = language.say("source");
+    let names = round.sources.iter().map(|source| source.name.as_str());
+    let width = names.chain([heading]).map(|name| name.chars().count()).max().unwrap_or_default();
+    let format_row = |name: &str, size: &str, problem: &str| format!("{name:width$}  {size:12}  {problem}");
+    let mut rows = vec![plain(&format_row(heading, language.say("entries"), language.say("problem")))];
+    for source in &round.sources {
         let size = source.size.map_or_else(|| "–".to_owned(), |size| size.to_string());
-        let row = Row::new([source.name.clone(), size, source.problem.clone().unwrap_or_default()]);
-        if source.problem.is_some() { row.style(Style::default().fg(Color::Yellow)) } else { row }
-    });
-    let head = [language.say("source"), language.say("entries"), language.say("problem")];
-    let widths = [Constraint::Percentage(35), Constraint::Length(12), Constraint::Fill(1)];
-    Table::new(rows, widths).header(Row::new(head)).block(Block::bordered())
+        let colour = if source.problem.is_some() { Color::Yellow } else { Color::Reset };
+        rows.push((colour, format_row(&source.name, &size, source.problem.as_deref().unwrap_or_default())));
+    }
+    rows
 }
 
 /// Formats an event as one line.
@@ -198,4 +188,15 @@ pub(super) fn format_event(event: &Event, language: Language) -> String {
 fn format_utc(ms: u64) -> String {
     let second = ms / 1_000 % 86_400;
     format!("{:02}:{:02}:{:02} UTC", second / 3_600, second / 60 % 60, second % 60)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_line_is_wrapped_without_its_control_characters() {
+        let rows = wrap_line(&(Color::Red, "ката\u{1b}[2J\nx".to_owned()), 5);
+        assert_eq!(rows, [(Color::Red, "ката ".to_owned()), (Color::Red, "[2J x".to_owned())]);
+    }
 }
