@@ -75,8 +75,8 @@ compile() {
     # The standard library for Windows is always compiled, so that the result does not depend on the installed targets.
     run_isolated RUSTC_BOOTSTRAP=1 __CARGO_TESTS_ONLY_SRC_ROOT="$library" "${build[@]}" --release \
         --target "$windows" -Zbuild-std
-    run_isolated "${build[@]}" --profile dist --package tamga-node --package tamga-planted
-    cp "target/$windows/release/tamga.exe" target/dist/
+    run_isolated "${build[@]}" --release --package tamga-node --package tamga-planted
+    cp "target/$windows/release/tamga.exe" target/release/
 }
 
 if [ -z "$prebuilt" ]; then
@@ -88,4 +88,4 @@ fi
     if [ -n "$prebuilt" ]; then echo "programs: prebuilt, so possibly from another commit and toolchain"; fi
     packaging/toolchain.sh
 } >"$out/BUILDINFO"
-packaging/pack.sh "${prebuilt:-target/dist}" "$out" "$commit"
+packaging/pack.sh "${prebuilt:-target/release}" "$out" "$commit"

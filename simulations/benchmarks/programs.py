@@ -19,9 +19,9 @@ VERSIONED = ["tamga", "tamga-node"]
 
 
 def build_programs(root: Path, names: list[str]) -> Path:
-    """Builds these programs as for the packages, and returns their folder. Each takes minutes to link."""
+    """Builds these programs as for the packages, and returns their folder."""
     log(f"Building {', '.join(names)}")
-    command = ["cargo", "build", "--profile=dist", "--locked", "--message-format=json-render-diagnostics"]
+    command = ["cargo", "build", "--release", "--locked", "--message-format=json-render-diagnostics"]
     # The packages are always the same, because another selection would enable other features and compile again.
     command += [f"--package={package}" for package in PACKAGES] + [f"--bin={name}" for name in names]
     done = subprocess.run(command, cwd=root, stdout=subprocess.PIPE, text=True, check=False)
