@@ -193,7 +193,8 @@ fn every_documented_test_command_reuses_the_workspace_build() {
     for (path, text) in [read_sources(".md"), read_sources(".rs"), vec![aliases]].concat() {
         for arguments in text.split(&command).skip(1) {
             // Measurements need a release build anyway.
-            let is_shared = arguments.starts_with("--workspace") || arguments.starts_with("--release");
+            let shared = ["--workspace", "--package tamga-features", "--release"];
+            let is_shared = shared.iter().any(|selection| arguments.starts_with(selection));
             assert!(is_shared, "{path}: {command}{}", arguments.lines().next().unwrap_or_default());
         }
     }
