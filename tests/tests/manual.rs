@@ -66,6 +66,10 @@ use tamga_workflows::support;
 #[path = "../../node/src/bin/tamga-node/arguments.rs"]
 mod tamga_node_arguments;
 
+#[path = "manual/ceilings.rs"]
+mod ceilings;
+#[path = "manual/command_lines.rs"]
+mod command_lines;
 #[path = "manual/options.rs"]
 mod options;
 #[path = "manual/sources.rs"]

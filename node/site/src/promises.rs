@@ -3,7 +3,7 @@
 
 use serde_json::Value;
 
-use super::{OPENAPI, PAGES};
+use super::{MORE_PAGES, OPENAPI, PAGES};
 
 #[test]
 fn http_interface_of_0c3142f_is_still_documented() {
@@ -23,6 +23,11 @@ fn the_http_interface_of_b40eb4a_is_still_documented() {
 #[test]
 fn http_interface_of_4c3ac42_is_still_documented() {
     assert_still_documented(include_str!("../../../tests/compat/http-4c3ac42.json"));
+}
+
+#[test]
+fn http_interface_of_bb471c21_is_still_documented() {
+    assert_still_documented(include_str!("../../../tests/compat/http-bb471c21.json"));
 }
 
 /// Asserts that the current OpenAPI document has every route, parameter and field of an earlier one, with the same
@@ -49,7 +54,7 @@ fn assert_still_documented(promised: &str) {
             }
         }
     }
-    let pages = PAGES.map(|(path, _)| path);
+    let pages: Vec<&str> = PAGES.iter().chain(&MORE_PAGES).map(|(path, _)| *path).collect();
     // The other routes belong to the node and redirect to these.
     let before = promised["pages"].as_array().unwrap().iter().filter_map(Value::as_str);
     let before = before.filter(|page| page.starts_with("/{lang}/"));

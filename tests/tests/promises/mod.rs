@@ -26,6 +26,7 @@ macro_rules! methods {
 mod client;
 mod commit_4c3ac42;
 mod commit_b40eb4a;
+mod commit_bb471c21;
 mod consensus;
 mod device;
 mod keys;

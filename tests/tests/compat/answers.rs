@@ -1,0 +1,57 @@
+//! The exit codes and JSON fields of commit bb471c21's commands, on files that it wrote.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+use tamga_tests::program::tamga;
+
+use super::site::Site;
+use super::{list, number, text};
+
+/// Adds the path of every field in `value`, both by itself and followed by its type, as in `.units[].station:number`.
+fn collect_fields(value: &Value, path: &str, fields: &mut BTreeSet<String>) {
+    let kind = match value {
+        Value::Object(members) => {
+            members.iter().for_each(|(name, member)| collect_fields(member, &format!("{path}.{name}"), fields));
+            "object"
+        }
+        Value::Array(items) => {
+            items.iter().for_each(|item| collect_fields(item, &format!("{path}[]"), fields));
+            "array"
+        }
+        Value::String(_) => "string",
+        Value::Number(_) => "number",
+        Value::Bool(_) => "boolean",
+        Value::Null => "null",
+    };
+    fields.extend([path.to_owned(), format!("{path}:{kind}")]);
+}
+
+fn find_missing_fields<'a>(answer: &Value, promised: &'a [Value]) -> Vec<&'a str> {
+    let mut fields = BTreeSet::new();
+    collect_fields(answer, "", &mut fields);
+    promised.iter().map(|field| field.as_str().unwrap()).filter(|field| !fields.contains(*field)).collect()
+}
+
+#[tokio::test]
+async fn commands_keep_the_exit_codes_and_json_fields_of_bb471c21() {
+    let site = Site::unpack("answers-bb471c21", "127.61.0.1").await;
+    let mut breaks = Vec::new();
+    for promised in list(&site.facts, "answers") {
+        let command = text(promised, "command");
+        let output = site.command(&tamga(), &format!("--json {command}")).output().await.unwrap();
+        let answer = serde_json::from_slice(&output.stdout).unwrap_or_default();
+        let missing = find_missing_fields(&answer, list(promised, "fields"));
+        if output.status.code() != number(promised, "code").try_into().ok() || !missing.is_empty() {
+            breaks.push(format!("{command}: {}, {}, without {missing:?}", output.status, answer["message"]));
+        }
+    }
+    assert!(breaks.is_empty(), "{breaks:#?}");
+}
+
+#[test]
+fn removed_or_retyped_field_is_missing() {
+    let promised = [".a[].b:number", ".a[].c:number", ".d", ".e"].map(Value::from);
+    let answer = json!({ "a": [{ "b": 1, "c": "1" }], "d": null });
+    assert_eq!(find_missing_fields(&answer, &promised), [".a[].c:number", ".e"]);
+}
