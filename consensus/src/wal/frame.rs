@@ -1,4 +1,8 @@
 //! Frames, each holding one group commit, and the logic that tells a torn write from corruption.
+//!
+//! A frame is `tmgF`, body length u32, frame number u64, seeded CRC of the body, seeded CRC of (the frame's offset u64
+//! ‖ the preceding 20 bytes), and the body. Padding fills it to a multiple of 8 with zeros and a final 0xA5. Frames are
+//! numbered without gaps across segments.
 
 use crate::error::DecodeError;
 

@@ -2,6 +2,18 @@
 //!
 //! The format is `kind u8 ‖ zero [3] ‖ length u32 ‖ crc u32 ‖ body`. The checksum covers the segment's salt and
 //! sequence number and the record's kind, length and body, so a record can be verified without reading its frame.
+//!
+//! A position is 00, or 01 ‖ term u64 ‖ leader u64 ‖ index u64. A vote is 00, or 01 ‖ term u64 ‖ node u64 ‖ committed
+//! u8.
+//!
+//! | kind | body |
+//! |---|---|
+//! | 1 entry | term u64, leader u64, index u64, entry kind u8 (0 blank, 1 data, 2 membership), payload |
+//! | 2 vote | a vote |
+//! | 3 committed | a position |
+//! | 4 truncate | 01 and the last index to keep (u64), or 00 and a zero u64 to remove all entries |
+//! | 5 purge | a position, which is never 00 |
+//! | 6 head | a vote, the committed position, the purged position |
 
 use bytes::{BufMut, Bytes};
 

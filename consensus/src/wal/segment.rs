@@ -1,4 +1,9 @@
 //! The log's segment files: their header, creation and recycling.
+//!
+//! The header has 512 bytes: `TAMGAWAL`, version u32, zero u32, cluster id (32 bytes), node u64, sequence u64, number
+//! of the first frame u64, salt (8 bytes), creation time in ms u64, and the CRC-32C of these 88 bytes. Once the next
+//! segment is durable, byte 256 onwards holds `FOLLOWED` and the seeded CRC of that word. A seeded CRC continues from
+//! the CRC of salt ‖ sequence.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

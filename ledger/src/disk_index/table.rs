@@ -2,6 +2,9 @@
 //!
 //! The file consists of 4,096-byte pages. Each has as many rows as fit, zero padding and a CRC-32C. The checksum also
 //! covers the table's salt and the page number, so a page from another table or position is rejected.
+//!
+//! The salt consists of the ledger's BLAKE3 root when the index was written, and the file's name. Numbers in rows are
+//! big-endian u32.
 
 use super::folder::{StateFolder, table_name};
 use minicbor::{Decode, Encode};

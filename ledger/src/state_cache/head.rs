@@ -1,5 +1,9 @@
 //! The head file: a stamp that identifies the saved state, the part of the state that is not in the journal, and a
 //! checksum over both.
+//!
+//! The payload is `[rules version, election id, size, SHA-256 root, BLAKE3 root, log position, valid journal bytes,
+//! chain value, state, catalogue]`. The position, the chain value and the catalogue may be null. A file of another
+//! version is discarded, never converted.
 
 use super::{SavedError, VERSION};
 use crate::disk_index::Catalogue;

@@ -11,6 +11,10 @@
 //! (`confirm_last_signed`).
 //!
 //! Invariant: a key never signs a smaller size, and only signs the same size again with the same text.
+//!
+//! The slots are at offsets 0 and 4,096, and the intact one with the higher counter counts. Each holds `TAMGACM1`, the
+//! counter u64, the key id, the size u64, the BLAKE3 hash of the checkpoint's text, and the CRC-32C of these 72 bytes.
+//! Integers are big-endian.
 
 use std::io;
 use std::path::Path;

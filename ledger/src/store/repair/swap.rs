@@ -3,6 +3,9 @@
 //! Each new file is written next to the old one, with the suffix `.repaired`, and synced. A single journal, `repair`,
 //! then lists them all. Once the journal is durable the repair is committed, and the next run will finish it if this
 //! one does not. Every step is idempotent.
+//!
+//! The journal consists of the line `TAMGA/RJ`, a line with the quarantine's path, lines `replace NAME` or `remove
+//! NAME`, and a little-endian CRC-32C of all preceding bytes.
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -18,6 +18,8 @@
 //! ends.
 //!
 //! Version 1 segments (`TAMGAOB1`, whose frames lack `durable`) can be read but are never written.
+//!
+//! The header has 24 bytes: `TAMGAOB2`, salt u64, the CRC-32C of these 16 bytes, and a zero u32.
 
 use std::fmt;
 use std::io;
