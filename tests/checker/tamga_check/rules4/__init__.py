@@ -1,7 +1,7 @@
 """The verdicts of rules versions 4 to 6.
 
 Whatever these modules do not override is judged as under version 3 (`rules/`). Where the versions differ
-(RULES.md, §20 and "Version 4"), the code tests `state.rules`.
+(the appendix of RULES.md), the code tests `state.rules`.
 
 | module | page under docs/reference |
 |---|---|
@@ -12,7 +12,7 @@ Whatever these modules do not override is judged as under version 3 (`rules/`). 
 | `parallel` | RULES.md §14c |
 | `holders`, `proofs`, `sets`, `releases` | remote-totals.md |
 | `paper_records`, `paper_state` | RULES.md §14a |
-| `claims`, `late`, `publication`, `publication_parts` | RULES.md §20 |
+| `claims`, `late`, `publication`, `publication_parts` | RULES.md §5, §9, §14b, §14d |
 | `results`, `bounds`, `outcomes` | certain-results.md |
 | `account_log` | the replaced protocols and copies that assessment.md reads |
 """

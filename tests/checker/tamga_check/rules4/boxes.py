@@ -1,4 +1,4 @@
-"""The final checks of version 6 that protect small and unused mobile boxes (RULES.md §20)."""
+"""The final checks of version 6 that protect small and unused mobile boxes (RULES.md §14b)."""
 
 from math import ceil
 

@@ -1,4 +1,4 @@
-"""What a verdict checks of a record that states an outcome (RULES.md §20). Nothing here reads the result."""
+"""What a verdict checks of a record that states an outcome (RULES.md §14b). Nothing here reads the result."""
 
 import copy
 

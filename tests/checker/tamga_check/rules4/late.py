@@ -1,4 +1,4 @@
-"""Admissions that arrive after the Voting seal (RULES.md §20, "Late admissions")."""
+"""Admissions that arrive after the Voting seal (RULES.md §9, "Late admissions")."""
 
 from ..hidden.context import UnitId
 from ..record import Record

@@ -1,4 +1,4 @@
-"""A ledger of protocols, in which the commission publishes its stations' figures (RULES.md §20)."""
+"""A ledger of protocols, in which the commission publishes its stations' figures (RULES.md §14d)."""
 
 from ..hidden.context import UnitId
 from ..hidden.group import IDENTITY_BYTES

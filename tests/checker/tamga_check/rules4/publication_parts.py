@@ -1,4 +1,4 @@
-"""Definition parts 12 to 16 (RULES.md §20). Every failure gives code 107."""
+"""Definition parts 12 to 16 (RULES.md §5, §14d). Every failure gives code 107."""
 
 import re
 from typing import Any

@@ -1,4 +1,4 @@
-"""Recount orders, and the protocols that name them under version 6 (RULES.md §20)."""
+"""Recount orders, and the protocols that name them under version 6 (RULES.md §11)."""
 
 import copy
 from typing import Any
