@@ -3,6 +3,9 @@
 //!
 //! A batch's position is (cluster epoch, term, number). Batches are not hashed into the ledger: leaves are made from
 //! the records in committed batches, and a replay needs only the entries.
+//!
+//! Numbers start at 1 in each term, so no node has to store one. A batch stays valid if its proposer has just been
+//! demoted, because a leader acts on that decision only after applying it. The batches of a removed node are invalid.
 
 use crate::codec::{self, CodecError};
 use crate::ids::{ElectionId, PublicKey};

@@ -6,6 +6,9 @@
 //! New files use N = 2¹⁴, r = 8, p = 5, which takes 16 MiB and five passes. OWASP lists this as equivalent to 128 MiB
 //! in one pass. A larger N would exceed OpenSSL's own limit of 32 MiB. CBC is not authenticated, so the reader compares
 //! the decrypted key with the known public key.
+//!
+//! The format is standard so that an organisation can decrypt its key years later without Tamga, or move it to a
+//! device.
 
 use pkcs8::der::pem::PemLabel as _;
 use pkcs8::der::{Decode as _, Document, Encode as _};

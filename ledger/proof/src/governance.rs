@@ -2,6 +2,9 @@
 //!
 //! Raft membership has no legal meaning (docs/design/nodes.md). These records do, and nodes adjust Raft membership to
 //! match them.
+//!
+//! No record holds a node's address. Its certificate identifies the node, and an address in a record would be public
+//! forever and need a quorum to change.
 
 use crate::codec::CodecError;
 use crate::genesis::NodeKeys;

@@ -8,6 +8,9 @@
 //! - `E = e·B`. Without this, a station could copy another unit's `E`, and a complaint would expose that unit's share.
 //!
 //! The proof is the challenge, followed by the responses for every `wᵢ`, every `uᵢ`, `z` and `e`.
+//!
+//! Sharing the value commitments directly would avoid this proof, but would double the shares. The proof is our own
+//! code because `sigma-proofs` 0.4.1 is not ready for production, and its proofs may change between versions.
 
 use curve25519_dalek::ristretto::RistrettoPoint;
 use curve25519_dalek::scalar::Scalar;

@@ -4,6 +4,10 @@
 //! unit's own constituency and has at least `cell_papers_min` ballots. All other cells of a constituency (remote
 //! ballots, and own cells that are too small to show) form one nationwide total. That total is opened once every unit's
 //! cell has been recorded.
+//!
+//! A batch has a cell for every constituency, because a missing one would show that nobody voted for it in that hour.
+//! Since rules version 4, the scanners' total of hidden cells is never opened: it has no legal force, and its
+//! difference from the hand total can reveal a ballot.
 
 use super::acts::Legal;
 use super::denial::{Denial, require};

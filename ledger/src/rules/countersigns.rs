@@ -1,5 +1,9 @@
 //! Countersignatures: reports on a unit's protocol by observers, organisations and members, which are compared with the
 //! protocol in force.
+//!
+//! A report gives figures rather than a claim that they differ, which would prove nothing. An observer whom the
+//! commission does not register can report through any organisation, so organisations have a far larger quota than the
+//! keys of one station.
 
 use super::ballots::Basis;
 use super::definition::Form;

@@ -5,6 +5,10 @@
 //! Organisations sign a decision with their current record keys, and the signers must satisfy the quorum of the current
 //! trust policy. Any two quorums intersect (checked at genesis and for every new policy), so two separate groups of
 //! organisations cannot make conflicting decisions.
+//!
+//! An organisation must sign the addition of its own node, because it would be blamed for whatever that node signs. A
+//! removal needs no consent, because that organisation may be the one that misbehaves. The batch key never changes,
+//! because a batch is verified before its position in the ledger is known.
 
 use super::clock::decide_correction;
 use super::denial::{Denial, require};

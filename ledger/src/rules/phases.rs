@@ -1,5 +1,8 @@
 //! Phase reports, which a unit's members send from the zero report to the final report, and the closure of a unit by
 //! the commission when its members do not close it.
+//!
+//! Members take longer to sign a report than the unit takes to admit a voter, so their figures may lag behind the
+//! ledger. Until the polls close, only impossible figures are flagged.
 
 use super::denial::{Denial, require};
 use super::keys::unit_of;

@@ -4,6 +4,9 @@
 //! list different keys for them. Three conditions prevent a fork: any two quorums of the new policy intersect, every
 //! quorum of the new policy intersects every quorum of the old one, and the first checkpoint under the new policy
 //! satisfies both policies ([`crate::trust::Trust::verify_due`]).
+//!
+//! The signers must also form a quorum of the new policy, so that no organisation is made indispensable against its
+//! will.
 
 use super::Decision;
 use super::governance::change_nodes;

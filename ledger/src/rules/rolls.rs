@@ -1,4 +1,14 @@
 //! Voter rolls: their chunks and amendments, and voters who are listed at more than one station.
+//!
+//! Moving a voter takes a removal and then an addition, so that no amendment puts a voter on two rolls. Nobody is
+//! struck off after the Roll seal: turnout and the opening reports depend on the sealed roll, and the voter may already
+//! have voted. Late additions are flagged and counted, so that observers can check them.
+//!
+//! Voters on two rolls are found once, at the Roll seal, which is far cheaper than a search for each chunk. Nobody
+//! votes before that seal, and any such voter who remains is admitted only once.
+//!
+//! A roll leaf has 16 bytes, because every auditor holds all of them in memory. Matching one of 4.3 million leaves
+//! takes about 2¹⁰⁶ attempts, and an attacker would still need the registry's attestation.
 
 use super::denial::{Denial, require};
 use super::keys::HolderClass;

@@ -1,4 +1,8 @@
 //! Stage seals. A seal ends a stage of the election and refers to an earlier tree head that was cut for a checkpoint.
+//!
+//! Only heads that precede a new checkpoint interval qualify, because an auditor can derive those from the entries. A
+//! checkpoint that was cut on request leaves no trace there. The Voting seal's root covers roll leaves rather than
+//! tags, so that each node can check it against its own state.
 
 use super::cases::open_cases;
 use super::claims::ClaimedBody;

@@ -8,6 +8,9 @@
 //!
 //! The position is not stored separately: after a restart it is read from the ledger's frames. A crash at any point can
 //! leave the log longer than necessary, but never too short.
+//!
+//! A snapshot holds no judging state, because state from another node cannot be verified, whereas entries can. It is
+//! always at a published checkpoint, because only those are backed by a quorum of organisations.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

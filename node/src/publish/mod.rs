@@ -24,6 +24,9 @@
 //!
 //! All nodes have the same pending checkpoints, so they all sign the same texts. If one is never published, a later one
 //! covers its entries.
+//!
+//! The log key signs last, because some third-party tools check only that signature. They then accept only checkpoints
+//! that a quorum has cosigned.
 
 mod backdating;
 mod confirm_last_signed;

@@ -12,6 +12,8 @@
 //!
 //! Each file states its purpose, so that a key copied to the wrong name is rejected instead of being used for two
 //! things. Secret files are created with mode 0600, and [`check_modes`] rejects wider permissions.
+//!
+//! A real election refuses unencrypted keys, with no override: someone would set it in a hurry and never remove it.
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -17,6 +17,9 @@
 //! Consensus enforces the log's own reserve (`disk_reserve_bytes`). Both reserves usually apply to the same file
 //! system, so the larger one triggers first. Reads are unaffected, and the node resumes automatically once space is
 //! freed.
+//!
+//! Every node must apply whatever is committed, so admission is the only chance to refuse a record. A node with a full
+//! disk still votes, or one full disk and one crash would leave three nodes without a leader.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -14,6 +14,8 @@
 //!
 //! The simulation does not model permissions, hard links, renaming or removing folders, or blocks that expose a
 //! previous file's data.
+//!
+//! We do not use turmoil's disk, which lacks directory syncs, failing syncs and handles that outlive a rename.
 
 mod change;
 mod content;

@@ -4,6 +4,8 @@
 //! other records wait to be judged. The body therefore repeats everything that verification needs, so that any thread
 //! can verify it in advance without the state ([`Authentic::verify_proof`]). The rules compare those copies with the
 //! state, and look at the proof last.
+//!
+//! The proofs are not part of the protocol, because those of a large one would exceed the size of a record.
 
 use super::deny_field;
 use super::holders::RecordedHolders;

@@ -13,6 +13,9 @@
 //! Unlike in a Raft vote, **a node's own confirmation does not count**. Otherwise two of three nodes could confirm each
 //! other while the third is away. After a wipe, one of them could do the same with the third, and whatever the first
 //! two had agreed on would be lost.
+//!
+//! A single refusal stops a node, because that peer may be the only one that remembers. A dishonest peer can therefore
+//! keep a new id out, but cannot let a wiped node in.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
