@@ -74,6 +74,8 @@ mod command_lines;
 mod options;
 #[path = "manual/sources.rs"]
 mod sources;
+#[path = "manual/stated_limits.rs"]
+mod stated_limits;
 
 /// The manual's placeholders for arguments that must be a number or a key, each with a valid value. All other words in
 /// capitals are text or file names.
