@@ -38,6 +38,7 @@ enum ServerBehaviour {
     /// Alters the first bundle and truncates the others, like an interrupted copy.
     BreaksOff,
     ForgesSignatures,
+    LosesSignatures,
 }
 
 /// A server whose ledger and behaviour can change while the monitor watches.
@@ -83,6 +84,10 @@ impl Source for Server {
                 bytes[last] ^= 1;
             }
             (ServerBehaviour::ForgesSignatures, Resource::Checkpoint) => {
+                let at = bytes.len() - 20;
+                bytes[at] = if bytes[at] == b'A' { b'B' } else { b'A' };
+            }
+            (ServerBehaviour::LosesSignatures, Resource::Checkpoint) => {
                 bytes = String::from_utf8(bytes).unwrap().replace("cec-1 ", "cec-2 ").into_bytes();
             }
             _ => {}
@@ -361,6 +366,7 @@ fn false_tiles_entries_and_signatures_raise_alarms_but_produce_no_evidence() {
     server.show(&world);
     for (manner, kind, size) in [
         (ServerBehaviour::Down, AlarmKind::Unreachable, before),
+        (ServerBehaviour::LosesSignatures, AlarmKind::Unreachable, before),
         (ServerBehaviour::ForgesSignatures, AlarmKind::Invalid, before),
         (ServerBehaviour::ForgesTiles, AlarmKind::FalseFiles, before),
         // The checkpoint is valid, but the served entries do not match it.

@@ -100,11 +100,11 @@ fn changing_any_byte_of_an_archived_checkpoint_or_the_index_is_detected() {
         for at in 0..copy.files[&name].len() {
             let report = copy.flipped(&name, at, at as u8).audit().unwrap();
             match name.strip_prefix("checkpoints/").unwrap().parse::<u64>() {
-                // Every byte of the text, the three cosignatures and the log's signature matters. Without the last
-                // byte, the file looks truncated.
+                // Every byte of the text, the three cosignatures and the log's signature matters. A change gives a
+                // false signature, or a file that is malformed or short of signatures.
                 Ok(size) => {
-                    let due = if at + 1 < copy.files[&name].len() { 201 } else { 208 };
-                    let named = report.findings.iter().any(|one| one.number == due && one.leaf == Some(size - 1));
+                    let is_due = |number| [201, 208].contains(&number);
+                    let named = report.findings.iter().any(|one| is_due(one.number) && one.leaf == Some(size - 1));
                     assert!(!report.ok && named, "{name}, byte {at}: {:#?}", report.findings);
                 }
                 Err(_) => {

@@ -187,8 +187,9 @@ fn a_checkpoint_without_the_quorum_or_with_another_root_is_refused() {
     let report = audit(&copy);
     assert_eq!(
         report.findings.iter().map(|finding| finding.check).collect::<Vec<_>>(),
-        [Check::CheckpointInvalid, Check::NoCheckpoint]
+        [Check::CheckpointMissing, Check::NoCheckpoint]
     );
+    assert!(!report.refutes());
     let mut other = World::open_1();
     other.identify(1, 1, voter(1, 9));
     copy.note = publish(&copy.trust, &other, 3);
@@ -211,7 +212,7 @@ fn flood_of_missing_files_does_not_hide_a_contradiction() {
         auditor.report(Finding::new(Check::CheckpointMissing, Some(leaf), "it is not there".to_owned()));
     }
     assert!(!auditor.clone().finish().0.refutes());
-    auditor.checkpoint(publish(&copy.trust, &World::open_1(), 2).as_bytes());
+    auditor.report(Finding::new(Check::RootDiffers, Some(0), "both roots differ".to_owned()));
     let report = auditor.finish().0;
     assert!(report.refutes(), "{:?}", report.checks);
     assert_eq!(report.findings_total, FINDINGS_MAX as u64 + 1);

@@ -444,7 +444,7 @@ fn a_verifier_walks_from_the_genesis_digest_to_todays_policy() {
         auditor.finish().0.findings.into_iter().map(|finding| finding.check).collect::<Vec<_>>()
     };
     assert_eq!(audit(&trust, &[(0, &before), (2, &joining), (4, &after)]), []);
-    assert_eq!(audit(&trust, &[(0, &before), (2, &after)]), [Check::CheckpointInvalid]);
+    assert_eq!(audit(&trust, &[(0, &before), (2, &after)]), [Check::CheckpointMissing]);
     assert_eq!(audit(genesis, &[(0, &before), (2, &stale)]), [Check::PolicyDiffers]);
     // The same, with the archive read page by page. A joint checkpoint known from the history counts as published.
     let archive = |known: &[&String], pages: &[&[(u64, &String)]]| {
@@ -462,7 +462,7 @@ fn a_verifier_walks_from_the_genesis_digest_to_todays_policy() {
         .map(|note| (UnverifiedCheckpoint::from_bytes(note.as_bytes()).unwrap().claimed().size.get(), note));
     assert_eq!(archive(&[], &[&[first, joint, last]]), (3, vec![]));
     assert_eq!(archive(&[], &[&[first], &[joint], &[last]]), (3, vec![]));
-    let skipped = vec![(Check::CheckpointInvalid, Some(last.0 - 1))];
+    let skipped = vec![(Check::CheckpointMissing, Some(last.0 - 1))];
     assert_eq!(archive(&[], &[&[first, last]]), (2, skipped.clone()));
     assert_eq!(archive(&[], &[&[first], &[last]]), (2, skipped));
     assert_eq!(archive(&[&joining], &[&[last]]), (1, vec![]), "an archive that begins late");

@@ -57,12 +57,12 @@ fn a_changed_confidential_body_is_found() {
 }
 
 #[test]
-fn a_checkpoint_without_quorum_is_refuted() {
+fn a_checkpoint_without_quorum_is_unchecked() {
     let copy = copy();
     std::fs::write(copy.path().join("checkpoint"), ledger().world.checkpoint(&["cec", "university"])).unwrap();
     for command in ["checkpoint", "audit", "results"] {
         let (code, answer) = run(command, copy.path(), &[]);
-        assert_eq!(code, 1);
+        assert_eq!(code, 2);
         assert!(answer["error"].as_str().unwrap().contains("trust policy is not satisfied"), "{answer}");
     }
 }

@@ -1,5 +1,6 @@
 //! The findings that an auditor reports, and the checks that produce them.
 
+use crate::note::{CheckpointVerifyError, SignatureError};
 use crate::record::Scope;
 use serde::{Deserialize, Serialize};
 
@@ -41,7 +42,7 @@ pub enum Check {
     OutcomeFalse = 107,
     /// 108: a stated outcome names a revision of the method that this software does not know.
     OutcomeUnchecked = 108,
-    /// 201: a checkpoint does not satisfy the trust policy.
+    /// 201: a checkpoint carries a false signature.
     CheckpointInvalid = 201,
     /// 202: the entries do not hash to a published root.
     RootDiffers = 202,
@@ -55,7 +56,7 @@ pub enum Check {
     OtherElection = 206,
     /// 207: the checkpoints were verified with trust policies other than those that the ledger put in force.
     PolicyDiffers = 207,
-    /// 208: a published checkpoint is missing from the audited copy's checkpoint archive.
+    /// 208: a published checkpoint is missing from the audited copy, is damaged, or lacks signatures.
     CheckpointMissing = 208,
     /// 209: the audited copy has some confidential bodies, but not all of them.
     BodyMissing = 209,
@@ -107,10 +108,25 @@ impl Check {
             Self::OutcomeUnchecked
                 | Self::NoCheckpoint
                 | Self::EntriesMissing
+                | Self::PolicyDiffers
                 | Self::CheckpointMissing
                 | Self::BodyMissing
                 | Self::BundleLong
         )
+    }
+
+    /// Returns the check that a checkpoint fails with this error. Only a whole signature that is false proves anything:
+    /// a file that has lost signatures looks the same as a checkpoint that never had them.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn from_checkpoint_error(error: &CheckpointVerifyError) -> Self {
+        match error {
+            CheckpointVerifyError::BadSignature {
+                error: SignatureError::DoesNotVerify | SignatureError::TimeTooLarge(_),
+                ..
+            } => Self::CheckpointInvalid,
+            _ => Self::CheckpointMissing,
+        }
     }
 
     /// Returns whether a failure of this check concerns only the files of the audited copy. In that case, another copy

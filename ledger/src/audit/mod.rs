@@ -231,23 +231,20 @@ impl Auditor {
         let trust = &self.trust;
         let verify = |(before, (_, note)): &(TreeSize, (TreeSize, &Vec<u8>))| trust.verify_due(*before, note);
         let verified: Vec<_> = pairs.par_iter().map(verify).collect();
-        for ((size, note), verified) in notes.iter().zip(verified) {
+        for ((size, _), verified) in notes.iter().zip(verified) {
             let fault = match verified {
                 Ok(verified) if verified.checkpoint().size != *size => {
                     let found = verified.checkpoint().size;
                     let text = format!("the archive has a checkpoint of size {found} where it says size {size}");
-                    Some((Check::CheckpointInvalid, text))
+                    Some((Check::CheckpointMissing, text))
                 }
                 Ok(verified) => {
                     self.add_published(&verified);
                     None
                 }
-                Err(_) if is_cut_off(note) => {
-                    Some((Check::CheckpointMissing, format!("the archived checkpoint of size {size} is cut off")))
-                }
                 Err(error) => {
                     let text = format!("the archived checkpoint of size {size} does not verify: {error}");
-                    Some((Check::CheckpointInvalid, text))
+                    Some((Check::from_checkpoint_error(&error), text))
                 }
             };
             let leaf = size.get().checked_sub(1);
@@ -280,7 +277,7 @@ impl Auditor {
                 Some(verified)
             }
             Err(error) => {
-                self.find(Check::CheckpointInvalid, None, format!("a checkpoint does not verify: {error}"));
+                self.find(Check::from_checkpoint_error(&error), None, format!("a checkpoint does not verify: {error}"));
                 None
             }
         }
@@ -606,15 +603,6 @@ impl Auditor {
         self.outcome_findings().into_iter().for_each(|finding| self.progress.add(finding));
         (Report::new(self.progress, &self.state), self.state)
     }
-}
-
-/// Returns whether a checkpoint file is truncated. The audit checks this to avoid blaming the signers for a damaged
-/// file.
-///
-/// A complete file has at least four lines of text, an empty line and one signature. A file that has only lost some
-/// signatures is indistinguishable from a checkpoint that never had them.
-fn is_cut_off(note: &[u8]) -> bool {
-    !note.ends_with(b"\n") || note.iter().filter(|byte| **byte == b'\n').count() < 6
 }
 
 /// Returns the scope of an entry's record, or `None` for a stub.

@@ -258,7 +258,7 @@ pub static ERRORS: [Error; 38] = [
         "lost-key",
         "policies",
         lost_key,
-        Check::CheckpointInvalid,
+        Check::CheckpointMissing,
         say("An earlier state of the ledger was signed with a key that was no longer valid."),
     ),
     files(

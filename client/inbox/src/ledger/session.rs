@@ -4,7 +4,7 @@ use super::{FilingError, file_error, ledger_file, ledger_folder};
 use crate::Inbox;
 use serde::{Deserialize, Serialize};
 use std::io::ErrorKind;
-use std::net::{ToSocketAddrs as _, UdpSocket};
+use std::net::{SocketAddr, ToSocketAddrs as _, UdpSocket};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::LockGuard;
-use tamga_verify::source::HttpSource;
+use tamga_verify::source::{HttpSource, find_proxy};
 use tamga_verify::verify::{AuditCache, VerifiedSource, VerifyError, audit_with_cache};
 use tokio::runtime::Runtime;
 
@@ -53,7 +53,10 @@ impl Connection {
     /// machine's, and one that cannot be resolved is assumed to be.
     pub(super) fn stores_elsewhere(&self) -> bool {
         let is_elsewhere = |address: &str| {
-            address.to_socket_addrs().is_ok_and(|mut all| all.all(|one| UdpSocket::bind((one.ip(), 0)).is_err()))
+            // A local lookup would reveal the name that a proxy is meant to hide.
+            let is_name = address.parse::<SocketAddr>().is_err();
+            (is_name && find_proxy(&format!("https://{address}")) != Ok(None))
+                || address.to_socket_addrs().is_ok_and(|mut all| all.all(|one| UdpSocket::bind((one.ip(), 0)).is_err()))
         };
         2 * self.nodes.iter().filter(|(_, address)| is_elsewhere(address)).count() >= self.nodes.len().max(1)
     }

@@ -295,7 +295,12 @@ impl BodyLookup<'_> {
         if let Some(body) = (self.wanted.body)(leaf) {
             return Ok(body);
         }
-        let bundle = self.ledger.files.confidential(leaf / TILE_WIDTH, self.ledger.size())?;
+        let VerifiedSource { files, .. } = self.ledger;
+        let entries = files.entries(leaf / TILE_WIDTH, self.ledger.size())?.entries;
+        let bundle = files.bodies_for(leaf / TILE_WIDTH, self.ledger.size(), &entries)?;
+        if let Some(fault) = bundle.as_ref().and_then(|bundle| bundle.loss()) {
+            return Err(fault.clone().into());
+        }
         let body = bundle.and_then(|bundle| bundle.entries.into_iter().nth((leaf % TILE_WIDTH) as usize));
         Ok(body.unwrap_or_default())
     }

@@ -1,7 +1,7 @@
-//! Finds damage in the mirror's own published files, which must not be blamed on its source.
+//! Finds damage in the mirror's own published files and in downloaded ones. Neither makes the source false.
 
 use super::{Mirror, MirrorError};
-use crate::source::{DirectorySource, Resource, Tree, archive_sizes};
+use crate::source::{DirectorySource, Resource, SourceError, Tree, archive_sizes};
 use crate::stored::{StoredError, StoredFile, list_folder};
 use crate::verify::{VerifiedSource, VerifyError, prove};
 use tamga_ledger::tree::{
@@ -75,6 +75,21 @@ impl Mirror {
     pub(super) fn published_file(&self, resource: Resource) -> StoredFile<'_> {
         StoredFile::new(&*self.disk, self.folder.join(resource.to_string())).with_limit(resource.bytes_max() as u64)
     }
+}
+
+/// Fails if damage explains why a downloaded bundle of entries or bodies does not start with the `published` one.
+pub(super) fn check_whole(ledger: &VerifiedSource<'_>, bundle: Resource, published: &[u8]) -> Result<(), SourceError> {
+    let (Resource::Entries(path) | Resource::Confidential(path)) = bundle else { return Ok(()) };
+    let entries = ledger.files.entries(path.index(), ledger.size())?;
+    let fault = if bundle == Resource::Entries(path) {
+        let published = decode_bundle(published).unwrap_or_default();
+        let is_unchanged = published.iter().zip(&entries.entries).take(entries.whole).all(|(old, new)| old == new);
+        entries.fault.filter(|_| is_unchanged)
+    } else {
+        let bodies = ledger.files.bodies_for(path.index(), ledger.size(), &entries.entries)?;
+        entries.fault.or_else(|| bodies?.fault)
+    };
+    fault.map_or(Ok(()), Err)
 }
 
 fn holds_leaves<H: TreeHash>(tile: &StoredFile<'_>, entries: &[&[u8]]) -> Result<bool, StoredError> {

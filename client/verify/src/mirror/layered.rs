@@ -11,6 +11,8 @@ use tamga_ledger::tree::LeafIndex;
 pub(super) struct LayeredSource<'a> {
     pub(super) verified: &'a DirectorySource,
     pub(super) staged: &'a DirectorySource,
+    /// The name of the source that the download came from.
+    pub(super) name: &'a str,
 }
 
 impl Source for LayeredSource<'_> {
@@ -30,6 +32,6 @@ impl Source for LayeredSource<'_> {
     }
 
     fn name(&self) -> &str {
-        self.staged.name()
+        self.name
     }
 }

@@ -48,8 +48,9 @@ use crate::source::{
     merge_signatures,
 };
 use crate::verify::{
-    AuditCache, AuditOutcome, FailureKind, VerifiedSource, VerifyError, audit_with_cache, check_extends,
+    AuditCache, AuditOutcome, FailureKind, Refutation, VerifiedSource, VerifyError, audit_with_cache, check_extends,
 };
+use damage::check_whole;
 use layered::LayeredSource;
 use std::io;
 use std::panic::resume_unwind;
@@ -131,9 +132,7 @@ impl MirrorError {
         match self {
             Self::Verify(error) => error.weight(),
             Self::Refuted(_) | Self::Rewritten(_) => FailureKind::Refuted,
-            Self::Incomplete(_) | Self::Behind { .. } | Self::Busy(_) | Self::Disk { .. } | Self::Tables(_) => {
-                FailureKind::Unchecked
-            }
+            _ => FailureKind::Unchecked,
         }
     }
 
@@ -163,7 +162,7 @@ fn audit_new_entries(
     if audited.report.is_ledger_sound() {
         return Ok(audited);
     }
-    let refutes = audited.report.refutes();
+    let refutes = Refutation::from_report(&audited.report).is_some();
     let report = Box::new(audited.report);
     Err(if refutes { MirrorError::Refuted(report) } else { MirrorError::Incomplete(report) })
 }
@@ -313,7 +312,7 @@ impl Mirror {
         batch.commit()?;
         let downloaded = downloaded.map_err(VerifyError::from)?;
         let staged = DirectorySource::new(Arc::clone(&self.disk), &incoming);
-        let layered = LayeredSource { verified: published, staged: &staged };
+        let layered = LayeredSource { verified: published, staged: &staged, name: source.name() };
         let ledger = VerifiedSource::open(&layered, &self.pinned)?;
         let mut erased = None;
         if let Some((earlier, _)) = &before {
@@ -332,7 +331,8 @@ impl Mirror {
         let audited = audit_new_entries(&ledger, &mut memory, progress)?;
         if let Some(bodies) = erased.filter(|_| audited.state.seal(Stage::Archive).is_none()) {
             // Nodes never erase bodies before the Archive seal, and the mirror would lose the ones it has.
-            return Err(MirrorError::Rewritten(bodies.to_string()));
+            let what = "it lacks confidential bodies that the mirror has".to_owned();
+            return Err(SourceError::Malformed { place: ledger.files.place(&bodies), what }.into());
         }
         let mut batch = FileBatch::new(&self.disk, &self.folder);
         // The tables need the processor, whereas moving the files mostly waits for the disk.
@@ -379,17 +379,13 @@ impl Mirror {
                 let Some(old) = self.published_file(of(path)).read().map_err(VerifyError::Stored)? else { continue };
                 let Some(wider) = TilePath::in_tree(TileKind::Entries, last, ledger.size()) else { continue };
                 let new = ledger.files.fetch_required(of(wider))?;
-                if old.starts_with(&new) && new.len() < old.len() {
-                    let place = of(wider).to_string();
-                    let what = "it is cut off".to_owned();
-                    return Err(SourceError::Malformed { place, what }.into());
-                }
                 // Operators erase bodies at different times, so the files may differ. Remaining bodies must match their
                 // signed digests.
                 let goes_on = new.starts_with(&old)
                     || (matches!(of(wider), Resource::Confidential(_))
                         && bodies_belong(&ledger.files.fetch_required(Resource::Entries(wider))?, &new));
                 if !goes_on {
+                    check_whole(ledger, of(wider), &old)?;
                     return Err(MirrorError::Rewritten(of(wider).to_string()));
                 }
                 erased = erased.or_else(|| bodies_are_erased(&old, &new).then(|| of(wider)));
@@ -413,7 +409,8 @@ impl Mirror {
         let verified = ledger.trust.verify_checkpoint(&staged).map_err(VerifyError::from)?;
         check_extends(ledger, &verified)?;
         if verified.checkpoint().size != size {
-            return Err(MirrorError::Rewritten(resource.to_string()));
+            let what = "it holds a checkpoint of another size".to_owned();
+            return Err(SourceError::Malformed { place: ledger.files.place(&resource), what }.into());
         }
         Ok(())
     }

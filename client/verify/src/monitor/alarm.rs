@@ -1,5 +1,6 @@
 //! The alarms and events that a monitor reports.
 
+use crate::verify::Refutation;
 use serde::Serialize;
 use std::path::PathBuf;
 
@@ -21,7 +22,7 @@ pub enum AlarmKind {
     StaleTime,
     /// A promise was not kept.
     BrokenPromise,
-    /// A source serves a checkpoint that fails verification.
+    /// A source serves a checkpoint with a false signature.
     Invalid,
     /// A source's tiles or entries do not match its checkpoint.
     FalseFiles,
@@ -30,7 +31,7 @@ pub enum AlarmKind {
     /// An author used a sequence number twice. The monitor no longer raises this alarm, because honest authors can also
     /// reuse a number. The ledger rejects the second record in any case.
     NumberTwice,
-    /// A source cannot be read.
+    /// A source cannot be read, or its files are damaged, incomplete or short of signatures.
     Unreachable,
 }
 
@@ -59,7 +60,7 @@ impl AlarmKind {
     /// lagging.
     #[must_use]
     pub const fn is_lie(self) -> bool {
-        matches!(self, Self::SplitView | Self::BrokenPromise | Self::Invalid | Self::FalseFiles | Self::Finding)
+        Refutation::from_alarm(self).is_some()
     }
 }
 

@@ -3,7 +3,7 @@
 //! If the proof leads to the larger checkpoint but starts from a root other than the smaller one's, the checkpoints
 //! contradict each other. If the proof fails, that only shows that the source served false files.
 
-use crate::source::{LedgerFiles, Source, SourceError, Tree};
+use crate::source::{LedgerFiles, Source, Tree};
 use crate::verify::{VerifyError, prove_root_at};
 use tamga_ledger::evidence::{Claim, Link, WhichTree};
 use tamga_ledger::note::UnverifiedCheckpoint;
@@ -16,19 +16,17 @@ pub(super) enum CheckpointComparison {
     Extends,
     /// The checkpoints contradict each other.
     Contradicts(Claim),
-    /// The source's tiles do not match the larger of the two checkpoints being compared.
-    FalseFiles(String),
 }
 
 /// Compares two signed checkpoints of any sizes. `source` must have the tiles of the larger one.
 ///
 /// # Errors
-/// Fails if the source cannot supply the tiles. Such a failure does not mean that the checkpoints conflict.
+/// Fails if the source's tiles are missing, damaged or false. That does not mean that the checkpoints conflict.
 pub(super) fn compare(
     one: &UnverifiedCheckpoint,
     other: &UnverifiedCheckpoint,
     source: &dyn Source,
-) -> Result<CheckpointComparison, SourceError> {
+) -> Result<CheckpointComparison, VerifyError> {
     let (small, large) = if one.claimed().size <= other.claimed().size { (one, other) } else { (other, one) };
     let old = small.claimed();
     let new = large.claimed();
@@ -42,17 +40,11 @@ pub(super) fn compare(
     }
     let files = LedgerFiles::new(source);
     let sizes = (old.size, new.size);
-    let sha256 = find_conflict::<Sha256Tree>(files, Tree::Sha256, sizes, &old.roots.sha256, &new.roots.sha256);
-    let linked = match sha256 {
-        Ok(None) => find_conflict::<Blake3Tree>(files, Tree::Blake3, sizes, &old.roots.blake3, &new.roots.blake3),
-        other => other,
+    let link = match find_conflict::<Sha256Tree>(files, Tree::Sha256, sizes, &old.roots.sha256, &new.roots.sha256)? {
+        None => find_conflict::<Blake3Tree>(files, Tree::Blake3, sizes, &old.roots.blake3, &new.roots.blake3)?,
+        link => link,
     };
-    match linked {
-        Ok(None) => Ok(CheckpointComparison::Extends),
-        Ok(Some(link)) => Ok(CheckpointComparison::Contradicts(claim(Some(link)))),
-        Err(VerifyError::Source(error)) if !error.is_malformed() => Err(error),
-        Err(error) => Ok(CheckpointComparison::FalseFiles(error.to_string())),
-    }
+    Ok(link.map_or(CheckpointComparison::Extends, |link| CheckpointComparison::Contradicts(claim(Some(link)))))
 }
 
 /// Checks that the tree of size `new` extends a tree of size `old` whose root is `old_root`. Returns `None` if it does.

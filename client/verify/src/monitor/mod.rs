@@ -48,7 +48,8 @@ use tamga_ledger::policy::Policy;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk, Open};
 
-use crate::source::{LedgerFiles, Source};
+use crate::source::{LedgerFiles, Resource, Source};
+use crate::verify::{Refutation, VerifyError, follow_history};
 
 /// A monitor's settings and alarm thresholds. Times are in milliseconds.
 #[derive(Debug, Clone)]
@@ -99,6 +100,8 @@ pub struct Monitor {
     follower: Option<Follower>,
     /// The source whose entries could not be audited on the previous attempt. Other sources are tried first.
     failed: Option<String>,
+    /// The sources that could not be read in this round.
+    unreadable: BTreeSet<String>,
     /// The active alarms by kind and subject, so that each is only reported once.
     standing: BTreeMap<(AlarmKind, String), u64>,
     /// When each condition, such as a lagging source or a missing cosigner, was first seen.
@@ -150,6 +153,7 @@ impl Monitor {
             saved,
             follower,
             failed: None,
+            unreadable: BTreeSet::new(),
             standing: BTreeMap::new(),
             since_ms: BTreeMap::new(),
             due: BTreeMap::new(),
@@ -188,13 +192,17 @@ impl Monitor {
 
     /// Adopts any new governance decisions that a source can prove. Returns whether there were any.
     fn learn(&mut self, source: &dyn Source, now_ms: u64, events: &mut Vec<Event>) -> bool {
-        let Ok(Some(bytes)) = LedgerFiles::new(source).history() else { return false };
-        let walked = History::from_bytes(&bytes).and_then(|history| Ok((self.trust.follow(&history)?, history)));
-        let (trust, history) = match walked {
+        let files = LedgerFiles::new(source);
+        let Ok(Some(bytes)) = files.history() else { return false };
+        let (trust, history) = match follow_history(&self.trust, Some(&bytes), &files.place(&Resource::History)) {
             Ok(walked) => walked,
             Err(error) => {
-                let text = format!("the history of {} does not verify: {error}", source.name());
-                self.set(AlarmKind::FalseFiles, source.name(), Some(text), now_ms, events);
+                let cause = match &error {
+                    VerifyError::History(error) => error.to_string(),
+                    error => error.to_string(),
+                };
+                let text = format!("the history of {} does not verify: {cause}", source.name());
+                self.report(source.name(), &error, text, now_ms, events);
                 return false;
             }
         };
@@ -243,6 +251,19 @@ impl Monitor {
         };
         write().map_err(|error: std::io::Error| format!("{}: {error}", path.display()))?;
         Ok(path)
+    }
+
+    /// Raises the alarm for a source's failure. It is only an accusation if the error is a [`Refutation`].
+    fn report(&mut self, source: &str, error: &VerifyError, text: String, now_ms: u64, events: &mut Vec<Event>) {
+        let kind = match (Refutation::from_error(error), error) {
+            (Some(_), VerifyError::Checkpoint(_)) => AlarmKind::Invalid,
+            (Some(_), _) => AlarmKind::FalseFiles,
+            (None, _) => {
+                self.unreadable.insert(source.to_owned());
+                AlarmKind::Unreachable
+            }
+        };
+        self.set(kind, source, Some(text), now_ms, events);
     }
 
     /// Raises (`Some`) or clears (`None`) an alarm for an ongoing condition. Emits an event only if the alarm's state

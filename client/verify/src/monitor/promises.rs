@@ -4,7 +4,7 @@
 use super::{AlarmKind, Event, Monitor, incident};
 use crate::source::{LedgerFiles, Source};
 use crate::stored::{StoredError, StoredFile};
-use crate::verify::{FailureKind, VerifiedSource, VerifyError, find_record, over_entries, prove};
+use crate::verify::{VerifiedSource, VerifyError, find_record, over_entries, prove};
 use std::path::{Path, PathBuf};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::evidence::{Claim, Entries, INLINE_BYTES_MAX};
@@ -218,10 +218,8 @@ impl Monitor {
                 events.push(incident(AlarmKind::BrokenPromise, &about, text, evidence, now_ms));
             }
             Err(error) => {
-                // Retry with another source or in the next round. Being unreadable does not make data false.
-                let is_false = error.weight() == FailureKind::Refuted;
-                let kind = if is_false { AlarmKind::FalseFiles } else { AlarmKind::Unreachable };
-                self.set(kind, source.name(), Some(error.to_string()), now_ms, events);
+                // Retry with another source or in the next round.
+                self.report(source.name(), &error, error.to_string(), now_ms, events);
             }
         }
         Ok(())

@@ -4,6 +4,7 @@ use super::compare::{CheckpointComparison, compare};
 use super::follow::Follower;
 use super::{AlarmKind, Event, Monitor, MonitorError, incident};
 use crate::source::{LedgerFiles, Source, SourceError};
+use crate::verify::{Refutation, VerifyError};
 use serde::Serialize;
 use tamga_ledger::evidence::{Claim, signers_of};
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
@@ -65,7 +66,10 @@ impl Monitor {
         self.reset_after_pause(now_ms);
         let mut events = Vec::new();
         let mut views = Vec::with_capacity(sources.len());
-        for (source, note) in sources.iter().zip(checkpoints(sources)) {
+        let notes = checkpoints(sources);
+        let silent = sources.iter().zip(&notes).filter(|(_, note)| note.is_err());
+        self.unreadable = silent.map(|(source, _)| source.name().to_owned()).collect();
+        for (source, note) in sources.iter().zip(notes) {
             let last_poll = self.check_source(&**source, note, sources, now_ms, &mut events);
             let (size, problem) = match last_poll {
                 Ok(checkpoint) => (Some(checkpoint.checkpoint().size.get()), None),
@@ -84,6 +88,11 @@ impl Monitor {
                 self.follow(&newest, source, now_ms, &mut events);
                 self.check_promises(&newest, source, now_ms, &mut events);
                 self.saved.write(&*self.disk, &self.folder, &self.trust)?;
+            }
+        }
+        for source in sources {
+            if !self.unreadable.contains(source.name()) {
+                self.set(AlarmKind::Unreachable, source.name(), None, now_ms, &mut events);
             }
         }
         Ok(self.build_round(events, views, now_ms))
@@ -127,17 +136,11 @@ impl Monitor {
         events: &mut Vec<Event>,
     ) -> Result<VerifiedCheckpoint, String> {
         let name = source.name();
-        let unreachable = note.as_ref().err().filter(|error| !error.is_malformed()).map(ToString::to_string);
-        self.set(AlarmKind::Unreachable, name, unreachable.clone(), now_ms, events);
-        let note = match note {
-            Ok(note) => note,
-            Err(error) => {
-                if unreachable.is_none() {
-                    self.set(AlarmKind::Invalid, name, Some(error.to_string()), now_ms, events);
-                }
-                return Err(error.to_string());
-            }
-        };
+        let note = note.map_err(|error| {
+            let text = error.to_string();
+            self.report(name, &error.into(), text.clone(), now_ms, events);
+            text
+        })?;
         let mut verified = self.trust.verify_checkpoint(&note);
         // If an organisation seems to be missing, it may have changed its key, even though the old policy is satisfied.
         let all = self.trust.policy().organisations().len();
@@ -147,7 +150,7 @@ impl Monitor {
         }
         // This source's history may be stale, for example in a cache, so also try decisions proven by other sources.
         for other in sources.iter().filter(|other| other.name() != name) {
-            let is_silent = self.standing.contains_key(&(AlarmKind::Unreachable, other.name().to_owned()));
+            let is_silent = self.unreadable.contains(other.name());
             if verified.is_err() && !is_silent && self.learn(&**other, now_ms, events) {
                 verified = self.trust.verify_checkpoint(&note);
             }
@@ -157,7 +160,7 @@ impl Monitor {
             Err(error) => {
                 self.accuse_unpublished(&note, source, sources, now_ms, events);
                 let text = format!("{name} shows a checkpoint that does not verify: {error}");
-                self.set(AlarmKind::Invalid, name, Some(text.clone()), now_ms, events);
+                self.report(name, &error.into(), text.clone(), now_ms, events);
                 return Err(text);
             }
         };
@@ -228,13 +231,18 @@ impl Monitor {
             Ok(CheckpointComparison::Contradicts(claim)) => {
                 Err(self.contradiction(claim, source.name(), now_ms, events))
             }
-            Ok(CheckpointComparison::FalseFiles(what)) => {
+            Err(error) => {
                 let name = has_tiles.name();
-                let text = format!("the tiles of {name} do not lead to its own checkpoint: {what}");
-                self.set(AlarmKind::FalseFiles, name, Some(text.clone()), now_ms, events);
+                let text = match Refutation::from_error(&error) {
+                    Some(_) => format!("the tiles of {name} do not lead to its own checkpoint: {error}"),
+                    None => format!("its checkpoint cannot be compared yet: {error}"),
+                };
+                // If the larger checkpoint is ours, the source that was asked may simply not have reached it.
+                if size > ours.claimed().size || !error.is_out_of_reach() {
+                    self.report(name, &error, text.clone(), now_ms, events);
+                }
                 Err(text)
             }
-            Err(error) => Err(format!("its checkpoint cannot be compared yet: {error}")),
         }
     }
 
@@ -286,7 +294,8 @@ impl Monitor {
             Err(error) => {
                 self.follower = Some(follower);
                 self.failed = Some(name.to_owned());
-                return self.set(AlarmKind::Unreachable, name, Some(error.to_string()), now_ms, events);
+                let text = error.to_string();
+                return self.report(name, &error.into(), text, now_ms, events);
             }
         };
         if follower.has_diverged() {
@@ -298,14 +307,15 @@ impl Monitor {
             }
             self.failed = Some(name.to_owned());
             let text = format!("the entries of {name} are not those of the checkpoint it shows");
-            return self.set(AlarmKind::FalseFiles, name, Some(text), now_ms, events);
+            return self.report(name, &VerifyError::OtherEntries(newest.checkpoint().size), text, now_ms, events);
         }
         self.follower = Some(follower);
         self.failed = None;
         self.set(AlarmKind::FalseFiles, name, None, now_ms, events);
         for finding in followed.findings {
             let about = finding.leaf.map_or_else(|| "the ledger".to_owned(), |leaf| format!("entry {leaf}"));
-            events.push(incident(AlarmKind::Finding, &about, finding.text, None, now_ms));
+            let kind = if finding.check.refutes() { AlarmKind::Finding } else { AlarmKind::Unreachable };
+            events.push(incident(kind, &about, finding.text, None, now_ms));
         }
         self.check_timestamps(newest, followed.last_ms, now_ms, events);
     }

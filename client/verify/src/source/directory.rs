@@ -1,5 +1,6 @@
 //! A copy of a ledger in a folder.
 
+use super::page::is_wrong_content;
 use super::{FetchOutcome, Resource, Source, SourceError, is_page};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -50,7 +51,13 @@ impl DirectorySource {
 
 impl Source for DirectorySource {
     fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
-        self.read(&resource.to_string(), resource.bytes_max())
+        match self.read(&resource.to_string(), resource.bytes_max())? {
+            // Unlike a web server, a folder has no reason to answer for a file that it does not have.
+            FetchOutcome::Found(bytes) if is_wrong_content(resource, &bytes) => {
+                Err(SourceError::Page(self.folder.join(resource.to_string()).display().to_string()))
+            }
+            fetched => Ok(fetched),
+        }
     }
 
     fn document(&self, digest: &Digest, bytes_max: usize) -> Result<FetchOutcome, SourceError> {

@@ -1,10 +1,17 @@
 //! Typed reads on top of a [`Source`]. Falls back from partial to full files, and splits bundles into entries.
 
+use super::intact::body_matches;
 use super::page::is_wrong_content;
-use super::{FetchOutcome, Resource, Source, SourceError, Tree};
+use super::{FetchOutcome, Resource, Source, SourceError, Tree, is_zero_filled, looks_zero_filled};
+use std::cell::LazyCell;
+use tamga_ledger::entry::Entry;
 use tamga_ledger::tree::{
-    Hash, LeafHashes, TILE_WIDTH, TileError, TileKind, TilePath, TreeSize, decode_bundle, tile_hashes,
+    Hash, LeafHashes, Sha256Tree, TILE_WIDTH, TileError, TileKind, TilePath, TreeHash as _, TreeSize, decode_bundle,
+    tile_hashes,
 };
+
+/// The number of zeros at the end of a hash that neither chance nor a search can produce.
+const HASH_ZEROS_MIN: usize = 16;
 
 /// Fetches and parses one ledger's files from a source.
 #[derive(Clone, Copy)]
@@ -24,6 +31,25 @@ pub struct BundleContents {
     pub whole: usize,
     /// The problem with the bundle, if any.
     pub fault: Option<SourceError>,
+}
+
+impl BundleContents {
+    /// Returns the reason why some of the expected entries are missing, if any are.
+    pub(crate) fn loss(&self) -> Option<&SourceError> {
+        self.fault.as_ref().filter(|_| self.whole < self.entries.len())
+    }
+
+    /// Returns whether zeros or the end of the file follow an entry.
+    fn is_last(&self, position: usize) -> bool {
+        self.entries.get(position + 1).is_none_or(Vec::is_empty)
+    }
+
+    /// Discards the entries from `position` onwards.
+    fn cut_at(&mut self, position: usize, fault: SourceError) {
+        self.entries.iter_mut().skip(position).for_each(Vec::clear);
+        self.whole = position;
+        self.fault = Some(fault);
+    }
 }
 
 impl<'a> LedgerFiles<'a> {
@@ -51,25 +77,27 @@ impl<'a> LedgerFiles<'a> {
         self.source
     }
 
-    /// Fetches a resource, treating an HTML page or unexpected text as absent. Some web servers answer every unknown
-    /// path that way, with status 200.
+    /// Fetches a resource. A web page, a refusal or a redirect counts as absence, because some web servers answer every
+    /// unknown path that way.
     pub(super) fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
-        match self.source.fetch(resource)? {
-            FetchOutcome::Found(bytes) if is_wrong_content(resource, &bytes) => Ok(FetchOutcome::Absent),
-            fetched => Ok(fetched),
+        match self.source.fetch(resource) {
+            Ok(FetchOutcome::Found(bytes)) if is_wrong_content(resource, &bytes) => Ok(FetchOutcome::Absent),
+            Err(error) if error.may_mean_absence() => Ok(FetchOutcome::Absent),
+            fetched => fetched,
         }
     }
 
-    /// Builds the error for a missing file. If the server returned an HTML page instead of the file, the error reports
-    /// that.
+    /// Builds the error for a missing file, which says what the server answered instead.
     fn absent(&self, resource: &Resource) -> SourceError {
         match self.source.fetch(resource) {
             Ok(FetchOutcome::Found(_)) => SourceError::Page(self.place(resource)),
-            _ => SourceError::Missing(self.place(resource)),
+            Ok(FetchOutcome::Withheld(what)) => SourceError::Withheld { place: self.place(resource), what },
+            Ok(FetchOutcome::Absent) => SourceError::Missing(self.place(resource)),
+            Err(error) => error,
         }
     }
 
-    fn place(&self, resource: &Resource) -> String {
+    pub(crate) fn place(&self, resource: &Resource) -> String {
         format!("{}/{resource}", self.source.name())
     }
 
@@ -162,7 +190,10 @@ impl<'a> LedgerFiles<'a> {
         match (self.fetch(&Resource::Genesis)?, size) {
             (FetchOutcome::Found(bytes), _) => Ok(bytes),
             (FetchOutcome::Absent, Some(size)) if !size.is_empty() => {
-                let entries = self.entries(0, size)?.entries;
+                let BundleContents { entries, whole, fault } = self.entries(0, size)?;
+                if let Some(fault) = fault.filter(|_| whole == 0) {
+                    return Err(fault);
+                }
                 entries.into_iter().next().ok_or_else(|| SourceError::Missing(self.place(&Resource::Genesis)))
             }
             _ => Err(self.absent(&Resource::Genesis)),
@@ -172,15 +203,18 @@ impl<'a> LedgerFiles<'a> {
     /// Fetches the bytes of a hash tile.
     ///
     /// # Errors
-    /// Returns [`SourceError`] if the tile is missing, unreadable or too long.
+    /// Returns [`SourceError`] if the tile is missing or unreadable, has the wrong length, or is filled with zeros.
     pub fn tile(&self, tree: Tree, path: &TilePath) -> Result<Vec<u8>, SourceError> {
         let resource = Resource::Tile(tree, *path);
         let bytes = self.fetch_required(resource)?;
         let expected = path.width().count() * 32;
         let actual = bytes.len();
-        if actual > expected {
+        if actual != expected {
             let error = TileError::WrongLength { path: *path, expected, actual };
             return Err(SourceError::Tile { place: self.place(&resource), error });
+        }
+        if bytes.as_chunks::<32>().0.iter().any(|hash| hash.ends_with(&[0; HASH_ZEROS_MIN])) {
+            return Err(SourceError::ZeroFilled(self.place(&resource)));
         }
         Ok(bytes)
     }
@@ -201,12 +235,65 @@ impl<'a> LedgerFiles<'a> {
     /// Returns [`SourceError`] if the bundle cannot be fetched. Damage inside it is reported in
     /// [`BundleContents::fault`] instead.
     pub fn entries(&self, index: u64, size: TreeSize) -> Result<BundleContents, SourceError> {
+        let tile = TilePath::in_tree(TileKind::Hashes(0), index, size);
+        self.entries_with_leaves(index, size, || self.hashes(Tree::Sha256, &tile?).ok())
+    }
+
+    /// Like [`entries`](Self::entries). `read_leaves` supplies the bundle's SHA-256 leaf hashes, which tell honest
+    /// zeros from damage. It is only called if an entry has suspicious zeros.
+    pub(crate) fn entries_with_leaves(
+        &self,
+        index: u64,
+        size: TreeSize,
+        read_leaves: impl FnOnce() -> Option<Vec<Hash>>,
+    ) -> Result<BundleContents, SourceError> {
         let Some(path) = TilePath::in_tree(TileKind::Entries, index, size) else {
             return Ok(BundleContents { entries: Vec::new(), whole: 0, fault: None });
         };
         let resource = Resource::Entries(path);
         let bytes = self.fetch_required(resource)?;
-        Ok(split_bundle(&bytes, path.width().count(), &self.place(&resource)))
+        let place = self.place(&resource);
+        let mut bundle = split_bundle(&bytes, path.width().count(), &place);
+        let leaves = LazyCell::new(read_leaves);
+        let is_zeroed = |(position, entry): (usize, &Vec<u8>)| {
+            is_zero_filled(entry, bundle.is_last(position), |entry| match &*leaves {
+                Some(leaves) => leaves.get(position) == Some(&Sha256Tree::leaf(entry)),
+                None => !entry.is_empty() && !looks_zero_filled(entry),
+            })
+        };
+        if let Some(position) = bundle.entries.iter().take(bundle.whole).enumerate().position(is_zeroed) {
+            bundle.cut_at(position, SourceError::ZeroFilled(place));
+        }
+        // A file that neither splits into the expected entries nor starts with one is not a bundle at all.
+        if let Some(fault) = bundle.fault.clone()
+            && bundle.entries.first().is_some_and(|first| Entry::from_bytes(first).is_err())
+        {
+            bundle.cut_at(0, fault);
+        }
+        Ok(bundle)
+    }
+
+    /// Like [`confidential`](Self::confidential), but cuts the bundle at the first body that differs from the one in
+    /// `entries` because the file is damaged.
+    pub(crate) fn bodies_for(
+        &self,
+        index: u64,
+        size: TreeSize,
+        entries: &[Vec<u8>],
+    ) -> Result<Option<BundleContents>, SourceError> {
+        let path = TilePath::in_tree(TileKind::Entries, index, size);
+        let Some((mut bodies, path)) = self.confidential(index, size)?.zip(path) else { return Ok(None) };
+        let is_damaged = |(position, (body, entry)): (usize, (&Vec<u8>, &Vec<u8>))| match bodies.fault {
+            _ if body.is_empty() => false,
+            Some(_) => !body_matches(entry, body),
+            None => is_zero_filled(body, bodies.is_last(position), |body| body_matches(entry, body)),
+        };
+        if let Some(position) = bodies.entries.iter().zip(entries).enumerate().position(is_damaged) {
+            let zeroed = SourceError::ZeroFilled(self.place(&Resource::Confidential(path)));
+            let fault = bodies.loss().cloned().unwrap_or(zeroed);
+            bodies.cut_at(position, fault);
+        }
+        Ok(Some(bodies))
     }
 
     /// Fetches the confidential bodies for bundle number `index`. Returns `None` if they are absent or not public.

@@ -1,8 +1,11 @@
 //! Reads a ledger from a node's public listener or from a mirror, over HTTP or HTTPS.
 
-use super::tls::{TrustedKeys, agent, is_refused, split_pin};
+use super::agent::build_agent;
+use super::page::is_wrong_content;
+use super::tls::{TrustedKeys, is_refused, split_pin};
 use super::{
-    CheckpointListing, DraftAnswer, DraftQuestion, FetchOutcome, LeafPage, Resource, Source, SourceError, is_page,
+    CheckpointListing, DraftAnswer, DraftQuestion, FetchOutcome, LeafPage, Resource, Source, SourceError,
+    describe_proxy, is_page,
 };
 use std::io::{ErrorKind, Read as _};
 use std::sync::Arc;
@@ -53,6 +56,7 @@ impl HttpSource {
     ///
     /// # Errors
     /// [`SourceError::Address`] if the address is not an HTTP or HTTPS URL, or its pinned key is malformed.
+    /// [`SourceError::Proxy`] if the environment names a proxy that cannot be used.
     pub fn new(address: &str) -> Result<Self, SourceError> {
         let fault = |what: &str| SourceError::Address { address: address.to_owned(), what: what.to_owned() };
         let (base, pinned) = split_pin(address).map_err(|what| fault(&what))?;
@@ -63,8 +67,8 @@ impl HttpSource {
         }
         let known = Arc::new(TrustedKeys::pinned_to(pinned));
         Ok(Self {
-            reading: agent(base, TIMEOUT, Arc::clone(&known), false),
-            strict: agent(base, TIMEOUT, Arc::clone(&known), true),
+            reading: build_agent(base, TIMEOUT, Arc::clone(&known), false, false)?,
+            strict: build_agent(base, TIMEOUT, Arc::clone(&known), true, false)?,
             known,
             base: base.trim_end_matches('/').to_owned(),
             awaits_first_checkpoint: AtomicBool::new(false),
@@ -92,14 +96,17 @@ impl HttpSource {
         Some(time_ms.saturating_add_signed(tamga_platform::practice::clock_offset_ms()))
     }
 
-    fn unreadable(place: &str, error: &ureq::Error) -> SourceError {
+    fn unreadable(&self, place: &str, error: &ureq::Error) -> SourceError {
         let what = match is_refused(error) {
             true => {
                 "the server's certificate is not the one that is known here, and this cannot be asked of a stranger; \
                      https://HOST:PORT#KEY names the key to expect"
                     .to_owned()
             }
-            false => error.to_string(),
+            false => match self.reading.config().proxy() {
+                Some(proxy) => format!("{error} ({})", describe_proxy(proxy)),
+                None => error.to_string(),
+            },
         };
         SourceError::Unreadable { place: place.to_owned(), what }
     }
@@ -113,12 +120,21 @@ impl HttpSource {
     /// Sends one GET request, and returns the response's status code, body and `Retry-After` delay.
     fn get_once(&self, path: &str, max: u64) -> Result<(u16, Vec<u8>, Option<Duration>), SourceError> {
         let place = format!("{}/{path}", self.base);
-        let unreadable = |error: ureq::Error| Self::unreadable(&place, &error);
+        let unreadable = |error: ureq::Error| self.unreadable(&place, &error);
         let mut response = retry_if_dropped(|| self.reading.get(&place).call()).map_err(unreadable)?;
         let status = response.status().as_u16();
+        if let Some(location) = response.headers().get("location").filter(|_| response.status().is_redirection()) {
+            // The user needs the ledger's new address, not that of one file.
+            let location = explanation(location.as_bytes());
+            let (place, location) = match location.strip_suffix(&format!("/{path}")) {
+                Some(base) if !base.is_empty() => (self.base.clone(), base.to_owned()),
+                _ => (place, location),
+            };
+            return Err(SourceError::Moved { place, status, location });
+        }
         let retry_after = retry_delay(&response);
         // The limit of a small file, such as a partial tile, must not cut off an explanation.
-        let max = if retry_after.is_some() && status != 200 { max.max(LOOKUP_BYTES_MAX) } else { max };
+        let max = if status == 200 { max } else { max.max(LOOKUP_BYTES_MAX) };
         // Read one byte past the limit to tell "too large" from "exactly at the limit".
         let mut body = Vec::new();
         let read = response.body_mut().as_reader().take(max + 1).read_to_end(&mut body);
@@ -127,7 +143,7 @@ impl HttpSource {
             return Ok((status, body, retry_after));
         }
         // A web page served in place of a file may be longer than that file's limit.
-        if is_page(&body) {
+        if status != 200 || is_page(&body) {
             body.truncate(usize::try_from(max).unwrap_or(usize::MAX));
             return Ok((status, body, retry_after));
         }
@@ -139,14 +155,23 @@ impl HttpSource {
         let is_unpublished = matches!(&response, Ok((503, body)) if is_problem(body, "nothing-published"));
         self.awaits_first_checkpoint.store(is_unpublished, Ordering::Relaxed);
         let (status, body) = response?;
+        let place = format!("{}/{path}", self.base);
         match status {
             200 => Ok(FetchOutcome::Found(body)),
             404 | 410 => Ok(FetchOutcome::Absent),
-            401 | 403 | 451 => Ok(FetchOutcome::Withheld(explanation(&body))),
-            _ => {
-                let what = format!("status {status}: {}", explanation(&body));
-                Err(SourceError::Unreadable { place: format!("{}/{path}", self.base), what })
-            }
+            // Only a node knows that a file is not public yet. Any other server may be blocking the reader.
+            401 | 403 | 451 if problem_slug(&body).is_some() => Ok(FetchOutcome::Withheld(explanation(&body))),
+            401 | 403 | 451 => Err(SourceError::Forbidden { place, status }),
+            _ => Err(SourceError::Unreadable { place, what: format!("status {status}: {}", explanation(&body)) }),
+        }
+    }
+
+    /// Asks a question that only nodes answer. Returns `None` if the server does not answer it with JSON.
+    fn query(&self, path: &str, max: u64) -> Result<Option<Vec<u8>>, SourceError> {
+        match self.fetch_path(path, max) {
+            Ok(FetchOutcome::Found(body)) => Ok(body.trim_ascii_start().starts_with(b"{").then_some(body)),
+            Err(error) if !error.may_mean_absence() => Err(error),
+            _ => Ok(None),
         }
     }
 }
@@ -194,10 +219,14 @@ fn is_busy(status: u16, body: &[u8]) -> bool {
     status == 429 || (status == 503 && is_problem(body, "busy"))
 }
 
-/// Whether `body` is an RFC 9457 problem whose type has this slug.
+/// Whether `body` is a node's RFC 9457 problem whose type has this slug.
 fn is_problem(body: &[u8], slug: &str) -> bool {
-    let problem = serde_json::from_slice::<serde_json::Value>(body).unwrap_or_default();
-    problem["type"] == format!("urn:tamga:problem:{slug}")
+    problem_slug(body).is_some_and(|found| found == slug)
+}
+
+fn problem_slug(body: &[u8]) -> Option<String> {
+    let problem: serde_json::Value = serde_json::from_slice(body).ok()?;
+    problem["type"].as_str()?.strip_prefix("urn:tamga:problem:").map(str::to_owned)
 }
 
 fn too_large(place: String, max: u64) -> SourceError {
@@ -240,21 +269,27 @@ impl Source for HttpSource {
         let max = resource.bytes_max() as u64;
         if *resource == Resource::Genesis {
             // Try a node's API path first, then a mirror's static file.
-            match self.fetch_path("api/v1/genesis", max)? {
-                FetchOutcome::Absent => {}
-                FetchOutcome::Found(bytes) if is_page(&bytes) => {}
-                found => return Ok(found),
+            match self.fetch_path("api/v1/genesis", max) {
+                Ok(FetchOutcome::Found(bytes)) if !is_wrong_content(resource, &bytes) => {
+                    return Ok(FetchOutcome::Found(bytes));
+                }
+                Err(error) if !error.may_mean_absence() => return Err(error),
+                _ => {}
             }
         }
         self.fetch_path(&resource.to_string(), max)
     }
 
     fn document(&self, digest: &Digest, bytes_max: usize) -> Result<FetchOutcome, SourceError> {
-        self.fetch_path(&format!("documents/{digest}"), bytes_max as u64)
+        match self.fetch_path(&format!("documents/{digest}"), bytes_max as u64) {
+            // A document may have been taken down, and that must not stop a copy of the others.
+            Err(error @ SourceError::Forbidden { .. }) => Ok(FetchOutcome::Withheld(error.to_string())),
+            fetched => fetched,
+        }
     }
 
     fn find(&self, record: &RecordId) -> Result<Option<LeafIndex>, SourceError> {
-        let FetchOutcome::Found(body) = self.fetch_path(&format!("api/v1/records/{record}"), LOOKUP_BYTES_MAX)? else {
+        let Some(body) = self.query(&format!("api/v1/records/{record}"), LOOKUP_BYTES_MAX)? else {
             return Ok(None);
         };
         let answer: Option<serde_json::Value> = serde_json::from_slice(&body).ok();
@@ -266,8 +301,7 @@ impl Source for HttpSource {
         if !time.bytes().all(|byte| byte.is_ascii_alphanumeric() || b":-.".contains(&byte)) {
             return Ok(None);
         }
-        let FetchOutcome::Found(body) = self.fetch_path(&format!("api/v1/checkpoints?at={time}"), LOOKUP_BYTES_MAX)?
-        else {
+        let Some(body) = self.query(&format!("api/v1/checkpoints?at={time}"), LOOKUP_BYTES_MAX)? else {
             return Ok(None);
         };
         let answer: Option<serde_json::Value> = serde_json::from_slice(&body).ok();
@@ -277,11 +311,7 @@ impl Source for HttpSource {
 
     fn archive(&self, from: TreeSize) -> Result<Option<CheckpointListing>, SourceError> {
         let path = format!("api/v1/checkpoints?from={from}");
-        let FetchOutcome::Found(body) = self.fetch_path(&path, LIST_BYTES_MAX)? else { return Ok(None) };
-        // A plain web server that returns a page for every URL does not support this query.
-        if is_page(&body) {
-            return Ok(None);
-        }
+        let Some(body) = self.query(&path, LIST_BYTES_MAX)? else { return Ok(None) };
         let place = || format!("{}/{path}", self.base);
         let what = || "not a list of checkpoints".to_owned();
         parse_listing(&body).map(Some).ok_or_else(|| SourceError::Malformed { place: place(), what: what() })
@@ -289,8 +319,11 @@ impl Source for HttpSource {
 
     fn leaves_of_kind(&self, kind: Kind, from: u64) -> Result<Option<LeafPage>, SourceError> {
         let Ok(serde_json::Value::String(kind)) = serde_json::to_value(kind) else { return Ok(None) };
-        let (status, body) = self.get(&format!("api/v1/records?kind={kind}&from={from}&limit=200"), LIST_BYTES_MAX)?;
-        Ok(parse_leaf_page(&body).filter(|_| status == 200))
+        match self.get(&format!("api/v1/records?kind={kind}&from={from}&limit=200"), LIST_BYTES_MAX) {
+            Ok((200, body)) => Ok(parse_leaf_page(&body)),
+            Err(error) if !error.may_mean_absence() => Err(error),
+            _ => Ok(None),
+        }
     }
 
     fn draft(&self, question: &DraftQuestion<'_>) -> Result<Option<DraftAnswer>, SourceError> {
@@ -305,7 +338,7 @@ impl Source for HttpSource {
                 let request = self.strict.post(&place).header("Content-Type", "application/json");
                 request.header("Accept-Language", language.select("ky", "ru", "en")).send(question.to_string())
             });
-            let mut response = sent.map_err(|error| Self::unreadable(&place, &error))?;
+            let mut response = sent.map_err(|error| self.unreadable(&place, &error))?;
             let mut body = Vec::new();
             let read = response.body_mut().as_reader().take(LOOKUP_BYTES_MAX).read_to_end(&mut body);
             read.map_err(|error| unreadable(error.to_string()))?;
@@ -328,7 +361,7 @@ impl Source for HttpSource {
     }
 
     fn node(&self) -> Result<Option<u32>, SourceError> {
-        let FetchOutcome::Found(body) = self.fetch_path("api/v1/nodes", LIST_BYTES_MAX)? else { return Ok(None) };
+        let Some(body) = self.query("api/v1/nodes", LIST_BYTES_MAX)? else { return Ok(None) };
         let answer: Option<serde_json::Value> = serde_json::from_slice(&body).ok();
         let node = answer.as_ref().and_then(|answer| answer.get("node")).and_then(serde_json::Value::as_u64);
         Ok(node.and_then(|node| u32::try_from(node).ok()))

@@ -52,7 +52,7 @@ pub(crate) fn bodies_are_erased(earlier: &[u8], later: &[u8]) -> bool {
     earlier.iter().zip(&later).any(|(earlier, later)| !earlier.is_empty() && later.is_empty())
 }
 
-fn body_matches(entry: &[u8], body: &[u8]) -> bool {
+pub(super) fn body_matches(entry: &[u8], body: &[u8]) -> bool {
     match expected_digest(entry) {
         Some(digest) => digest == confidential_digest(body),
         None => body.is_empty(),

@@ -16,11 +16,14 @@
 //! | module | purpose |
 //! |---|---|
 //! | `http` | [`HttpSource`]: a node or a mirror |
+//! | `agent` | builds every HTTP client |
+//! | `proxy` | chooses the proxy that the environment names |
 //! | `tls` | decides which certificates are accepted for which requests |
 //! | `directory` | [`DirectorySource`]: a local copy |
 //! | `drafts` | [`DraftAnswer`]: a draft's sequence number and expected verdict |
 //! | `files` | [`LedgerFiles`]: typed reads on top of any source |
 //! | `page` | detects web pages that servers return in place of missing files |
+//! | `zeros` | detects data that was replaced with zeros |
 //! | `archive` | [`Archive`]: every published checkpoint, page by page |
 //! | `download` | [`download`]: makes a local copy |
 //! | `concurrent` | works on several files at once |
@@ -29,6 +32,8 @@
 //!
 //! Nothing read here is trusted, and every read has a size limit.
 
+#[cfg(feature = "http")]
+mod agent;
 mod archive;
 mod concurrent;
 mod directory;
@@ -41,8 +46,13 @@ mod intact;
 mod narrow;
 mod page;
 #[cfg(feature = "http")]
+mod proxy;
+#[cfg(feature = "http")]
 mod tls;
+mod zeros;
 
+#[cfg(feature = "http")]
+pub use agent::strict_agent;
 pub(crate) use archive::sizes as archive_sizes;
 pub use archive::{Archive, ArchivePage, CheckpointListing};
 pub(crate) use concurrent::{map_concurrently, run_concurrently};
@@ -57,7 +67,9 @@ pub(crate) use intact::{bodies_are_erased, bodies_belong, merge_signatures};
 pub(crate) use narrow::{remove_partial_tiles, write_partial_tiles};
 pub use page::is_page;
 #[cfg(feature = "http")]
-pub use tls::strict_agent;
+#[doc(hidden)]
+pub use proxy::{Proxy, ProxyProtocol, describe_proxy, find_proxy};
+pub(crate) use zeros::{is_zero_filled, looks_zero_filled};
 
 #[doc(hidden)]
 pub use crate::compat::source::*;
@@ -394,6 +406,30 @@ pub enum SourceError {
         /// The reason why the address is unusable.
         what: String,
     },
+    /// Some or all of the file has been replaced with zeros.
+    #[error("{0} is damaged: data has been replaced with zeros, as happens after a power cut")]
+    ZeroFilled(String),
+    /// The server refuses the request, and does not say that the file is withheld.
+    #[error("{place}: the server refuses access (status {status}). It may block your address, or lack the file")]
+    Forbidden {
+        /// The address.
+        place: String,
+        /// The HTTP status.
+        status: u16,
+    },
+    /// The server redirects the request. Redirects are not followed, because the user chose whom to contact.
+    #[error("{place} redirects to {location} (status {status}). If you expect the ledger there, use that address")]
+    Moved {
+        /// The address.
+        place: String,
+        /// The HTTP status.
+        status: u16,
+        /// The address that the server names.
+        location: String,
+    },
+    /// An environment variable names a proxy that cannot be used, so no connection was made.
+    #[error("{0} is not the address of a proxy: write http://HOST:PORT or socks5://HOST:PORT, or unset it")]
+    Proxy(String),
 }
 
 impl SourceError {
@@ -408,6 +444,12 @@ impl SourceError {
                 | Self::Bundle { .. }
                 | Self::BundleShort { .. }
                 | Self::BundleLong { .. }
+                | Self::ZeroFilled(_)
         )
+    }
+
+    /// Whether the server answered without the file. Many hosts say this of every path that they do not have.
+    const fn may_mean_absence(&self) -> bool {
+        matches!(self, Self::Forbidden { .. } | Self::Moved { .. })
     }
 }

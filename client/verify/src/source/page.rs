@@ -18,15 +18,21 @@ pub fn is_page(bytes: &[u8]) -> bool {
 /// Returns whether `bytes` cannot be the requested file, because it is an HTML page, or text where binary data is
 /// expected. The file then counts as absent, whatever the HTTP status.
 pub(super) fn is_wrong_content(resource: &Resource, bytes: &[u8]) -> bool {
-    let binary = matches!(resource, Resource::Tile(..) | Resource::Entries(_) | Resource::Confidential(_));
-    is_page(bytes) || (binary && is_text(bytes))
+    is_page(bytes)
+        || match resource {
+            Resource::Checkpoint | Resource::Archived(_) | Resource::ArchiveIndex => bytes.starts_with(b"<"),
+            _ => is_text(bytes),
+        }
 }
 
-/// Returns whether `bytes` starts with printable ASCII text. A tile of hashes does so with a probability of at most one
-/// in 10^13. A bundle never does, because its length prefixes and headers contain control characters.
+/// Returns whether `bytes` starts with printable ASCII, or with a longer text in any 8-bit encoding. A tile of hashes
+/// does so with a probability of at most one in 10^13. The other binary files never do, because their length prefixes
+/// and headers contain control characters.
 fn is_text(bytes: &[u8]) -> bool {
     let head = bytes.get(..bytes.len().min(SNIFF_BYTES)).unwrap_or_default();
-    !head.is_empty() && head.iter().all(|byte| matches!(byte, b'\t' | b'\n' | b'\r' | b' '..=b'~'))
+    let is_long = head.len() >= SNIFF_BYTES / 2;
+    let is_letter = |byte: &u8| matches!(byte, b'\t' | b'\n' | b'\r' | b' '..=b'~') || (is_long && !byte.is_ascii());
+    !head.is_empty() && head.iter().all(is_letter)
 }
 
 #[cfg(test)]

@@ -11,7 +11,6 @@
 //! An unknown certificate cannot harm a reader, because everything read is verified against the pinned genesis digest.
 //! A node's answer about a draft is unsigned and a person acts on it, so that server must be authenticated.
 
-use super::concurrent::CONCURRENT_REQUESTS;
 use rustls::client::WebPkiServerVerifier;
 use rustls::pki_types::ServerName;
 use rustls::{CertificateError, ClientConfig, ClientConnection, Error, RootCertStore, StreamOwned};
@@ -19,13 +18,10 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::io::{self, Read as _, Write as _};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
-use std::time::Duration;
 use tamga_ledger::ids::Digest;
 use tamga_pin::PinVerifier;
-use ureq::unversioned::resolver::DefaultResolver;
 use ureq::unversioned::transport::{
-    Buffers, ConnectProxyConnector, ConnectionDetails, Connector, Either, LazyBuffers, NextTimeout, TcpConnector,
-    Transport, TransportAdapter,
+    Buffers, ConnectionDetails, Connector, Either, LazyBuffers, NextTimeout, Transport, TransportAdapter,
 };
 
 /// The TLS keys that are trusted for one server.
@@ -62,53 +58,6 @@ impl TrustedKeys {
     }
 }
 
-/// Creates an HTTP agent that does not follow redirects and does not turn HTTP status codes into errors. If `strict` is
-/// set, it rejects unknown servers.
-pub(super) fn agent(url: &str, timeout: Duration, known: Arc<TrustedKeys>, strict: bool) -> ureq::Agent {
-    agent_with(url, timeout, known, strict, false)
-}
-
-/// Returns whether `url` names this machine, which the proxy in an office's environment variables cannot reach.
-fn is_loopback(url: &str) -> bool {
-    let Ok(uri) = url.parse::<ureq::http::Uri>() else { return false };
-    let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
-    host == "localhost" || host.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback())
-}
-
-fn agent_with(
-    url: &str,
-    timeout: Duration,
-    known: Arc<TrustedKeys>,
-    strict: bool,
-    status_as_error: bool,
-) -> ureq::Agent {
-    let config = ureq::Agent::config_builder()
-        .proxy(ureq::Proxy::try_from_env().filter(|_| !is_loopback(url)))
-        .http_status_as_error(status_as_error)
-        .timeout_connect(Some(Duration::from_secs(10)))
-        .timeout_global(Some(timeout))
-        .max_redirects(0)
-        // Keep one connection per concurrent download, since a handshake takes longer than fetching a file.
-        .max_idle_connections_per_host(CONCURRENT_REQUESTS)
-        .user_agent(concat!("tamga/", env!("CARGO_PKG_VERSION")))
-        .build();
-    let tls = TlsConnector { known, strict, config: OnceLock::new() };
-    let connector = ().chain(ConnectProxyConnector::default()).chain(TcpConnector::default()).chain(tls);
-    ureq::Agent::with_parts(config, connector, DefaultResolver::default())
-}
-
-/// Creates an HTTP agent for sending data, such as alarms. Also returns `address` with any pinned key removed.
-///
-/// Over `https://`, it only connects to a server that the system's root certificates trust, or whose key is pinned in
-/// the address (`https://HOST:PORT#KEY`).
-///
-/// # Errors
-/// Returns a message if the pinned key is malformed or is attached to a non-HTTPS address.
-pub fn strict_agent(address: &str, timeout: Duration) -> Result<(ureq::Agent, String), String> {
-    let (address, pinned) = split_pin(address)?;
-    Ok((agent_with(address, timeout, Arc::new(TrustedKeys::pinned_to(pinned)), true, true), address.to_owned()))
-}
-
 /// Splits an address into its URL and the pinned key after `#`, if any.
 pub(super) fn split_pin(address: &str) -> Result<(&str, Option<Digest>), String> {
     let Some((address, key)) = address.split_once('#') else { return Ok((address, None)) };
@@ -127,7 +76,7 @@ pub(super) fn is_refused(error: &ureq::Error) -> bool {
     matches!(cause, Some(Error::InvalidCertificate(_)))
 }
 
-struct TlsConnector {
+pub(super) struct TlsConnector {
     known: Arc<TrustedKeys>,
     strict: bool,
     /// The TLS configuration. It is built on first use, because loading the system's root certificates takes
@@ -142,6 +91,10 @@ impl fmt::Debug for TlsConnector {
 }
 
 impl TlsConnector {
+    pub(super) const fn new(known: Arc<TrustedKeys>, strict: bool) -> Self {
+        Self { known, strict, config: OnceLock::new() }
+    }
+
     fn config(&self) -> Result<Arc<ClientConfig>, Error> {
         if let Some(config) = self.config.get() {
             return Ok(Arc::clone(config));

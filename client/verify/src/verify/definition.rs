@@ -20,8 +20,9 @@ pub fn definition(ledger: &VerifiedSource<'_>) -> Result<Option<Definition>, Ver
     let mut found: BTreeMap<usize, DefinitionPart> = BTreeMap::new();
     let size = ledger.size();
     for index in 0..bundle_count(size) {
-        for entry in ledger.files.entries(index, size)?.entries {
-            let Some(part) = part_in(&entry) else { continue };
+        let bundle = ledger.files.entries(index, size)?;
+        for entry in &bundle.entries {
+            let Some(part) = part_in(entry) else { continue };
             if let Some(place) = due.iter().position(|digest| *digest == part_digest(&part.to_bytes())) {
                 found.insert(place, part);
             }
@@ -30,6 +31,9 @@ pub fn definition(ledger: &VerifiedSource<'_>) -> Result<Option<Definition>, Ver
             let mut definition = Definition::default();
             let whole = found.values().all(|part| definition.add(part).is_ok());
             return Ok(whole.then_some(definition));
+        }
+        if let Some(fault) = bundle.loss() {
+            return Err(fault.clone().into());
         }
     }
     Ok(None)

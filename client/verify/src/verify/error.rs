@@ -1,6 +1,7 @@
 //! Verification errors, and whether each one proves that data is false or only that it could not be checked.
 
 use super::bundle::BundleFileError;
+use super::classify::Refutation;
 use super::file::NoReceipt;
 use crate::source::{DownloadError, SourceError};
 use crate::stored::StoredError;
@@ -72,7 +73,7 @@ pub enum VerifyError {
         /// A description of the contradiction.
         what: String,
     },
-    /// A tile is malformed or does not match the checkpoint.
+    /// Complete tiles do not match the checkpoint.
     #[error("tiles: {0}")]
     Tile(String),
     /// The proof or the receipt does not verify.
@@ -141,6 +142,22 @@ pub enum VerifyError {
          move it elsewhere to continue without it"
     )]
     CacheDamaged(PathBuf),
+    /// The source has fewer entries than a checkpoint that it is compared with, so the two cannot be compared.
+    #[error("the source is behind: it has {shown} entries, but a checkpoint of {known} is already known")]
+    Behind {
+        /// The size of the source's checkpoint.
+        shown: TreeSize,
+        /// The size of the other checkpoint.
+        known: TreeSize,
+    },
+    /// A checkpoint lacks a quorum, and those who did sign it have signed an entry that breaks the rules.
+    #[error("too few organisations have signed the checkpoint, and {signers} signed a false entry with it: {finding}")]
+    FalselySigned {
+        /// The names of the keys that signed.
+        signers: String,
+        /// The first violation.
+        finding: String,
+    },
 }
 
 /// Formats an election's name, such as `“A tiny election”, a rehearsal`.
@@ -152,7 +169,7 @@ impl VerifyError {
     /// Classifies this error: either it proves the ledger's data false, or the check could not be completed.
     #[must_use]
     pub const fn weight(&self) -> FailureKind {
-        super::classify::failure_kind(self)
+        FailureKind::from_refutation(Refutation::from_error(self))
     }
 
     /// Returns the audit check (docs/reference/audit.md) that corresponds to this error, if any. Only checks that run
@@ -160,7 +177,8 @@ impl VerifyError {
     #[must_use]
     pub const fn check(&self) -> Option<Check> {
         match self {
-            Self::Checkpoint(_) => Some(Check::CheckpointInvalid),
+            Self::Checkpoint(error) => Some(Check::from_checkpoint_error(error)),
+            Self::FalselySigned { .. } => Some(Check::CheckpointInvalid),
             Self::OtherElection { .. } | Self::Trust(_) => Some(Check::OtherElection),
             Self::NotExtended { .. } => Some(Check::SplitView),
             _ => None,

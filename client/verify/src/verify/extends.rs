@@ -5,6 +5,7 @@
 
 use super::error::VerifyError;
 use super::open::VerifiedSource;
+use super::tiles::check_tile_ends;
 use crate::source::{LedgerFiles, SourceError, Tree};
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::tree::{
@@ -16,8 +17,8 @@ use tamga_ledger::tree::{
 /// the BLAKE3 tree.
 ///
 /// # Errors
-/// Returns [`VerifyError::NotExtended`] if the checkpoints contradict each other, and another [`VerifyError`] if the
-/// tiles are unreadable or invalid.
+/// Returns [`VerifyError::NotExtended`] if the checkpoints contradict each other, [`VerifyError::Behind`] if the
+/// source's is the smaller one, and another [`VerifyError`] if the tiles are unreadable or invalid.
 pub fn check_extends(
     ledger: &VerifiedSource<'_>,
     earlier: &VerifiedCheckpoint,
@@ -45,7 +46,7 @@ pub(crate) fn prove_heads_consistent(
     let from = old.size;
     let to = new.size;
     if from > to {
-        return Err(VerifyError::NotExtended { from, to, what: "it is smaller".to_owned() });
+        return Err(VerifyError::Behind { shown: to, known: from });
     }
     let differs = |root: &Hash, known: &Hash, tree: &str| {
         let what = format!("in the {tree} tree its first {from} entries have another root");
@@ -83,6 +84,9 @@ pub(crate) fn prove_root_at<H: TreeHash>(
         },
     )?;
     let root = if old == new { *new_root } else { root_at::<H, _>(&mut reader, old)? };
-    proof.verify(old, &root, new, new_root).map_err(|error| VerifyError::Tile(error.to_string()))?;
+    if let Err(error) = proof.verify(old, &root, new, new_root) {
+        check_tile_ends(files, new, old.get().saturating_sub(1))?;
+        return Err(VerifyError::Tile(error.to_string()));
+    }
     Ok((root, proof))
 }

@@ -9,7 +9,8 @@
 //! | `file` | [`read_proof`]: identifies a proof file, or explains why it is not one |
 //! | `unsigned` | checks a node's inclusion proof, which has no signatures, against a ledger |
 //! | `cited` | the checkpoint that results cite after the Archive seal |
-//! | `classify` | whether an error proves that data is false or only that it could not be checked |
+//! | `classify` | whether a failure proves that data is false, and whom it accuses |
+//! | `undersigned` | audits the entries under a checkpoint that lacks a quorum |
 //! | `tiles` | checks that a copy's tiles hash to the published roots |
 //! | `audit` | audits the ledger from a source |
 //! | `entries` | streams all entries, verifying them against the checkpoint's roots |
@@ -33,6 +34,7 @@ mod prove;
 mod results;
 mod rolls;
 mod tiles;
+mod undersigned;
 mod unsigned;
 
 pub use audit::{AuditCache, AuditOutcome, Scratch, audit, audit_as_of, audit_keeping, audit_with_cache};
@@ -40,6 +42,8 @@ pub use bundle::{BUNDLE_BYTES_MAX, BundleFileError, ProofBundle};
 pub use certain::CertainView;
 pub use cited::cited_checkpoint;
 pub(crate) use cited::first_covering;
+#[doc(hidden)]
+pub use classify::Refutation;
 pub use definition::definition;
 pub use entries::over_entries;
 pub use error::{FailureKind, VerifyError};
@@ -47,10 +51,14 @@ pub use extends::check_extends;
 use extends::extends_head;
 pub(crate) use extends::{prove_heads_consistent, prove_root_at};
 pub use file::{Everyday, NoReceipt, ProofFile, TransitChange, read_proof};
+#[doc(hidden)]
+pub use open::follow_history;
 pub use open::{VerifiedSource, trust_of};
 pub use prove::{find_record, last_sequence, prove, prove_entry};
 pub use results::{ActSubject, ActView, ConstituencyView, HourTurnout, ResultsView, results};
 pub use rolls::{RecordedRoll, rolls, rolls_and_seal};
+#[doc(hidden)]
+pub use undersigned::open_for_audit;
 #[doc(hidden)]
 pub use unsigned::UnsignedProof;
 

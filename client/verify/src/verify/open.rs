@@ -1,8 +1,8 @@
 //! A source whose genesis and checkpoint have been verified against the pinned digest.
 
-use super::Scratch;
 use super::error::VerifyError;
-use crate::source::{LedgerFiles, Source};
+use super::{Refutation, Scratch};
+use crate::source::{LedgerFiles, Resource, Source, SourceError, is_zero_filled};
 use tamga_ledger::history::History;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
@@ -44,7 +44,23 @@ pub fn trust_of(entry: &[u8], pinned: &ElectionId) -> Result<Trust, VerifyError>
     {
         return Err(VerifyError::other_election(pinned, &other));
     }
-    Err(error.into())
+    let error = VerifyError::from(error);
+    if Refutation::from_error(&error).is_some()
+        && is_zero_filled(entry, true, |entry| Trust::from_entry(entry, pinned).is_ok())
+    {
+        return Err(SourceError::ZeroFilled(Resource::Genesis.to_string()).into());
+    }
+    Err(error)
+}
+
+/// Applies the decisions in the file `history`, which was read from `place`.
+///
+/// # Errors
+/// Returns [`VerifyError`] if the file is damaged or a decision does not verify.
+pub fn follow_history(trust: &Trust, history: Option<&[u8]>, place: &str) -> Result<(Trust, History), VerifyError> {
+    let decisions = history.map(History::from_bytes).transpose()?.unwrap_or_default();
+    let followed = trust.follow(&decisions).map_err(VerifyError::from);
+    Ok((followed.map_err(|error| error.unless_zero_filled(history.unwrap_or_default(), place))?, decisions))
 }
 
 impl<'a> VerifiedSource<'a> {
@@ -59,8 +75,13 @@ impl<'a> VerifiedSource<'a> {
         let claimed = UnverifiedCheckpoint::from_bytes(&note)?.claimed().size;
         let genesis = files.genesis(Some(claimed))?;
         // Fetch the history after the checkpoint, so that it is at least as new.
-        let history = files.history()?.map(|bytes| History::from_bytes(&bytes)).transpose()?.unwrap_or_default();
-        let trust = trust_of(&genesis, pinned)?.follow(&history)?;
+        let history = files.history()?;
+        let place = files.place(&Resource::History);
+        let founded = trust_of(&genesis, pinned).map_err(|error| match error {
+            VerifyError::Source(_) => SourceError::ZeroFilled(files.place(&Resource::Genesis)).into(),
+            error => error,
+        })?;
+        let (trust, history) = follow_history(&founded, history.as_deref(), &place)?;
         let checkpoint = trust.verify_checkpoint(&note)?;
         source.recognise(trust.registry());
         Ok(Self { files, trust, history, genesis, checkpoint, scratch: None })

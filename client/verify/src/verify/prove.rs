@@ -3,6 +3,7 @@
 use super::entries::over_entries;
 use super::error::VerifyError;
 use super::open::VerifiedSource;
+use super::tiles::check_tile_ends;
 use crate::source::{Bundle, SourceError, Tree, bundle_count};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{KeyId, RecordId};
@@ -46,8 +47,13 @@ pub fn prove_entry(
     };
     let note = ledger.checkpoint.note().to_string();
     let receipt = Receipt { leaf, entry, proof, checkpoint: note };
-    let verified = receipt.verify(&ledger.trust)?;
-    Ok((receipt, verified))
+    match receipt.verify(&ledger.trust) {
+        Ok(verified) => Ok((receipt, verified)),
+        Err(error) => {
+            check_tile_ends(ledger.files, ledger.size(), leaf.get())?;
+            Err(error.into())
+        }
+    }
 }
 
 fn inclusion<H: TreeHash>(

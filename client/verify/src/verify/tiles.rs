@@ -1,11 +1,12 @@
-//! Checks that a copy's tiles hash to the published root. Valid tiles can pinpoint a false entry. Invalid tiles are
-//! reported and not used.
+//! Checks that a copy's tiles hash to the published root. Valid tiles can pinpoint a false entry. False and damaged
+//! tiles are reported separately, and neither is used.
 
-use crate::source::{LedgerFiles, SourceError, Tree};
+use crate::source::{LedgerFiles, Resource, SourceError, Tree};
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
 use tamga_ledger::tree::{
-    Hash, TILE_WIDTH, TileHashReader, TileKind, TilePath, TileWidth, TreeHash, TreeSize, root_at, tile_root,
+    Blake3Tree, Hash, Sha256Tree, TILE_WIDTH, TileHashReader, TileKind, TilePath, TileReadError, TileWidth, TreeHash,
+    TreeSize, root_at, tile_root,
 };
 
 /// Maximum number of cached tiles. Traversing the leaves in order needs one tile per tree level.
@@ -19,8 +20,10 @@ pub(super) struct TileSide<'a, H> {
     /// Whether the tiles on the tree's right edge hash to the published root.
     edge_sound: bool,
     kept: BTreeMap<TilePath, Option<Vec<Hash>>>,
-    /// Problems that the caller has not collected yet.
+    /// The false tiles that the caller has not collected yet.
     faults: Vec<(u64, String)>,
+    /// The error for the first tile that was damaged rather than false.
+    pub(super) damage: Option<SourceError>,
     hashed_with: PhantomData<fn() -> H>,
 }
 
@@ -33,20 +36,16 @@ impl<'a, H: TreeHash> TileSide<'a, H> {
             edge_sound: false,
             kept: BTreeMap::new(),
             faults: Vec::new(),
+            damage: None,
             hashed_with: PhantomData,
         };
-        let mut missing = None;
-        let mut reader = TileHashReader::<H, _>::new(size, |path: &TilePath| {
-            files.tile(tree, path).inspect_err(|error| missing = Some(error.clone()))
-        });
+        let mut reader = TileHashReader::<H, _>::new(size, |path: &TilePath| files.tile(tree, path));
+        let last = size.get().saturating_sub(1);
         match root_at::<H, _>(&mut reader, size) {
             Ok(found) if found == *root => side.edge_sound = true,
-            Ok(_) => side
-                .fault(size.get().saturating_sub(1), "the tiles at the right edge do not hash to the published root"),
-            Err(error) => match missing {
-                Some(error) if !error.is_malformed() => return Err(error),
-                _ => side.fault(size.get().saturating_sub(1), &error.to_string()),
-            },
+            Ok(_) => side.fault(last, "the tiles at the right edge do not hash to the published root"),
+            Err(TileReadError::Read(error)) => side.note_damage(error)?,
+            Err(error) => side.fault(last, &error.to_string()),
         }
         Ok(side)
     }
@@ -80,11 +79,7 @@ impl<'a, H: TreeHash> TileSide<'a, H> {
         let TileKind::Hashes(level) = path.kind() else { return Ok(None) };
         let hashes = match self.files.hashes(self.tree, &path) {
             Ok(hashes) => hashes,
-            Err(error) if error.is_malformed() => {
-                self.fault(first_leaf(level, path.index()), &error.to_string());
-                return Ok(None);
-            }
-            Err(error) => return Err(error),
+            Err(error) => return self.note_damage(error).map(|()| None),
         };
         if path.width() != TileWidth::Full {
             return Ok(self.edge_sound.then_some(hashes));
@@ -101,7 +96,58 @@ impl<'a, H: TreeHash> TileSide<'a, H> {
     }
 
     fn fault(&mut self, leaf: u64, what: &str) {
-        self.faults.push((leaf, format!("{} tree: {what}", H::NAME)));
+        match check_tile_ends(self.files, self.size, leaf) {
+            Ok(()) => self.faults.push((leaf, format!("{} tree: {what}", H::NAME))),
+            Err(error) => self.damage = self.damage.take().or(Some(error)),
+        }
+    }
+
+    /// Remembers a damaged tile, without which the entries can still be audited. Returns any other error.
+    fn note_damage(&mut self, error: SourceError) -> Result<(), SourceError> {
+        if !error.is_malformed() {
+            return Err(error);
+        }
+        self.damage.get_or_insert(error);
+        Ok(())
+    }
+}
+
+/// Fails if zeros have replaced the last few bytes of a tile above `leaf`, or on the tree's right edge. Call this
+/// before blaming a mismatch on the tiles. It recomputes each suspicious hash, because honest ones end in zeros too.
+pub(super) fn check_tile_ends(files: LedgerFiles<'_>, size: TreeSize, leaf: u64) -> Result<(), SourceError> {
+    for level in 0..7 {
+        let tile_above = |leaf: u64| TilePath::in_tree(TileKind::Hashes(level), leaf >> (8 * (level + 1)), size);
+        for path in [leaf, size.get()].into_iter().filter_map(tile_above) {
+            check_tile_end::<Sha256Tree>(files, Tree::Sha256, size, level, path)?;
+            check_tile_end::<Blake3Tree>(files, Tree::Blake3, size, level, path)?;
+        }
+    }
+    Ok(())
+}
+
+fn check_tile_end<H: TreeHash>(
+    files: LedgerFiles<'_>,
+    tree: Tree,
+    size: TreeSize,
+    level: u8,
+    path: TilePath,
+) -> Result<(), SourceError> {
+    let is_zero_filled = || {
+        let stored = files.hashes(tree, &path).ok()?.last()?.to_bytes();
+        let kept = stored.iter().rposition(|byte| *byte != 0).filter(|last| last + 1 < stored.len())?;
+        let last = path.index() * TILE_WIDTH + path.width().count() as u64 - 1;
+        let computed = match level.checked_sub(1) {
+            None => H::leaf(files.entries(path.index(), size).ok()?.entries.last()?),
+            Some(below) => {
+                tile_root::<H>(&files.hashes(tree, &TilePath::in_tree(TileKind::Hashes(below), last, size)?).ok()?)
+            }
+        };
+        let computed = computed.to_bytes();
+        Some(computed != stored && computed[..=kept] == stored[..=kept])
+    };
+    match is_zero_filled() {
+        Some(true) => Err(SourceError::ZeroFilled(files.place(&Resource::Tile(tree, path)))),
+        _ => Ok(()),
     }
 }
 

@@ -42,7 +42,9 @@ impl UnsignedProof {
         match extends_head(ledger, &head) {
             Ok(_) => {}
             // Nobody signed these roots, so this is not a split view.
-            Err(VerifyError::NotExtended { .. }) => return Err(NoReceipt::OtherTree.into()),
+            Err(VerifyError::NotExtended { .. } | VerifyError::Behind { .. }) => {
+                return Err(NoReceipt::OtherTree.into());
+            }
             Err(error) => return Err(error),
         }
         let paths = TwinInclusionProof {

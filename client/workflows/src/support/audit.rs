@@ -5,26 +5,18 @@ use super::audit_cache::resume_audit;
 use super::checkpoint_view::CheckpointView;
 use super::error::Failure;
 use super::output::{Output, headline};
+use super::source::suggest_other_source;
 use serde::Serialize;
 use tamga_ledger::audit::{Check, Finding, Report};
 use tamga_ledger::state::State;
 use tamga_verify::report::audit::{class_name, sentence};
-use tamga_verify::verify::{FailureKind, VerifiedSource};
+use tamga_verify::verify::{Refutation, VerifiedSource};
 use tamga_words::{Language, frozen_text};
-
-/// Returns the report's machine-readable outcome, and the severity that determines the exit code.
-pub fn audit_outcome(report: &Report) -> (&'static str, Option<FailureKind>) {
-    match (report.ok, report.refutes()) {
-        (true, _) => ("verified", None),
-        (false, true) => ("refuted", Some(FailureKind::Refuted)),
-        (false, false) => ("unchecked", Some(FailureKind::Unchecked)),
-    }
-}
 
 /// Returns the audit report's headline. A copy of the ledger with missing files is reported as unchecked, not as
 /// refuted.
 pub fn audit_headline(report: &Report, language: Language) -> &'static str {
-    if report.ok || report.refutes() {
+    if report.ok || Refutation::from_report(report).is_some() {
         return headline(report.ok, language);
     }
     language.say("NOT EVERYTHING COULD BE CHECKED")
@@ -47,6 +39,11 @@ pub fn finding_lines(report: &Report, listed: usize, language: Language) -> Vec<
     let of_entry = |finding: &&Finding| {
         (finding.number < 200 && !finding.check.is_of_outcome()) || finding.check == Check::LeafDiffers
     };
+    match Refutation::from_report(report) {
+        Some(refutation) => lines.push(refutation.describe(language).to_owned()),
+        None if report.is_ledger_sound() => {}
+        None => lines.extend(suggest_other_source(language)),
+    }
     if let Some(leaf) = report.findings.iter().find(of_entry).and_then(|finding| finding.leaf) {
         lines.push(format!("{}: {leaf}", language.say("first invalid entry")));
     }
@@ -109,11 +106,10 @@ pub fn report_failed_audit(
     language: Language,
     output: &Output,
 ) -> Failure {
-    let (outcome, weight) = audit_outcome(&report);
+    let refutation = Refutation::from_report(&report);
     let text = format_failed_audit(&report, language);
     let content = FailedAuditOutput { checkpoint, audit: with_frozen_findings(report) };
-    output.print(command, outcome, &content, || text);
-    Failure::Reported(weight.unwrap_or(FailureKind::Unchecked))
+    output.report_failed_check(command, refutation, &content, || text)
 }
 
 /// Converts an audit report to JSON, where the text of each finding keeps its original wording.

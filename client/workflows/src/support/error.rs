@@ -1,6 +1,7 @@
 //! All failure handling: the [`Failure`] type, its translated messages, how it is printed, and the exit code.
 
 use super::output::{Output, headline};
+use super::source::{last_source_name, suggest_other_source};
 use serde::Serialize;
 use std::fmt::Display;
 use std::path::Path;
@@ -10,7 +11,7 @@ use tamga_ledger::audit::Check;
 use tamga_ledger::court::CourtError;
 use tamga_ledger::evidence::EvidenceError;
 use tamga_verify::source::{DownloadError, SourceError};
-use tamga_verify::verify::{Everyday, FailureKind, NoReceipt, VerifyError};
+use tamga_verify::verify::{Everyday, FailureKind, NoReceipt, Refutation, VerifyError};
 
 use tamga_ledger::note::{CheckpointVerifyError, KeyName};
 use tamga_ledger::receipt::ReceiptError;
@@ -78,6 +79,14 @@ fn exit_code(weight: FailureKind) -> ExitCode {
     }
 }
 
+/// Returns the `outcome` that JSON output gives for a failure.
+const fn outcome_name(kind: FailureKind) -> &'static str {
+    match kind {
+        FailureKind::Refuted => "refuted",
+        FailureKind::Unchecked => "unchecked",
+    }
+}
+
 /// Wraps and translates an error from a library.
 pub fn library_error(error: impl ToMessage) -> Failure {
     localized_error(error_code(&error), |language| language.translate_error(&error))
@@ -133,6 +142,19 @@ pub fn write_error(path: &Path, error: impl ToMessage) -> Failure {
 pub fn invalid_file(path: &Path, error: impl ToMessage) -> Failure {
     let path = path.display();
     usage_error!("cli.invalid_file", "{path}: {error}", path, error)
+}
+
+/// Returns the failure for a checkpoint that the user has saved in a file. Unless it is false, the message names the
+/// file, so that nobody suspects the ledger's source.
+pub fn saved_checkpoint_error(path: &Path, error: CheckpointVerifyError) -> Failure {
+    let is_foreign = matches!(error, CheckpointVerifyError::OtherOrigin { .. });
+    let error = VerifyError::from(error);
+    if is_foreign || Refutation::from_error(&error).is_some() {
+        return Failure::Verify(error);
+    }
+    localized_error(error_code(&error), |language| {
+        say!(language, "{path}: {error}", path = path.display(), error = describe_verify_error(&error, language))
+    })
 }
 
 /// Returns the failure for an organisation that is not in the election.
@@ -228,21 +250,34 @@ impl Output {
         Failure::Reported(FailureKind::Refuted)
     }
 
+    /// Prints the result of a check that did not pass, and returns the matching failure. The outcome is "refuted" only
+    /// if there is a refutation, and "unchecked" otherwise.
+    pub fn report_failed_check<T: Serialize>(
+        &self,
+        command: &str,
+        refutation: Option<Refutation>,
+        content: &T,
+        text: impl FnOnce() -> String,
+    ) -> Failure {
+        let kind = FailureKind::from_refutation(refutation);
+        self.print(command, outcome_name(kind), content, text);
+        Failure::Reported(kind)
+    }
+
     /// Prints a failure unless it was already printed, and returns the exit code.
     pub fn report_failure(&self, command: &str, failure: Failure) -> ExitCode {
         let language = self.language();
         let (kind, text, error) = match failure {
             Failure::Reported(kind) => return exit_code(kind),
             Failure::Verify(error) => {
-                let prefix = match error.weight() {
-                    FailureKind::Refuted => headline(false, language),
-                    FailureKind::Unchecked => language.say("could not check"),
+                let cause = describe_verify_error(&error, language);
+                let text = match Refutation::from_error(&error) {
+                    Some(refutation) => {
+                        format!("{}: {cause}\n  {}", headline(false, language), refutation.describe(language))
+                    }
+                    None => format!("{}: {cause}{}", language.say("could not check"), advise(&error, language)),
                 };
-                (
-                    error.weight(),
-                    format!("{prefix}: {}", describe_verify_error(&error, language)),
-                    ErrorOutput::from_verify_error(&error),
-                )
+                (error.weight(), text, ErrorOutput::from_verify_error(&error))
             }
             Failure::Usage(message) => {
                 let text = format!("tamga {command}: {}", message.get(language));
@@ -251,13 +286,29 @@ impl Output {
             }
         };
         if self.is_json() {
-            let outcome = if kind == FailureKind::Refuted { "refuted" } else { "unchecked" };
-            self.print(command, outcome, &error, String::new);
+            self.print(command, outcome_name(kind), &error, String::new);
         } else {
             self.print_notice(&text);
         }
         exit_code(kind)
     }
+}
+
+/// Returns a further line that says what to try, if the ledger's source has caused an error. Otherwise it is empty.
+pub fn advise(error: &VerifyError, language: Language) -> String {
+    let is_of_source = match error {
+        VerifyError::Source(error) | VerifyError::Download(DownloadError::Source(error)) => {
+            let is_named = last_source_name().is_some_and(|name| error.to_string().starts_with(&format!("{name}/")));
+            is_named && !matches!(error, SourceError::Moved { .. })
+        }
+        VerifyError::Checkpoint(CheckpointVerifyError::OtherOrigin { .. }) => false,
+        VerifyError::Checkpoint(_) | VerifyError::History(_) | VerifyError::Trust(_) | VerifyError::Behind { .. } => {
+            true
+        }
+        _ => false,
+    };
+    let advice = suggest_other_source(language).filter(|_| is_of_source);
+    advice.map(|advice| format!("\n  {advice}")).unwrap_or_default()
 }
 
 /// Explains why a file or checkpoint failed verification or belongs to another election, and what the user can do.
@@ -281,7 +332,16 @@ fn describe_proof_error(error: &VerifyError, language: Language) -> Option<Strin
             Some(format!("{}. {hint}", language.translate_error(&cause)))
         }
         VerifyError::NoReceipt(cause) => Some(language.translate_error(&cause)),
-        other => describe_checkpoint_error(checkpoint_error(other)?, language),
+        VerifyError::Checkpoint(error) => {
+            let hint = language.say("the file may be cut short, or the organisations' decisions may be missing");
+            describe_checkpoint_error(error, hint, language)
+        }
+        other => {
+            let hint = language.say(
+                "if the organisations have changed who has to sign, their decisions are needed: pass --history or --ledger",
+            );
+            describe_checkpoint_error(checkpoint_error(other)?, hint, language)
+        }
     }
 }
 
@@ -294,18 +354,14 @@ const fn election_kind(rehearsal: bool, language: Language) -> &'static str {
 
 const fn checkpoint_error(error: &VerifyError) -> Option<&CheckpointVerifyError> {
     match error {
-        VerifyError::Checkpoint(error)
-        | VerifyError::Receipt(ReceiptError::Checkpoint(error))
+        VerifyError::Receipt(ReceiptError::Checkpoint(error))
         | VerifyError::Court(CourtError::Checkpoint { error, .. })
         | VerifyError::Evidence(EvidenceError::Checkpoint(error)) => Some(error),
         _ => None,
     }
 }
 
-fn describe_checkpoint_error(error: &CheckpointVerifyError, language: Language) -> Option<String> {
-    let hint = language.say(
-        "if the organisations have changed who has to sign, their decisions are needed: pass --history or --ledger",
-    );
+fn describe_checkpoint_error(error: &CheckpointVerifyError, hint: &str, language: Language) -> Option<String> {
     Some(match error {
         CheckpointVerifyError::OtherOrigin { found, .. } => describe_other_ledger(found, language),
         CheckpointVerifyError::NoQuorum { organisations } => {

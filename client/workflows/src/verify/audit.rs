@@ -3,7 +3,7 @@
 use super::args::AuditArgs;
 use super::bundle::{load_documents, verify_bundle};
 use crate::support::args::AuditCacheArgs;
-use crate::support::audit::{audit_headline, audit_outcome, finding_lines, report_to_value};
+use crate::support::audit::{audit_headline, finding_lines, report_to_value};
 use crate::support::audit_cache::audit_quietly;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, describe_failure};
@@ -28,7 +28,7 @@ use tamga_verify::report::audit::{
 };
 use tamga_verify::report::notes::LedgerNotes;
 use tamga_verify::report::{Program, programs, summary_lines};
-use tamga_verify::verify::{CertainView, VerifiedSource, VerifyError};
+use tamga_verify::verify::{CertainView, Refutation, VerifyError, open_for_audit};
 use tamga_words::{Language, source_english};
 
 #[derive(Serialize)]
@@ -92,7 +92,7 @@ pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
         return verify_bundle("audit", &bundle, &documents, pinned, page, disk, output);
     }
     let source = open_source(&place.source, disk)?;
-    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = open_for_audit(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     // An audit starts from the beginning unless it is given a cache. Later queries resume from its result.
     let cache = AuditCacheArgs { afresh: arguments.memory.is_none(), memory: arguments.memory.clone() };
     let (mut audited, checkpoint) = audit_quietly(&opened, &cache, output)?;
@@ -157,9 +157,11 @@ pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
         audit: report_to_json(report),
     };
     let text = || format_audit(&content, report, &sections, arguments.findings, output.language());
-    let (outcome, weight) = audit_outcome(report);
-    output.print("audit", outcome, &content, text);
-    weight.map_or(Ok(()), |weight| Err(Failure::Reported(weight)))
+    if !report.ok {
+        return Err(output.report_failed_check("audit", Refutation::from_report(report), &content, text));
+    }
+    output.print_verified("audit", &content, text);
+    Ok(())
 }
 
 /// Converts the report to JSON, adding human-readable sentences in all three languages.

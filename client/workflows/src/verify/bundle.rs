@@ -23,7 +23,7 @@ use tamga_verify::court::{
     BundleRequest, CourtDocument, GatheredFiles, LedgerFindings, MakeError, court_report_with_documents, court_summary,
     describe_court_bundle, gather_files, make, read_documents,
 };
-use tamga_verify::verify::{VerifiedSource, VerifyError, trust_of};
+use tamga_verify::verify::{Refutation, VerifiedSource, VerifyError, trust_of};
 use tamga_words::{Language, frozen_text, say};
 
 /// The suffix of the file that holds the documents of a bundle under rules versions 1 to 4.
@@ -210,8 +210,12 @@ fn verify_documents<'a>(
 ) -> Result<Vec<CourtDocument<'a>>, Failure> {
     let language = output.language();
     read_documents(verified, file).map_err(|error| {
-        let text = || format!("{}  {}", headline(false, language), language.translate_error(&error));
-        output.report_refutation(command, &serde_json::json!({ "error": frozen_text(&error) }), text)
+        let refutation = Refutation::from_unnamed_attachment(file);
+        let text = || match refutation {
+            Some(_) => format!("{}  {}", headline(false, language), language.translate_error(&error)),
+            None => language.say("could not check: the bundle's attached files are damaged. Copy it again").to_owned(),
+        };
+        output.report_failed_check(command, refutation, &serde_json::json!({ "error": frozen_text(&error) }), text)
     })
 }
 
@@ -271,7 +275,7 @@ fn verify_offline(bundle: &CourtBundle, pinned: &ElectionId) -> Result<VerifiedC
         // If the bundle belongs to another election, this error names it.
         trust_of(&first.entry, pinned)?;
     }
-    Ok(bundle.verify(pinned)?)
+    bundle.verify(pinned).map_err(|error| VerifyError::from(error).unless_zero_filled(&bundle.to_bytes(), "bundle"))
 }
 
 fn last_checkpoint(verified: &VerifiedCourt) -> Result<CheckpointView, Failure> {

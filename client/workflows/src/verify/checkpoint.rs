@@ -2,7 +2,7 @@
 
 use super::args::CheckpointArgs;
 use crate::support::checkpoint_view::CheckpointView;
-use crate::support::error::{CliResult, Failure, library_error};
+use crate::support::error::{CliResult, Failure, library_error, saved_checkpoint_error};
 use crate::support::files::{read_file, write_file};
 use crate::support::output::{Output, headline};
 use crate::support::source::open_source;
@@ -14,7 +14,7 @@ use tamga_platform::calendar::iso_utc;
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_verify::source::SourceError;
-use tamga_verify::verify::{VerifiedSource, VerifyError, check_extends, prove};
+use tamga_verify::verify::{VerifiedSource, check_extends, prove};
 use tamga_words::{Language, say};
 
 /// The comment at the top of a trust policy exported for other tools. It explains that a signature from any one log key
@@ -129,18 +129,18 @@ fn load_earlier(
     opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<Option<VerifiedCheckpoint>, Failure> {
-    let note = match (arguments.since, &arguments.since_file) {
+    match (arguments.since, &arguments.since_file) {
         (Some(size), _) => {
-            let size = TreeSize::new(size).map_err(library_error)?;
-            opened.files.fetch_archived(size)?
+            let note = opened.files.fetch_archived(TreeSize::new(size).map_err(library_error)?)?;
+            Ok(Some(opened.trust.verify_checkpoint(&note)?))
         }
         (None, Some(path)) => {
             let bytes = read_file(disk, path, SAVED_NOTE_BYTES_MAX as u64)?;
-            restore_note(&bytes).unwrap_or(bytes)
+            let verified = opened.trust.verify_checkpoint(&restore_note(&bytes).unwrap_or(bytes));
+            verified.map(Some).map_err(|error| saved_checkpoint_error(path, error))
         }
-        (None, None) => return Ok(None),
-    };
-    Ok(Some(opened.trust.verify_checkpoint(&note).map_err(VerifyError::from)?))
+        (None, None) => Ok(None),
+    }
 }
 
 /// Returns the sequencing time of the last entry that the checkpoint covers, after verifying its inclusion proof.

@@ -55,8 +55,9 @@ pub(super) fn verify_evidence(
     output: &Output,
 ) -> CliResult {
     let file = Evidence::from_bytes(bytes)?;
-    let trust = evidence_trust(&file, pinned)?;
-    let verified = verify_claim(ledger, &file, &trust, disk)?;
+    let unless_damaged = |error: VerifyError| error.unless_zero_filled(bytes, "evidence");
+    let trust = evidence_trust(&file, pinned).map_err(unless_damaged)?;
+    let verified = verify_claim(ledger, &file, &trust, disk).map_err(unless_damaged)?;
     let title = &tamga_labels::parallel::words::title(trust.election());
     if let Some(path) = page {
         let rehearsal = trust.election().real == 0;

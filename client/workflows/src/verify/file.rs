@@ -9,7 +9,7 @@ use super::document::{ProvenRecords, compare_with_proof, search_ledger};
 use super::evidence::verify_evidence;
 use super::lookup::{RecordName, find_paper_code, prove_named};
 use crate::support::checkpoint_view::CheckpointView;
-use crate::support::error::{CliResult, usage_error};
+use crate::support::error::{CliResult, saved_checkpoint_error, usage_error};
 use crate::support::files::{companion_path, write_file};
 use crate::support::output::{Output, headline};
 use crate::support::pins::{pinned_name, pinned_wording};
@@ -18,11 +18,11 @@ use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_ledger::court::COURT_BYTES_MAX;
-use tamga_ledger::entry::ENTRY_BYTES_MAX;
-use tamga_ledger::history::{HISTORY_BYTES_MAX, History};
+use tamga_ledger::entry::{ENTRY_BYTES_MAX, Entry};
+use tamga_ledger::history::HISTORY_BYTES_MAX;
 use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::kinds::RecordKind;
-use tamga_ledger::receipt::VerifiedReceipt;
+use tamga_ledger::receipt::{ReceiptError, VerifiedReceipt};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::trust::{Trust, TrustError};
 use tamga_platform::calendar::iso_utc;
@@ -33,7 +33,8 @@ use tamga_verify::report::{render_receipt, text_page};
 use tamga_verify::source::{LedgerFiles, Source, SourceError};
 use tamga_verify::stored::StoredFile;
 use tamga_verify::verify::{
-    FailureKind, NoReceipt, ProofFile, TransitChange, UnsignedProof, VerifiedSource, VerifyError, read_proof, trust_of,
+    NoReceipt, ProofFile, Refutation, TransitChange, UnsignedProof, VerifiedSource, VerifyError, follow_history,
+    read_proof, trust_of,
 };
 use tamga_verify::words::TextOptions;
 use tamga_words::{Language, say};
@@ -95,13 +96,16 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         }
         Err(fault) => return Err(VerifyError::from(fault).into()),
     };
+    let unless_damaged = |error: VerifyError, bytes: &[u8], path: &Path| {
+        downgrade_if_altered(error, &changes).unless_zero_filled(bytes, &path.display().to_string())
+    };
     let (trust, verified) = match file {
         ProofFile::Court(bundle) => {
             let documents = load_documents(&arguments.file, bytes, disk)?;
             return verify_bundle_with_ledger(&bundle, &documents, arguments, disk, output);
         }
         ProofFile::Bundle(bundle) => {
-            let trust = bundle.trust(pinned)?;
+            let trust = bundle.trust(pinned).map_err(|error| unless_damaged(error, &bytes, &arguments.file))?;
             let verified = bundle.receipt.verify(&trust);
             (trust, verified)
         }
@@ -111,16 +115,20 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
             (trust, verified)
         }
         ProofFile::Tlog(proof) => {
-            let entry = companion_path(&arguments.file, "entry");
+            let path = companion_path(&arguments.file, "entry");
             let genesis = companion_path(&arguments.file, "genesis");
-            let entry = read_input(&**disk, &entry, ENTRY_BYTES_MAX)?;
+            let entry = read_input(&**disk, &path, ENTRY_BYTES_MAX)?;
             let trust = load_trust(arguments, Some(&genesis), disk)?;
-            let verified = proof.verify(&entry, &trust);
-            (trust, verified)
+            let verified = proof.verify(&entry, &trust).map_err(|error| match Entry::from_bytes(&entry) {
+                // A file that is not a whole entry contradicts nothing.
+                Err(damage) => ReceiptError::Entry(damage),
+                Ok(_) => error,
+            });
+            (trust, Ok(verified.map_err(|error| unless_damaged(error.into(), &entry, &path))?))
         }
         _ => return Err(VerifyError::NoReceipt(NoReceipt::Text).into()),
     };
-    let verified = verified.map_err(|error| downgrade_if_altered(error.into(), &changes))?;
+    let verified = verified.map_err(|error| unless_damaged(error.into(), &bytes, &arguments.file))?;
     let note = (!changes.is_empty()).then(|| describe_repairs(&changes, output.language()));
     report_receipt(&verified, &trust, note, arguments, disk, output)
 }
@@ -253,7 +261,7 @@ struct SavedCheckpointOutput {
 /// `tamga checkpoint --since-file`.
 fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let trust = load_trust(arguments, None, disk)?;
-    let verified = trust.verify_checkpoint(bytes).map_err(VerifyError::from)?;
+    let verified = trust.verify_checkpoint(bytes).map_err(|error| saved_checkpoint_error(&arguments.file, error))?;
     let content = SavedCheckpointOutput { checkpoint: CheckpointView::new(&verified, &trust) };
     let language = output.language();
     let title = &trust.election().title;
@@ -272,7 +280,7 @@ fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn 
 /// Downgrades a "refuted" error to an "unreadable file" error if the file's line endings had to be repaired. Such a
 /// file was altered in transit, so a failed verification proves nothing about the ledger.
 fn downgrade_if_altered(error: VerifyError, changes: &[TransitChange]) -> VerifyError {
-    if changes.contains(&TransitChange::LineEnds) && error.weight() == FailureKind::Refuted {
+    if changes.contains(&TransitChange::LineEnds) && Refutation::from_error(&error).is_some() {
         return VerifyError::NoReceipt(NoReceipt::Other(error.to_string()));
     }
     error
@@ -305,8 +313,7 @@ fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Dis
     if let Some(path) = &arguments.history {
         history = Some(read_input(&**disk, path, HISTORY_BYTES_MAX)?);
     }
-    let history = history.map(|bytes| History::from_bytes(&bytes)).transpose()?.unwrap_or_default();
-    let trust = trust_of(&entry, &arguments.pinned.genesis)?.follow(&history)?;
+    let (trust, _) = follow_history(&trust_of(&entry, &arguments.pinned.genesis)?, history.as_deref(), "history")?;
     if let Some(source) = source {
         source.recognise(trust.registry());
     }

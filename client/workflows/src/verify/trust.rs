@@ -13,6 +13,7 @@ use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
 use tamga_platform::paths::config_folder;
 use tamga_verify::report::is_single_office;
+use tamga_verify::source::SourceError;
 use tamga_verify::verify::{VerifiedSource, VerifyError, definition};
 use tamga_words::{Language, say};
 
@@ -148,6 +149,13 @@ fn probe_all(
     for server in &mut *servers {
         match probe(server, pin, disk) {
             Ok(ids) => voters = Some(ids),
+            Err(VerifyError::Source(
+                error @ (SourceError::Forbidden { .. } | SourceError::Moved { .. } | SourceError::Proxy(_)),
+            )) => output.print_notice(&say!(
+                language,
+                "the ledger cannot be read at this address, but the election was pinned anyway: {why}",
+                why = language.translate_error(&error)
+            )),
             Err(error) if error.is_out_of_reach() => output.print_notice(&say!(
                 language,
                 "the address is not responding, but the election was pinned anyway: {why}",

@@ -8,6 +8,7 @@ use crate::report::programs::{Program, programs};
 use crate::report::sheet::{details, facts, head, sheet, verify_command};
 use crate::report::summary_lines;
 use crate::verify::CertainView;
+use crate::verify::Refutation;
 use maud::{Markup, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::audit::Report;
@@ -129,13 +130,14 @@ fn section(
             p.no { (limit) }
         } @else if report.ok {
             p.yes { (language.say("All checks passed: no discrepancies were found.")) }
-        } @else if !report.refutes() && report.is_ledger_sound() {
+        } @else if let Some(refutation) = Refutation::from_report(report) {
+            p.no { (language.say("Discrepancies found: ")) (report.findings_total) }
+            p { (refutation.describe(language)) }
+        } @else if report.is_ledger_sound() {
             p.no { (language.say("Not everything could be checked: a stated outcome names an unknown method.")) }
-        } @else if !report.refutes() {
+        } @else {
             p.no { (language.say("Not everything could be checked: some files of the copy are missing or contain extra data. Nothing \
                  contradicts what was signed.")) }
-        } @else {
-            p.no { (language.say("Discrepancies found: ")) (report.findings_total) }
         }
         h2 { (language.say("What was audited")) }
         (facts(&ledger(about, language)))

@@ -55,7 +55,8 @@ pub struct AuditOutcome {
 /// Audits everything that the checkpoint covers. `progress` receives the number of entries read and their total.
 ///
 /// # Errors
-/// [`VerifyError::Source`] if something cannot be read. Data that is readable but wrong is a finding, not an error.
+/// [`VerifyError::Source`] if something cannot be read, or if a tile is damaged and the entries refute nothing. Data
+/// that is readable but wrong is a finding, not an error.
 pub fn audit(ledger: &VerifiedSource<'_>, progress: impl FnMut(u64, u64) + Send) -> Result<AuditOutcome, VerifyError> {
     audit_keeping(ledger, None, progress)
 }
@@ -158,7 +159,7 @@ fn resume(
         Some((state, found, position)) => match extends_head(ledger, &state.head()) {
             Err(error) if error.is_out_of_reach() => return Err(error),
             // The cached entries were never signed for, for example because they came from a damaged copy.
-            Err(VerifyError::NotExtended { .. }) => {
+            Err(VerifyError::NotExtended { .. } | VerifyError::Behind { .. }) => {
                 unused = Some(CacheError::NotPublished);
                 None
             }
@@ -258,7 +259,9 @@ fn audit_entries(
             auditor.report(Finding::new(Check::TileDiffers, Some(leaf), text));
         }
         if let Some(kept) = &mut cache_use.cache
-            && !has_unpublished_entries(&auditor)
+            && sha256.damage.is_none()
+            && blake3.damage.is_none()
+            && auditor.findings().iter().all(may_be_cached)
             && let Err(error) = kept.save(&auditor, &position)
         {
             check_scratch(&auditor)?;
@@ -275,14 +278,20 @@ fn audit_entries(
     cache_use.compare(&mut auditor);
     let earlier = auditor.take_kept();
     let (report, state) = auditor.finish();
+    if let Some(damage) = sha256.damage.or(blake3.damage).filter(|_| !report.refutes()) {
+        return Err(damage.into());
+    }
     Ok(AuditOutcome { report, state, earlier, confidential: position.confidential, memory_unused: unused })
 }
 
-/// Returns whether the entries that the audit read differ from those that the checkpoint covers. If so, they must not
-/// be cached, because later audits would then blame honest sources.
-fn has_unpublished_entries(auditor: &Auditor) -> bool {
-    let other = [Check::LeafDiffers, Check::RootDiffers, Check::OtherElection];
-    auditor.findings().iter().any(|finding| other.contains(&finding.check))
+/// Returns whether an audit with this finding may be saved. A later run does not read the same files again, so it would
+/// pass a damaged copy, or blame an honest source for a false one. It does read missing entries again.
+const fn may_be_cached(finding: &Finding) -> bool {
+    match finding.check {
+        Check::EntriesMissing => true,
+        Check::RecordUnauthentic => false,
+        check => !check.is_of_copy(),
+    }
 }
 
 /// Fails if an I/O error has occurred on the audit's temporary file. The audit's results would then be unreliable, so

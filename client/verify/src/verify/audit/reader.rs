@@ -104,8 +104,9 @@ impl ReadPosition {
         // An earlier run may have stopped partway through this bundle.
         let skip = self.next.saturating_sub(index * TILE_WIDTH) as usize;
         let hashes = sha256.leaves(index)?.zip(blake3.leaves(index)?);
-        let BundleContents { mut entries, whole, fault } = files.entries(index, size)?;
-        if let Some(fault @ SourceError::BundleLong { .. }) = &fault {
+        let leaves = || hashes.as_ref().map(|(sha256, _)| sha256.clone());
+        let BundleContents { mut entries, whole, fault } = files.entries_with_leaves(index, size, leaves)?;
+        if let Some(fault) = fault.as_ref().filter(|_| whole == entries.len()) {
             found.push(trailing_data_finding(index, entries.len(), fault));
         }
         if let Some(fault) = fault.filter(|_| whole < entries.len()) {
@@ -116,7 +117,7 @@ impl ReadPosition {
             entries.truncate(whole);
             self.ended = true;
         }
-        let bodies = self.bodies(files, index, size, entries.len(), found)?;
+        let bodies = self.bodies(files, index, size, &entries, found)?;
         if index == 0 && entries.first().is_some_and(|entry| *entry != ledger.genesis) {
             // Opening the source already checked the record against the pin, so the entry's time or verdict must
             // differ.
@@ -141,18 +142,19 @@ impl ReadPosition {
         files: LedgerFiles<'_>,
         index: u64,
         size: TreeSize,
-        due: usize,
+        entries: &[Vec<u8>],
         found: &mut Vec<Finding>,
     ) -> Result<Vec<Vec<u8>>, SourceError> {
-        let bodies = if self.confidential { files.confidential(index, size)? } else { None };
+        let due = entries.len();
+        let bodies = if self.confidential { files.bodies_for(index, size, entries)? } else { None };
         self.confidential = bodies.is_some();
-        // A corrupt body must be reported rather than treated as withheld.
+        // A damaged body must be reported rather than treated as withheld.
         match bodies.as_ref().and_then(|bundle| Some((bundle.whole, bundle.fault.as_ref()?))) {
-            Some((_, fault @ SourceError::BundleLong { .. })) => found.push(trailing_data_finding(index, due, fault)),
             Some((whole, fault)) if whole < due => {
                 let leaf = index * TILE_WIDTH + whole as u64;
-                found.push(Finding::new(Check::RecordUnauthentic, Some(leaf), fault.to_string()));
+                found.push(Finding::new(Check::BodyMissing, Some(leaf), fault.to_string()));
             }
+            Some((_, fault @ SourceError::BundleLong { .. })) => found.push(trailing_data_finding(index, due, fault)),
             // Either there is no damage, or it comes after the last entry that was read.
             Some(_) | None => {}
         }

@@ -3,16 +3,16 @@
 use super::args::MirrorArgs;
 use crate::support::audit::report_to_value;
 use crate::support::checkpoint_view::CheckpointView;
-use crate::support::error::{CliResult, Failure, usage_error};
+use crate::support::error::{CliResult, Failure, advise, usage_error};
 use crate::support::output::{Output, advance, headline};
-use crate::support::source::open_source_without_waiting;
+use crate::support::source::{open_source_without_waiting, suggest_other_source};
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::mirror::{Mirror, MirrorError, Update, UpdateStep};
 use tamga_client::site::MirrorSite;
-use tamga_client::verify::FailureKind;
+use tamga_client::verify::Refutation;
 use tamga_platform::disk::{Disk, PublicDisk};
 use tamga_words::{Language, frozen_text, say};
 use tamga_workflows::verify::download::describe_bodies;
@@ -138,11 +138,14 @@ fn report_mirror_error(error: &MirrorError, output: &Output) -> Failure {
         _ => None,
     };
     let language = output.language();
-    let (outcome, words) = match error.weight() {
-        FailureKind::Refuted => ("refuted", headline(false, language)),
-        FailureKind::Unchecked => ("unchecked", language.say("could not update")),
+    let refutation = Refutation::from_mirror_error(error);
+    let advice = match (refutation, error) {
+        (Some(refutation), _) => format!("\n  {}", refutation.describe(language)),
+        (None, MirrorError::Verify(error)) => advise(error, language),
+        (None, MirrorError::Incomplete(_)) => format!("\n  {}", suggest_other_source(language).unwrap_or_default()),
+        (None, _) => String::new(),
     };
-    let fault = MirrorFailureOutput { error: frozen_text(error), audit };
-    output.print("mirror", outcome, &fault, || format!("{words}: {}", language.translate_error(&error)));
-    Failure::Reported(error.weight())
+    let words = if refutation.is_some() { headline(false, language) } else { language.say("could not update") };
+    let text = || format!("{words}: {}{advice}", language.translate_error(&error));
+    output.report_failed_check("mirror", refutation, &MirrorFailureOutput { error: frozen_text(error), audit }, text)
 }

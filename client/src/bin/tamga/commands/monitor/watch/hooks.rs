@@ -25,13 +25,20 @@ impl Hooks {
         }
         // Only the TLS certificate authenticates the recipient, so it must be checked strictly.
         let webhook = webhook.map(|url| strict_agent(url, TIMEOUT)).transpose()?;
+        let post = move |alarm: &str| {
+            let Some((agent, url)) = &webhook else { return Ok(()) };
+            let sent = agent.post(url).header("content-type", "application/json").send(alarm.as_bytes());
+            let response = sent.map_err(|error| error.to_string())?;
+            // Redirects are not followed, so the alarm has not arrived.
+            match response.headers().get("location").filter(|_| response.status().is_redirection()) {
+                Some(location) => Err(format!("it redirects to {location:?}")),
+                None => Ok(()),
+            }
+        };
         let (alarms, due) = channel::<String>();
         let worker = std::thread::spawn(move || {
             for alarm in due {
-                if let Some((agent, url)) = &webhook
-                    && let Err(error) =
-                        agent.post(url).header("content-type", "application/json").send(alarm.as_bytes())
-                {
+                if let Err(error) = post(&alarm) {
                     let _ = writeln!(std::io::stderr(), "the webhook was not told: {error}");
                 }
                 if let Some(command) = &command

@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::monitor::{Event, Monitor, MonitorOptions, Round};
 use tamga_client::source::Source;
-use tamga_client::verify::FailureKind;
+use tamga_client::verify::{FailureKind, Refutation};
 use tamga_ledger::policy::{Policy, PolicyError};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
@@ -51,11 +51,11 @@ pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) 
     let is_interactive = !output.is_json() && !arguments.once && !arguments.plain && std::io::stdout().is_terminal();
     let language = output.language();
     let mut screen = if is_interactive { Some(Screen::open(language).map_err(library_error)?) } else { None };
-    let mut lied = false;
+    let mut refutation = None;
     loop {
         shuffle(&mut sources);
         let round = monitor.round(&sources, SystemClock.now_ms()).map_err(library_error)?;
-        lied |= round.has_lie();
+        refutation = refutation.or_else(|| round.events.iter().find_map(find_refutation));
         round.events.iter().filter_map(Event::alarm).for_each(|alarm| hooks.notify(alarm));
         match &mut screen {
             Some(screen) => screen.show(&monitor, &round).map_err(library_error)?,
@@ -68,13 +68,16 @@ pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) 
             hooks.finish();
             drop(screen);
             let has_unreadable_source = round.sources.iter().any(|source| source.size.is_none());
-            return match (lied, has_unreadable_source || alarmed) {
-                (true, _) => Err(Failure::Reported(FailureKind::Refuted)),
-                (false, true) => Err(Failure::Reported(FailureKind::Unchecked)),
-                (false, false) => Ok(()),
-            };
+            if refutation.is_some() || has_unreadable_source || alarmed {
+                return Err(Failure::Reported(FailureKind::from_refutation(refutation)));
+            }
+            return Ok(());
         }
     }
+}
+
+fn find_refutation(event: &Event) -> Option<Refutation> {
+    Refutation::from_alarm(event.alarm()?.kind)
 }
 
 fn monitor_options(arguments: &WatchArgs, disk: &dyn Disk, language: Language) -> Result<MonitorOptions, Failure> {
@@ -110,6 +113,9 @@ fn print_round(round: &Round, output: &Output, language: Language) {
     }
     for event in &round.events {
         let _ = writeln!(out, "{}", format_event(event, language));
+        if let Some(refutation) = find_refutation(event) {
+            let _ = writeln!(out, "  {}", refutation.describe(language));
+        }
     }
     let _ = out.flush();
 }
