@@ -1,10 +1,12 @@
 //! An injectable way to open connections, so that tests can use a simulated network.
 
+#[cfg(feature = "blocking")]
+mod proxy;
+
 use std::fmt::Debug;
 use std::io;
 use std::pin::Pin;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 
 /// A byte stream to a node.
 pub trait Connection: AsyncRead + AsyncWrite + Unpin + Send + 'static {}
@@ -20,14 +22,18 @@ pub trait Dial: Debug + Send + Sync + 'static {
     fn dial(&self, address: String) -> Dialing;
 }
 
-/// Connects to nodes over plain TCP.
+/// Connects to nodes over TCP. With the feature `blocking`, it goes through the proxy that the environment names, as
+/// readers do.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct TcpDial;
 
 impl Dial for TcpDial {
     fn dial(&self, address: String) -> Dialing {
         Box::pin(async move {
-            let stream = TcpStream::connect(address).await?;
+            #[cfg(feature = "blocking")]
+            let stream = proxy::connect(&address).await?;
+            #[cfg(not(feature = "blocking"))]
+            let stream = tokio::net::TcpStream::connect(address).await?;
             stream.set_nodelay(true)?;
             Ok(Box::new(stream) as Box<dyn Connection>)
         })
