@@ -499,7 +499,7 @@ fn bodies_that_are_blank_before_the_archive_seal_are_refused() {
         }
         let updated = place.update(&source);
         assert!(
-            if erased { matches!(updated, Err(MirrorError::Rewritten(_))) } else { updated.is_ok() },
+            updated.as_ref().err().map(MirrorError::weight) == erased.then_some(FailureKind::Unchecked),
             "{updated:?}"
         );
     }

@@ -188,7 +188,7 @@ async fn policy_and_keys_change_during_voting_and_everything_verifies_offline() 
         assert!(audited["audit"]["checkpoints_archived"].as_u64() > Some(2), "{audited}");
     }
     std::fs::remove_file(Path::new(&copy).join("history")).unwrap();
-    shell.tamga(&["audit", &copy]).await.ended_with(1);
+    shell.tamga(&["audit", &copy]).await.ended_with(2);
 
     court(&rehearsal, &shell, [&first.signed.id().to_string(), &id]).await;
     browse(&rehearsal, &shell, &early.receipt.checkpoint().checkpoint().size).await;
@@ -224,7 +224,7 @@ async fn court(rehearsal: &Rehearsal, shell: &Shell, [early, late]: [&str; 2]) {
     let mut bundle = CourtBundle::from_bytes(&std::fs::read(&records).unwrap()).unwrap();
     bundle.history = History::default();
     std::fs::write(&records, bundle.to_bytes()).unwrap();
-    shell.tamga(&["verify", &records]).await.ended_with(1);
+    shell.tamga(&["verify", &records]).await.ended_with(2);
 }
 
 /// Browses the checkpoint archive by size and by time. Each checkpoint is proven against the latest.

@@ -21,6 +21,7 @@ use tamga_ledger::tree::decode_bundle;
 use tamga_platform::disk::OsDisk;
 use tempfile::TempDir;
 
+mod accidents;
 mod acts;
 mod amend;
 mod batches;
@@ -29,6 +30,7 @@ mod embargo;
 mod enter;
 mod holders;
 mod members;
+mod network;
 mod pinned;
 mod protocols;
 mod roll;
