@@ -71,7 +71,7 @@ for (const [name, tree] of Object.entries(Tamga.TREES)) {
 const text = `${origin}\n2\n${base64(roots.sha256)}\nblake3 ${base64(roots.blake3)}\n`;
 const noteOf = (...lines) => `${text}\n${lines.join("")}`;
 const cosigned = (note, logs) => Tamga.cosigned(Tamga.parseNote(note), policies[0].policy, logs.map((key) => key.bytes));
-const refused = (said) => (error) => error instanceof Tamga.Refuted && error.said === said;
+const refused = (said) => (error) => error instanceof Tamga.Fault && error.said === said;
 
 // ---- a line has to be by one of the keys that it names, not by all of them
 const both = [await lineBy(NODE, one, text), await lineBy(NODE, two, text)];

@@ -104,7 +104,7 @@
     } catch (error) {
       if (error instanceof Tamga.Refuted) report.bad(error.said, error.detail);
       else {
-        report.open("failed", error.message);
+        report.open("failed", error instanceof Tamga.Fault ? say(error.said, error.detail) : error.message);
         report.finished = false;
       }
     }
@@ -126,15 +126,27 @@
     return text ? Tamga.unbase64(text) : null;
   }
 
+  // Returns a handler that passes an error on, but as damage if zeros in the file may have caused a refutation.
+  const unlessZeroFilled = (file) => (error) => {
+    throw error instanceof Tamga.Refuted && Tamga.looksZeroFilled(file) ? new Tamga.Fault("bytes") : error;
+  };
+
   // ---- the steps
   async function trusted(report, pinned, entry, history, said = "unpinned") {
-    const genesis = Tamga.parseGenesis(entry);
+    let genesis;
+    try {
+      genesis = Tamga.parseGenesis(entry);
+    } catch (error) {
+      // A whole record that is neither the pinned one nor in order is false.
+      if (!Tamga.looksZeroFilled(entry)) Tamga.parseGenesis(entry, pinned);
+      throw error;
+    }
     if (pinned && pinned !== genesis.id) {
       // What is of another election that is in order says nothing about this one.
       if (await Tamga.founded(genesis)) throw new Error(say("otherElection", `${genesis.title}, ${genesis.id}`));
-      throw new Tamga.Refuted("otherElection", genesis.id);
+      throw Tamga.looksZeroFilled(entry) ? new Tamga.Fault("bytes") : new Tamga.Refuted("otherElection", genesis.id);
     }
-    if (history) await Tamga.follow(genesis, history);
+    if (history) await Tamga.follow(genesis, history).catch(unlessZeroFilled(history));
     report.assumed = !pinned;
     report.isSingleOffice = genesis.id === SAID.singleOffice;
     if (pinned) report.good("pinned", genesis.id);
@@ -146,11 +158,11 @@
 
   async function checkpoint(report, genesis, noteText) {
     const note = Tamga.parseNote(noteText);
-    if (note.origin !== genesis.origin) throw new Tamga.Refuted("origin", note.origin);
+    if (note.origin !== genesis.origin) throw new Tamga.Fault("origin", note.origin);
     const signed = await Tamga.cosigned(note, Tamga.policyAt(genesis, note.size), genesis.logs);
     const names = signed.organisations.join(", ") || "–";
-    if (!signed.satisfied) throw new Tamga.Refuted("noQuorum", `${signed.organisations.length} / ${signed.of} (${names}); ${signed.least}`);
-    if (!signed.published) throw new Tamga.Refuted("noLog");
+    if (!signed.satisfied) throw new Tamga.Fault("noQuorum", `${signed.organisations.length} / ${signed.of} (${names}); ${signed.least}`);
+    if (!signed.published) throw new Tamga.Fault("noLog");
     report.good("quorum", signed.organisations.length, signed.of, names, note.size);
     return note;
   }
@@ -173,7 +185,7 @@
       }
       if (before.size === 0) continue;
       const [earlier, later] = await Tamga.rootsAt(node, tree, before.size, after.size);
-      if (!Tamga.same(later, after.roots[name])) throw new Tamga.Refuted("tiles", name);
+      if (!Tamga.same(later, after.roots[name])) await node.blameTiles("tiles", name);
       if (!Tamga.same(earlier, before.roots[name])) return false;
     }
     return true;
@@ -196,7 +208,9 @@
   }
 
   function told(report, leaf, entry) {
-    const parsed = Tamga.parseEntry(entry);
+    let parsed;
+    // The entry is proven by now, so one that cannot be read was signed as it is.
+    try { parsed = Tamga.parseEntry(entry); } catch { throw new Tamga.Refuted("bytes"); }
     report.proves(parsed);
     report.good("record", leaf, Tamga.hex(parsed.id), clock(parsed.time), verdictOf(parsed));
     report.open("notChecked");
@@ -222,13 +236,8 @@
     if (!entry) throw new Error(say("genesisNeeded"));
     const history = receipt.history ?? (await node?.bytes("history").catch(() => null)) ?? enclosed("history");
     const genesis = await trusted(report, pinned, entry, history, fromFile ? "stated" : "unpinned");
-    const note = await checkpoint(report, genesis, receipt.checkpoint).catch((error) => {
-      // Without the organisations' decisions an honest receipt may seem to be signed by too few; and one of another election may be in
-      // order, but its genesis record is not here.
-      const unsure = (!history && ["noQuorum", "noLog"].includes(error.said)) || (!receipt.genesis && error.said === "origin");
-      throw unsure ? new Error(say(error.said, error.detail)) : error;
-    });
-    await Tamga.proven(receipt);
+    const note = await checkpoint(report, genesis, receipt.checkpoint);
+    await Tamga.proven(receipt).catch(unlessZeroFilled(bytes));
     report.good("included", receipt.leaf, note.size);
     told(report, receipt.leaf, receipt.entry);
     await againstNow(report, pinned, genesis, node, note);
@@ -238,7 +247,7 @@
   async function verifyCourt(report, bytes, url, pinned) {
     const bundle = understood("court", () => Court.parse(bytes));
     const node = url ? new Tamga.Node(url) : null;
-    if (bundle.items[0].leaf !== 0) throw new Tamga.Refuted("genesis");
+    if (bundle.items[0].leaf !== 0) throw new Tamga.Fault("genesis");
     const genesis = await trusted(report, pinned, bundle.items[0].entry, bundle.history.length > 0 ? bundle.history : null, "stated");
     let note;
     for (const link of bundle.links) {
@@ -248,7 +257,8 @@
       note = next;
     }
     if (bundle.links.length > 1) report.good("courtChain", bundle.links.length);
-    await Court.included(bundle, note);
+    const isDamaged = bundle.items.some(({ entry }) => Tamga.looksZeroFilled(entry));
+    await Court.included(bundle, note).catch((error) => { throw isDamaged ? new Tamga.Fault("bytes") : error; });
     const entries = Court.read(bundle);
     const asked = entries.filter((entry) => entry.asked);
     const constituency = report.omitsConstituency(bundle.number) ? "courtElection" : "courtConstituency";
@@ -361,6 +371,7 @@
         await look();
       } catch (error) {
         if (error instanceof Tamga.Refuted) report.bad("nodeBad", url, say(error.said, error.detail));
+        else if (error instanceof Tamga.Fault) report.open("nodeBad", url, say(error.said, error.detail));
         else report.open("nodeSilent", url, error.message);
       }
     };

@@ -7,11 +7,25 @@
 // Formats: FORMAT.md of the project; C2SP signed-note, tlog-checkpoint, tlog-cosignature, tlog-policy, tlog-tiles; RFC 9162.
 "use strict";
 var Tamga = (() => {
-  // Something contradicts what it should be; the key names a sentence for people.
-  class Refuted extends Error {
+  // A check has failed; the key names a sentence for people. By itself it accuses nobody: the data may be
+  // damaged or short of signatures.
+  class Fault extends Error {
     constructor(said, detail) { super(said + (detail ? `: ${detail}` : "")); this.said = said; this.detail = detail ?? ""; }
   }
+  // Complete, well-formed data contradicts something that was signed.
+  class Refuted extends Fault {}
+  const reject = (said, detail) => { throw new Fault(said, detail); };
   const refute = (said, detail) => { throw new Refuted(said, detail); };
+
+  // Whether data ends in zeros or has a hole of them, as after a power cut. That only counts if it fails a check.
+  function looksZeroFilled(bytes) {
+    let run = 0;
+    for (const byte of bytes) {
+      run = byte === 0 ? run + 1 : 0;
+      if (run === 64) return true;
+    }
+    return run >= 2 || bytes.length === 0;
+  }
 
   // ---- bytes
   const utf8 = (text) => new TextEncoder().encode(text);
@@ -22,7 +36,7 @@ var Tamga = (() => {
     try {
       return Uint8Array.from(atob(string), (char) => char.charCodeAt(0));
     } catch {
-      return refute("bytes");
+      return reject("bytes");
     }
   }
   const same = (a, b) => a.length === b.length && a.every((byte, i) => byte === b[i]);
@@ -40,31 +54,31 @@ var Tamga = (() => {
   function cbor(bytes) {
     let at = 0;
     function head() {
-      const first = bytes[at++] ?? refute("bytes");
+      const first = bytes[at++] ?? reject("bytes");
       const [major, short] = [first >> 5, first & 31];
       if (short < 24) return [major, short];
-      if (short > 27) refute("bytes");
+      if (short > 27) reject("bytes");
       const length = 1 << (short - 24);
-      if (at + length > bytes.length) refute("bytes");
+      if (at + length > bytes.length) reject("bytes");
       let value = 0;
       for (let i = 0; i < length; i++) value = value * 256 + bytes[at++];
       const least = [24, 2 ** 8, 2 ** 16, 2 ** 32][short - 24];
-      if (value < least || value > Number.MAX_SAFE_INTEGER) refute("bytes");
+      if (value < least || value > Number.MAX_SAFE_INTEGER) reject("bytes");
       return [major, value];
     }
     function item(depth) {
       const [major, value] = head();
       if (major === 0) return value;
       if (major === 2 || major === 3) {
-        if (at + value > bytes.length) refute("bytes");
+        if (at + value > bytes.length) reject("bytes");
         const part = bytes.subarray(at, (at += value));
         return major === 2 ? part : text(part);
       }
-      if (major !== 4 || depth > 8 || value > bytes.length - at) refute("bytes");
+      if (major !== 4 || depth > 8 || value > bytes.length - at) reject("bytes");
       return Array.from({ length: value }, () => item(depth + 1));
     }
     const whole = item(0);
-    return at === bytes.length ? whole : refute("bytes");
+    return at === bytes.length ? whole : reject("bytes");
   }
 
   // ---- the two trees (RFC 9162 §2.1; FORMAT.md §7)
@@ -131,8 +145,17 @@ var Tamga = (() => {
     tile(name, row, index) {
       const width = Math.min(256, row - index * 256);
       const path = `${name}/${tilePath(index)}${width < 256 ? `.p/${width}` : ""}`;
-      if (!this.kept.has(path)) this.kept.set(path, this.bytes(path));
+      // Every tile has control characters. A long file without any is a page that was served in its place.
+      const isText = (bytes) => bytes.length >= 256 && bytes.subarray(0, 512).every((byte) => byte >= 32 || [9, 10, 13].includes(byte));
+      if (!this.kept.has(path)) this.kept.set(path, this.bytes(path).then((bytes) => (isText(bytes) ? reject("bytes") : bytes)));
       return this.kept.get(path);
+    }
+
+    // Fails because the tiles that were read do not lead to a signed root. They are false, unless zeros explain it.
+    async blameTiles(said, detail) {
+      const hashes = [...this.kept].filter(([path]) => !path.startsWith("tile/entries"));
+      const tiles = await Promise.all(hashes.map(([, bytes]) => bytes));
+      return tiles.some(looksZeroFilled) ? reject("bytes") : refute(said, detail);
     }
 
     async entry(leaf, size) {
@@ -155,7 +178,7 @@ var Tamga = (() => {
     const bytes = await node.tile(`${tree.path}/${row}`, Math.floor(size / 256 ** row), Math.floor(first / 256));
     const at = (first % 256) * 32;
     let hashes = Array.from({ length: 2 ** within }, (_, i) => bytes.subarray(at + 32 * i, at + 32 * i + 32));
-    if (hashes.some((hash) => hash.length !== 32)) refute("bytes");
+    if (bytes.length !== 32 * Math.min(256, Math.floor(size / 256 ** row) - (first - first % 256))) reject("bytes");
     while (hashes.length > 1) {
       hashes = await Promise.all(Array.from({ length: hashes.length / 2 }, (_, i) => tree.node(hashes[2 * i], hashes[2 * i + 1])));
     }
@@ -195,7 +218,9 @@ var Tamga = (() => {
       if (same(root, note.roots[name])) continue;
       // False hashes beside it say nothing against the record.
       const sound = same(await rootWith(node, tree, note.size, []), note.roots[name]);
-      refute(sound ? "inclusion" : "tiles", name);
+      if (!sound) await node.blameTiles("tiles", name);
+      if (looksZeroFilled(entry)) reject("bytes");
+      refute("inclusion", name);
     }
   }
 
@@ -216,16 +241,16 @@ var Tamga = (() => {
   // ---- notes and policies
   function parseNote(note) {
     const end = note.lastIndexOf("\n\n");
-    if (end < 0 || !note.endsWith("\n")) refute("note");
+    if (end < 0 || !note.endsWith("\n")) reject("note");
     const [origin, size, root, extension, ...more] = note.slice(0, end + 1).split("\n");
-    if (more.length !== 1 || more[0] !== "" || !/^(0|[1-9]\d*)$/.test(size)) refute("note");
-    if (!extension?.startsWith("blake3 ")) refute("note");
+    if (more.length !== 1 || more[0] !== "" || !/^(0|[1-9]\d*)$/.test(size)) reject("note");
+    if (!extension?.startsWith("blake3 ")) reject("note");
     const signatures = note.slice(end + 2).split("\n").slice(0, -1).map((line) => {
-      const found = /^— (\S+) (\S+)$/.exec(line) ?? refute("note");
+      const found = /^— (\S+) (\S+)$/.exec(line) ?? reject("note");
       return { name: found[1], bytes: unbase64(found[2]) };
     });
     const roots = { sha256: unbase64(root), blake3: unbase64(extension.slice(7)) };
-    if (roots.sha256.length !== 32 || roots.blake3.length !== 32 || Number(size) > Number.MAX_SAFE_INTEGER) refute("note");
+    if (roots.sha256.length !== 32 || roots.blake3.length !== 32 || Number(size) > Number.MAX_SAFE_INTEGER) reject("note");
     return { text: note.slice(0, end + 1), note, origin, size: Number(size), roots, signatures };
   }
 
@@ -236,20 +261,20 @@ var Tamga = (() => {
       // A comment is a line that begins with "#"; inside a word it is a letter.
       const [kind, name, ...rest] = line.split(/[ \t]+/).filter(Boolean);
       if (kind === "witness") {
-        const [, key, , bytes] = /^([^+]+)\+([0-9a-f]{8})\+(\S+)$/.exec(rest[0]) ?? refute("policy");
+        const [, key, , bytes] = /^([^+]+)\+([0-9a-f]{8})\+(\S+)$/.exec(rest[0]) ?? reject("policy");
         const decoded = unbase64(bytes);
-        if (decoded.length !== 33) refute("policy");
+        if (decoded.length !== 33) reject("policy");
         witnesses.set(name, { name: key, type: decoded[0], public: decoded.subarray(1) });
       } else if (kind === "group") {
         const [threshold, ...members] = rest;
         const least = { any: 1, all: members.length }[threshold] ?? Number(threshold);
-        if (!(least >= 1 && least <= members.length)) refute("policy");
+        if (!(least >= 1 && least <= members.length)) reject("policy");
         groups.set(name, { least, members });
       } else if (kind === "quorum") {
         quorum = name;
       }
     }
-    return groups.has(quorum) ? { witnesses, groups, quorum } : refute("policy");
+    return groups.has(quorum) ? { witnesses, groups, quorum } : reject("policy");
   }
 
   const keyHash = async (name, type, key) => (await sha256(join(utf8(name), Uint8Array.of(10, type), key))).subarray(0, 4);
@@ -293,7 +318,9 @@ var Tamga = (() => {
     for (const { name, bytes } of note.signatures) {
       const named = keys.filter((key, i) => key.name === name && same(hashes[i], bytes.subarray(0, 4)));
       const held = await Promise.all(named.map((key) => signedBy(key, bytes, note.text)));
-      if (named.length > 0 && !held.includes(true)) refute("badSignature", name);
+      // A signature of the wrong length may have been cut short.
+      const isWhole = named.some(({ type }) => bytes.length === (type === 1 ? 68 : 76));
+      if (named.length > 0 && !held.includes(true)) (isWhole ? refute : reject)("badSignature", name);
       named.filter((_, i) => held[i]).forEach((key) => signed.add(key));
     }
     return signed;
@@ -316,7 +343,7 @@ var Tamga = (() => {
   const [NODE_ADD, NODE_KEYS, POLICY_EPOCH] = [1, 4, 16];
   function parseEntry(entry) {
     const [version, time, verdict, code, flags, form, payload] = cbor(entry);
-    if (version !== 1 || !(payload instanceof Uint8Array)) refute("bytes");
+    if (version !== 1 || !(payload instanceof Uint8Array)) reject("bytes");
     const said = { time, verdict, code, flags, form };
     if (form === 1) return { ...said, id: cbor(payload)[0], kind: cbor(payload)[1] };
     const [record, signatures] = cbor(payload);
@@ -333,7 +360,7 @@ var Tamga = (() => {
   // What the genesis record says, if it is the one with this id.
   function parseGenesis(entry, pinned) {
     const { record, signatures, kind, body } = parseEntry(entry);
-    if (kind !== ELECTION) refute("genesis");
+    if (kind !== ELECTION) reject("genesis");
     const id = hex(Blake3.derive("tamga 2025 election id v1", record));
     if (pinned && pinned !== id) refute("otherElection", id);
     const election = cbor(body);
@@ -357,19 +384,19 @@ var Tamga = (() => {
   // left out makes later checkpoints fail.
   async function follow(genesis, history) {
     const [version, steps] = cbor(history);
-    if (version !== 1) refute("history");
+    if (version !== 1) reject("history");
     let last = 0;
     for (const step of steps) {
       const receipt = parseReceipt(step);
       const { kind, verdict, body } = parseEntry(receipt.entry);
-      const [action, content] = body && kind === GOVERNANCE && verdict !== REFUSED ? cbor(body) : refute("history");
+      const [action, content] = body && kind === GOVERNANCE && verdict !== REFUSED ? cbor(body) : reject("history");
       const policies = [genesis.policies[genesis.policies.length - 1].policy];
       if (action === POLICY_EPOCH) policies.push(parsePolicy(content[1]));
       const note = await proven(receipt);
       for (const policy of policies) {
-        if (note.origin !== genesis.origin || !(await cosigned(note, policy)).satisfied) refute("history", String(receipt.leaf));
+        if (note.origin !== genesis.origin || !(await cosigned(note, policy)).satisfied) reject("history", String(receipt.leaf));
       }
-      if (receipt.leaf <= last) refute("history", String(receipt.leaf));
+      if (receipt.leaf <= last) reject("history", String(receipt.leaf));
       last = receipt.leaf;
       if (action === NODE_ADD) genesis.logs.push(content[2][3]);
       if (action === NODE_KEYS) genesis.logs.push(content[0][3]);
@@ -393,7 +420,7 @@ var Tamga = (() => {
     const whole = cbor(bytes);
     if (whole.length === 3 && whole[0] === 1) return { genesis: whole[1], ...parseReceipt(whole[2]) };
     if (whole.length === 4 && whole[0] === 2) return { genesis: whole[1], history: whole[3], ...parseReceipt(whole[2]) };
-    if (whole.length !== 6 || whole[0] !== 1) refute("receipt");
+    if (whole.length !== 6 || whole[0] !== 1) reject("receipt");
     const [, leaf, entry, sha, blake, checkpoint] = whole;
     return { leaf, entry, paths: { sha256: sha, blake3: blake }, checkpoint };
   }
@@ -407,16 +434,17 @@ var Tamga = (() => {
   // one of its buckets is wanted. `seal` is the verified entry of the Voting seal.
   async function admission(node, seal, count, tag) {
     const { kind, verdict, body } = parseEntry(seal);
-    const sealed = kind === SEAL && verdict !== REFUSED ? cbor(body) : refute("bytes");
+    const sealed = kind === SEAL && verdict !== REFUSED ? cbor(body) : reject("bytes");
     // Version 2 of the rules names the units that never opened behind the seal.
     const [stage, , , , root] = Array.isArray(sealed[0]) ? sealed[0] : sealed;
-    if (stage !== VOTING) refute("bytes");
+    if (stage !== VOTING) reject("bytes");
     const wanted = Blake3.derive("tamga 2025 roll leaf v1", tag).subarray(0, 16);
     const index = await node.bytes("admitted/index");
     const first = (bucket) => index.subarray(16 * bucket, 16 * bucket + 16);
     let bucket = 0;
     while ((bucket + 1) * 256 < count && !before(wanted, first(bucket + 1))) bucket += 1;
     const bytes = count > 0 ? await node.tile("admitted/leaves", count, bucket) : NOTHING;
+    if (bytes.length !== 24 * Math.min(256, count - 256 * bucket) || index.length < 16 * Math.ceil(count / 256)) reject("bytes");
     const rows = Array.from({ length: bytes.length / 24 }, (_, i) => bytes.subarray(24 * i, 24 * i + 24));
     const place = rows.filter((row) => before(row.subarray(0, 16), wanted)).length;
     const found = place < rows.length && same(rows[place].subarray(0, 16), wanted);
@@ -430,12 +458,12 @@ var Tamga = (() => {
     const complete = found || near.length === 2 || at === 0 || at === count;
     const leaves = await Promise.all(near.map(async ([i, leaf]) => [i, await ADMITTED.leaf(leaf)]));
     const computed = count > 0 ? await rootWith(node, ADMITTED, count, leaves) : Blake3.keyed(NODE_KEY, NOTHING);
-    if (!ordered || !complete || !same(computed, root)) refute("admitted");
+    if (!ordered || !complete || !same(computed, root)) await node.blameTiles("admitted");
     return found ? Number(new DataView(rows[place].buffer, rows[place].byteOffset).getBigUint64(16)) : null;
   }
 
   return {
-    Refuted, refute, TREES, Node, cbor, hex, unhex, unbase64, same, text, parseNote, parseEntry, parseGenesis, parseReceipt, founded, policyAt, follow,
+    Fault, Refuted, refute, looksZeroFilled, TREES, Node, cbor, hex, unhex, unbase64, same, text, parseNote, parseEntry, parseGenesis, parseReceipt, founded, policyAt, follow,
     parseBody, proven, included, rootsAt, cosigned, admission, ed25519, hasEd25519,
   };
 })();
