@@ -18,7 +18,8 @@ pub fn check(python: &str, arguments: &[&str]) -> (bool, String) {
     command.args(["-B", "-m", "tamga_check"]).args(arguments).current_dir(folder);
     let output = command.output().unwrap();
     let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-    assert!(output.status.code().is_some_and(|code| code < 2) && !printed.contains("Traceback"), "{printed}");
+    let has_crashed = printed.contains("Traceback") || printed.starts_with("python -m tamga_check");
+    assert!(output.status.code().is_some_and(|code| code <= 2) && !has_crashed, "{printed}");
     (output.status.success(), printed)
 }
 

@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 
 from . import Fault
+from .damage import Contradiction, looks_zero_filled, refutes
 
 
 def main(arguments):
@@ -49,18 +50,17 @@ def offline(what, file, digest, folder=None):
     from .court import verify_court
     from .evidence import verify_file
 
-    with open(file, "rb") as opened:
-        data = opened.read()
     try:
+        data = Path(file).read_bytes()
         if what == "court":
             print(f"holds; about its subject are the leaves {verify_court(data, digest)}")
         else:
             copy = folder and (lambda count: first_entries(folder, count))
             convicts, against = verify_file(data, digest, copy)
             print(f"holds; convicted: {convicts}; contradict the published ledger: {against}")
-    except Fault as fault:
+    except (Fault, OSError) as fault:
         print(f"proves nothing: {fault}")
-        return 1
+        return exit_code(isinstance(fault, Contradiction) and not looks_zero_filled(data))
     return 0
 
 
@@ -78,33 +78,34 @@ def audited(folder, digest):
         report = audit(folder, digest)
     except Ends as end:
         print("FOUND", found(end.finding))
-        return 1
+        return exit_code(end.is_refuted)
     except (Fault, OSError) as fault:
         print(f"FOUND {fault}")
-        return 1
+        return exit_code(False)
     for finding in report.findings:
         print("FOUND", found(finding))
     print(
         f"{report.entries} entries, cosigned by {', '.join(report.organisations)}; "
         f"{report.withheld} verdicts taken over, {report.stubs} stubs; {len(report.findings)} findings"
     )
-    return choose_exit_code(report.findings)
+    return exit_code(refutes(report.findings)) if report.findings else 0
 
 
-def choose_exit_code(findings) -> int:
-    """Returns 2 if the only findings are outcomes that this program is too old to check."""
-    return min((2 if number == 108 else 1 for number, _, _ in findings), default=0)
+def exit_code(is_refuted: bool) -> int:
+    """Returns the exit code for a check that did not pass: 1 for a contradiction, and 2 for anything else."""
+    print("refuted" if is_refuted else "could not check: this accuses nobody. Try another copy", file=sys.stderr)
+    return 1 if is_refuted else 2
 
 
 def print_audited(what: str, folder: str, digest: str) -> int:
     """Audits a copy, and prints its results or the status of its paper audit as JSON."""
-    from .api import AuditError, Election, VerificationError
+    from .api import Election, VerificationError
 
     try:
         ledger = Election(digest).audit(folder)
     except (VerificationError, OSError, ValueError) as error:
         print(f"FOUND {error}")
-        return choose_exit_code(error.findings) if isinstance(error, AuditError) else 1
+        return exit_code(isinstance(error, VerificationError) and error.is_refuted)
     if what == "results":
         tables = {"constituencies": ledger.constituencies(), "results": ledger.results(), "stations": ledger.stations()}
         output = {"revision": ledger.revision, "unconfirmed_outcomes": ledger.unconfirmed_outcomes, **tables}
@@ -129,9 +130,9 @@ def findings(folder: Path) -> int:
     return 0
 
 
-def found(finding: tuple[int, int | None, str]) -> str:
+def found(finding: tuple[int | None, int | None, str]) -> str:
     number, leaf, text = finding
-    return f"{number} {'' if leaf is None else f'leaf {leaf}'}: {text}".replace(" :", ":")
+    return f"{number or '-'} {'' if leaf is None else f'leaf {leaf}'}: {text}".replace(" :", ":")
 
 
 if __name__ == "__main__":

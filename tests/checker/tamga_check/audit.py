@@ -4,6 +4,8 @@ from pathlib import Path
 
 from . import Fault, archive
 from .crypto import b3
+from .damage import Contradiction, is_text, is_zero_filled, looks_zero_filled, refutes
+from .evidence import cosigned
 from .history import Trust
 from .judges import new_judge, stub_is_possible
 from .note import Checkpoint
@@ -17,9 +19,10 @@ from .trees import BOTH, root_of
 class Ends(Fault):
     """A finding behind which nothing can be looked at."""
 
-    def __init__(self, number: int, leaf: int | None, text: str) -> None:
+    def __init__(self, number: int | None, leaf: int | None, text: str, is_proven: bool = True) -> None:
         super().__init__(text)
         self.finding = (number, leaf, text)
+        self.is_refuted = is_proven and refutes([self.finding])
 
 
 class Report:
@@ -33,7 +36,7 @@ class Report:
         self.bodies = 0
         self.without_body: list[int] = []
 
-    def find(self, number: int, leaf: int | None, text: str) -> None:
+    def find(self, number: int | None, leaf: int | None, text: str) -> None:
         self.findings.append((number, leaf, text))
 
 
@@ -50,10 +53,13 @@ def bundles(folder, kind, size, report: Report | None = None):
         if not path.exists():
             return None
         data, at = path.read_bytes(), 0
+        missing = 205 if kind == "entries" else 209
+        if is_text(data):
+            raise Ends(missing, len(items), f"{path} is a web page or text")
         for _ in range(width):
             length = int.from_bytes(data[at : at + 2], "big")
             if at + 2 + length > len(data) or at + 2 > len(data):
-                raise Ends(205 if kind == "entries" else 102, len(items), f"{path} ends inside item {len(items)}")
+                raise Ends(missing, len(items), f"{path} ends inside item {len(items)}")
             items.append(data[at + 2 : at + 2 + length])
             at += 2 + length
         if at != len(data):
@@ -89,9 +95,11 @@ def tiles(report, folder, checkpoint, entries) -> set[int]:
                 due = row[256 * index : 256 * index + 256]
                 path = tile_path(prefix, level, index, len(due))
                 file = folder / path
-                if not file.exists():
-                    report.find(301, None, f"{path} is missing")
-                elif file.read_bytes() != b"".join(due):
+                expected = b"".join(due)
+                data = file.read_bytes() if file.exists() else b""
+                if len(data) != len(expected) or is_text(data) or is_zero_filled(data, True, expected.__eq__):
+                    report.find(None, None, f"{file} is missing or damaged")
+                elif data != expected:
                     report.find(301, None, f"{path} does not lead to the published root")
             full = len(row) // 256
             row = [root_of(tree, row[256 * n : 256 * n + 256]) for n in range(full)]
@@ -99,6 +107,15 @@ def tiles(report, folder, checkpoint, entries) -> set[int]:
     for leaf in sorted(false):
         report.find(302, leaf, "this is not the entry that was published")
     return false
+
+
+def check_zeros(folder: Path, entries: list[bytes]) -> None:
+    """Ends the audit at the first entry that zeros have replaced."""
+    kept = leaf_hashes(folder, "", len(entries))
+    for leaf, entry in enumerate(entries):
+        is_last = leaf % 256 == 255 or not any(entries[leaf + 1 : leaf + 2])
+        if is_zero_filled(entry, is_last, lambda data, leaf=leaf: [BOTH[0].leaf(data)] == kept[leaf : leaf + 1]):
+            raise Ends(205, leaf, f"entry {leaf} in {folder} has been replaced with zeros")
 
 
 def leaf_hashes(folder: Path, prefix: str, size: int) -> list[bytes]:
@@ -119,7 +136,6 @@ def archived(report, folder, trust, latest, earlier, times):
     if named[-1:] != [latest.size]:
         report.find(208, latest.size - 1, "the archive's index does not end with the copy's checkpoint")
     for size in named:
-        note = b""
         try:
             note = (folder / "checkpoints" / str(size)).read_bytes()
             one, _ = trust.verify(note)
@@ -129,14 +145,30 @@ def archived(report, folder, trust, latest, earlier, times):
             report.find(208, size - 1, f"the archived checkpoint of size {size} is not there")
             continue
         except Fault as fault:
-            cut_off = not note.endswith(b"\n") or note.count(b"\n") < 6
-            report.find(208 if cut_off else 201, size - 1, f"the archived checkpoint of size {size}: {fault}")
+            number = 201 if isinstance(fault, Contradiction) else 208
+            report.find(number, size - 1, f"the archived checkpoint of size {size}: {fault}")
             continue
         if one.size != size:
-            report.find(201, size - 1, f"the archived checkpoint of size {size} is of size {one.size}")
+            report.find(208, size - 1, f"the archived checkpoint of size {size} is of size {one.size}")
+            continue
         earlier.setdefault(size, set()).add(one.roots)
         times.add(one, trust.policy_at(one.size))
         before = size
+
+
+def is_trusted(genesis: bytes, pinned: bytes | None) -> bool:
+    try:
+        Trust(genesis, pinned)
+    except Fault:
+        return False
+    return True
+
+
+def is_forged_genesis(genesis: bytes, pinned: bytes) -> bool:
+    """Whether an entry that fails against the pin is whole, and no valid genesis record of another election."""
+    own = election_id(genesis)
+    is_damaged = not own or is_zero_filled(genesis, True, lambda data: is_trusted(data, pinned))
+    return not is_damaged and not is_trusted(genesis, own)
 
 
 def opened(folder: Path, pinned: bytes):
@@ -145,13 +177,39 @@ def opened(folder: Path, pinned: bytes):
     try:
         trust = Trust(genesis, pinned)
     except Fault as fault:
-        raise Ends(206, None, str(fault)) from None
+        raise Ends(206, None, f"{folder / 'genesis'}: {fault}", is_forged_genesis(genesis, pinned)) from None
     if (folder / "history").exists():
-        trust.follow((folder / "history").read_bytes())
+        history = (folder / "history").read_bytes()
+        try:
+            trust.follow(history)
+        except Fault as fault:
+            end = Ends(None, None, f"the policy history is invalid: {': '.join(map(str, fault.args))}")
+            end.is_refuted = isinstance(fault, Contradiction) and not looks_zero_filled(history)
+            raise end from None
+    note = (folder / "checkpoint").read_bytes()
     try:
-        return (genesis, trust, *trust.verify((folder / "checkpoint").read_bytes()))
+        return (genesis, trust, *trust.verify(note))
     except Fault as fault:
-        raise Ends(201, None, str(fault)) from None
+        is_false = isinstance(fault, Contradiction) or covers_false_entry(folder, trust, note)
+        raise Ends(201 if is_false else 208, None, f"{folder / 'checkpoint'}: {fault}") from None
+
+
+def covers_false_entry(folder: Path, trust: Trust, note: bytes) -> bool:
+    """Whether one of the election's keys has signed a checkpoint, without a quorum, over entries that break the rules."""
+    keys = [key for _, policy in trust.policies for key in policy.witnesses.values()] + trust.logs()
+    try:
+        checkpoint = Checkpoint(note)
+        entries = bundles(folder, "entries", checkpoint.size) or []
+    except Fault:
+        return False
+    roots = tuple(root_of(tree, [tree.leaf(entry) for entry in entries]) for tree in BOTH)
+    if not entries or roots != checkpoint.roots or all(cosigned(checkpoint, key) is None for key in keys):
+        return False
+    report, state = Report(), new_judge(entries[0])
+    for leaf, data in enumerate(entries):
+        one_leaf(report, state, leaf, data, b"")
+        state.push(data)
+    return refutes(report.findings)
 
 
 def audit(folder, pinned):
@@ -161,6 +219,7 @@ def audit(folder, pinned):
     entries = bundles(folder, "entries", size, report)
     if entries is None:
         raise Ends(205, None, "entry bundles are missing")
+    check_zeros(folder, entries)
     if genesis != entries[0]:
         report.find(302, 0, "the file of the genesis record is not entry 0")
     bodies = bundles(folder, "confidential", size, report) or [b""] * size
@@ -246,10 +305,25 @@ def one_leaf(report, state, leaf, data, body):
 def admitted(report, state, leaf, entry, body):
     """The record; with a false confidential body as if it were withheld, which the ledger cannot be blamed for."""
     election = state.election_id if state.genesis else bytes(32)
-    try:
+
+    def admit(body):
         return admit_parts(*entry.signed, body, election, state.public_keys, state.rules, withheld=True)
+
+    def fits(body):
+        try:
+            admit(body)
+        except Fault as fault:
+            return fault.name != "confidential-digest"
+        return True
+
+    try:
+        return admit(body)
     except Fault as fault:
         if fault.name != "confidential-digest" or not body:
             raise
-        report.find(102, leaf, f"not authentic: {fault}")
-        return admit_parts(*entry.signed, b"", election, state.public_keys, state.rules, withheld=True)
+        # A file with trailing data may have lost its framing, so that bodies stand beside the wrong entries.
+        if is_zero_filled(body, True, fits) or any(number == 303 for number, _, _ in report.findings):
+            report.find(209, leaf, "the confidential body is damaged")
+        else:
+            report.find(102, leaf, f"not authentic: {fault}")
+        return admit(b"")

@@ -3,6 +3,7 @@
 from . import Fault, shapes
 from .class_s import CELL_PROOF
 from .crypto import key_id
+from .damage import Contradiction
 from .history import Trust
 from .record import Entry, admit_parts, shaped
 from .rules4.choices import JOINED, Choices
@@ -34,8 +35,11 @@ def verify_court(data, pinned):
         raise Fault("items do not ascend, or lie beyond the tree")
     for tree, root, given in zip(BOTH, last.roots, hashes):
         if several(tree, [(item[0], tree.leaf(item[2])) for item in items], last.size, given) != root:
-            raise Fault("the shared proof leads to another root")
-    return read(trust, subject, order, items, pinned)
+            raise Contradiction("the shared proof leads to another root")
+    try:
+        return read(trust, subject, order, items, pinned)
+    except Fault as fault:
+        raise Contradiction(*fault.args) from None
 
 
 def walk(trust, links):

@@ -4,6 +4,7 @@ from typing import Any
 
 from . import Fault, cbor, shapes
 from .crypto import b3, key_id, verify, verify_bytes
+from .damage import Contradiction
 from .history import Trust, prove, read_receipt
 from .note import Checkpoint
 from .record import Entry, admit, shaped
@@ -99,7 +100,11 @@ def verify_file(data, pinned, copy=None):
     file = File(data, pinned)
     file.copy = copy
     prove_kind = {1: contradiction, 2: two_batches, 3: unauthentic, 4: broken, 5: false_promise, 6: twice, 7: misuse}
-    convicts, against = prove_kind[file.kind](file, *file.content)
+    try:
+        convicts, against = prove_kind[file.kind](file, *file.content)
+    except Fault as fault:
+        # Without a whole copy, a claim about all entries is neither proven nor false.
+        raise (Fault if file.kind == 4 else Contradiction)(*fault.args) from None
     return [sorted(key_id(key).hex() for key in keys) for keys in (convicts, against)]
 
 

@@ -7,6 +7,7 @@ from itertools import combinations
 
 from . import Fault
 from .crypto import acceptable, verify_bytes
+from .damage import Contradiction
 
 WHITE = set(
     "\t\n\v\f\r \x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000"
@@ -253,7 +254,8 @@ class Checkpoint:
             own = [key for key in keys if (key.name, key.hash) == (name, hash_)]
             by = [key for key in own if self._is_by(key, signature)]
             if not by and any(key.key not in later for key in own):
-                raise Fault(f"the signature of {name} is bad")
+                is_whole = any(len(signature) == (64 if key.kind == LOG else 72) for key in own)
+                raise (Contradiction if is_whole else Fault)(f"the signature of {name} is bad")
             signers.update(by)
         return signers
 

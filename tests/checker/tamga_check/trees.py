@@ -6,6 +6,7 @@ from blake3 import blake3
 
 from . import Fault
 from .crypto import b3
+from .damage import Contradiction
 
 _LEAF, _NODE = b3("tamga 2025 leaf v1", b""), b3("tamga 2025 node v1", b"")
 
@@ -59,7 +60,7 @@ def root_of(tree, leaves):
 def verify_inclusion(tree, leaf, index, size, root, path):
     """RFC 9162 §2.1.3.2."""
     if root_from_path(tree, leaf, index, size, path) != root:
-        raise Fault("the proof leads to another root")
+        raise Contradiction("the proof leads to another root")
 
 
 def root_from_path(tree: type[Sha256 | Blake3], leaf: bytes, index: int, size: int, path: list[bytes]) -> bytes:
@@ -110,4 +111,4 @@ def verify_consistency(tree, old, old_root, new, new_root, path):
             sr = tree.node(sr, c)
         fn, sn = fn >> 1, sn >> 1
     if sn or fr != old_root or sr != new_root:
-        raise Fault("the proof does not link the two roots")
+        raise Contradiction("the proof does not link the two roots")

@@ -7,7 +7,7 @@ FINDINGS_SHOWN_MAX = 5
 
 
 class Finding(NamedTuple):
-    """A problem found by an audit. FORMAT.md §17 defines the numbers. An invalid policy history has none."""
+    """A problem found by an audit. FORMAT.md §17 defines the numbers. A damaged tile or history has none."""
 
     number: int | None
     entry: int | None
@@ -22,6 +22,13 @@ class Finding(NamedTuple):
 class VerificationError(Exception):
     """The base class of all verification failures."""
 
+    # Whether the data is proven false. Otherwise it is missing, damaged or short of signatures, and accuses nobody.
+    is_refuted: bool
+
+    def __init__(self, message: object, is_refuted: bool = False) -> None:
+        super().__init__(message)
+        self.is_refuted = is_refuted
+
 
 class WrongElectionError(VerificationError):
     """The genesis record in a receipt or a copy does not match the pinned digest."""
@@ -34,9 +41,9 @@ class ReceiptError(VerificationError):
 class AuditError(VerificationError):
     """A copy failed its audit. `findings` lists the problems in entry order."""
 
-    def __init__(self, findings: Iterable[Finding]) -> None:
+    def __init__(self, findings: Iterable[Finding], is_refuted: bool = False) -> None:
         self.findings = tuple(findings)
-        super().__init__(self.findings)
+        super().__init__(self.findings, is_refuted)
 
     def __str__(self) -> str:
         lines = [str(finding) for finding in self.findings[:FINDINGS_SHOWN_MAX]]
