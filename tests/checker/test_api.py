@@ -325,8 +325,22 @@ class Audits(unittest.TestCase):
                 (self.folder / path).write_bytes(flip_bit((COPY / path).read_bytes(), offset))
                 with self.assertRaisesRegex(AuditError, message) as caught:
                     Election(DIGEST).audit(self.folder)
+                self.assertEqual(caught.exception.is_refuted, path != "history")
                 # Worker processes pass exceptions on by pickling them.
                 self.assertEqual(str(pickle.loads(pickle.dumps(caught.exception))), str(caught.exception))
+
+    def test_a_damaged_copy_is_refused_without_an_accusation(self) -> None:
+        for file in sorted(path for path in COPY.rglob("*") if path.is_file()):
+            honest = file.read_bytes()
+            cuts = [b"", honest[: len(honest) // 3], honest[:-1], b"".join(honest.splitlines(keepends=True)[:6])]
+            zeroed = [cut.ljust(len(honest), b"\0") for cut in cuts]
+            for damaged in {*cuts, *zeroed, b"<h1>Closed</h1>" * 2000} - {honest}:
+                with self.subTest(file=file.relative_to(COPY), end=damaged[-8:], length=len(damaged)):
+                    shutil.copytree(COPY, self.folder, dirs_exist_ok=True)
+                    (self.folder / file.relative_to(COPY)).write_bytes(damaged)
+                    with self.assertRaises(VerificationError) as caught:
+                        Election(DIGEST).audit(self.folder)
+                    self.assertFalse(caught.exception.is_refuted, caught.exception)
 
     def test_an_incomplete_copy_is_refused(self) -> None:
         self.assertRaises(FileNotFoundError, Election(DIGEST).audit, self.folder)

@@ -8,8 +8,9 @@ from pathlib import Path
 from typing import Any, Literal
 
 from .. import Fault, shapes
-from ..audit import Ends, audit
+from ..audit import Ends, audit, is_forged_genesis
 from ..counting import REVISION
+from ..damage import Contradiction, looks_zero_filled, refutes
 from ..history import Trust, prove, read_receipt
 from ..paper_audit import compute_status
 from ..record import Entry, shaped
@@ -155,13 +156,14 @@ class Election:
         try:
             trust = Trust(genesis, self._digest)
         except Fault:
-            raise self._wrong_election("receipt") from None
+            raise self._wrong_election("receipt", genesis) from None
         try:
             if version == 2:
                 trust.follow(history[0])
             return _verify_inclusion(trust, proof)
         except Fault as fault:
-            raise ReceiptError(f"the receipt failed verification: {_describe(fault)}") from None
+            is_refuted = isinstance(fault, Contradiction) and not looks_zero_filled(data)
+            raise ReceiptError(f"the receipt failed verification: {_describe(fault)}", is_refuted) from None
 
     def audit(self, folder: FilePath) -> AuditedLedger:
         """Audits a copy written by `tamga download`, checking every signature, hash and verdict.
@@ -169,20 +171,19 @@ class Election:
         Raises `WrongElectionError` or `AuditError` if it fails. Raises `OSError` if a file cannot be read, or if the
         folder has no `genesis` or `checkpoint` file.
         """
+        genesis = (Path(folder) / "genesis").read_bytes()
         try:
-            Trust((Path(folder) / "genesis").read_bytes(), self._digest)
+            Trust(genesis, self._digest)
         except Fault:
-            raise self._wrong_election("copy") from None
+            raise self._wrong_election("copy", genesis) from None
         try:
             report = audit(folder, self._digest)
         except Ends as end:
-            raise AuditError([Finding(*end.finding)]) from None
+            raise AuditError([Finding(*end.finding)], end.is_refuted) from None
         except Fault as fault:
-            # Only the policy history fails without a numbered finding.
-            text = f"the policy history is invalid: {_describe(fault)}"
-            raise AuditError([Finding(None, None, text)]) from None
+            raise AuditError([Finding(None, None, _describe(fault))]) from None
         if report.findings:
-            raise AuditError(Finding(*finding) for finding in report.findings)
+            raise AuditError((Finding(*finding) for finding in report.findings), refutes(report.findings))
         state: Judge = report.state
         return AuditedLedger(
             entries=report.entries,
@@ -194,10 +195,11 @@ class Election:
             _state=state,
         )
 
-    def _wrong_election(self, what: str) -> WrongElectionError:
+    def _wrong_election(self, what: str, genesis: bytes) -> WrongElectionError:
         return WrongElectionError(
             f"the {what} does not match the genesis digest {self.genesis_digest}: the digest is mistyped, "
-            f"the {what} belongs to another election, or its genesis record is damaged"
+            f"the {what} belongs to another election, or its genesis record is damaged",
+            is_forged_genesis(genesis, self._digest),
         )
 
 
