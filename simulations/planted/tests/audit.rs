@@ -3,13 +3,15 @@
 #![allow(clippy::unwrap_used, reason = "a test")]
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::process::Command;
 use tamga_ledger::audit::{Class, Report};
 use tamga_ledger::ids::ElectionId;
-use tamga_planted::{Due, ERRORS_V4, NEWEST_ERRORS, Set};
-use tamga_test_election::copy::Files;
+use tamga_planted::{Due, ERRORS_V4, Error, NEWEST_ERRORS, Set};
+use tamga_test_election::copy::{Files, write};
 use tamga_verify::source::{FetchOutcome, Resource, Source, SourceError};
-use tamga_verify::verify::{VerifiedSource, VerifyError, audit};
+use tamga_verify::verify::{Refutation, VerifyError, audit, open_for_audit};
+use tamga_words::Language;
 
 /// An in-memory copy of a ledger.
 struct Folder<'a>(&'a Files);
@@ -30,7 +32,7 @@ impl Source for Folder<'_> {
 
 fn run_audit(files: &Files, genesis: &ElectionId) -> Result<Report, VerifyError> {
     let folder = Folder(files);
-    let opened = VerifiedSource::open(&folder, genesis)?;
+    let opened = open_for_audit(&folder, genesis)?;
     Ok(audit(&opened, |_, _| {})?.report)
 }
 
@@ -62,13 +64,29 @@ fn seeds() -> String {
     std::env::var("TAMGA_PLANTED_SEEDS").unwrap_or_else(|_| "7".to_owned())
 }
 
+/// Returns whether a planted error proves the signers dishonest, or only the copy false. `None` if it proves neither.
+fn expected_blame(error: &Error) -> Option<bool> {
+    match error.name {
+        "entry-changed" | "genesis-changed" | "entries-swapped" | "voter-changed" | "signature-borrowed"
+        | "tile-changed" => Some(false),
+        "entries-cut" | "entries-more" | "body-left-out" | "lost-key" | "decision-hidden" | "checkpoint-gone"
+        | "other-election" => None,
+        _ => matches!(error.due, Due::Found(_)).then_some(true),
+    }
+}
+
 fn assert_errors_are_found(set: &Set) {
     let genesis: ElectionId = set.genesis.parse().unwrap();
     let honest = run_audit(&set.honest, &genesis).unwrap();
     assert!(honest.ok && honest.verdicts_not_rederived == 0, "{:#?}", honest.findings);
     let mut wrong = Vec::new();
     for copy in &set.copies {
-        let said = match run_audit(&copy.files, &genesis) {
+        let audited = run_audit(&copy.files, &genesis);
+        let refutation = audited.as_ref().map_or_else(Refutation::from_error, Refutation::from_report);
+        let blames_signers = refutation.map(|one| one.describe(Language::En).contains("dishonest signers"));
+        assert_eq!(blames_signers, expected_blame(copy.error), "{}", copy.error.name);
+        assert_eq!(refutation.is_some(), copy.error.due.outcome() == "refuted", "{}", copy.error.name);
+        let said = match audited {
             Ok(report) => report.findings.iter().map(|one| (one.check, one.leaf)).collect(),
             Err(error) => vec![(error.check().unwrap_or_else(|| panic!("{}: {error}", copy.error.name)), None)],
         };
@@ -158,10 +176,6 @@ fn verification_page_finds_the_planted_errors_that_the_manual_lists() {
     set.write(folder.path()).unwrap();
     let last = set.honest["checkpoints/index"].split(|byte| *byte == b'\n').nth_back(1).unwrap();
     let last = std::str::from_utf8(last).unwrap().parse::<u64>().unwrap() - 1;
-    let mut command = Command::new("node");
-    command
-        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/browser/planted.mjs"))
-        .arg(folder.path().join("ledgers"));
     let mut due = vec!["honest\tverified".to_owned()];
     let mut asked = vec!["honest:20".to_owned()];
     for (number, copy) in (1..).zip(&set.copies) {
@@ -174,8 +188,39 @@ fn verification_page_finds_the_planted_errors_that_the_manual_lists() {
         };
         due.push(format!("{number:02}\t{verdict}"));
     }
-    let output = command.args(asked).output().unwrap();
-    let said = String::from_utf8(output.stdout).unwrap();
+    let said = ask_page(&folder.path().join("ledgers"), &asked);
     let verdicts: Vec<&str> = said.lines().map(|line| line.rsplit_once('\t').unwrap().0).collect();
-    assert_eq!(verdicts, due, "{said}{}", String::from_utf8_lossy(&output.stderr));
+    assert_eq!(verdicts, due, "{said}");
+}
+
+#[test]
+#[ignore = ".ci/run: needs Node.js"]
+fn verification_page_accuses_no_damaged_copy() {
+    let set = Set::from_seed("7");
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("genesis"), &set.genesis).unwrap();
+    let mut asked = Vec::new();
+    for (name, honest) in set.honest.iter().filter(|(name, _)| !name.starts_with("checkpoints/")) {
+        let six_lines = honest.split_inclusive(|byte| *byte == b'\n').take(6).map(<[u8]>::len).sum();
+        let ends = [0, 700.min(honest.len()), six_lines, honest.len() - 2];
+        let cuts = ends.map(|end| honest[..end].to_vec());
+        let zeroed = ends.map(|end| [&honest[..end], &vec![0; honest.len() - end]].concat());
+        for damaged in cuts.into_iter().chain(zeroed).chain([b"<h1>Closed</h1>".repeat(30_000)]) {
+            let copy = format!("{}-{}", asked.len(), name.replace('/', "-"));
+            let mut files = set.honest.clone();
+            files.insert(name.clone(), damaged);
+            write(&files, &folder.path().join(&copy)).unwrap();
+            asked.push(format!("{copy}:20"));
+        }
+    }
+    let said = ask_page(folder.path(), &asked);
+    assert!(said.lines().count() == asked.len() && said.contains("unchecked") && !said.contains("refuted"), "{said}");
+}
+
+/// Asks the page's scripts about each `COPY:LEAF`. Returns a line for each: the copy, the verdict and the reasons.
+fn ask_page(ledgers: &Path, asked: &[String]) -> String {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/browser/planted.mjs");
+    let output = Command::new("node").arg(script).arg(ledgers).args(asked).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
 }
