@@ -23,8 +23,7 @@ pub fn encrypt(document: &Document, parties: &[PublicKey], entropy: &dyn Entropy
     let content_key = Zeroizing::new(random_bytes::<32>(entropy));
     let wrap = |party: &PublicKey| {
         let recipient = VerificationKey::new(party).point()?.to_montgomery().to_bytes();
-        let ephemeral = Zeroizing::new(random_bytes::<32>(entropy));
-        let wrapped = hpke::encrypt(&recipient, &ephemeral, INFO, &party.0, &*content_key)?;
+        let wrapped = hpke::encrypt(&recipient, INFO, &party.0, &*content_key, entropy)?;
         Some((party.id(), wrapped.try_into().ok()?))
     };
     let slots: Vec<_> = parties.iter().map(wrap).collect::<Option<_>>().ok_or(DocumentError::Parties)?;

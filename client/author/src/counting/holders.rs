@@ -111,8 +111,7 @@ pub fn encrypt_to(
     associated_data: &[u8],
     entropy: &dyn Entropy,
 ) -> Result<Vec<u8>, HolderError> {
-    let ephemeral = Zeroizing::new(random_bytes(entropy));
-    let sealed = hpke::encrypt(&to.0, &ephemeral, INFO, associated_data, plain);
+    let sealed = hpke::encrypt(&to.0, INFO, associated_data, plain, entropy);
     sealed.ok_or(HolderError::Malformed("nothing can be encrypted to one of these opening keys"))
 }
 

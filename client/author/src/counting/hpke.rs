@@ -1,93 +1,95 @@
 //! Public-key encryption with single-shot HPKE (RFC 9180) in base mode, using DHKEM(X25519, HKDF-SHA256), HKDF-SHA256
 //! and ChaCha20-Poly1305.
 //!
-//! The primitives come from existing dependencies: X25519 from `curve25519-dalek`, and HMAC and the cipher from `ring`.
-//! This module only combines them as the standard specifies, and is checked against the RFC's test vector. Any HPKE
-//! library can decrypt its output.
+//! A ciphertext starts with the encapsulated key. Any HPKE library can decrypt it.
 
-use curve25519_dalek::MontgomeryPoint;
-use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
-use ring::hmac;
+use hpke::aead::ChaCha20Poly1305;
+use hpke::kdf::HkdfSha256;
+use hpke::kem::X25519HkdfSha256;
+use hpke::rand_core::{Infallible, TryCryptoRng, TryRng};
+use hpke::{Deserializable, Kem, OpModeR, OpModeS, Serializable as _, single_shot_open, single_shot_seal_with_rng};
+use tamga_platform::entropy::{Entropy, random_bytes};
 use zeroize::Zeroizing;
 
-const KEM_SUITE: &[u8] = b"KEM\x00\x20";
-const SUITE: &[u8] = b"HPKE\x00\x20\x00\x01\x00\x03";
-/// The length of the ephemeral public key that precedes the ciphertext.
-const PUBLIC: usize = 32;
-
-type Secret = Zeroizing<[u8; 32]>;
+/// The length of the encapsulated key.
+const ENCAPSULATED_BYTES: usize = 32;
 
 /// Returns the public key for a secret key.
 pub(super) fn public_of(secret: &[u8; 32]) -> [u8; 32] {
-    MontgomeryPoint::mul_base_clamped(*secret).to_bytes()
+    let secret = Deserializable::from_bytes(secret).expect("any 32 bytes are an X25519 key");
+    X25519HkdfSha256::sk_to_pk(&secret).to_bytes().into()
 }
 
-/// Encrypts `plain` to the key `to`. `ephemeral` must be 32 fresh random bytes. Returns `None` for a low-order key,
-/// whose shared secret everyone would know.
+/// Encrypts `plain` to the key `to`. Returns `None` for a low-order key, whose shared secret everyone would know.
 pub(crate) fn encrypt(
     to: &[u8; 32],
-    ephemeral: &[u8; 32],
     info: &[u8],
     context: &[u8],
     plain: &[u8],
+    entropy: &dyn Entropy,
 ) -> Option<Vec<u8>> {
-    let public = public_of(ephemeral);
-    let (key, nonce) = key_schedule(&shared_secret(ephemeral, to, &public, to)?, info)?;
-    let mut ciphertext = plain.to_vec();
-    key.seal_in_place_append_tag(nonce, Aad::from(context), &mut ciphertext).ok()?;
-    Some([&public[..], &ciphertext].concat())
+    let to = Deserializable::from_bytes(to).ok()?;
+    let seal = single_shot_seal_with_rng::<ChaCha20Poly1305, HkdfSha256, X25519HkdfSha256>;
+    let (encapsulated, ciphertext) = seal(&OpModeS::Base, &to, info, plain, context, &mut EntropyRng(entropy)).ok()?;
+    Some([&encapsulated.to_bytes()[..], &ciphertext].concat())
 }
 
 /// Decrypts a message. Returns `None` if it was encrypted to another key or has been altered.
 pub(crate) fn decrypt(secret: &[u8; 32], info: &[u8], context: &[u8], ciphertext: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
-    let (public, rest) = ciphertext.split_first_chunk::<PUBLIC>()?;
-    let (key, nonce) = key_schedule(&shared_secret(secret, public, public, &public_of(secret))?, info)?;
-    let mut plain = Zeroizing::new(rest.to_vec());
-    let length = key.open_in_place(nonce, Aad::from(context), &mut plain).ok()?.len();
-    plain.truncate(length);
-    Some(plain)
+    let (encapsulated, rest) = ciphertext.split_at_checked(ENCAPSULATED_BYTES)?;
+    let encapsulated = Deserializable::from_bytes(encapsulated).ok()?;
+    let secret = Deserializable::from_bytes(secret).ok()?;
+    let open = single_shot_open::<ChaCha20Poly1305, HkdfSha256, X25519HkdfSha256>;
+    open(&OpModeR::Base, &secret, &encapsulated, info, rest, context).ok().map(Zeroizing::new)
 }
 
-/// Computes the KEM's shared secret (RFC 9180 §4.1).
-fn shared_secret(secret: &[u8; 32], theirs: &[u8; 32], ephemeral: &[u8; 32], recipient: &[u8; 32]) -> Option<Secret> {
-    let point = Zeroizing::new(MontgomeryPoint(*theirs).mul_clamped(*secret).to_bytes());
-    if *point == [0; 32] {
-        return None;
+/// Lets the library draw its ephemeral key from the platform's randomness.
+struct EntropyRng<'a>(&'a dyn Entropy);
+
+impl TryRng for EntropyRng<'_> {
+    type Error = Infallible;
+
+    fn try_next_u32(&mut self) -> Result<u32, Infallible> {
+        Ok(u32::from_le_bytes(random_bytes(self.0)))
     }
-    let extracted = extract(KEM_SUITE, &[], b"eae_prk", &*point);
-    Some(expand(KEM_SUITE, &extracted, b"shared_secret", &[&ephemeral[..], recipient].concat(), 32))
+
+    fn try_next_u64(&mut self) -> Result<u64, Infallible> {
+        Ok(u64::from_le_bytes(random_bytes(self.0)))
+    }
+
+    fn try_fill_bytes(&mut self, out: &mut [u8]) -> Result<(), Infallible> {
+        self.0.fill(out);
+        Ok(())
+    }
 }
 
-/// Derives the key and nonce for encrypting a single message (RFC 9180 §5.1).
-fn key_schedule(shared: &Secret, info: &[u8]) -> Option<(LessSafeKey, Nonce)> {
-    let context =
-        [&[0], &extract(SUITE, &[], b"psk_id_hash", &[])[..], &extract(SUITE, &[], b"info_hash", info)[..]].concat();
-    let secret = extract(SUITE, &**shared, b"secret", &[]);
-    let key = UnboundKey::new(&CHACHA20_POLY1305, &*expand(SUITE, &secret, b"key", &context, 32)).ok()?;
-    let nonce = expand(SUITE, &secret, b"base_nonce", &context, 12);
-    Some((LessSafeKey::new(key), Nonce::try_assume_unique_for_key(&nonce[..12]).ok()?))
-}
-
-fn extract(suite: &[u8], salt: &[u8], label: &[u8], from: &[u8]) -> Secret {
-    let labelled = Zeroizing::new([b"HPKE-v1", suite, label, from].concat());
-    mac(salt, &labelled)
-}
-
-/// Runs one round of HKDF-Expand, which produces 32 bytes. The caller must use only the first `length` bytes.
-fn expand(suite: &[u8], secret: &Secret, label: &[u8], context: &[u8], length: u8) -> Secret {
-    mac(&**secret, &[&[0, length], &b"HPKE-v1"[..], suite, label, context, &[1]].concat())
-}
-
-fn mac(key: &[u8], message: &[u8]) -> Secret {
-    let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), message);
-    let mut bytes = Zeroizing::new([0; 32]);
-    bytes.copy_from_slice(tag.as_ref());
-    bytes
-}
+impl TryCryptoRng for EntropyRng<'_> {}
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Supplies the RFC's `ikmE`, from which the ephemeral key is derived.
+    #[derive(Debug)]
+    struct VectorEntropy;
+
+    impl Entropy for VectorEntropy {
+        fn fill(&self, out: &mut [u8]) {
+            hex::decode_to_slice("909a9b35d3dc4713a5e72a4da274b55d3d3821a37e5d099e74a647db583a904b", out).unwrap();
+        }
+    }
+
+    /// Versions up to 0.4.0 had their own implementation of HPKE, which made this key and ciphertext.
+    #[test]
+    fn ciphertext_of_an_earlier_version_is_decrypted() {
+        let secret = [0xff; 32];
+        assert_eq!(hex::encode(public_of(&secret)), "847c0d2c375234f365e660955187a3735a0f7613d1609d3a6a4d8c53aeaa5a22");
+        let ciphertext = hex::decode(
+            "13be4feaeaf204c7fd3358fc9c00721881d174278128227ec674f37f7fe97b6d\
+             25ab487638245f301ae6aba867b9746e1089b500faa1",
+        );
+        assert_eq!(*decrypt(&secret, b"info", b"context", &ciphertext.unwrap()).unwrap(), b"stored");
+    }
 
     /// Checks the test vector in RFC 9180, appendix A.2.1, sequence number 0.
     #[test]
@@ -98,14 +100,14 @@ mod tests {
         let recipient = key("8057991eef8f1f1af18f4a9491d16a1ce333f695d4db8e38da75975c4478e0fb");
         let info = bytes("4f6465206f6e2061204772656369616e2055726e");
         let plain = bytes("4265617574792069732074727574682c20747275746820626561757479");
-        let ciphertext = encrypt(&public_of(&recipient), &ephemeral, &info, b"Count-0", &plain).unwrap();
+        let ciphertext = encrypt(&public_of(&recipient), &info, b"Count-0", &plain, &VectorEntropy).unwrap();
         let expected = "1afa08d3dec047a643885163f1180476fa7ddb54c6a8029ea33f95796bf2ac4a\
                    1c5250d8034ec2b784ba2cfd69dbdb8af406cfe3ff938e131f0def8c8b60b4db21993c62ce81883d2dd1b51a28";
         assert_eq!(hex::encode(&ciphertext), expected);
         assert_eq!(decrypt(&recipient, &info, b"Count-0", &ciphertext).as_deref(), Some(&plain));
         assert_eq!(decrypt(&recipient, &info, b"Count-1", &ciphertext), None);
         assert_eq!(decrypt(&ephemeral, &info, b"Count-0", &ciphertext), None);
-        assert_eq!(encrypt(&[0; 32], &ephemeral, &info, b"", &plain), None, "a point of small order");
+        assert_eq!(encrypt(&[0; 32], &info, b"", &plain, &VectorEntropy), None, "a point of small order");
         for place in 0..ciphertext.len() {
             let mut other = ciphertext.clone();
             other[place] ^= 1;
