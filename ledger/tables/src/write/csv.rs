@@ -4,7 +4,7 @@
 //! recognises UTF-8 by the byte order mark. A `sep=;` first line would make it ignore the mark and garble all Cyrillic
 //! text, so none is written.
 
-use super::{Cell, Column, Form, LastCell, Table, is_short, local_time, would_be_misread, yes_or_no};
+use super::{Cell, Column, Form, Table, is_short, local_time, would_be_misread, yes_or_no};
 use std::borrow::Cow;
 use tamga_words::Language;
 
@@ -49,6 +49,26 @@ pub(super) fn write(table: &Table, form: Form, more: impl Iterator<Item = Vec<Ce
         file.extend_from_slice(end.as_bytes());
     }
     file
+}
+
+/// The last cell of a column, as it was encoded. Most cells of a long table repeat the one above them.
+#[derive(Default)]
+struct LastCell {
+    cell: Option<Cell>,
+    encoded: String,
+}
+
+impl LastCell {
+    /// Takes the cell at `place` out of `row`, and returns its encoding.
+    fn encode(&mut self, row: &mut [Cell], place: usize, encode: impl FnOnce(&mut String, &Cell)) -> &str {
+        let cell = row.get_mut(place).map_or(Cell::Empty, |cell| std::mem::replace(cell, Cell::Empty));
+        if self.cell.as_ref() != Some(&cell) {
+            self.encoded.clear();
+            encode(&mut self.encoded, &cell);
+            self.cell = Some(cell);
+        }
+        &self.encoded
+    }
 }
 
 fn format_for_people(cell: &Cell, language: Language) -> Cow<'_, str> {

@@ -24,12 +24,11 @@
 //! To recover the original text, remove one leading apostrophe. Text that already starts with one gets a second.
 
 mod csv;
-mod stream;
 mod workbook;
 
 pub use csv::no_formula;
 #[doc(hidden)]
-pub use stream::stream_workbook;
+pub use workbook::stream_workbook;
 pub use workbook::{CELL_MAX, COLUMNS_MAX, ROWS_MAX, workbook};
 
 use std::borrow::Cow;
@@ -160,6 +159,18 @@ impl Table {
         match form {
             Form::Workbook => workbook([self]),
             Form::Csv | Form::Plain => Ok(csv::write(self, form, std::iter::empty())),
+        }
+    }
+
+    /// Like [`write`](Self::write), but also appends `rows`. They are read on demand, so they are never all in memory
+    /// at once.
+    ///
+    /// # Errors
+    /// Returns the same errors as [`write`](Self::write).
+    pub fn write_streaming(self, form: Form, rows: impl Iterator<Item = Vec<Cell>>) -> Result<Vec<u8>, WriteError> {
+        match form {
+            Form::Workbook => stream_workbook(vec![(self, rows)]),
+            Form::Csv | Form::Plain => Ok(csv::write(&self, form, rows)),
         }
     }
 
@@ -294,26 +305,6 @@ impl From<usize> for Cell {
 impl<T: Into<Self>> From<Option<T>> for Cell {
     fn from(cell: Option<T>) -> Self {
         cell.map_or(Self::Empty, Into::into)
-    }
-}
-
-/// The last cell of a column, as it was encoded. Most cells of a long table repeat the one above them.
-#[derive(Default)]
-struct LastCell {
-    cell: Option<Cell>,
-    encoded: String,
-}
-
-impl LastCell {
-    /// Takes the cell at `place` out of `row`, and returns its encoding.
-    fn encode(&mut self, row: &mut [Cell], place: usize, encode: impl FnOnce(&mut String, &Cell)) -> &str {
-        let cell = row.get_mut(place).map_or(Cell::Empty, |cell| std::mem::replace(cell, Cell::Empty));
-        if self.cell.as_ref() != Some(&cell) {
-            self.encoded.clear();
-            encode(&mut self.encoded, &cell);
-            self.cell = Some(cell);
-        }
-        &self.encoded
     }
 }
 

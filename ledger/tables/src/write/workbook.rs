@@ -1,8 +1,15 @@
 //! Writes tables as one `.xlsx` file. The output is reproducible, because the file does not record when it was written.
+//!
+//! The rows of a large sheet pass through an unnamed file in the system's temporary folder, so a national table takes
+//! little more memory than its compressed form.
 
-use super::{Cell, Column, Table, WriteError, is_short, local_time, would_be_misread, yes_or_no};
+use super::{Cell, Table, WriteError, is_short, local_time, would_be_misread, yes_or_no};
 use rust_xlsxwriter::{DocProperties, ExcelDateTime, Format, Workbook, Worksheet, XlsxError};
+use std::borrow::Cow;
+use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use tamga_platform::calendar::BISHKEK_OFFSET_MS;
+use tamga_words::Language;
 
 /// The maximum number of rows in a sheet, excluding the heading.
 pub const ROWS_MAX: usize = 1_048_575;
@@ -14,34 +21,77 @@ pub const CELL_MAX: usize = 32_767;
 /// The maximum length of a sheet name.
 const SHEET_NAME_MAX: usize = 31;
 /// The minimum and maximum column width, in characters.
-pub(super) const WIDTHS: std::ops::RangeInclusive<usize> = 8..=60;
-/// The number of leading rows that determine a column's width.
-pub(super) const ROWS_MEASURED: usize = 1_000;
+const WIDTHS: std::ops::RangeInclusive<usize> = 8..=60;
+/// The number of leading rows that determine a column's width. A sheet that has no more is built in memory.
+const ROWS_MEASURED: usize = 1_000;
+/// Higher levels take several times as long, and a mirror writes its large workbooks with every update.
+const COMPRESSION_LEVEL: u8 = 2;
 
 /// Returns a workbook file with one sheet for each table.
 ///
 /// # Errors
 /// Returns a [`WriteError`] if a table is too large for a sheet or the workbook library fails.
 pub fn workbook<'a>(tables: impl IntoIterator<Item = &'a Table>) -> Result<Vec<u8>, WriteError> {
-    let mut workbook = Workbook::new();
-    let since = ExcelDateTime::from_ymd(2025, 1, 1)?;
-    workbook.set_properties(&DocProperties::new().set_creation_datetime(&since));
-    let mut names: Vec<String> = Vec::new();
-    for table in tables {
-        if table.rows.len() > ROWS_MAX || table.columns.len() > COLUMNS_MAX {
-            return Err(WriteError::TooLarge { rows: table.rows.len(), columns: table.columns.len() });
+    let mut writer = WorkbookWriter::default();
+    tables.into_iter().try_for_each(|table| writer.add_sheet(table, &mut std::iter::empty()))?;
+    writer.finish()
+}
+
+/// Like [`workbook`], but each table is followed by further rows, which are read on demand.
+///
+/// # Errors
+/// Returns the same errors as [`workbook`].
+pub fn stream_workbook(sheets: Vec<(Table, impl Iterator<Item = Vec<Cell>>)>) -> Result<Vec<u8>, WriteError> {
+    let mut writer = WorkbookWriter::default();
+    sheets.into_iter().try_for_each(|(table, mut rows)| writer.add_sheet(&table, &mut rows))?;
+    writer.finish()
+}
+
+#[derive(Default)]
+struct WorkbookWriter {
+    workbook: Workbook,
+    sheet_names: Vec<String>,
+}
+
+impl WorkbookWriter {
+    fn add_sheet(&mut self, table: &Table, more: &mut dyn Iterator<Item = Vec<Cell>>) -> Result<(), WriteError> {
+        let mut rows = table.rows.iter().map(|row| Cow::Borrowed(&row[..])).chain(more.map(Cow::Owned)).fuse();
+        let columns = table.columns.len();
+        if table.rows.len() > ROWS_MAX || columns > COLUMNS_MAX {
+            return Err(WriteError::TooLarge { rows: rows.count(), columns });
         }
-        let name = sheet_name(&table.title, &names);
-        let sheet = workbook.add_worksheet();
+        let first: Vec<_> = rows.by_ref().take(ROWS_MEASURED + 1).collect();
+        let on_disk = (first.len() > ROWS_MEASURED).then(|| self.workbook.new_worksheet_with_constant_memory());
+        // Without a usable temporary folder, a large sheet is built in memory too.
+        let mut sheet = on_disk.and_then(Result::ok).unwrap_or_default();
+        let name = sheet_name(&table.title, &self.sheet_names);
         sheet.set_name(&name)?;
-        names.push(name);
-        fill(sheet, table)?;
+        self.sheet_names.push(name);
+        let mut fitting = first.into_iter().chain(&mut rows).take(ROWS_MAX);
+        catch_write_failure(|| fill(&mut sheet, table, &mut fitting))?;
+        if let rest @ 1.. = rows.count() {
+            return Err(WriteError::TooLarge { rows: ROWS_MAX + rest, columns });
+        }
+        self.workbook.push_worksheet(sheet);
+        Ok(())
     }
-    Ok(workbook.save_to_buffer()?)
+
+    fn finish(mut self) -> Result<Vec<u8>, WriteError> {
+        let since = ExcelDateTime::from_ymd(2025, 1, 1)?;
+        self.workbook.set_properties(&DocProperties::new().set_creation_datetime(&since));
+        self.workbook.set_zip_compression_level(COMPRESSION_LEVEL);
+        Ok(catch_write_failure(|| self.workbook.save_to_buffer())?)
+    }
+}
+
+/// Runs a step of the library, which panics if it cannot write its temporary file. A full disk must not stop a node.
+fn catch_write_failure<T>(step: impl FnOnce() -> Result<T, XlsxError>) -> Result<T, XlsxError> {
+    catch_unwind(AssertUnwindSafe(step))
+        .unwrap_or_else(|_| Err(XlsxError::TempFileError(std::env::temp_dir(), io::ErrorKind::WriteZero.into())))
 }
 
 /// Derives a sheet name from `title` that is valid in spreadsheets and differs from the names in `before`.
-pub(super) fn sheet_name(title: &str, before: &[String]) -> String {
+fn sheet_name(title: &str, before: &[String]) -> String {
     let allowed = |one: char| if one.is_control() || "[]:*?/\\'".contains(one) { ' ' } else { one };
     let words: String = title.chars().map(allowed).collect();
     let cut = |most: usize| {
@@ -61,69 +111,94 @@ pub(super) fn sheet_name(title: &str, before: &[String]) -> String {
     (before.len() + 1..).map(numbered).find(|name| !taken(name)).unwrap_or_default()
 }
 
-fn fill(sheet: &mut Worksheet, table: &Table) -> Result<(), XlsxError> {
+/// Writes the heading and the rows. They go strictly from top to bottom, because a large sheet keeps only one row.
+fn fill(
+    sheet: &mut Worksheet,
+    table: &Table,
+    rows: &mut dyn Iterator<Item = Cow<'_, [Cell]>>,
+) -> Result<(), XlsxError> {
     let heading = Format::new().set_bold().set_text_wrap();
-    // With this format, anything that a user later types into the cell also stays text.
-    let as_text = Format::new().set_num_format("@");
-    let as_share = Format::new().set_num_format("0.00%");
-    let as_time = Format::new().set_num_format("dd.mm.yyyy hh:mm:ss");
+    let formats = CellFormats::new(table.language);
     let columns = table.for_people();
-    for (column, (place, Column { title, .. })) in (0_u16..).zip(&columns) {
-        sheet.write_string_with_format(0, column, truncate(title), &heading)?;
+    let mut widths = Vec::new();
+    for (number, (_, column)) in (0..).zip(&columns) {
+        sheet.write_string_with_format(0, number, truncate(&column.title), &heading)?;
         // A heading may take two lines.
-        let mut width = title.chars().count().div_ceil(2);
-        for (row, cells) in (1_u32..).zip(&table.rows) {
-            let length = match cells.get(*place).unwrap_or(&Cell::Empty) {
-                Cell::Empty => continue,
-                Cell::Text(text) | Cell::Code(_, text) => {
-                    if would_be_misread(text) {
-                        sheet.write_string_with_format(row, column, truncate(text), &as_text)?;
-                    } else {
-                        sheet.write_string(row, column, truncate(text))?;
-                    }
-                    text.chars().count()
-                }
-                Cell::Number(number) if is_short(*number) => {
-                    // Below 2^53: nothing is lost.
-                    sheet.write_number(row, column, *number as f64)?;
-                    0
-                }
-                Cell::Number(number) => {
-                    sheet.write_string_with_format(row, column, number.to_string(), &as_text)?;
-                    20
-                }
-                Cell::Share(share) => {
-                    sheet.write_number_with_format(row, column, f64::from(*share) / 10_000.0, &as_share)?;
-                    0
-                }
-                Cell::Flag(holds) => {
-                    sheet.write_string(row, column, yes_or_no(*holds, table.language))?;
-                    0
-                }
-                Cell::Time(ms) => {
-                    let seconds = i64::try_from(ms.saturating_add(BISHKEK_OFFSET_MS) / 1_000).unwrap_or(i64::MAX);
-                    match ExcelDateTime::from_timestamp(seconds) {
-                        Ok(time) => sheet.write_datetime_with_format(row, column, &time, &as_time)?,
-                        Err(_) => sheet.write_string(row, column, local_time(*ms))?,
-                    };
-                    19
-                }
-            };
+        widths.push(column.title.chars().count().div_ceil(2));
+    }
+    let mut row = 0;
+    for cells in rows {
+        row += 1;
+        for (number, ((place, _), width)) in (0..).zip(columns.iter().zip(&mut widths)) {
+            let cell = cells.get(*place).unwrap_or(&Cell::Empty);
+            formats.write(sheet, row, number, cell)?;
             if row as usize <= ROWS_MEASURED {
-                width = width.max(length);
+                *width = measure(cell).max(*width);
             }
         }
-        sheet.set_column_width(column, (width + 2).clamp(*WIDTHS.start(), *WIDTHS.end()) as f64)?;
+    }
+    for (number, width) in (0..).zip(widths) {
+        sheet.set_column_width(number, (width + 2).clamp(*WIDTHS.start(), *WIDTHS.end()) as f64)?;
     }
     sheet.set_freeze_panes(1, 0)?;
-    if let (Some(last), Ok(rows)) = (columns.len().checked_sub(1), u32::try_from(table.rows.len())) {
-        sheet.autofilter(0, 0, rows, u16::try_from(last).unwrap_or(u16::MAX))?;
+    if let Some(last) = columns.len().checked_sub(1) {
+        sheet.autofilter(0, 0, row, u16::try_from(last).unwrap_or(u16::MAX))?;
     }
     Ok(())
 }
 
+/// Returns the number of characters that a cell needs, or 0 if any column is wide enough.
+fn measure(cell: &Cell) -> usize {
+    match cell {
+        Cell::Text(text) | Cell::Code(_, text) => text.chars().count(),
+        Cell::Number(number) if !is_short(*number) => 20,
+        Cell::Time(_) => 19,
+        _ => 0,
+    }
+}
+
+struct CellFormats {
+    /// With this format, anything that a user later types into the cell also stays text.
+    text: Format,
+    share: Format,
+    time: Format,
+    language: Language,
+}
+
+impl CellFormats {
+    fn new(language: Language) -> Self {
+        let format = |code: &str| Format::new().set_num_format(code);
+        Self { text: format("@"), share: format("0.00%"), time: format("dd.mm.yyyy hh:mm:ss"), language }
+    }
+
+    fn write(&self, sheet: &mut Worksheet, row: u32, column: u16, cell: &Cell) -> Result<(), XlsxError> {
+        match cell {
+            Cell::Empty => return Ok(()),
+            Cell::Text(text) | Cell::Code(_, text) if would_be_misread(text) => {
+                sheet.write_string_with_format(row, column, truncate(text), &self.text)
+            }
+            Cell::Text(text) | Cell::Code(_, text) => sheet.write_string(row, column, truncate(text)),
+            // Below 2^53: nothing is lost.
+            Cell::Number(number) if is_short(*number) => sheet.write_number(row, column, *number as f64),
+            Cell::Number(number) => sheet.write_string_with_format(row, column, number.to_string(), &self.text),
+            Cell::Share(share) => {
+                sheet.write_number_with_format(row, column, f64::from(*share) / 10_000.0, &self.share)
+            }
+            Cell::Flag(holds) => sheet.write_string(row, column, yes_or_no(*holds, self.language)),
+            Cell::Time(ms) => {
+                let seconds = i64::try_from(ms.saturating_add(BISHKEK_OFFSET_MS) / 1_000).unwrap_or(i64::MAX);
+                match ExcelDateTime::from_timestamp(seconds) {
+                    Ok(time) => sheet.write_datetime_with_format(row, column, &time, &self.time),
+                    Err(_) => sheet.write_string(row, column, local_time(*ms)),
+                }
+            }
+        }
+        .map(drop)
+    }
+}
+
 /// Truncates `text` to the length that a cell can hold.
-pub(super) fn truncate(text: &str) -> String {
+fn truncate(text: &str) -> String {
     let length = |text: &str| text.encode_utf16().count();
     if text.len() <= CELL_MAX || length(text) <= CELL_MAX {
         return text.to_owned();

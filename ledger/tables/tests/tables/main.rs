@@ -1,4 +1,5 @@
 //! The tests of reading and writing tables, linked as one program.
 
+mod large;
 mod read;
 mod written;
