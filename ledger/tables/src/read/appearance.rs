@@ -2,6 +2,7 @@
 
 use super::error::{Measure, TableError};
 use super::grid::{Appearance, BOOK_CELLS_MAX, too_large};
+use super::memory::{MemoryBudget, STRING_BYTES, TEXT_BYTES_MAX, check_text, text_length};
 use super::workbook::{Archive, parse_error};
 use quick_xml::events::{BytesStart, Event};
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,18 +11,21 @@ use std::io::{BufReader, Read};
 /// The row limit of a sheet in current spreadsheet programs.
 pub(super) const SHEET_ROWS_MAX: u64 = 1 << 20;
 
-/// Calls `visit` with each event of an XML document.
+/// Calls `visit` with each event of an XML document. Fails at an overlong text or tag, before it is all in memory.
 pub(super) fn for_each_event(
     xml: impl Read,
     mut visit: impl FnMut(&Event<'_>) -> Result<(), TableError>,
 ) -> Result<(), TableError> {
-    let mut reader = quick_xml::Reader::from_reader(BufReader::new(xml));
+    let mut reader = quick_xml::Reader::from_reader(BufReader::new(xml).take(0));
     reader.config_mut().expand_empty_elements = true;
     reader.config_mut().check_end_names = false;
     let mut buffer = Vec::new();
     loop {
         buffer.clear();
-        match reader.read_event_into(&mut buffer).map_err(parse_error)? {
+        reader.get_mut().set_limit(TEXT_BYTES_MAX as u64 + 1);
+        let event = reader.read_event_into(&mut buffer);
+        check_text(TEXT_BYTES_MAX + 1 - reader.get_ref().limit() as usize)?;
+        match event.map_err(parse_error)? {
             Event::Eof => return Ok(()),
             event => visit(&event)?,
         }
@@ -103,10 +107,16 @@ struct XlsxScan {
     /// Whether the cell's type is text, in which case an empty formula result is valid.
     is_text: bool,
     value: Option<String>,
+    /// The length of the current cell's text, which may come in any number of pieces.
+    text_length: usize,
 }
 
 impl XlsxScan {
     fn visit(&mut self, event: &Event<'_>) -> Result<(), TableError> {
+        if self.in_value {
+            self.text_length += text_length(event);
+            check_text(self.text_length)?;
+        }
         match event {
             Event::Start(element) => match element.local_name().as_ref() {
                 "col" => {
@@ -127,6 +137,7 @@ impl XlsxScan {
                 }
                 "c" => {
                     (self.in_formula_cell, self.is_text, self.value) = (false, false, None);
+                    self.text_length = 0;
                     for one in element.attributes().with_checks(false).flatten() {
                         match one.key.as_ref() {
                             "r" => self.column = column_number(&one.value),
@@ -180,7 +191,15 @@ pub(super) fn column_number(reference: &str) -> u32 {
 
 /// Scans all sheets of an `.ods` file for hidden cells, struck-through cells and uncomputed formulas. It also enforces
 /// a limit on the format's repeat counts, because `calamine` would allocate every repeated cell.
-pub(super) fn scan_ods(content: impl Read) -> Result<BTreeMap<String, Appearance>, TableError> {
+pub(super) fn scan_ods(
+    content: impl Read,
+    budget: &mut MemoryBudget,
+) -> Result<BTreeMap<String, Appearance>, TableError> {
+    /// `calamine` holds a value and a formula for each cell, and copies the values.
+    const CELL_BYTES: u64 = 88;
+    // The copies of the current cell, and the memory for the text of all cells so far.
+    let mut copies = 1_u64;
+    let mut text_bytes = 0_u64;
     let mut sheets: Vec<(String, Appearance)> = Vec::new();
     let mut struck_styles = BTreeSet::new();
     let mut style = String::new();
@@ -193,6 +212,10 @@ pub(super) fn scan_ods(content: impl Read) -> Result<BTreeMap<String, Appearance
     let mut is_hidden = false;
     let mut is_struck = false;
     for_each_event(content, |event| {
+        text_bytes = text_bytes.saturating_add(copies.saturating_mul(2 * measure_ods_text(event)));
+        if matches!(event, Event::End(element) if element.name().as_ref().ends_with("table-cell")) {
+            copies = 1;
+        }
         let Event::Start(element) = event else { return Ok(()) };
         let repeated = |name: &str| attribute(element, name).and_then(|count| count.parse::<u64>().ok()).unwrap_or(1);
         let has_struck_style =
@@ -200,13 +223,18 @@ pub(super) fn scan_ods(content: impl Read) -> Result<BTreeMap<String, Appearance
         let mut has_value = false;
         let mut uncomputed = 0..0;
         match element.name().as_ref() {
-            "style:style" => style = attribute(element, "name").unwrap_or_default(),
+            "style:style" => {
+                style = attribute(element, "name").unwrap_or_default();
+                budget.spend(2 * (STRING_BYTES + style.len() as u64))?;
+            }
+            "table:named-range" | "table:named-expression" => budget.spend(2 * STRING_BYTES + element.len() as u64)?,
             "style:text-properties"
                 if attribute(element, "text-line-through-style").is_some_and(|line| line != "none") =>
             {
                 struck_styles.insert(style.clone());
             }
             "table:table" => {
+                budget.spend(8 * (STRING_BYTES + element.len() as u64))?;
                 sheets.push((attribute(element, "name").unwrap_or_default(), Appearance::default()));
                 earlier_cells += last_row * widest;
                 (rows, last_row, widest) = (0..0, 0, 0);
@@ -223,6 +251,7 @@ pub(super) fn scan_ods(content: impl Read) -> Result<BTreeMap<String, Appearance
             "table:table-row" => {
                 rows = rows.end..rows.end.saturating_add(repeated("number-rows-repeated"));
                 columns = 0;
+                budget.spend(16)?;
                 is_hidden = attribute(element, "visibility").is_some_and(|visibility| visibility != "visible");
             }
             "table:table-cell" | "table:covered-table-cell" => {
@@ -233,6 +262,11 @@ pub(super) fn scan_ods(content: impl Read) -> Result<BTreeMap<String, Appearance
                 if !has_value && attribute(element, "formula").is_some() {
                     uncomputed = first..columns;
                 }
+                copies = (columns - first).saturating_mul(rows.end - rows.start).max(1);
+                let texts =
+                    ["formula", "string-value", "date-value", "time-value"].map(|name| attribute(element, name));
+                let length: u64 = texts.iter().flatten().map(|text| STRING_BYTES + text.len() as u64).sum();
+                text_bytes = text_bytes.saturating_add(copies.saturating_mul(2 * length));
             }
             "text:p" => has_value = true,
             "text:span" => {
@@ -245,9 +279,11 @@ pub(super) fn scan_ods(content: impl Read) -> Result<BTreeMap<String, Appearance
             return Ok(());
         }
         (last_row, widest) = (rows.end, widest.max(columns).max(1));
-        if last_row.saturating_mul(widest).saturating_add(earlier_cells) > BOOK_CELLS_MAX {
+        let cells = last_row.saturating_mul(widest).saturating_add(earlier_cells);
+        if cells > BOOK_CELLS_MAX {
             return Err(too_large(BOOK_CELLS_MAX, Measure::Cells));
         }
+        budget.check(text_bytes.saturating_add(cells * CELL_BYTES))?;
         let Some((_, sheet)) = sheets.last_mut() else { return Ok(()) };
         // The casts fit: both numbers are below the limit on cells.
         let lines = rows.start as u32..rows.end as u32;
@@ -266,5 +302,18 @@ pub(super) fn scan_ods(content: impl Read) -> Result<BTreeMap<String, Appearance
         }
         Ok(())
     })?;
+    budget.spend(text_bytes.saturating_add((last_row * widest + earlier_cells) * CELL_BYTES))?;
     Ok(sheets.into_iter().collect())
+}
+
+/// Returns the memory that an event adds to the text of a cell in an `.ods` file.
+fn measure_ods_text(event: &Event<'_>) -> u64 {
+    let Event::Start(element) = event else { return text_length(event) as u64 };
+    match element.name().as_ref() {
+        // The allocator's share of a string. The cell itself holds the handle.
+        "text:p" => 24,
+        "text:s" => attribute(element, "c").and_then(|count| count.parse::<u32>().ok()).map_or(1, u64::from),
+        "text:tab" | "text:line-break" => 1,
+        _ => 0,
+    }
 }

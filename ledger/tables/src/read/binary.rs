@@ -4,12 +4,15 @@
 
 use super::appearance::{SHEET_ROWS_MAX, find_part, related_part};
 use super::error::{Measure, TableError};
-use super::grid::{Appearance, BOOK_CELLS_MAX, UNPACKED_BYTES_MAX, too_large};
+use super::grid::{Appearance, BOOK_CELLS_MAX, too_large};
+use super::memory::{MemoryBudget, STRING_BYTES, check_text};
 use super::workbook::{Archive, BOOK_BYTES_MAX, parse_error};
 use std::io::{BufReader, Cursor, Read};
 
 /// The `fStrikeOut` (strikethrough) bit of a font, in both `.xls` and `.xlsb` files.
 const STRIKE_OUT: usize = 0x08;
+/// The memory that a byte of a formula can take once `calamine` has turned it into text.
+const FORMULA_BYTE_COST: u64 = 32;
 
 /// Reads a little-endian integer. Bytes beyond the record count as zero.
 fn integer(data: &[u8], offset: usize, bytes: usize) -> usize {
@@ -57,10 +60,11 @@ fn xls_records(mut stream: &[u8]) -> impl Iterator<Item = (usize, &[u8])> {
 
 /// Scans each sheet of an `.xls` file for formatting such as hidden rows and struck-through values. The results are in
 /// the workbook's sheet order.
-pub(super) fn scan_xls(file: &[u8]) -> Result<Vec<Appearance>, TableError> {
-    // What a cell or a byte of a formula can take in memory once `calamine` has read it.
+pub(super) fn scan_xls(file: &[u8], budget: &mut MemoryBudget) -> Result<Vec<Appearance>, TableError> {
+    // What a record, a byte of cells and a character of a shared text can take in memory once `calamine` has read them.
     const RECORD_COST: u64 = 16;
-    const FORMULA_BYTE_COST: u64 = 32;
+    const CELL_BYTE_COST: u64 = 7;
+    const CHARACTER_COST: u64 = 6;
     let mut container = cfb::CompoundFile::open(Cursor::new(file)).map_err(|_| TableError::OldBook)?;
     let name = ["Workbook", "Book"].into_iter().find(|name| container.is_stream(name)).ok_or(TableError::NoTable)?;
     let mut stream = Vec::new();
@@ -94,22 +98,27 @@ pub(super) fn scan_xls(file: &[u8]) -> Result<Vec<Appearance>, TableError> {
             _ => {}
         }
     }
-    let mut cost = 0_u64;
+    let texts: u64 = lengths.iter().map(|length| STRING_BYTES + 3 * u64::from(*length)).sum();
+    // `calamine` copies the container's sectors, and then the stream.
+    budget.spend((file.len() + stream.len()) as u64 + texts)?;
     let scan_sheet = |start: usize| {
+        let mut cost = 0;
         let mut appearance = Appearance::default();
         let mut depth = 0;
         let mut formulas = 0_u64;
         let mut longest_shared = 0_u64;
         for (kind, data) in xls_records(stream.get(start..).unwrap_or_default()) {
             let row = integer(data, 0, 2) as u32;
-            cost += RECORD_COST + data.len() as u64;
+            cost += RECORD_COST + data.len() as u64 * if xls::CELLS.contains(&kind) { CELL_BYTE_COST } else { 1 };
             match kind {
                 xls::BOF => depth += 1,
                 xls::EOF if depth <= 1 => break,
                 xls::EOF => depth -= 1,
                 xls::COL_INFO if depth <= 1 => scan_columns(data, 2, &mut appearance),
                 xls::ROW if integer(data, 12, 1) & 0x20 != 0 => drop(appearance.hidden_rows.insert(row)),
-                xls::LABEL_SST => cost += 3 * lengths.get(integer(data, 6, 4)).map_or(0, |length| u64::from(*length)),
+                xls::LABEL_SST => {
+                    cost += CHARACTER_COST * lengths.get(integer(data, 6, 4)).map_or(0, |length| u64::from(*length))
+                }
                 xls::FORMULA => {
                     formulas += 1;
                     cost += FORMULA_BYTE_COST * data.len() as u64;
@@ -121,12 +130,7 @@ pub(super) fn scan_xls(file: &[u8]) -> Result<Vec<Appearance>, TableError> {
                 appearance.struck_rows.insert(row);
             }
         }
-        cost += formulas * longest_shared * FORMULA_BYTE_COST;
-        if cost > UNPACKED_BYTES_MAX {
-            Err(too_large(UNPACKED_BYTES_MAX >> 20, Measure::Unpacked))
-        } else {
-            Ok(appearance)
-        }
+        budget.spend(cost + formulas * longest_shared * FORMULA_BYTE_COST).map(|()| appearance)
     };
     starts.into_iter().map(scan_sheet).collect()
 }
@@ -201,9 +205,23 @@ fn for_each_xlsb_record(
     let mut part = BufReader::new(parts.by_index(part).map_err(parse_error)?);
     let mut data = Vec::new();
     while let Some((kind, length)) = variable_integer(&mut part).zip(variable_integer(&mut part)) {
+        check_text(length)?;
         data.clear();
         part.by_ref().take(length as u64).read_to_end(&mut data).map_err(parse_error)?;
         visit(kind, &data);
+    }
+    Ok(())
+}
+
+/// Spends the memory that `calamine` takes for the shared texts, the styles and the names of an `.xlsb` file.
+pub(super) fn measure_xlsb(parts: &mut Archive<'_>, budget: &mut MemoryBudget) -> Result<(), TableError> {
+    // Two bytes of UTF-16 can become three of UTF-8.
+    for (name, byte_cost) in [("xl/sharedStrings.bin", 2), ("xl/styles.bin", 2), ("xl/workbook.bin", FORMULA_BYTE_COST)]
+    {
+        let Ok(part) = find_part(parts, name) else { continue };
+        let mut cost = 0;
+        for_each_xlsb_record(parts, part, |_, data| cost += STRING_BYTES + byte_cost * data.len() as u64)?;
+        budget.spend(cost)?;
     }
     Ok(())
 }

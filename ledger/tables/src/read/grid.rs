@@ -4,6 +4,7 @@ use super::csv_rows::COLUMNS_MAX;
 use super::encoding::Encoding;
 use super::error::{Defect, Measure, TableError};
 use super::figure::nearly_whole;
+use super::memory::{MEMORY_BYTES_MAX, MemoryBudget, out_of_memory};
 use super::table::{Kind, Row};
 use calamine::Data;
 use std::collections::BTreeSet;
@@ -34,6 +35,11 @@ pub(super) struct Appearance {
 }
 
 impl Appearance {
+    /// Returns an estimate of the memory that the sets take.
+    pub(super) fn memory_bytes(&self) -> u64 {
+        (12 * (self.hidden_rows.len() + self.struck_rows.len()) + 24 * self.uncomputed.len()) as u64
+    }
+
     /// Marks columns as hidden. Columns beyond the maximum table width cannot have values, so they are ignored.
     pub(super) fn hide_columns(&mut self, columns: Range<u64>) {
         let end = columns.end.min(COLUMNS_MAX as u64) as usize;
@@ -67,11 +73,17 @@ pub(super) struct Grid {
     kinds: Vec<Kind>,
     pub(super) appearance: Appearance,
     pub(super) read_bytes: u64,
+    /// The memory that is in use besides the grid.
+    budget: MemoryBudget,
 }
 
 impl Grid {
-    pub(super) fn with_appearance(appearance: Appearance) -> Self {
-        Self { appearance, ..Self::default() }
+    pub(super) fn new(appearance: Appearance, budget: MemoryBudget) -> Self {
+        Self { appearance, budget, ..Self::default() }
+    }
+
+    pub(super) fn memory_bytes(&self) -> u64 {
+        (self.text.len() + 8 * (self.cells.len() + self.rows.len())) as u64 + self.appearance.memory_bytes()
     }
 
     pub(super) const fn is_empty(&self) -> bool {
@@ -120,8 +132,11 @@ impl Grid {
             return Ok(());
         }
         // A file can store one long text once and show it in every cell.
-        if (self.text.len() + text.len()) as u64 > UNPACKED_BYTES_MAX {
-            return Err(too_large(UNPACKED_BYTES_MAX >> 20, Measure::Unpacked));
+        let memory = self.memory_bytes() + text.len() as u64;
+        self.budget.check(memory)?;
+        // Swapping rows and columns needs two grids.
+        if memory > MEMORY_BYTES_MAX / 2 {
+            return Err(out_of_memory());
         }
         if column as usize >= COLUMNS_MAX {
             return Err(too_large(COLUMNS_MAX as u64, Measure::Columns));

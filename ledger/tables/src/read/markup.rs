@@ -1,20 +1,26 @@
 //! Tables that web sites export under the name `.xls`: HTML, web archives (MHTML) and Excel 2003 XML.
 //!
-//! Such HTML is rarely well-formed, so this module only follows the tags that delimit tables, rows and cells.
+//! Such HTML is rarely well-formed, so this module builds no tree. It follows the tags that delimit tables, rows and
+//! cells.
 
 use super::csv_rows::COLUMNS_MAX;
 use super::encoding::utf16;
 use super::error::{Measure, TableError};
 use super::figure::nearly_whole;
-use super::grid::{BOOK_CELLS_MAX, Grid, UNCOMPUTED, too_large};
+use super::grid::{Appearance, BOOK_CELLS_MAX, Grid, UNCOMPUTED, too_large};
 use super::heading::listed;
+use super::memory::{MemoryBudget, STRING_BYTES, TEXT_BYTES_MAX, check_text};
 use super::names::{plain, same};
 use super::table::Kind;
 use super::workbook::parse_error;
+use html5gum::emitters::callback::{Callback, CallbackEmitter, CallbackEvent};
+use html5gum::{ForwardingEmitter, Span, State, Tokenizer};
 use std::collections::BTreeSet;
 
 /// The maximum number of tables in one document, including nested ones.
 const TABLES_MAX: usize = 256;
+/// The number of a tag's attributes that are kept.
+const ATTRIBUTES_MAX: usize = 64;
 /// The maximum number of rows that a merged cell may span.
 const ROW_SPAN_MAX: u32 = 65_534;
 
@@ -66,6 +72,8 @@ pub(super) fn read_markup(bytes: &[u8], sheet: Option<&str>) -> Result<Grid, Tab
     let is_quoted = is_web_archive(bytes) && bytes.windows(marker.len()).any(|part| part.eq_ignore_ascii_case(marker));
     let text = if is_quoted { decode(&unquote(bytes)) } else { decode(bytes) };
     let mut parser = Parser::default();
+    // The tokeniser copies a run of text, which can be the whole document.
+    parser.budget.spend((bytes.len() + 2 * text.len()) as u64)?;
     parser.parse(&text)?;
     if parser.open.iter().any(|table| !table.grid.is_empty()) {
         return Err(parse_error("the file ends inside the table"));
@@ -88,41 +96,18 @@ pub(super) fn read_markup(bytes: &[u8], sheet: Option<&str>) -> Result<Grid, Tab
 }
 
 /// An opening or closing tag. Names are in lower case and without a namespace prefix.
-struct Tag<'a> {
+#[derive(Default)]
+struct Tag {
     name: String,
     closes: bool,
-    attributes: Vec<(String, &'a str)>,
+    /// Whether the tag ends in `/>`.
+    is_empty: bool,
+    attributes: Vec<(String, String)>,
 }
 
-impl<'a> Tag<'a> {
-    /// Parses the tag that follows a `<`, and returns it with the text after its `>`.
-    fn parse(text: &'a str) -> (Self, &'a str) {
-        let local = |name: &str| name.rsplit(':').next().unwrap_or_default().to_ascii_lowercase();
-        let ends_word = |letter: char| letter.is_whitespace() || matches!(letter, '>' | '=' | '/');
-        let word = |text: &'a str| text.split_at(text.find(ends_word).unwrap_or(text.len()));
-        let closes = text.starts_with('/');
-        let (name, mut rest) = word(text.trim_start_matches('/'));
-        let mut tag = Self { name: local(name), closes, attributes: Vec::new() };
-        loop {
-            rest = rest.trim_start_matches(|letter: char| letter != '>' && ends_word(letter));
-            if rest.is_empty() || rest.starts_with('>') {
-                return (tag, rest.get(1..).unwrap_or_default());
-            }
-            let (key, after) = word(rest);
-            let value;
-            (value, rest) = match after.trim_start().strip_prefix('=').map(str::trim_start) {
-                Some(text) if text.starts_with(['"', '\'']) => text[1..].split_once(&text[..1]).unwrap_or(("", "")),
-                Some(text) => word(text),
-                None => ("", after),
-            };
-            if tag.attributes.len() < 64 {
-                tag.attributes.push((local(key), value));
-            }
-        }
-    }
-
-    fn get(&self, name: &str) -> Option<&'a str> {
-        self.attributes.iter().find(|(key, _)| key == name).map(|(_, value)| *value)
+impl Tag {
+    fn get(&self, name: &str) -> Option<&str> {
+        self.attributes.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
     fn number(&self, name: &str) -> Option<u32> {
@@ -135,6 +120,57 @@ impl<'a> Tag<'a> {
 
     fn is_hidden(&self) -> bool {
         self.get("hidden").is_some_and(|value| value != "0") || self.has_style("display:none")
+    }
+}
+
+enum Token {
+    Tag(Tag),
+    Text(String),
+}
+
+/// Joins the tokeniser's events into tokens. The library's own tokens have no limit on a tag's attributes.
+#[derive(Default)]
+struct TokenBuilder {
+    tag: Tag,
+}
+
+impl Callback<Token, ()> for TokenBuilder {
+    fn handle_event(&mut self, event: CallbackEvent<'_>, _: Span<()>) -> Option<Token> {
+        // A text that is cut here is still too long for a cell.
+        let text = |bytes: &[u8]| String::from_utf8_lossy(&bytes[..bytes.len().min(TEXT_BYTES_MAX + 1)]).into_owned();
+        let local = |name: &[u8]| text(name.rsplit(|byte| *byte == b':').next().unwrap_or_default());
+        match event {
+            CallbackEvent::OpenStartTag { name } => self.tag = Tag { name: local(name), ..Tag::default() },
+            CallbackEvent::AttributeName { name } => {
+                self.tag.attributes.truncate(ATTRIBUTES_MAX - 1);
+                self.tag.attributes.push((local(name), String::new()));
+            }
+            CallbackEvent::AttributeValue { value } => self.tag.attributes.last_mut()?.1 = text(value),
+            CallbackEvent::CloseStartTag { self_closing } => {
+                return Some(Token::Tag(Tag { is_empty: self_closing, ..std::mem::take(&mut self.tag) }));
+            }
+            CallbackEvent::EndTag { name } => {
+                return Some(Token::Tag(Tag { name: local(name), closes: true, ..Tag::default() }));
+            }
+            CallbackEvent::String { value } => return Some(Token::Text(text(value))),
+            _ => {}
+        }
+        None
+    }
+}
+
+/// Makes the tokeniser read CDATA sections as text, as XML does. In HTML they are comments.
+struct WithCdata(CallbackEmitter<TokenBuilder, Token>);
+
+impl ForwardingEmitter for WithCdata {
+    type Token = Token;
+
+    fn inner(&mut self) -> &mut impl html5gum::Emitter<Token = Token> {
+        &mut self.0
+    }
+
+    fn adjusted_current_node_present_but_not_in_html_namespace(&mut self) -> bool {
+        true
     }
 }
 
@@ -163,7 +199,7 @@ struct OpenTable {
 }
 
 impl OpenTable {
-    fn declare_columns(&mut self, tag: &Tag<'_>) {
+    fn declare_columns(&mut self, tag: &Tag) {
         let first = tag.number("index").map_or(self.declared_columns, |index| index.saturating_sub(1).into());
         // In HTML a span counts all its columns. In Excel's XML it counts the additional ones.
         let count = tag.number("span").map_or(1, |span| u64::from(span) + u64::from(tag.name == "column"));
@@ -173,7 +209,7 @@ impl OpenTable {
         }
     }
 
-    fn start_row(&mut self, tag: &Tag<'_>) {
+    fn start_row(&mut self, tag: &Tag) {
         self.line = tag.number("index").unwrap_or(0).max(self.line.saturating_add(1));
         self.next_column = 0;
         if tag.is_hidden() {
@@ -184,7 +220,7 @@ impl OpenTable {
         }
     }
 
-    fn start_cell(&mut self, tag: &Tag<'_>, is_struck: bool) -> Result<(), TableError> {
+    fn start_cell(&mut self, tag: &Tag, is_struck: bool) -> Result<(), TableError> {
         self.line = self.line.max(1);
         let mut column = tag.number("index").map_or(self.next_column, |index| index.saturating_sub(1));
         while self.covered_until.get(column as usize).is_some_and(|until| *until >= self.line) {
@@ -215,7 +251,7 @@ impl OpenTable {
 
     fn finish_cell(&mut self) -> Result<(), TableError> {
         let Some(cell) = self.cell.take() else { return Ok(()) };
-        let mut text = plain(&unescape(&cell.text));
+        let mut text = plain(&cell.text);
         if cell.has_formula && !cell.has_data && text.is_empty() {
             return self.grid.push(self.line - 1, cell.column, UNCOMPUTED, Kind::Wrong);
         }
@@ -240,6 +276,7 @@ struct Parser {
     open: Vec<OpenTable>,
     finished: Vec<(String, Grid)>,
     tables: usize,
+    budget: MemoryBudget,
     worksheet: Option<String>,
     /// The id of the XML style that is currently being defined.
     style: String,
@@ -249,58 +286,56 @@ struct Parser {
 }
 
 impl Parser {
-    fn parse(&mut self, mut text: &str) -> Result<(), TableError> {
-        while let Some((before, rest)) = text.split_once('<') {
-            self.add_text(before);
-            text = if let Some(comment) = rest.strip_prefix("!--") {
-                comment.split_once("-->").map_or("", |(_, rest)| rest)
-            } else if let Some(data) = rest.strip_prefix("![CDATA[") {
-                let (data, rest) = data.split_once("]]>").unwrap_or_default();
-                self.add_text(&data.replace('&', "&amp;"));
-                rest
-            } else if self.skipped.is_some() && !rest.starts_with('/') {
-                rest
-            } else if rest.starts_with(|letter: char| letter.is_ascii_alphabetic() || matches!(letter, '/' | '!' | '?'))
-            {
-                let (tag, after) = Tag::parse(rest);
-                let is_empty = rest[..rest.len() - after.len()].ends_with("/>");
-                self.visit(&tag, is_empty)?;
-                after
-            } else {
-                self.add_text("<");
-                rest
-            };
+    fn parse(&mut self, text: &str) -> Result<(), TableError> {
+        let mut tokens = Tokenizer::new_with_emitter(text, WithCdata(CallbackEmitter::default()));
+        while let Some(Ok(token)) = tokens.next() {
+            match token {
+                Token::Text(text) => self.add_text(&text)?,
+                Token::Tag(tag) => {
+                    self.visit(&tag)?;
+                    // Scripts and stylesheets may contain text that looks like tags.
+                    if tag.name != "comment" && self.skipped.as_ref() == Some(&tag.name) {
+                        tokens.set_state(State::RawText);
+                    }
+                }
+            }
         }
         Ok(())
     }
 
-    fn add_text(&mut self, text: &str) {
-        if let (None, Some(cell)) = (&self.skipped, self.open.last_mut().and_then(|table| table.cell.as_mut())) {
-            cell.text.push_str(text);
-        }
+    fn add_text(&mut self, text: &str) -> Result<(), TableError> {
+        let cell = self.open.last_mut().and_then(|table| table.cell.as_mut());
+        let Some(cell) = cell.filter(|_| self.skipped.is_none()) else { return Ok(()) };
+        cell.text.push_str(text);
+        check_text(cell.text.len())
     }
 
-    fn visit(&mut self, tag: &Tag<'_>, is_empty: bool) -> Result<(), TableError> {
+    fn visit(&mut self, tag: &Tag) -> Result<(), TableError> {
         if let Some(skipped) = &self.skipped {
-            if *skipped == tag.name {
+            if tag.closes && *skipped == tag.name {
                 self.skipped = None;
             }
             return Ok(());
         }
         match (tag.name.as_str(), tag.closes) {
             ("style", false) if tag.get("id").is_some() => self.style = tag.get("id").unwrap_or_default().to_owned(),
-            ("script" | "style" | "comment", false) if !is_empty => self.skipped = Some(tag.name.clone()),
+            ("script" | "style" | "comment", false) if !tag.is_empty => self.skipped = Some(tag.name.clone()),
             ("font", false) if tag.get("strikethrough") == Some("1") => {
+                self.budget.spend(self.style.len() as u64 + STRING_BYTES)?;
                 self.struck_styles.insert(self.style.clone());
             }
-            ("worksheet", false) => self.worksheet = tag.get("name").map(unescape),
-            ("table", false) if !is_empty => {
+            ("worksheet", false) => self.worksheet = tag.get("name").map(str::to_owned),
+            ("table", false) if !tag.is_empty => {
                 self.tables += 1;
                 if self.tables > TABLES_MAX {
                     return Err(parse_error(format_args!("more than {TABLES_MAX} tables")));
                 }
                 let name = self.worksheet.take().unwrap_or_else(|| self.tables.to_string());
-                self.open.push(OpenTable { name, ..OpenTable::default() });
+                self.open.push(OpenTable {
+                    name,
+                    grid: Grid::new(Appearance::default(), self.budget),
+                    ..OpenTable::default()
+                });
             }
             ("table", true) => {
                 let Some(mut table) = self.open.pop() else { return Ok(()) };
@@ -309,18 +344,19 @@ impl Parser {
                     self.finished.push((table.name, table.grid));
                 }
             }
-            ("br" | "p" | "div" | "li", _) => self.add_text(" "),
+            ("br" | "p" | "div" | "li", _) => self.add_text(" ")?,
             _ => return self.visit_within_table(tag),
         }
         Ok(())
     }
 
-    fn visit_within_table(&mut self, tag: &Tag<'_>) -> Result<(), TableError> {
+    fn visit_within_table(&mut self, tag: &Tag) -> Result<(), TableError> {
         if matches!(tag.name.as_str(), "tr" | "row") {
             let grids = self.open.iter().map(|table| &table.grid).chain(self.finished.iter().map(|(_, grid)| grid));
-            if grids.map(Grid::cell_count).sum::<u64>() > BOOK_CELLS_MAX {
+            if grids.clone().map(Grid::cell_count).sum::<u64>() > BOOK_CELLS_MAX {
                 return Err(too_large(BOOK_CELLS_MAX, Measure::Cells));
             }
+            self.budget.check(grids.map(Grid::memory_bytes).sum())?;
         }
         let Some(table) = self.open.last_mut() else { return Ok(()) };
         let is_struck = matches!(tag.name.as_str(), "s" | "strike" | "del")
@@ -354,41 +390,4 @@ impl Parser {
         }
         Ok(())
     }
-}
-
-/// Replaces HTML character references such as `&amp;` with their characters. Unknown references are left unchanged.
-fn unescape(text: &str) -> String {
-    let mut pieces = text.split('&');
-    let mut result = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        match piece.split_once(';').and_then(|(name, rest)| Some((character(name)?, rest))) {
-            Some((letter, rest)) => result.extend([letter].into_iter().chain(rest.chars())),
-            None => result.extend(['&'].into_iter().chain(piece.chars())),
-        }
-    }
-    result
-}
-
-fn character(reference: &str) -> Option<char> {
-    if let Some(number) = reference.strip_prefix('#') {
-        let hexadecimal = number.strip_prefix(['x', 'X']).map(|digits| u32::from_str_radix(digits, 16));
-        return char::from_u32(hexadecimal.unwrap_or_else(|| number.parse()).ok()?);
-    }
-    Some(match reference {
-        "amp" => '&',
-        "lt" => '<',
-        "gt" => '>',
-        "quot" => '"',
-        "apos" => '\'',
-        "nbsp" | "thinsp" | "ensp" | "emsp" => ' ',
-        "shy" => '\u{ad}',
-        "laquo" => '«',
-        "raquo" => '»',
-        "ldquo" => '“',
-        "rdquo" => '”',
-        "ndash" => '–',
-        "mdash" => '—',
-        "numero" => '№',
-        _ => return None,
-    })
 }

@@ -56,6 +56,7 @@ mod heading;
 mod import;
 mod labels;
 mod markup;
+mod memory;
 mod names;
 mod records;
 mod screen;

@@ -4,23 +4,25 @@
 //! measured before `calamine` sees it. `calamine` does not report hidden rows either: `appearance` and `binary` do.
 
 use super::appearance::{scan_ods, scan_xlsx};
-use super::binary::{scan_xls, scan_xlsb};
+use super::binary::{measure_xlsb, scan_xls, scan_xlsb};
 use super::csv_rows::FileHead;
 use super::dimensions::check_declared_cells;
 use super::error::{Measure, TableError};
 use super::grid::{Appearance, BOOK_CELLS_MAX, Grid, UNPACKED_BYTES_MAX, too_large};
 use super::heading::listed;
+use super::memory::{MemoryBudget, out_of_memory};
 use super::names::same;
 use calamine::{Data, Ods, Range, Reader as _, SheetType, SheetVisible, Xls, XlsError, XlsOptions, Xlsb, Xlsx};
 use std::fmt::Display;
-use std::io::{BufRead, BufReader, Cursor, Read};
+use std::io::{self, Cursor, Read};
 use zip::ZipArchive;
 
 /// The maximum size of a workbook file.
 pub const BOOK_BYTES_MAX: u64 = 64 << 20;
-/// The maximum number of XML tags in one of a workbook's internal files, such as the shared strings or styles. A tag
-/// takes only a few bytes in the file, but about 30 bytes in memory.
-const MARKS_MAX: u64 = 16_000_000;
+/// The memory that the name and the position of one file in an archive take.
+const PART_BYTES: u64 = 1 << 10;
+/// The endings of the files that `calamine` reads when it opens an `.xlsx` file, apart from the shared texts.
+const DESCRIPTIONS: [&str; 5] = ["_rels/.rels", "workbook.xml", "workbook.xml.rels", "styles.xml", "theme1.xml"];
 /// The maximum number of sheets that are searched for the one that contains data.
 const SHEETS_MAX: usize = 64;
 
@@ -47,19 +49,23 @@ pub(super) fn parse_error(why: impl Display) -> TableError {
 pub(super) fn read_workbook(mut bytes: Vec<u8>, sheet: Option<&str>) -> Result<Grid, TableError> {
     // The parsers index into the file by offsets that it states, so a damaged file can make them panic.
     let read = std::panic::catch_unwind(move || {
+        let mut budget = MemoryBudget::default();
+        budget.spend(bytes.len() as u64)?;
         if !bytes.starts_with(b"PK") {
-            return read_xls(&bytes, sheet);
+            return read_xls(&bytes, sheet, budget);
         }
         align_timestamps(&mut bytes)?;
         let mut parts = ZipArchive::new(Cursor::new(&bytes[..])).map_err(parse_error)?;
         check_declared_cells(&mut parts, sheet)?;
+        // Our archive and that of `calamine` each list the parts.
+        budget.spend(PART_BYTES * parts.len() as u64)?;
         measure(&mut parts)?;
         if parts.index_for_name("content.xml").is_some() {
-            read_ods(&bytes, &mut parts, sheet)
+            read_ods(&bytes, &mut parts, sheet, budget)
         } else if parts.index_for_name("xl/workbook.bin").is_some() {
-            read_xlsb(&bytes, &mut parts, sheet)
+            read_xlsb(&bytes, &mut parts, sheet, budget)
         } else if parts.file_names().flatten().any(|name| name.ends_with(".rels")) {
-            read_xlsx(&bytes, &mut parts, sheet)
+            read_xlsx(&bytes, &mut parts, sheet, budget)
         } else {
             Err(TableError::Archive)
         }
@@ -67,10 +73,24 @@ pub(super) fn read_workbook(mut bytes: Vec<u8>, sheet: Option<&str>) -> Result<G
     read.unwrap_or_else(|_| Err(parse_error("the file is damaged")))
 }
 
-fn read_xlsx(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Result<Grid, TableError> {
+fn read_xlsx(
+    bytes: &[u8],
+    parts: &mut Archive<'_>,
+    sheet: Option<&str>,
+    mut budget: MemoryBudget,
+) -> Result<Grid, TableError> {
+    for number in 0..parts.len() {
+        let part = parts.by_index(number).map_err(parse_error)?;
+        let name = part.name().map_err(parse_error)?.to_lowercase();
+        if name.ends_with("sharedstrings.xml") {
+            budget.spend_on_texts(part)?;
+        } else if DESCRIPTIONS.iter().any(|ending| name.ends_with(ending)) {
+            budget.spend_on_description(part)?;
+        }
+    }
     let mut workbook = Xlsx::new(Cursor::new(bytes)).map_err(parse_error)?;
     read_only_filled_sheet(select_sheets(workbook.sheets_metadata(), sheet)?, |name| {
-        let mut grid = Grid::with_appearance(scan_xlsx(parts, name)?);
+        let mut grid = Grid::new(scan_xlsx(parts, name)?, budget);
         let mut cells = workbook.worksheet_cells_reader(name).map_err(parse_error)?;
         let is_struck = |style: &calamine::Style| style.font.as_ref().is_some_and(|font| font.strikethrough);
         let struck: Vec<bool> = cells.styles().iter().map(is_struck).collect();
@@ -86,10 +106,19 @@ fn read_xlsx(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Resu
     })
 }
 
-fn read_xlsb(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Result<Grid, TableError> {
+fn read_xlsb(
+    bytes: &[u8],
+    parts: &mut Archive<'_>,
+    sheet: Option<&str>,
+    mut budget: MemoryBudget,
+) -> Result<Grid, TableError> {
+    measure_xlsb(parts, &mut budget)?;
+    if let Ok(part) = parts.by_name("xl/_rels/workbook.bin.rels") {
+        budget.spend_on_description(part)?;
+    }
     let mut workbook = Xlsb::new(Cursor::new(bytes)).map_err(parse_error)?;
     read_only_filled_sheet(select_sheets(workbook.sheets_metadata(), sheet)?, |name| {
-        let mut grid = Grid::with_appearance(scan_xlsb(parts, name)?);
+        let mut grid = Grid::new(scan_xlsb(parts, name)?, budget);
         let mut cells = workbook.worksheet_cells_reader(name).map_err(parse_error)?;
         while let Some(cell) = cells.next_cell().map_err(parse_error)? {
             let (row, column) = cell.get_position();
@@ -99,44 +128,51 @@ fn read_xlsb(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Resu
     })
 }
 
-fn read_ods(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Result<Grid, TableError> {
-    let mut appearances = scan_ods(parts.by_name("content.xml").map_err(parse_error)?)?;
+fn read_ods(
+    bytes: &[u8],
+    parts: &mut Archive<'_>,
+    sheet: Option<&str>,
+    mut budget: MemoryBudget,
+) -> Result<Grid, TableError> {
+    let mut appearances = scan_ods(parts.by_name("content.xml").map_err(parse_error)?, &mut budget)?;
     let mut workbook = Ods::new(Cursor::new(bytes)).map_err(parse_error)?;
     read_only_filled_sheet(select_sheets(workbook.sheets_metadata(), sheet)?, |name| {
         grid_from_range(
             &workbook.worksheet_range(name).map_err(parse_error)?,
             appearances.remove(name).unwrap_or_default(),
+            budget,
         )
     })
 }
 
-fn read_xls(bytes: &[u8], sheet: Option<&str>) -> Result<Grid, TableError> {
+fn read_xls(bytes: &[u8], sheet: Option<&str>, mut budget: MemoryBudget) -> Result<Grid, TableError> {
     // An encrypted .xlsx file is stored in the same kind of container.
     let encrypted: Vec<u8> = "EncryptedPackage".encode_utf16().flat_map(u16::to_le_bytes).collect();
     if bytes.windows(encrypted.len()).any(|part| part == encrypted) {
         return Err(TableError::Locked);
     }
-    let mut appearances = scan_xls(bytes)?;
+    let mut appearances = scan_xls(bytes, &mut budget)?;
     let mut options = XlsOptions::default();
-    options.max_cells = BOOK_CELLS_MAX as usize;
+    // `calamine` allocates the empty cells between the filled ones too, and copies the sheet that is read.
+    options.max_cells = (budget.remaining() / (2 * size_of::<Data>() as u64 + 8)) as usize;
     let mut workbook = Xls::new_with_options(Cursor::new(bytes), options).map_err(|error| match error {
         XlsError::Password => TableError::Locked,
-        XlsError::CellLimitExceeded { .. } => too_large(BOOK_CELLS_MAX, Measure::Cells),
+        XlsError::CellLimitExceeded { .. } => out_of_memory(),
         other => parse_error(other),
     })?;
     let names = workbook.sheet_names();
     read_only_filled_sheet(select_sheets(workbook.sheets_metadata(), sheet)?, |name| {
         let appearance = names.iter().zip(&mut appearances).find(|(other, _)| *other == name);
         let appearance = appearance.map(|(_, appearance)| std::mem::take(appearance)).unwrap_or_default();
-        grid_from_range(&workbook.worksheet_range(name).map_err(parse_error)?, appearance)
+        grid_from_range(&workbook.worksheet_range(name).map_err(parse_error)?, appearance, budget)
     })
 }
 
-fn grid_from_range(cells: &Range<Data>, appearance: Appearance) -> Result<Grid, TableError> {
+fn grid_from_range(cells: &Range<Data>, appearance: Appearance, budget: MemoryBudget) -> Result<Grid, TableError> {
     let (top, left) = cells.start().unwrap_or_default();
     // A formula without a value is not among the used cells.
     let mut uncomputed = appearance.uncomputed.clone().into_iter().peekable();
-    let mut grid = Grid::with_appearance(appearance);
+    let mut grid = Grid::new(appearance, budget);
     for (row, column, value) in cells.used_cells() {
         // The casts fit: the sheet was measured.
         let position = (top + row as u32, left + column as u32);
@@ -188,7 +224,8 @@ fn read_only_filled_sheet(
         cells += grid.cell_count();
         if !grid.is_empty() {
             filled.push(name);
-            found.get_or_insert(grid);
+            // A second sheet is an error, so its grid need not stay in memory.
+            found = (filled.len() == 1).then_some(grid);
         }
     }
     if filled.len() > 1 { Err(TableError::Sheets { names: listed(&filled) }) } else { Ok(found.unwrap_or_default()) }
@@ -220,7 +257,6 @@ fn measure(parts: &mut Archive<'_>) -> Result<(), TableError> {
     if parts.decompressed_size().is_some_and(|size| size > u128::from(UNPACKED_BYTES_MAX)) {
         return Err(too_large(UNPACKED_BYTES_MAX >> 20, Measure::Unpacked));
     }
-    let is_ods = parts.index_for_name("content.xml").is_some();
     let mut kind = String::new();
     if let Ok(part) = parts.by_name("mimetype") {
         let _ = part.take(100).read_to_string(&mut kind);
@@ -238,29 +274,9 @@ fn measure(parts: &mut Archive<'_>) -> Result<(), TableError> {
     let mut remaining = UNPACKED_BYTES_MAX;
     for number in 0..parts.len() {
         let part = parts.by_index(number).map_err(parse_error)?;
-        let name = part.name().map_err(parse_error)?.into_owned();
-        let mut part = BufReader::with_capacity(1 << 16, part.take(remaining + 1));
-        let mut size = 0;
-        let mut marks = 0;
-        loop {
-            let chunk = part.fill_buf().map_err(parse_error)?;
-            if chunk.is_empty() {
-                break;
-            }
-            let length = chunk.len();
-            marks += chunk.iter().filter(|byte| **byte == b'<').count() as u64;
-            size += length as u64;
-            part.consume(length);
-        }
+        let size = io::copy(&mut part.take(remaining + 1), &mut io::sink()).map_err(parse_error)?;
         remaining =
             remaining.checked_sub(size).ok_or_else(|| too_large(UNPACKED_BYTES_MAX >> 20, Measure::Unpacked))?;
-        // Each shared text of an .xlsb file takes at least seven bytes.
-        if name.ends_with("sharedStrings.bin") && size / 7 > MARKS_MAX {
-            return Err(too_large(MARKS_MAX, Measure::Texts));
-        }
-        if marks > MARKS_MAX && name.ends_with(".xml") && !name.starts_with("xl/worksheets/") && !is_ods {
-            return Err(too_large(MARKS_MAX, Measure::Texts));
-        }
     }
     Ok(())
 }

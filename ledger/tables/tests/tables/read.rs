@@ -6,6 +6,7 @@
 
 mod formats;
 mod import;
+mod memory;
 
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;

@@ -194,6 +194,13 @@ fn a_web_page_or_xml_with_a_table_is_read() {
 }
 
 #[test]
+fn every_character_reference_and_cdata_section_becomes_text() {
+    let page = "<title/><style>td > b { content: '<td>' }</style><table><tr><td>Station<td>Name\
+                <tr><td>7<td>Caf&eacute; &bdquo;&Dcy;&ldquo; R&D <![CDATA[<b>&amp;]]></table>";
+    assert_eq!(read(page.as_bytes()), [["7", "Café „Д“ R&D <b>&amp;", ""]]);
+}
+
+#[test]
 fn archives_and_encrypted_files_give_specific_errors() {
     assert!(matches!(read_records(&archive(&[("table.csv", b"1;2")]), &COLUMNS), Err(TableError::Archive)));
     let locked = archive(&[("META-INF/manifest.xml", b"<manifest:encryption-data/>"), ("content.xml", b"\xff\x00")]);
