@@ -8,17 +8,24 @@
 //! |---|---|
 //! | `raster` | JPEG and PNG images |
 //! | `tiff_pages` | turns each page of a TIFF file into such an image |
+//! | `encode` | compresses decoded pixels |
+//! | `memory` | the limits on memory |
 //! | `pdf` | PDF files, and the images in them |
+//! | `properties` | recognises a place among a PDF file's properties |
 //! | `pictures.js` | shrinks and rotates a picture in the browser, for stations and phones |
 //! | [`samples`] | small valid files for tests and simulations |
 
+mod encode;
+mod memory;
 mod pdf;
+mod properties;
 mod raster;
 pub mod samples;
 #[cfg(test)]
 mod tests;
 mod tiff_pages;
 
+use memory::MemoryLimit;
 use std::panic::{UnwindSafe, catch_unwind};
 use tamga_ledger::documents::{
     Document, DocumentError, FILE_BYTES_MAX, MediaType, NewPage, PAGES_MAX, remove_metadata,
@@ -56,6 +63,15 @@ pub enum PictureError {
     /// A part of the PDF file cannot be decoded within the limits.
     #[error("the PDF file cannot be checked for location data; save its pages as JPEG or PNG images")]
     UncheckedPdf,
+    /// Decoding the picture would exceed the limit on memory.
+    #[error("the picture needs too much memory to open; save it as an ordinary JPEG file, or at a lower resolution")]
+    TooMuchMemory,
+    /// The PDF file cannot be published as it is, and cleaning it would break its signature. See [`rewrite_pdf`].
+    #[error(
+        "the signed PDF file has a location, camera data or attachments, and removing them would break its electronic \
+         signature; have it signed again without them, or use an unsigned copy"
+    )]
+    Signed,
 }
 
 /// Returns the pages to publish for one file. Only a TIFF file can yield more than one.
@@ -66,22 +82,38 @@ pub fn prepare_pages(bytes: &[u8]) -> Result<Vec<Vec<u8>>, PictureError> {
     match MediaType::detect(bytes) {
         Some(MediaType::Pdf) => Ok(vec![run_parser(bytes, pdf::prepare)?]),
         None if tiff_pages::is_tiff(bytes) => run_parser(bytes, tiff_pages::prepare),
-        None | Some(MediaType::Jpeg | MediaType::Png) => Ok(vec![prepare_image(bytes)?]),
+        None | Some(MediaType::Jpeg | MediaType::Png) => Ok(vec![prepare_within(bytes, MemoryLimit::LOCAL)?]),
         Some(_) => Ok(vec![remove_metadata(bytes)?]),
     }
 }
 
-/// Returns the page to publish for a JPEG or PNG image.
+/// Returns the page to publish for a JPEG or PNG image that was sent to a server, which spares less memory for it.
 ///
 /// # Errors
 /// Fails like [`prepare_pages`], and for any other type of file.
 pub fn prepare_image(bytes: &[u8]) -> Result<Vec<u8>, PictureError> {
+    prepare_within(bytes, MemoryLimit::UPLOAD)
+}
+
+fn prepare_within(bytes: &[u8], limit: MemoryLimit) -> Result<Vec<u8>, PictureError> {
     match MediaType::from_start(bytes) {
-        MediaType::Jpeg => run_parser(bytes, raster::prepare_jpeg),
-        MediaType::Png => run_parser(bytes, raster::prepare_png),
+        MediaType::Jpeg => run_parser(bytes, |bytes| raster::prepare_jpeg(bytes, limit)),
+        MediaType::Png => run_parser(bytes, |bytes| raster::prepare_png(bytes, limit)),
         _ if is_heic(bytes) => Err(PictureError::Heic),
         _ => Err(DocumentError::Type.into()),
     }
+}
+
+/// Cleans a PDF file and writes it again, which breaks any signature. Publish the result of a signed file only if a
+/// person has agreed to that.
+///
+/// # Errors
+/// Fails like [`prepare_pages`], but never with [`PictureError::Signed`].
+pub fn rewrite_pdf(bytes: &[u8]) -> Result<Vec<u8>, PictureError> {
+    if MediaType::from_start(bytes) != MediaType::Pdf {
+        return Err(DocumentError::Type.into());
+    }
+    run_parser(bytes, pdf::rewrite)
 }
 
 /// Creates a document from one file.

@@ -1,27 +1,34 @@
 //! Opens a PDF file, and removes what could locate its maker: the metadata of its images, and attached files.
 //!
-//! A file that has none of these keeps its bytes, so that its digest and any electronic signature stay valid. Any other
-//! is written again from its parsed objects, which also drops earlier revisions and a lock against editing.
+//! A file that has none of these keeps its bytes. Any other is written again from its parsed objects, which also drops
+//! earlier revisions and a lock against editing. That would break an electronic signature, which covers exact bytes
+//! (ISO 32000-1 §12.8.1). So a signed file either keeps its bytes or is refused, until a person decides otherwise.
 
-use crate::raster::split_jpeg;
+use crate::memory::MemoryLimit;
+use crate::properties::Disclosure;
+use crate::raster::{JpegImage, split_jpeg};
 use crate::{DAMAGED, PictureError, TOO_LARGE};
-use image::codecs::jpeg::JpegDecoder;
 use img_parts::ImageICC as _;
 use img_parts::jpeg::{JpegSegment, markers};
 use lopdf::{Dictionary, Document, LoadOptions, Object, ObjectId, Stream};
 use std::cell::Cell;
 use std::collections::BTreeSet;
-use std::io::Cursor;
 use tamga_ledger::documents::{FILE_BYTES_MAX, remove_metadata};
 
 /// The most that a file's compressed objects may expand to. Once parsed, they take up to sixty times as much memory.
 const OBJECT_BYTES_MAX: usize = 4 << 20;
 /// The most that all other inspected streams may expand to.
 const STREAM_BYTES_MAX: usize = 64 << 20;
-/// The keys of attached files, videos, editors' private data and map coordinates. No page needs them.
-const PRIVATE_KEYS: [&str; 7] = ["EF", "AF", "EmbeddedFiles", "RichMediaContent", "PieceInfo", "LGIDict", "GPTS"];
-/// The words that mark a property as a camera's or a place's.
-const LOCATION_WORDS: [&str; 7] = ["exif", "tiff:", "gps", "location", "latitude", "photoshop:", "xmpgimg"];
+/// The keys of attached files, videos, map coordinates and editors' private data. No page needs them.
+const PRIVATE_KEYS: [(&str, Disclosure); 7] = [
+    ("EF", Disclosure::Place),
+    ("AF", Disclosure::Place),
+    ("EmbeddedFiles", Disclosure::Place),
+    ("RichMediaContent", Disclosure::Place),
+    ("LGIDict", Disclosure::Place),
+    ("GPTS", Disclosure::Place),
+    ("PieceInfo", Disclosure::Equipment),
+];
 
 thread_local! {
     /// The unused part of `OBJECT_BYTES_MAX`, or `None` once it is exceeded. The parser's filter cannot capture state.
@@ -29,19 +36,36 @@ thread_local! {
 }
 
 pub(crate) fn prepare(bytes: &[u8]) -> Result<Vec<u8>, PictureError> {
+    let (pdf, Cleaner { removed, is_signed, .. }) = open_and_clean(bytes)?;
+    let is_irregular = pdf.xref_recovery.is_some() || !bytes.trim_ascii_end().ends_with(b"%%EOF");
+    if is_signed {
+        // Nodes refuse a file that `remove_metadata` would change.
+        let can_stay = removed < Disclosure::Place && !is_irregular && remove_metadata(bytes)? == bytes;
+        return if can_stay { Ok(bytes.to_vec()) } else { Err(PictureError::Signed) };
+    }
+    // The parser sees only the last revision. Signing adds a revision too, but replaces no picture.
+    if removed == Disclosure::Nothing && pdf.revision_count() <= 1 && !is_irregular && !pdf.was_encrypted() {
+        return Ok(remove_metadata(bytes)?);
+    }
+    save(pdf)
+}
+
+/// Cleans a file and writes it again, even if it is signed.
+pub(crate) fn rewrite(bytes: &[u8]) -> Result<Vec<u8>, PictureError> {
+    save(open_and_clean(bytes)?.0)
+}
+
+fn open_and_clean(bytes: &[u8]) -> Result<(Document, Cleaner), PictureError> {
     if bytes.len() > FILE_BYTES_MAX {
         return Err(TOO_LARGE);
     }
     let mut pdf = open(bytes)?;
-    let mut cleaner = Cleaner { bytes_left: STREAM_BYTES_MAX, has_changed: false, is_signed: false };
+    let mut cleaner = Cleaner { bytes_left: STREAM_BYTES_MAX, removed: Disclosure::Nothing, is_signed: false };
     cleaner.clean_document(&mut pdf)?;
-    // The parser sees only the last revision. Signing adds a revision too, but replaces no picture.
-    let has_unseen_parts = (pdf.revision_count() > 1 && !cleaner.is_signed)
-        || pdf.xref_recovery.is_some()
-        || !bytes.trim_ascii_end().ends_with(b"%%EOF");
-    if !cleaner.has_changed && !has_unseen_parts && !pdf.was_encrypted() {
-        return Ok(remove_metadata(bytes)?);
-    }
+    Ok((pdf, cleaner))
+}
+
+fn save(mut pdf: Document) -> Result<Vec<u8>, PictureError> {
     let mut clean = Document::with_version(pdf.version);
     clean.trailer.set("Root", pdf.trailer.remove(b"Root").ok_or(DAMAGED)?);
     clean.objects = pdf.objects;
@@ -93,14 +117,19 @@ fn limit_objects(id: ObjectId, object: &mut Object) -> Option<(ObjectId, Object)
 struct Cleaner {
     /// The unused part of `STREAM_BYTES_MAX`.
     bytes_left: usize,
-    has_changed: bool,
+    /// The most that the removed parts revealed.
+    removed: Disclosure,
     is_signed: bool,
 }
 
 impl Cleaner {
+    fn note(&mut self, disclosure: Disclosure) {
+        self.removed = self.removed.max(disclosure);
+    }
+
     fn clean_document(&mut self, pdf: &mut Document) -> Result<(), PictureError> {
         let info = pdf.get_dict_in_dict(&pdf.trailer, b"Info");
-        self.has_changed |= info.is_ok_and(|info| info.iter().any(|(key, _)| mentions_location(key)));
+        info.into_iter().flatten().for_each(|(key, _)| self.note(Disclosure::from_name(key)));
         let contents: BTreeSet<_> = pdf.page_iter().flat_map(|page| pdf.get_page_contents(page)).collect();
         for id in pdf.objects.keys().copied().collect::<Vec<_>>() {
             let Some(mut object) = pdf.objects.remove(&id) else { continue };
@@ -120,8 +149,10 @@ impl Cleaner {
             Object::Array(items) => items.iter_mut().for_each(|item| self.remove_private_keys(item)),
             Object::Dictionary(dict) | Object::Stream(Stream { dict, .. }) => {
                 self.is_signed |= dict.has(b"ByteRange");
-                for key in PRIVATE_KEYS {
-                    self.has_changed |= dict.remove(key.as_bytes()).is_some();
+                for (key, disclosure) in PRIVATE_KEYS {
+                    if dict.remove(key.as_bytes()).is_some() {
+                        self.note(disclosure);
+                    }
                 }
                 // Its content decides whether the file is written again.
                 dict.remove(b"Metadata");
@@ -144,10 +175,11 @@ impl Cleaner {
             let format = Object::Name(format.to_vec());
             if let Some(clean) = clean {
                 replace_image(stream, format, clean);
-                self.has_changed = true;
+                self.note(Disclosure::Place);
             }
         } else if subtype == b"XML" || stream.dict.has_type(b"Metadata") {
-            self.has_changed |= mentions_location(&self.decode(stream, &filters)?);
+            let xml = self.decode(stream, &filters)?;
+            self.note(Disclosure::from_xml(&xml));
         } else if is_page_content || subtype == b"Form" || stream.dict.has(b"PatternType") {
             // The parser cannot take a JPEG image out from between drawing instructions.
             let content = self.decode(stream, &filters)?;
@@ -155,7 +187,10 @@ impl Cleaner {
                 return Err(PictureError::UncheckedPdf);
             }
         }
-        self.has_changed |= stream.dict.has_type(b"EmbeddedFile") && stream.dict.remove(b"Type").is_some();
+        if stream.dict.has_type(b"EmbeddedFile") {
+            stream.dict.remove(b"Type");
+            self.note(Disclosure::Place);
+        }
         Ok(())
     }
 
@@ -185,12 +220,6 @@ fn resolve_references(dict: &mut Dictionary, pdf: &Document) {
     }
 }
 
-fn mentions_location(text: &[u8]) -> bool {
-    // Without its zeros, Latin text in UTF-16 reads like UTF-8.
-    let text = String::from_utf8_lossy(text).replace('\0', "").to_ascii_lowercase();
-    LOCATION_WORDS.iter().any(|word| text.contains(word))
-}
-
 fn replace_image(stream: &mut Stream, format: Object, image: Vec<u8>) {
     if let Ok(Object::Array(parameters)) = stream.dict.get(b"DecodeParms") {
         let own = parameters.last().cloned().unwrap_or(Object::Null);
@@ -207,18 +236,24 @@ fn clean_jpeg(image: &[u8], dict: &Dictionary) -> Result<Option<Vec<u8>>, Pictur
     jpeg.set_icc_profile(None);
     // A sheet feeder writes the header before it knows the page's length.
     let height = dict.get(b"Height").and_then(Object::as_i64).ok().and_then(|height| u16::try_from(height).ok());
+    let mut is_height_stated = true;
     for frame in jpeg.segments_mut().iter_mut().filter(|segment| segment.marker() == markers::SOF0) {
         let mut header = frame.contents().to_vec();
         if let Some((stated, height)) = header.get_mut(1..3).zip(height)
             && matches!(*stated, [0, 0] | [0xff, _])
         {
+            is_height_stated = false;
             stated.copy_from_slice(&height.to_be_bytes());
             *frame = JpegSegment::new_with_contents(markers::SOF0, header.into());
         }
     }
     let whole = jpeg.encoder().bytes();
     let clean = remove_metadata(&whole)?;
-    JpegDecoder::new(Cursor::new(clean.as_slice())).map_err(|_| DAMAGED)?;
+    let opened = JpegImage::open(&clean)?;
+    // If the header states more rows than the page shows, the rest may be missing.
+    if height.is_none_or(|height| u32::from(height) == opened.dimensions.1) && is_height_stated {
+        opened.check(image.len(), MemoryLimit::LOCAL)?;
+    }
     Ok((clean != whole[..]).then_some(clean))
 }
 

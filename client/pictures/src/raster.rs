@@ -1,49 +1,134 @@
 //! Opens JPEG and PNG images. An image keeps its compressed pixels, unless it is too large or must be turned upright.
+//! Only then is it decoded as a whole. Otherwise it is checked row by row, which takes little memory.
 
+use crate::encode::{Encoding, encode};
+use crate::memory::{MemoryLimit, count_pixels};
 use crate::{DAMAGED, PictureError, TOO_LARGE};
-use image::codecs::jpeg::{JpegDecoder, JpegEncoder};
-use image::codecs::png::{CompressionType, FilterType, PngDecoder, PngEncoder};
+use image::codecs::png::PngDecoder;
 use image::metadata::Orientation;
-use image::{DynamicImage, ImageDecoder, Limits};
+use image::{DynamicImage, ImageBuffer, ImageDecoder, Limits};
 use img_parts::Bytes;
 use img_parts::jpeg::Jpeg;
 use std::io::Cursor;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use tamga_ledger::documents::{DocumentError, FILE_BYTES_MAX, remove_metadata};
+use zune_jpeg::zune_core::bytestream::ZCursor;
+use zune_jpeg::zune_core::colorspace::ColorSpace;
+use zune_jpeg::zune_core::options::DecoderOptions;
+use zune_jpeg::{JpegDecoder, ScanlineStatus};
 
-/// The limit that nodes enforce too.
-const PIXELS_MAX: u64 = 64 << 20;
-/// Larger images are decoded one at a time, so that simultaneous uploads cannot exhaust the memory.
-const PARALLEL_PIXELS_MAX: u64 = 8 << 20;
-/// The JPEG qualities that are tried until a page fits.
-const QUALITIES: [u8; 3] = [80, 55, 30];
+/// The memory that the JPEG decoder's row buffers take for each column of pixels.
+const JPEG_COLUMN_BYTES: u64 = 512;
+/// The number of rows that the PNG decoder buffers.
+const PNG_ROWS: u64 = 8;
 
-pub(crate) fn prepare_jpeg(bytes: &[u8]) -> Result<Vec<u8>, PictureError> {
+pub(crate) fn prepare_jpeg(bytes: &[u8], limit: MemoryLimit) -> Result<Vec<u8>, PictureError> {
     let clean = match remove_metadata(bytes) {
         // Some scanners leave stray bytes between the segments, which every viewer skips.
         Err(DocumentError::Damaged) => remove_metadata(&split_jpeg(bytes)?.encoder().bytes()),
         other => other,
     };
-    let clean = discard_if_too_large(clean)?;
-    let mut decoder = JpegDecoder::new(Cursor::new(clean.as_deref().unwrap_or(bytes))).map_err(|_| DAMAGED)?;
-    let _memory = reserve_memory(decoder.dimensions())?;
-    let orientation = decoder.orientation().map_err(|_| DAMAGED)?;
-    let image = DynamicImage::from_decoder(decoder).map_err(|_| DAMAGED)?;
-    clean.map_or_else(|| encode(image, orientation, Encoding::Lossy), Ok)
+    match discard_if_too_large(clean)? {
+        Some(clean) => JpegImage::open(&clean)?.check(bytes.len(), limit).map(|()| clean),
+        None => JpegImage::open(bytes)?.compress(bytes.len(), limit),
+    }
 }
 
-pub(crate) fn prepare_png(bytes: &[u8]) -> Result<Vec<u8>, PictureError> {
+/// A JPEG image whose header has been read.
+///
+/// The decoder is strict, because a lenient one paints missing data grey and shifts whatever follows damaged data.
+pub(crate) struct JpegImage<'a> {
+    decoder: JpegDecoder<ZCursor<&'a [u8]>>,
+    pub(crate) dimensions: (u32, u32),
+    /// The memory that the decoder takes, without its output.
+    decoder_bytes: u64,
+}
+
+impl<'a> JpegImage<'a> {
+    pub(crate) fn open(bytes: &'a [u8]) -> Result<Self, PictureError> {
+        let options =
+            DecoderOptions::default().set_strict_mode(true).set_max_width(usize::MAX).set_max_height(usize::MAX);
+        let mut decoder = JpegDecoder::new_with_options(ZCursor::new(bytes), options);
+        decoder.decode_headers().map_err(|_| DAMAGED)?;
+        let info = decoder.info().ok_or(DAMAGED)?;
+        let dimensions = (u32::from(info.width), u32::from(info.height));
+        count_pixels(dimensions)?;
+        let mut decoder_bytes = JPEG_COLUMN_BYTES * u64::from(info.width);
+        if decoder.buffers_all_coefficients() != Some(false) {
+            let planes = decoder.raw_output().layout().ok_or(DAMAGED)?;
+            let blocks = planes.iter().map(|plane| plane.byte_size as u64).sum::<u64>() / 64;
+            // A block has 64 coefficients: of 16 bits and with a mask in a progressive image, and otherwise of 32.
+            decoder_bytes += blocks * if info.sof.is_progressive() { 136 } else { 256 };
+        }
+        Ok(Self { decoder, dimensions, decoder_bytes })
+    }
+
+    /// Returns the memory that decoding the whole image takes, in its own colour model.
+    pub(crate) fn memory_bytes(&self) -> u64 {
+        let samples = self.decoder.input_colorspace().map_or(4, |colours| colours.num_components() as u64);
+        self.decoder_bytes + samples * u64::from(self.dimensions.0) * u64::from(self.dimensions.1)
+    }
+
+    /// Decodes every row, and discards it. `file_bytes` is the size of the file that the image came from.
+    pub(crate) fn check(mut self, file_bytes: usize, limit: MemoryLimit) -> Result<(), PictureError> {
+        let _memory = limit.reserve(2 * file_bytes as u64 + self.decoder_bytes)?;
+        let mut rows = self.decoder.scanline_output();
+        match rows.start().and_then(|_| rows.finish()) {
+            Ok(ScanlineStatus::Complete) => Ok(()),
+            _ => Err(DAMAGED),
+        }
+    }
+
+    /// Compresses the image again, to fit on a page.
+    fn compress(self, file_bytes: usize, limit: MemoryLimit) -> Result<Vec<u8>, PictureError> {
+        let Self { mut decoder, dimensions: (width, height), decoder_bytes } = self;
+        let is_grey = decoder.input_colorspace() == Some(ColorSpace::Luma);
+        let colours = if is_grey { ColorSpace::Luma } else { ColorSpace::RGB };
+        decoder.set_options(decoder.options().jpeg_set_out_colorspace(colours));
+        let image_bytes = decoder.output_buffer_size().ok_or(DAMAGED)? as u64;
+        let working_bytes = decoder_bytes.max(Encoding::Lossy.memory_bytes(image_bytes));
+        let _memory = limit.reserve(file_bytes as u64 + image_bytes + working_bytes)?;
+        let orientation = decoder.exif().and_then(|exif| Orientation::from_exif_chunk(exif));
+        let samples = decoder.decode().map_err(|_| DAMAGED)?;
+        drop(decoder);
+        let image = if is_grey {
+            ImageBuffer::from_raw(width, height, samples).map(DynamicImage::ImageLuma8)
+        } else {
+            ImageBuffer::from_raw(width, height, samples).map(DynamicImage::ImageRgb8)
+        };
+        encode(image.ok_or(DAMAGED)?, orientation.unwrap_or(Orientation::NoTransforms), Encoding::Lossy)
+    }
+}
+
+pub(crate) fn prepare_png(bytes: &[u8], limit: MemoryLimit) -> Result<Vec<u8>, PictureError> {
     let clean = discard_if_too_large(remove_metadata(bytes))?;
     let mut limits = Limits::default();
     // This bounds the metadata and one row. The pixels are bounded below.
     limits.max_alloc = Some(FILE_BYTES_MAX as u64);
     let mut decoder = PngDecoder::with_limits(Cursor::new(bytes), limits).map_err(|_| DAMAGED)?;
-    let _memory = reserve_memory(decoder.dimensions())?;
+    count_pixels(decoder.dimensions())?;
     let orientation = decoder.orientation().map_err(|_| DAMAGED)?;
-    let image = DynamicImage::from_decoder(decoder).map_err(|_| DAMAGED)?;
+    let image_bytes = decoder.total_bytes();
+    let files = bytes.len() + clean.as_ref().map_or(0, Vec::len);
+    let held = files as u64 + PNG_ROWS * image_bytes / u64::from(decoder.dimensions().1);
     // Browsers disagree about a PNG file's orientation tag, so the pixels are turned instead.
-    let upright = clean.filter(|_| orientation == Orientation::NoTransforms);
-    upright.map_or_else(|| encode(image, orientation, Encoding::Lossless), Ok)
+    if let Some(upright) = clean.filter(|_| orientation == Orientation::NoTransforms) {
+        let _memory = limit.reserve(held)?;
+        return check_png(bytes).map(|()| upright).map_err(|_| DAMAGED);
+    }
+    let memory_for = |encoding: Encoding| held + image_bytes + encoding.memory_bytes(image_bytes);
+    let encoding = if limit.allows(memory_for(Encoding::Lossless)) { Encoding::Lossless } else { Encoding::Lossy };
+    let _memory = limit.reserve(memory_for(encoding))?;
+    encode(DynamicImage::from_decoder(decoder).map_err(|_| DAMAGED)?, orientation, encoding)
+}
+
+/// Decodes every row of a PNG file, and discards it.
+fn check_png(bytes: &[u8]) -> Result<(), png::DecodingError> {
+    let mut decoder = png::Decoder::new_with_limits(Cursor::new(bytes), png::Limits { bytes: FILE_BYTES_MAX });
+    // This fails if the palette is missing.
+    decoder.set_transformations(png::Transformations::EXPAND);
+    let mut reader = decoder.read_info()?;
+    while reader.next_row()?.is_some() {}
+    Ok(())
 }
 
 /// Splits a JPEG file into its segments.
@@ -59,46 +144,4 @@ fn discard_if_too_large(clean: Result<Vec<u8>, DocumentError>) -> Result<Option<
         Err(DocumentError::TooLarge { .. }) => Ok(None),
         other => other.map(Some),
     }
-}
-
-/// Checks an image's size before it is decoded. Keep the result for as long as the pixels are in memory.
-pub(crate) fn reserve_memory((width, height): (u32, u32)) -> Result<Option<MutexGuard<'static, ()>>, PictureError> {
-    static LARGE_IMAGE: Mutex<()> = Mutex::new(());
-    let pixels = u64::from(width) * u64::from(height);
-    match pixels {
-        0 => Err(DAMAGED),
-        1..=PARALLEL_PIXELS_MAX => Ok(None),
-        _ if pixels > PIXELS_MAX => Err(DocumentError::TooManyPixels.into()),
-        _ => Ok(Some(LARGE_IMAGE.lock().unwrap_or_else(PoisonError::into_inner))),
-    }
-}
-
-/// The preferred way to compress a page.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Encoding {
-    /// PNG, or JPEG if that is too large.
-    Lossless,
-    /// JPEG.
-    Lossy,
-}
-
-/// Turns an image upright, and compresses it to fit on a page.
-pub(crate) fn encode(
-    mut image: DynamicImage,
-    orientation: Orientation,
-    encoding: Encoding,
-) -> Result<Vec<u8>, PictureError> {
-    image.apply_orientation(orientation);
-    let mut file = Vec::new();
-    if encoding == Encoding::Lossless {
-        let encoder = PngEncoder::new_with_quality(&mut file, CompressionType::Default, FilterType::Up);
-        image.write_with_encoder(encoder).map_err(|_| DAMAGED)?;
-    }
-    for quality in QUALITIES {
-        if file.is_empty() || file.len() > FILE_BYTES_MAX {
-            file.clear();
-            image.write_with_encoder(JpegEncoder::new_with_quality(&mut file, quality)).map_err(|_| DAMAGED)?;
-        }
-    }
-    Ok(remove_metadata(&file)?)
 }

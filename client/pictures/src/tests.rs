@@ -4,7 +4,8 @@
 
 use super::*;
 use image::codecs::png::PngEncoder;
-use image::{ExtendedColorType, ImageEncoder as _};
+use image::metadata::Orientation;
+use image::{DynamicImage, ExtendedColorType, ImageEncoder as _};
 use lopdf::{EncryptionState, EncryptionVersion, Object, Permissions, Stream, dictionary};
 use std::io::Cursor;
 use tiff::encoder::{TiffEncoder, colortype};
@@ -85,6 +86,14 @@ fn fax_tiff(width: u32, compression: u32) -> Vec<u8> {
     [&b"II*\0\x0a\0\0\0\x03\x02\x08\0"[..], &entries.concat(), &[0; 4]].concat()
 }
 
+/// Returns a grey scan of 64 by 32 pixels, whose only strip is this JPEG image.
+fn tiff_with_jpeg(jpeg: &[u8]) -> Vec<u8> {
+    let length = jpeg.len() as u32;
+    let tags = [(256_u16, 64), (257, 32), (258, 8), (259, 7), (262, 1), (273, 8), (278, 32), (279, length)];
+    let entries = tags.map(|(tag, value)| [&tag.to_le_bytes()[..], b"\x04\0\x01\0\0\0", &value.to_le_bytes()].concat());
+    [b"II*\0", &(8 + length).to_le_bytes(), jpeg, &[8, 0], &entries.concat(), &[0; 4]].concat()
+}
+
 #[test]
 fn jpeg_keeps_only_its_pixels_even_with_stray_bytes() {
     for stray_bytes in [&[][..], &[0; 3]] {
@@ -144,6 +153,109 @@ fn clean_pdf_keeps_its_bytes() {
     for file in [save(pdf_with("Metadata", title)), save(pdf_with_photo(samples::jpeg("sheet")))] {
         assert_eq!(prepare_once(&file), file);
     }
+}
+
+fn pdf_with_properties(xml: &str) -> lopdf::Document {
+    pdf_with("Metadata", Stream::new(dictionary! { "Type" => "Metadata" }, xml.into()))
+}
+
+fn sign(mut pdf: lopdf::Document) -> Vec<u8> {
+    pdf.get_dictionary_mut(PAGE).unwrap().set("V", dictionary! { "ByteRange" => vec![Object::from(0); 4] });
+    save(pdf)
+}
+
+#[test]
+fn signed_pdf_without_a_location_keeps_its_bytes() {
+    let mut edited = pdf_with_photo(samples::jpeg("sheet"));
+    edited.get_dictionary_mut(PAGE).unwrap().set("PieceInfo", dictionary! {});
+    let properties = [
+        "<dc:title>On the allocation of seats</dc:title>",
+        "<d dc:title='On the location of polling station 3'>GPS</d>",
+        "<d xmlns:photoshop='p' photoshop:ColorMode='3'><pdfx:Allocation>1</pdfx:Allocation></d>",
+    ];
+    for file in properties.map(pdf_with_properties).into_iter().chain([edited]).map(sign) {
+        assert_eq!(prepare_once(&file), file);
+    }
+}
+
+#[test]
+fn signed_pdf_with_a_location_is_only_cleaned_on_request() {
+    let place = std::str::from_utf8(PLACE).unwrap();
+    let properties = [
+        format!("<e:GPSLatitude>{place}</e:GPSLatitude>"),
+        format!("<d Iptc4xmpCore:Location='{place}'/>"),
+        format!("<d></unbalanced><geolocation>{place}"),
+        format!("<x:xmpmeta><exif:MakerNote>{place}</exif:MakerNote></x:xmpmeta>"),
+    ];
+    let others = [pdf_with_photo(motion_photo(b"")), pdf_with("AF", Stream::new(dictionary! {}, PLACE.to_vec()))];
+    let appended = [&sign(pdf_with_properties(""))[..], PLACE].concat();
+    for file in properties.iter().map(|xml| pdf_with_properties(xml)).chain(others).map(sign).chain([appended]) {
+        assert_eq!(prepare_pages(&file), Err(PictureError::Signed));
+        assert!(!contains(&prepare_once(&rewrite_pdf(&file).unwrap()), PLACE));
+    }
+}
+
+#[test]
+fn jpeg_with_missing_or_garbled_data_is_refused() {
+    let photo = samples::jpeg("sheet");
+    prepare_once(&tiff_with_jpeg(&photo));
+    let (start, end) = photo.split_at(photo.len() - 30);
+    for damaged in [[start, b"\xff\xd9"].concat(), [start, &b"\xff\0".repeat(8), &end[16..]].concat()] {
+        assert_eq!(prepare_pages(&damaged), Err(DAMAGED));
+        assert_eq!(prepare_pages(&tiff_with_jpeg(&damaged)), Err(DAMAGED));
+        assert_eq!(prepare_pages(&save(pdf_with_photo(damaged))), Err(DAMAGED));
+    }
+}
+
+#[test]
+fn every_orientation_is_encoded_like_a_turned_copy() {
+    let colours = image::RgbImage::from_fn(24, 10, |x, y| image::Rgb([10 * x as u8, 25 * y as u8, 0]));
+    let colours = DynamicImage::from(colours);
+    for image in [colours.grayscale(), colours] {
+        for orientation in (1..=8).filter_map(Orientation::from_exif) {
+            let mut turned = image.clone();
+            turned.apply_orientation(orientation);
+            let mut expected = Vec::new();
+            turned.write_with_encoder(image::codecs::jpeg::JpegEncoder::new_with_quality(&mut expected, 80)).unwrap();
+            assert!(
+                encode::encode(image.clone(), orientation, encode::Encoding::Lossy) == Ok(expected),
+                "{orientation:?}"
+            );
+        }
+    }
+}
+
+/// Returns a sideways PNG file that has the header of a large image, but hardly any pixels.
+fn large_png_header(side: u32, depth: png::BitDepth) -> Vec<u8> {
+    let mut file = Vec::new();
+    let mut encoder = png::Encoder::new(&mut file, side, side);
+    encoder.set_color(png::ColorType::Rgba);
+    encoder.set_depth(depth);
+    let mut writer = encoder.write_header().unwrap();
+    writer
+        .write_chunk(png::chunk::eXIf, b"MM\0\x2a\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x06\0\0\0\0\0\0")
+        .unwrap();
+    writer.write_chunk(png::chunk::IDAT, b"\x78\x9c").unwrap();
+    drop(writer);
+    file
+}
+
+/// The files have no pixels, so any attempt to decode them fails as damage.
+#[test]
+fn memory_is_limited_in_bytes_before_decoding() {
+    assert_eq!(prepare_pages(&large_png_header(7_000, png::BitDepth::Eight)), Err(DAMAGED));
+    assert_eq!(prepare_pages(&large_png_header(7_000, png::BitDepth::Sixteen)), Err(PictureError::TooMuchMemory));
+    assert_eq!(prepare_image(&large_png_header(7_000, png::BitDepth::Eight)), Err(PictureError::TooMuchMemory));
+
+    let mut jpeg = samples::jpeg("sheet");
+    let frame = jpeg.windows(2).position(|marker| marker == b"\xff\xc0").unwrap();
+    jpeg[frame + 5..frame + 9].copy_from_slice(&[0x20, 0, 0x20, 0]);
+    assert_eq!(prepare_image(&jpeg), Err(DAMAGED));
+    // A progressive image keeps all its coefficients. Its first scan has only the first of each block.
+    let scan = jpeg.windows(2).position(|marker| marker == b"\xff\xda").unwrap();
+    jpeg[frame + 1] = 0xc2;
+    jpeg[scan + 8] = 0;
+    assert_eq!(prepare_image(&jpeg), Err(PictureError::TooMuchMemory));
 }
 
 #[test]

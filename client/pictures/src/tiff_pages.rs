@@ -1,29 +1,33 @@
 //! Converts a scanner's TIFF file, which browsers cannot show, into one image for each page. Only the pixels are kept.
 
-use crate::raster::{Encoding, encode, reserve_memory};
+use crate::encode::{Encoding, encode};
+use crate::memory::{MemoryLimit, count_pixels};
+use crate::raster::JpegImage;
 use crate::{DAMAGED, PictureError};
 use image::metadata::Orientation;
 use image::{DynamicImage, ImageBuffer};
+use std::borrow::Cow;
 use std::io::Cursor;
+use std::ops::Range;
 use tamga_ledger::documents::{DocumentError, PAGES_MAX};
-use tiff::decoder::{Decoder, DecodingResult};
-use tiff::tags::Tag;
+use tiff::decoder::{ChunkType, Decoder, DecodingResult};
+use tiff::tags::{CompressionMethod, Tag};
 use tiff::{ColorType, TiffError};
 
-type TiffFile = Decoder<Cursor<Vec<u8>>>;
+type TiffFile<'a> = Decoder<Cursor<Cow<'a, [u8]>>>;
 
 pub(crate) fn is_tiff(bytes: &[u8]) -> bool {
     matches!(bytes.get(..4), Some(b"II*\0" | b"MM\0*" | b"II+\0" | b"MM\0+"))
 }
 
 pub(crate) fn prepare(bytes: &[u8]) -> Result<Vec<Vec<u8>>, PictureError> {
-    let mut file = Decoder::new(Cursor::new(bytes.to_vec())).map_err(explain)?;
-    let mut pages = Vec::new();
+    let mut file = Decoder::new(Cursor::new(Cow::Borrowed(bytes))).map_err(explain)?;
+    let mut pages: Vec<Vec<u8>> = Vec::new();
     // Each page may be followed by its thumbnail.
     for _ in 0..2 * PAGES_MAX {
         let is_thumbnail = read_tag(&mut file, Tag::NewSubfileType).is_some_and(|flags| flags & 1 == 1);
         if !is_thumbnail {
-            let page = convert_page(&mut file)?;
+            let page = convert_page(&mut file, pages.iter().map(Vec::len).sum())?;
             // A duplex scan has identical blank backs, and a document cannot repeat a page.
             if !pages.contains(&page) {
                 pages.push(page);
@@ -47,17 +51,81 @@ fn explain(error: TiffError) -> PictureError {
     }
 }
 
-fn read_tag(file: &mut TiffFile, tag: Tag) -> Option<u8> {
+fn read_tag(file: &mut TiffFile<'_>, tag: Tag) -> Option<u8> {
     file.find_tag_unsigned(tag).ok().flatten()
 }
 
-fn convert_page(file: &mut TiffFile) -> Result<Vec<u8>, PictureError> {
-    let (width, height) = file.dimensions().map_err(explain)?;
-    let _memory = reserve_memory((width, height))?;
+/// Converts the current page. The earlier ones take `earlier_bytes` of memory.
+fn convert_page(file: &mut TiffFile<'_>, earlier_bytes: usize) -> Result<Vec<u8>, PictureError> {
+    let pixels = count_pixels(file.dimensions().map_err(explain)?)?;
     let colours = file.colortype().map_err(explain)?;
-    if read_tag(file, Tag::FillOrder) == Some(2) {
+    let encoding = if colours == ColorType::Gray(1) { Encoding::Lossless } else { Encoding::Lossy };
+    let is_reversed = read_tag(file, Tag::FillOrder) == Some(2);
+    let is_copied = is_reversed || matches!(file.inner().get_ref(), Cow::Owned(_));
+    let held = earlier_bytes + file.inner().get_ref().len() * (1 + usize::from(is_copied));
+    let image_bytes = pixels * if matches!(colours, ColorType::Gray(_)) { 1 } else { 3 };
+    let decoding_bytes = measure_decoding(file, colours, image_bytes)?;
+    let _memory = MemoryLimit::LOCAL
+        .reserve(held as u64 + decoding_bytes.max(image_bytes + encoding.memory_bytes(image_bytes)))?;
+    if is_reversed {
         reverse_bits(file).ok_or(PictureError::UnsupportedTiff)?;
     }
+    let orientation = read_tag(file, Tag::Orientation).and_then(Orientation::from_exif);
+    encode(decode_page(file, colours)?, orientation.unwrap_or(Orientation::NoTransforms), encoding)
+}
+
+/// Returns the most memory that [`decode_page`] takes to produce an image of `image_bytes`.
+fn measure_decoding(file: &mut TiffFile<'_>, colours: ColorType, image_bytes: u64) -> Result<u64, PictureError> {
+    let stored = file.image_buffer_layout().map_err(explain)?.len as u64;
+    let converted = match colours {
+        ColorType::Gray(8) | ColorType::RGB(8) => 0,
+        _ => image_bytes.max(stored / 2),
+    };
+    let is_jpeg = read_tag(file, Tag::Compression).map(u16::from) == Some(CompressionMethod::ModernJPEG.to_u16());
+    let chunk = if is_jpeg { check_jpeg_chunks(file)? } else { 0 };
+    Ok(stored + converted.max(chunk))
+}
+
+/// Checks the JPEG images that make up the current page, and returns the memory for the largest. The TIFF decoder
+/// tolerates damage in them, and unpacks each as a whole, whatever size it states.
+fn check_jpeg_chunks(file: &mut TiffFile<'_>) -> Result<u64, PictureError> {
+    let tables = file.get_tag_u8_vec(Tag::JPEGTables).unwrap_or_default();
+    let chunks = list_chunks(file).ok_or(DAMAGED)?;
+    let bytes = file.inner().get_ref();
+    let mut largest = 0;
+    for chunk in chunks {
+        // The shared tables are a JPEG file of their own. Its end and the chunk's start are two bytes each.
+        let jpeg = match tables.split_last_chunk::<2>() {
+            Some((tables, _)) => Cow::Owned([tables, bytes[chunk].get(2..).ok_or(DAMAGED)?].concat()),
+            None => Cow::Borrowed(&bytes[chunk]),
+        };
+        let image = JpegImage::open(&jpeg)?;
+        largest = largest.max(jpeg.len() as u64 + image.memory_bytes());
+        image.check(bytes.len(), MemoryLimit::LOCAL)?;
+    }
+    Ok(largest)
+}
+
+/// Returns where the current page's strips or tiles are, or `None` if they do not fit into the file.
+fn list_chunks(file: &mut TiffFile<'_>) -> Option<Vec<Range<usize>>> {
+    let (starts, lengths) = match file.get_chunk_type() {
+        ChunkType::Strip => (Tag::StripOffsets, Tag::StripByteCounts),
+        ChunkType::Tile => (Tag::TileOffsets, Tag::TileByteCounts),
+    };
+    let starts = file.find_tag_unsigned_vec::<usize>(starts).ok()??;
+    let lengths = file.find_tag_unsigned_vec::<usize>(lengths).ok()??;
+    let size = file.inner().get_ref().len();
+    // Overlapping chunks must not multiply the work.
+    let mut left = size;
+    let locate = |(start, length): (usize, usize)| {
+        left = left.checked_sub(length)?;
+        Some(start..start.checked_add(length).filter(|end| *end <= size)?)
+    };
+    starts.into_iter().zip(lengths).map(locate).collect()
+}
+
+fn decode_page(file: &mut TiffFile<'_>, colours: ColorType) -> Result<DynamicImage, PictureError> {
+    let (width, height) = file.dimensions().map_err(explain)?;
     let samples = match file.read_image().map_err(explain)? {
         DecodingResult::U8(samples) => samples,
         DecodingResult::U16(samples) => samples.iter().map(|sample| sample.to_be_bytes()[0]).collect(),
@@ -74,22 +142,14 @@ fn convert_page(file: &mut TiffFile) -> Result<Vec<u8>, PictureError> {
         ColorType::YCbCr(8) => rgb(samples.as_chunks().0.iter().flat_map(convert_ycbcr).collect()),
         _ => None,
     };
-    let orientation = read_tag(file, Tag::Orientation).and_then(Orientation::from_exif);
-    let encoding = if colours == ColorType::Gray(1) { Encoding::Lossless } else { Encoding::Lossy };
-    encode(image.ok_or(PictureError::UnsupportedTiff)?, orientation.unwrap_or(Orientation::NoTransforms), encoding)
+    image.ok_or(PictureError::UnsupportedTiff)
 }
 
 /// Reverses the bits in each byte of the current page. Scanners that also fax store the lowest bit first, and the
 /// decoder ignores the tag that says so.
-fn reverse_bits(file: &mut TiffFile) -> Option<()> {
-    let starts = file.find_tag_unsigned_vec::<usize>(Tag::StripOffsets).ok()??;
-    let lengths = file.find_tag_unsigned_vec::<usize>(Tag::StripByteCounts).ok()??;
-    let bytes = file.inner().get_mut();
-    // Overlapping strips must not multiply the work.
-    let mut left = bytes.len();
-    for (start, length) in starts.into_iter().zip(lengths) {
-        left = left.checked_sub(length)?;
-        bytes.get_mut(start..)?.get_mut(..length)?.iter_mut().for_each(|byte| *byte = byte.reverse_bits());
+fn reverse_bits(file: &mut TiffFile<'_>) -> Option<()> {
+    for chunk in list_chunks(file)? {
+        file.inner().get_mut().to_mut()[chunk].iter_mut().for_each(|byte| *byte = byte.reverse_bits());
     }
     Some(())
 }
