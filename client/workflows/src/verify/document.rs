@@ -9,7 +9,8 @@ use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_pictures::prepare_pages;
+use tamga_ledger::documents::remove_metadata;
+use tamga_pictures::{PictureError, prepare_pages, rewrite_pdf};
 use tamga_platform::disk::Disk;
 use tamga_verify::court::describe_naming_record;
 use tamga_verify::documents::{FileMatch, FileSearch, NamingRecord, find_file, read_naming_records};
@@ -21,6 +22,10 @@ struct DocumentOutput {
     checkpoint: CheckpointView,
     #[serde(flatten)]
     search: FileSearch,
+    /// Whether the file is converted before it is published. Another version may convert it to other bytes, so a search
+    /// that finds nothing proves nothing.
+    #[serde(skip)]
+    is_converted: bool,
 }
 
 /// The records of a verified receipt or court bundle.
@@ -42,10 +47,10 @@ pub(super) fn compare_with_proof(
     let place = arguments.ledger.as_ref().or(arguments.source.as_ref());
     let source = place.map(|place| open_source(place, disk)).transpose()?;
     let find = |file: &[u8]| find_file(file, &proven.records, &proven.attached, source.as_deref());
-    let search = find_as_published(&read_document_file(disk, path)?, find)?;
+    let (search, is_converted) = find_as_published(&read_document_file(disk, path)?, find)?;
     // Without its page list, a genuine page looks the same as a false one.
-    let failure = if search.unread > 0 { FailureKind::Unchecked } else { FailureKind::Refuted };
-    report(&DocumentOutput { checkpoint: proven.checkpoint, search }, failure, output)
+    let failure = if search.unread > 0 || is_converted { FailureKind::Unchecked } else { FailureKind::Refuted };
+    report(&DocumentOutput { checkpoint: proven.checkpoint, search, is_converted }, failure, output)
 }
 
 /// Looks for a file among all the documents of the ledger at `place`.
@@ -54,25 +59,34 @@ pub(super) fn search_ledger(place: &str, arguments: &VerifyArgs, disk: &Arc<dyn 
     let source = open_source(place, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
     let records = read_naming_records(&opened)?;
-    let search = find_as_published(&file, |file| find_file(file, &records, &[], Some(&*source)))?;
+    let (search, is_converted) = find_as_published(&file, |file| find_file(file, &records, &[], Some(&*source)))?;
     let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
-    report(&DocumentOutput { checkpoint, search }, FailureKind::Refuted, output)
+    let failure = if is_converted { FailureKind::Unchecked } else { FailureKind::Refuted };
+    report(&DocumentOutput { checkpoint, search, is_converted }, failure, output)
 }
 
 /// Looks for a file, and then for the form in which it would have been published. One document must have all its pages.
-fn find_as_published<E>(file: &[u8], find: impl Fn(&[u8]) -> Result<FileSearch, E>) -> Result<FileSearch, E> {
+/// Also returns whether that form comes from an encoder.
+fn find_as_published<E>(file: &[u8], find: impl Fn(&[u8]) -> Result<FileSearch, E>) -> Result<(FileSearch, bool), E> {
     let exact = find(file)?;
-    let pages = if exact.matches.is_empty() { prepare_pages(file).unwrap_or_default() } else { Vec::new() };
-    let Some((first, others)) = pages.split_first().filter(|(first, _)| first.as_slice() != file) else {
-        return Ok(exact);
+    if !exact.matches.is_empty() {
+        return Ok((exact, false));
+    }
+    let prepared = prepare_pages(file);
+    let is_converted = match &prepared {
+        Ok(pages) => pages.first() != remove_metadata(file).ok().as_ref(),
+        Err(error) => matches!(error, PictureError::Signed | PictureError::TooMuchMemory),
     };
+    // A person may have agreed to break a signature, and earlier versions rewrote more PDF files than this one.
+    let pages = prepared.ok().filter(|_| is_converted).unwrap_or_else(|| rewrite_pdf(file).into_iter().collect());
+    let Some((first, others)) = pages.split_first() else { return Ok((exact, is_converted)) };
     let mut search = find(first)?;
     for page in others {
         let found = find(page)?.matches;
         search.matches.retain(|one| found.iter().any(|other| other.record.digest == one.record.digest));
     }
     search.matches.iter_mut().for_each(|one| one.without_metadata = true);
-    Ok(search)
+    Ok((search, is_converted))
 }
 
 /// Prints the outcome. `failure` applies if nothing matches.
@@ -99,6 +113,13 @@ fn report(content: &DocumentOutput, failure: FailureKind, output: &Output) -> Cl
                 unread
             )
         }));
+        if matches.is_empty() && content.is_converted {
+            let advice = language.say(
+                "such a file is converted before it is published, and another version of Tamga may convert it \
+                 differently. Compare it with the published pages by eye",
+            );
+            lines.push(advice.to_owned());
+        }
         lines.push(content.checkpoint.describe(language));
         lines.join("\n  ")
     });
