@@ -99,7 +99,9 @@ pub(super) fn open_stored(console: &Console, digest: &Digest, key: &Key) -> bool
 
 /// Stores a file if it is the document with this digest, with or without its camera data. Returns whether it is.
 pub(super) fn save_if_matching(console: &Console, digest: &Digest, bytes: &[u8]) -> io::Result<bool> {
-    match tamga_pictures::prepare_file(bytes).ok().filter(|document| document.digest() == *digest) {
+    let prepare =
+        |bytes: &[u8]| tamga_pictures::prepare_file(bytes).ok().filter(|document| document.digest() == *digest);
+    match prepare(bytes).or_else(|| prepare(&tamga_pictures::rewrite_pdf(bytes).ok()?)) {
         Some(document) => save(console, &document).map(|()| true),
         None if digest_file(bytes) == *digest => write(console, digest, "", bytes).map(|()| true),
         None => Ok(false),

@@ -6,6 +6,7 @@
 use super::args::{AuditCacheArgs, NodeArgs};
 use super::audit_cache::audit_quietly;
 use super::concurrent::map_in_rounds;
+use super::confirm::confirm;
 use super::error::{Failure, describe_failure, invalid_file, library_error, usage_error, write_error};
 use super::files::{read_document_file, write_file};
 use super::ledger::{read_published_record_if_accepted, require_definition};
@@ -22,7 +23,7 @@ use tamga_ledger::ids::{Digest, PublicKey, RecordId};
 use tamga_ledger::kinds::{Body as _, Countersign, Kind};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::State;
-use tamga_pictures::{PictureError, prepare_document};
+use tamga_pictures::{PictureError, prepare_document, rewrite_pdf};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_verify::verify::VerifiedSource;
@@ -41,15 +42,22 @@ pub struct DocumentFile {
     /// The digest to record. For a file that nodes do not keep, it is the digest of the unchanged file.
     pub digest: Digest,
     document: Result<Document, PictureError>,
+    /// Whether the file is signed, and the document is not.
+    loses_signature: bool,
 }
 
 impl DocumentFile {
     /// Reads a file and removes its metadata. See [`NewPage`] for `is_own_sheet`.
     pub fn read(disk: &Arc<dyn Disk>, path: &Path, is_own_sheet: bool) -> Result<Self, Failure> {
         let bytes = read_document_file(disk, path)?;
-        let document = prepare_document(&[NewPage { is_own_sheet, ..NewPage::main(&bytes) }]);
+        let prepare = |bytes: &[u8]| prepare_document(&[NewPage { is_own_sheet, ..NewPage::main(bytes) }]);
+        let mut document = prepare(&bytes);
+        let loses_signature = matches!(document, Err(PictureError::Signed));
+        if loses_signature {
+            document = rewrite_pdf(&bytes).and_then(|clean| prepare(&clean));
+        }
         let digest = document.as_ref().map_or_else(|_| digest_file(&bytes), Document::digest);
-        Ok(Self { path: path.to_owned(), digest, document })
+        Ok(Self { path: path.to_owned(), digest, document, loses_signature })
     }
 
     /// Returns the digest under which the file at `path` is recorded.
@@ -79,18 +87,30 @@ impl DocumentFile {
         };
         disk.create_dir_all(&folder).map_err(|error| write_error(&folder, error))?;
         write_file(disk, &note, &encrypted.digest().0)?;
-        Ok(Self { path: self.path, digest: encrypted.digest(), document: Ok(encrypted) })
+        Ok(Self { digest: encrypted.digest(), document: Ok(encrypted), ..self })
     }
 
     /// Stores the document beside `draft`, or warns that it cannot be published. Returns the digest to record.
-    pub fn keep(&self, draft: &Path, disk: &Arc<dyn Disk>, output: &Output) -> Result<Digest, Failure> {
+    ///
+    /// If cleaning has broken the file's signature, the user must agree first, unless `yes` is set.
+    pub fn keep(&self, draft: &Path, yes: bool, disk: &Arc<dyn Disk>, output: &Output) -> Result<Digest, Failure> {
+        let language = output.language();
+        let path = self.path.display();
         match &self.document {
             Ok(document) => {
+                if self.loses_signature {
+                    let effect = say!(
+                        language,
+                        "{path} has a location, camera data or attachments. They will be removed, which breaks its \
+                         electronic signature",
+                        path
+                    );
+                    confirm(yes, &effect, output)?;
+                    output.print_notice(&format!("tamga: {effect}"));
+                }
                 queue_beside(draft, disk).keep(document).map_err(|error| write_error(&folder_beside(draft), error))?
             }
             Err(error) => {
-                let language = output.language();
-                let path = self.path.display();
                 let reason = language.translate_error(error);
                 let warning =
                     say!(language, "WARNING: only the digest of {path} is recorded, because {reason}", path, reason);

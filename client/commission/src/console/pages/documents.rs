@@ -15,12 +15,17 @@ use maud::{Markup, html};
 use tamga_author::parties::encrypt;
 use tamga_ledger::documents::{Document, MediaType};
 use tamga_ledger::ids::{Digest, PublicKey};
-use tamga_pictures::prepare_file;
+use tamga_pictures::{PictureError, prepare_file, rewrite_pdf};
 use tamga_station::pages::kit::{FormData, FormField, notice};
 use tamga_words::say;
 
 /// Longer texts are offered as a file instead.
 const TEXT_SHOWN_BYTES_MAX: usize = 64 << 10;
+
+/// The box with which the user agrees to break a PDF file's signature.
+const UNSIGNED_FIELD: &str = "unsigned";
+/// Set on a form whose PDF file was refused because it is signed.
+const SIGNED_FIELD: &str = "signed-pdf";
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -37,6 +42,9 @@ pub(super) fn render_fields_with_hint(page: &Page, form: &FormData, hint: &str) 
     let language = page.language;
     html! {
         (FormField::file("document", language.say("Document")).hint(hint).state(form))
+        @if form.has(SIGNED_FIELD) || form.has(UNSIGNED_FIELD) {
+            (FormField::checkbox(UNSIGNED_FIELD, language.say("Remove them, and break the signature")).state(form))
+        }
         (FormField::textarea("text", language.say("Or type the document's text")).state(form))
     }
 }
@@ -63,13 +71,21 @@ pub(super) fn store_encrypted(page: &Page, form: &mut FormData, parties: &[Publi
 fn read_document(page: &Page, form: &mut FormData) -> Option<Document> {
     let language = page.language;
     let (field, document) = match (form.file("document"), form.text("text")) {
-        (Some(file), "") if !file.is_empty() => ("document", prepare_file(file)),
+        (Some(file), "") if !file.is_empty() => match prepare_file(file) {
+            Err(PictureError::Signed) if form.has(UNSIGNED_FIELD) => {
+                ("document", rewrite_pdf(file).and_then(|clean| prepare_file(&clean)))
+            }
+            document => ("document", document),
+        },
         (None, text) if !text.is_empty() => ("text", prepare_file(text.as_bytes())),
         _ => {
             form.reject("text", language.say("Either attach the document or type its text."));
             return None;
         }
     };
+    if matches!(document, Err(PictureError::Signed)) {
+        form.set(SIGNED_FIELD, "1");
+    }
     let document = document.map_err(|error| form.reject(field, language.translate_error(&error))).ok();
     document.filter(|_| !form.has_errors())
 }

@@ -92,7 +92,7 @@ pub(crate) fn draft_day_record(
         _ => None,
     };
     if let Some(path) = scan {
-        DocumentFile::read(disk, path, false)?.keep(&arguments.out, disk, output)?;
+        DocumentFile::read(disk, path, false)?.keep(&arguments.out, arguments.numbering.yes, disk, output)?;
     }
     let DraftExtras { soft, openings, mut proofs } = extras;
     let labels = arguments.by.iter().zip(&keys).filter(|(name, _)| name.parse::<PublicKey>().is_err());

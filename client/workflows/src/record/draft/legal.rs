@@ -174,7 +174,7 @@ pub(crate) fn draft_act(
         true => vec![act],
         false => acts_to_record(&recorded, scope, act).map_err(draft_error)?,
     };
-    document.keep(&arguments.out, disk, output)?;
+    document.keep(&arguments.out, arguments.numbering.yes, disk, output)?;
     let builder = record_builder(&opened);
     let draft = |act: &LegalAct| {
         let draft = builder.legal_act(&signers, scope, act).map_err(library_error)?;
@@ -272,7 +272,7 @@ pub(crate) fn draft_case(
         let parties = || find_parties(&opened, &[author], scope, arguments.opened_by, output);
         document = document.encrypt(&author, parties, &arguments.out, disk)?;
     }
-    case.document = document.keep(&arguments.out, disk, output)?;
+    case.document = document.keep(&arguments.out, arguments.numbering.yes, disk, output)?;
     let draft = record_builder(&opened).case(author, scope, &case).map_err(library_error)?;
     if !arguments.duplicates.allow_duplicate {
         ensure_new(&opened, draft.record(), output)?;

@@ -135,6 +135,9 @@ pub(crate) struct ProtocolsEnterArgs {
     /// The record.key of every signer, to sign and submit the draft immediately.
     #[arg(long, value_name = "FILE", num_args = 1..)]
     pub(crate) submit_with: Vec<PathBuf>,
+    /// Do not ask for confirmation of an irreversible step.
+    #[arg(long)]
+    pub(crate) yes: bool,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
 }

@@ -174,7 +174,12 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     let set = DraftSet::new(assign_sequences(&opened, drafts, numbering, output)?).map_err(library_error)?;
     let file = out.join(SET_FILE);
     for (name, _) in &scans {
-        DocumentFile::read(disk, &arguments.scans.join(name), arguments.own_sheets)?.keep(&file, disk, output)?;
+        DocumentFile::read(disk, &arguments.scans.join(name), arguments.own_sheets)?.keep(
+            &file,
+            arguments.yes,
+            disk,
+            output,
+        )?;
     }
     if !keys.is_empty() {
         // Submitting asks for each expected verdict anyway. The file lets the user resume after an interruption.
