@@ -205,7 +205,7 @@ fn verification(scene: &Scene, leaf: LeafIndex) -> Markup {
                 code { "tamga prove " (check::own_address(scene)) " --leaf " (leaf) " --genesis " (scene.site.core.trust().election_id()) " --out proof" }
             }
             p {
-                a href=(format!("/api/v1/receipts/{leaf}?format=cbor")) download=(format!("tamga-{leaf}.receipt")) {
+                a href=(format!("/api/v1/receipts/{leaf}?format=bundle")) download=(format!("tamga-{leaf}.receipt")) {
                     (scene.say("Receipt"))
                 }
             }

@@ -119,6 +119,11 @@ impl Problem {
         Self::new(StatusCode::NOT_FOUND, "no-such-record", "No such record", detail)
     }
 
+    pub(crate) fn no_such_protocol(code: &str) -> Self {
+        let detail = format!("No published protocol has the code {code}. Check the code, or ask again later.");
+        Self::new(StatusCode::NOT_FOUND, "no-such-record", "No such record", detail)
+    }
+
     /// Returns this "not found" error unchanged if `read` is true, which means that the record index is up to date.
     /// Otherwise the index is still being rebuilt after a restart and the item may exist, so the returned error asks
     /// the caller to retry.

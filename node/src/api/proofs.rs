@@ -10,7 +10,11 @@ use axum::{Extension, Json};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use http::{HeaderMap, HeaderValue, Uri, header};
+use minicbor::bytes::ByteVec;
 use serde_json::{Value, json};
+use tamga_labels::paper::code_in;
+use tamga_ledger::codec;
+use tamga_ledger::history::History;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::store::{StoreError, StoredTree};
 use tamga_ledger::tree::{Blake3Tree, Hash, LeafIndex, ProveError, Sha256Tree, TreeSize, prove_consistency, root_at};
@@ -19,6 +23,7 @@ use super::problem::{self, Problem};
 use super::tile_cache::{Edges, ProofTiles};
 use super::tree_edge::TreeEdge;
 use super::{Site, SiteState, number, parameters, tiles};
+use crate::core::Core;
 
 /// `GET /api/v1/proofs/inclusion?leaf=&size=`. `size` defaults to that of the latest published checkpoint.
 ///
@@ -200,8 +205,8 @@ const fn cache_of(named: bool) -> &'static str {
     if named { tiles::IMMUTABLE } else { "no-cache" }
 }
 
-/// `GET /api/v1/receipts/{leaf}` returns an entry's receipt in its canonical encoding, or as JSON if the client asks
-/// for it.
+/// `GET /api/v1/receipts/{leaf}` returns an entry's receipt: in its canonical encoding, as JSON, or as a proof bundle.
+/// The code of a paper protocol can stand for its leaf.
 pub(super) async fn receipt(
     State(site): SiteState,
     Path(leaf): Path<String>,
@@ -210,23 +215,45 @@ pub(super) async fn receipt(
 ) -> Result<Response, Problem> {
     let given = parameters(&uri, &["format", "wait_ms"])?;
     site.serves()?;
-    let index = number("the leaf index", &leaf)?;
+    let index = match code_in(&leaf).filter(|_| !leaf.bytes().all(|byte| byte.is_ascii_digit())) {
+        Some(code) => find_protocol(&site, &code)?,
+        None => number("the leaf index", &leaf)?,
+    };
     let leaf = LeafIndex::new(index).map_err(|error| Problem::bad_parameter(error.to_string()))?;
     let wait_ms = given.get("wait_ms").map_or(Ok(0), |text| number("wait_ms", text))?;
     let wait_ms = wait_ms.min(u64::from(site.limits.wait_ms_max));
     let receipt = site.receipt(leaf, Duration::from_millis(wait_ms), &site.capacity.reader_threads).await;
     let receipt = receipt.map_err(|error| Problem::receipt(&error))?;
-    let wants_json = match given.get("format").map(String::as_str) {
-        Some("json") => true,
-        Some("cbor") => false,
-        Some(_) => return Err(Problem::bad_parameter("format is json or cbor".to_owned())),
-        None => accepts_json(&headers),
-    };
     let caching = [(header::CACHE_CONTROL, "no-cache"), (header::VARY, "accept")];
-    if wants_json {
-        return Ok((caching, Json(receipt_json(&receipt))).into_response());
+    let default = if accepts_json(&headers) { "json" } else { "cbor" };
+    let bytes = match given.get("format").map_or(default, String::as_str) {
+        "json" => return Ok((caching, Json(receipt_json(&receipt))).into_response()),
+        "cbor" => receipt.to_bytes(),
+        "bundle" => site.read(move |core| encode_bundle(core, &receipt)).await?,
+        _ => return Err(Problem::bad_parameter("format is json, cbor or bundle".to_owned())),
+    };
+    Ok(([(header::CONTENT_TYPE, "application/cbor")], caching, bytes).into_response())
+}
+
+/// Returns the leaf index of the published protocol with this code.
+fn find_protocol(site: &Site, code: &str) -> Result<u64, Problem> {
+    let is_read = site.has_read(&*site.latest_published()?);
+    let leaf = site.record_index.now().coded(code);
+    leaf.ok_or_else(|| Problem::no_such_protocol(code).if_all_is_read(is_read))
+}
+
+/// Encodes a receipt with all that verifies it from the genesis digest alone, as `ProofBundle` in `tamga-verify`
+/// reads it.
+///
+/// The history is read after the receipt, so it has every decision that the receipt's checkpoint depends on.
+fn encode_bundle(core: &Core, receipt: &Receipt) -> Result<Vec<u8>, Problem> {
+    let genesis = ByteVec::from(core.store().entry(LeafIndex::ZERO).map_err(|error| Problem::internal(&error))?);
+    let history = core.history().map_err(|error| Problem::internal(&error))?;
+    let receipt = ByteVec::from(receipt.to_bytes());
+    if *history == History::default().to_bytes() {
+        return Ok(codec::encode(&(1_u8, genesis, receipt)));
     }
-    Ok(([(header::CONTENT_TYPE, "application/cbor")], caching, receipt.to_bytes()).into_response())
+    Ok(codec::encode(&(2_u8, genesis, receipt, ByteVec::from(history.to_vec()))))
 }
 
 fn accepts_json(headers: &HeaderMap) -> bool {
