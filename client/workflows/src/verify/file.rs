@@ -109,6 +109,13 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
             let verified = bundle.receipt.verify(&trust);
             (trust, verified)
         }
+        ProofFile::Receipt(_) if !has_source(arguments, disk) => {
+            return Err(usage_error!(
+                "cli.receipt_needs_ledger",
+                "this receipt does not include the election's keys. Add --ledger LEDGER, or download it again with \
+                 the link “Receipt” on the record's page"
+            ));
+        }
         ProofFile::Receipt(receipt) => {
             let trust = load_trust(arguments, None, disk)?;
             let verified = receipt.verify(&trust);
@@ -304,11 +311,7 @@ fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Dis
                 .with_limit(HISTORY_BYTES_MAX as u64);
             (read_input(&**disk, path, ENTRY_BYTES_MAX)?, history.read().map_err(VerifyError::Stored)?)
         }
-        (None, None, None) => {
-            let what =
-                "entry 0: this is a bare receipt; give --genesis-file or --source (it is checked against --genesis)";
-            return Err(SourceError::Missing(what.to_owned()).into());
-        }
+        (None, None, None) => return Err(SourceError::Missing("entry 0".to_owned()).into()),
     };
     if let Some(path) = &arguments.history {
         history = Some(read_input(&**disk, path, HISTORY_BYTES_MAX)?);
