@@ -21,6 +21,7 @@ mod demo;
 mod documents;
 mod enrolment;
 mod epochs;
+mod evidence_files;
 mod fail_closed;
 mod faults_disk;
 mod faults_network;
