@@ -12,6 +12,7 @@ use axum::body::{Body, to_bytes};
 use axum::extract::Request;
 use axum::routing::{get, post};
 use futures::StreamExt as _;
+use hyper::client::conn::http2::SendRequest;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use tamga_consensus::{Dialer, NodeId, PeerIdentity, Stream, TcpDialer};
 use tamga_node::listeners::{
@@ -316,6 +317,56 @@ async fn ask_http1_if_open(mut stream: TcpStream) -> bool {
     let mut answer = Vec::new();
     let asked = stream.write_all(b"GET / HTTP/1.1\r\nHost: node\r\nConnection: close\r\n\r\n").await;
     asked.is_ok() && stream.read_to_end(&mut answer).await.is_ok() && answer.ends_with(b"hello")
+}
+
+async fn connect_http2(running: &RunningNode) -> (SendRequest<Body>, JoinHandle<hyper::Result<()>>) {
+    let stream = TokioIo::new(connect(running).await);
+    let (sender, connection) = hyper::client::conn::http2::handshake(TokioExecutor::new(), stream).await.unwrap();
+    (sender, tokio::spawn(connection))
+}
+
+fn request(method: &str, path: &str) -> Request {
+    Request::builder().method(method).uri(format!("http://node{path}")).body(Body::empty()).unwrap()
+}
+
+#[tokio::test]
+async fn idle_http2_connections_are_closed_but_a_quiet_event_stream_is_not() {
+    let (event, events) = futures::channel::oneshot::channel::<&str>();
+    let events = futures::FutureExt::shared(events);
+    let stream = move || std::future::ready(Body::from_stream(futures::stream::once(events.clone())));
+    let router = Router::new().route("/events", get(stream)).route("/", get(|| async { "hello" }));
+    let listener = PublicListener { server: server(router), ..public_listener(true) };
+    let running = RunningNode::start(listener, Gate::new(8, 8)).await;
+    let (mut subscriber, _subscription) = connect_http2(&running).await;
+    let subscribed = subscriber.send_request(request("GET", "/events")).await.unwrap();
+
+    // This client never acknowledges the server's request to close.
+    kept_open(&running, b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").await;
+    let (mut reader, connection) = connect_http2(&running).await;
+    assert_eq!(reader.send_request(request("GET", "/")).await.unwrap().status(), 200);
+    timeout(SOON, connection).await.expect("the server never closed").unwrap().unwrap();
+
+    event.send("published").unwrap();
+    assert_eq!(to_bytes(Body::new(subscribed.into_body()), 100).await.unwrap(), "published");
+    running.stop().await;
+}
+
+#[tokio::test]
+async fn readers_cannot_take_the_places_that_are_kept_for_devices() {
+    let router = Router::new().route("/", get(|| async {}).post(|| async {}));
+    let refuse = || axum::response::IntoResponse::into_response(http::StatusCode::SERVICE_UNAVAILABLE);
+    let server = HttpServer::new(router, 10 * SOON, 8).with_reader_limit(1, refuse);
+    let running = RunningNode::start(PublicListener { server, ..public_listener(true) }, Gate::new(8, 8)).await;
+    let (mut reader, _connection) = connect_http2(&running).await;
+    assert_eq!(reader.send_request(request("GET", "/")).await.unwrap().status(), 200);
+
+    let (mut further, refused) = connect_http2(&running).await;
+    assert_eq!(further.send_request(request("GET", "/")).await.unwrap().status(), 503);
+    timeout(SOON, refused).await.expect("the server never closed").unwrap().unwrap();
+    let (mut device, _connection) = connect_http2(&running).await;
+    assert_eq!(device.send_request(request("POST", "/")).await.unwrap().status(), 200);
+    assert_eq!(reader.send_request(request("GET", "/")).await.unwrap().status(), 200);
+    running.stop().await;
 }
 
 /// The socket stays healthy, so only a limit on the response itself can end this.

@@ -12,14 +12,16 @@ use axum::Router;
 use axum::body::Body;
 use futures::future::{BoxFuture, Either};
 use futures::{FutureExt as _, TryFutureExt as _};
-use http::{Request, Response};
+use http::{Method, Request, Response};
 use hyper::body::Incoming;
 use hyper::server::conn::{http1, http2};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use tamga_platform::stream::Stream;
 use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::sync::Semaphore;
 use tower::ServiceExt as _;
 
+use super::activity::{Activity, ReaderPlaces};
 use super::inbound::{InboundBudget, Registration, meter_request};
 use super::pacing::Pacer;
 use crate::stop::Stop;
@@ -53,6 +55,7 @@ pub struct HttpServer {
     concurrent_streams_max: u32,
     window_bytes: u32,
     inbound: Option<Arc<InboundBudget>>,
+    readers: Option<ReaderPlaces>,
 }
 
 /// A fast path that answers some requests before they reach the router.
@@ -77,7 +80,8 @@ impl std::fmt::Debug for HttpServer {
 
 impl HttpServer {
     /// Creates a server. On HTTP/1.1, `header_timeout` limits both the time to send a request's headers and the idle
-    /// time between requests.
+    /// time between requests. A public HTTP/2 connection has as long for its first request, and six times as long
+    /// between later ones.
     #[must_use]
     pub const fn new(router: Router, header_timeout: Duration, concurrent_streams_max: u32) -> Self {
         Self {
@@ -88,6 +92,7 @@ impl HttpServer {
             concurrent_streams_max,
             window_bytes: WINDOW_BYTES,
             inbound: None,
+            readers: None,
         }
     }
 
@@ -118,6 +123,15 @@ impl HttpServer {
         Self { inbound: Some(InboundBudget::new(bytes_max, self.window_bytes as usize)), ..self }
     }
 
+    /// Limits how many of a [`PublicListener`](super::PublicListener)'s connections may make `GET` or `HEAD` requests.
+    /// Any further one gets the response of `refuse`, and is closed.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_reader_limit(self, connections_max: u32, refuse: fn() -> Response<Body>) -> Self {
+        let places = Arc::new(Semaphore::new((connections_max as usize).min(Semaphore::MAX_PERMITS)));
+        Self { readers: Some(ReaderPlaces { places, refuse }), ..self }
+    }
+
     /// Starts counting a connection's received data against the memory limit, if there is one.
     pub(super) fn register(&self, address: IpAddr) -> Option<Registration> {
         self.inbound.as_ref().map(|budget| budget.register(address))
@@ -131,10 +145,11 @@ impl HttpServer {
         S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
         P: Fn(&mut Request<Incoming>) + Clone + Send + 'static,
     {
-        self.serve_with(stream, version, stop, prepare, |body| body).await
+        self.serve_with(stream, version, stop.stopped(), prepare, |_| Ok(std::convert::identity)).await
     }
 
-    /// Like [`serve`](Self::serve), but closes the connection when a response makes no progress for `stall_max`.
+    /// Like [`serve`](Self::serve), but closes the connection when it is idle, or when a response makes no progress
+    /// for `stall_max`.
     pub(super) async fn serve_paced<S, P>(
         &self,
         stream: S,
@@ -149,36 +164,55 @@ impl HttpServer {
     {
         let pacer = Pacer::default();
         let watched = pacer.clone();
+        let activity = Activity::new(self.header_timeout, self.readers.clone());
+        let requests = Arc::clone(&activity);
+        let begin = move |method: &Method| {
+            let request = requests.begin(method)?;
+            let pacer = pacer.clone();
+            Ok(move |body| Body::new(pacer.pace(body).with_request(request)))
+        };
+        let closing = async {
+            tokio::select! {
+                biased;
+                () = stop.stopped() => {}
+                () = activity.closing.stopped() => {}
+            }
+        };
         tokio::select! {
             biased;
-            served = self.serve_with(stream, version, stop, prepare, move |body| Body::new(pacer.pace(body))) => {
-                Ok(served?)
-            }
+            served = self.serve_with(stream, version, closing, prepare, begin) => Ok(served?),
+            () = activity.abandoned(version) => Ok(()),
             () = watched.stalled(stall_max) => Err(io::Error::from(io::ErrorKind::TimedOut).into()),
         }
     }
 
-    /// Serves a stream, and passes each response body through `wrap`.
-    async fn serve_with<S, P, W>(
+    /// Serves a stream until `closing` resolves. For each request, `begin` returns a function that either wraps the
+    /// response's body or makes a refusal.
+    async fn serve_with<S, P, B, W>(
         &self,
         stream: S,
         version: Version,
-        stop: &Stop,
+        closing: impl Future<Output = ()>,
         prepare: P,
-        wrap: W,
+        begin: B,
     ) -> hyper::Result<()>
     where
         S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
         P: Fn(&mut Request<Incoming>) + Clone + Send + 'static,
-        W: Fn(Body) -> Body + Clone + Send + 'static,
+        B: Fn(&Method) -> Result<W, fn() -> Response<Body>> + Clone + Send + 'static,
+        W: FnOnce(Body) -> Body + Send + 'static,
     {
         let router = self.router.clone();
         let quick = self.quick.clone();
         let shortcut = self.shortcut.clone();
         let service = hyper::service::service_fn(move |mut request: Request<Incoming>| {
+            let wrap = match begin(request.method()) {
+                Ok(wrap) => wrap,
+                Err(refuse) => return Either::Left(std::future::ready(Ok::<_, Infallible>(refuse()))),
+            };
             prepare(&mut request);
             if let Some(answer) = quick.as_ref().and_then(|quick| quick(&request)) {
-                return Either::Left(std::future::ready(Ok::<_, Infallible>(answer.map(&wrap))));
+                return Either::Left(std::future::ready(Ok(answer.map(wrap))));
             }
             let shortcut = shortcut.as_ref().filter(|shortcut| shortcut.takes(&request));
             let (request, reservation) = meter_request(request);
@@ -186,7 +220,6 @@ impl HttpServer {
                 Some(shortcut) => Either::Left(Arc::clone(shortcut).answer(request).map(Ok)),
                 None => Either::Right(router.clone().oneshot(request)),
             };
-            let wrap = wrap.clone();
             Either::Right(answer.map_ok(move |answer| {
                 drop(reservation);
                 answer.map(wrap)
@@ -195,10 +228,10 @@ impl HttpServer {
         let io = TokioIo::new(stream);
         match version {
             Version::One => {
-                to_its_end(self.http1().serve_connection(io, service), stop, |one| one.graceful_shutdown()).await
+                to_its_end(self.http1().serve_connection(io, service), closing, |one| one.graceful_shutdown()).await
             }
             Version::Two => {
-                to_its_end(self.http2().serve_connection(io, service), stop, |one| one.graceful_shutdown()).await
+                to_its_end(self.http2().serve_connection(io, service), closing, |one| one.graceful_shutdown()).await
             }
         }
     }
@@ -235,17 +268,17 @@ impl HttpServer {
     }
 }
 
-/// Drives a connection until it closes, and shuts it down gracefully after `stop`.
+/// Drives a connection until it closes, and shuts it down gracefully after `closing`.
 async fn to_its_end<C: Future<Output = hyper::Result<()>>>(
     connection: C,
-    stop: &Stop,
+    closing: impl Future<Output = ()>,
     shut_down: impl FnOnce(Pin<&mut C>),
 ) -> hyper::Result<()> {
     tokio::pin!(connection);
     tokio::select! {
         biased;
         done = connection.as_mut() => return done,
-        () = stop.stopped() => shut_down(connection.as_mut()),
+        () = closing => shut_down(connection.as_mut()),
     }
     connection.await
 }

@@ -7,6 +7,7 @@
 //! | `gate` | [`Gate`]: connection limits, in total and per address |
 //! | `accept` | the accept loop; a stream that can peek at its first bytes and times out stalled writes |
 //! | `http` | HTTP/1.1 and HTTP/2 on a stream, with explicit limits |
+//! | `activity` | closes idle connections, and keeps places for devices |
 //! | `inbound` | limits the memory for requests that public clients have sent, or begun to send |
 //! | `pacing` | sends responses in slices and detects readers that stop taking them |
 //! | `public` | the public listener: TLS or plaintext, detected from the first byte |
@@ -17,6 +18,7 @@
 //! Invariants: every connection holds a slot in a gate, and every wait on an untrusted client has a timeout.
 
 mod accept;
+mod activity;
 mod compat;
 mod gate;
 mod http;

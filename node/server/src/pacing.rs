@@ -18,6 +18,8 @@ use hyper::body::{Body as HttpBody, Frame, SizeHint};
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep_until};
 
+use super::activity::OpenRequest;
+
 /// The maximum size of the slices in which a response is sent. A client must read this much of each response within the
 /// stall timeout.
 const SLICE_BYTES_MAX: usize = 32 * 1024;
@@ -39,7 +41,7 @@ struct Unsent {
 impl Pacer {
     /// Wraps a body so that it is read only as fast as the connection sends it.
     pub(super) fn pace(&self, inner: Body) -> PacedBody {
-        PacedBody { inner, rest: Bytes::new(), window: Arc::default(), pacer: self.clone() }
+        PacedBody { inner, rest: Bytes::new(), window: Arc::default(), pacer: self.clone(), _request: None }
     }
 
     /// Resolves once any chunk of a response has stayed unsent for the duration `limit`.
@@ -107,6 +109,14 @@ pub(super) struct PacedBody {
     rest: Bytes,
     window: Arc<Window>,
     pacer: Pacer,
+    _request: Option<OpenRequest>,
+}
+
+impl PacedBody {
+    /// Keeps `request` open until this body ends.
+    pub(super) fn with_request(self, request: OpenRequest) -> Self {
+        Self { _request: Some(request), ..self }
+    }
 }
 
 impl HttpBody for PacedBody {

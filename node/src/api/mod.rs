@@ -374,6 +374,11 @@ pub(crate) fn quick(site: &Arc<Site>) -> Arc<fast_path::FastPath> {
     Arc::new(fast_path::FastPath::new(Arc::clone(site)))
 }
 
+/// Returns the response for a reader whose connection would take a place that is kept for devices.
+pub(crate) fn refuse_reader() -> Response {
+    Problem::busy().into_response()
+}
+
 /// Returns the router for everything on the public port.
 pub fn router(site: &Arc<Site>) -> Router {
     let reading = CorsLayer::new()

@@ -100,6 +100,9 @@ pub(super) fn serve_public(
     let quick = api::quick(&site);
     let server = HttpServer::new(router, header_timeout(config), limits.concurrent_streams_max);
     let server = server.with_shortcut(api::submit::Submit::new(&site)).with_inbound_limit(INBOUND_BYTES_MAX);
+    // A quarter of the connections is kept for devices.
+    let readers_max = limits.public_connections_max - limits.public_connections_max / 4;
+    let server = server.with_reader_limit(readers_max, api::refuse_reader);
     let handler = PublicListener {
         server: server.with_quick(Arc::new(move |request| quick.answer(request))),
         tls: public_server_by_name(&inputs.certificates.public(), &inputs.certificates.peer())?,
