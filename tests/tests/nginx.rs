@@ -14,7 +14,7 @@ use tamga_tests::page::{Reader, Step};
 use tamga_tests::wait::{GENEROUS, until};
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::TcpStream;
+use tokio::net::{TcpListener, TcpStream};
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
@@ -74,8 +74,12 @@ impl Nginx {
     }
 
     async fn start_proxy(node: SocketAddr) -> Self {
-        let node = node.to_string();
-        let replacements = [("10.0.0.1:8443", &*node), ("server 10.0.0.2:8443 backup;", ""), ("/var/cache/", "")];
+        Self::start_proxy_with_backup(node, node).await
+    }
+
+    async fn start_proxy_with_backup(first: SocketAddr, backup: SocketAddr) -> Self {
+        let [first, backup] = [first, backup].map(|node| node.to_string());
+        let replacements = [("10.0.0.1:8443", &*first), ("10.0.0.2:8443", &*backup), ("/var/cache/", "")];
         Self::start("tamga-proxy.conf", "results.example", &replacements).await
     }
 
@@ -238,6 +242,35 @@ async fn proxy_serves_a_new_ledger_at_the_address_of_a_rehearsal() {
         observers.run(&format!("tamga audit {}", proxy.https_url)).await;
         observers.0.stop_nodes().await;
         assert_eq!(cache_status(&proxy.fetch("/tile/0/000.p/1?x=1", &[]).await), "HIT");
+    }
+}
+
+/// Starts a stand-in for a node, which answers 503 to the requests that `is_refused` selects.
+async fn start_stand_in(is_refused: fn(&str) -> bool) -> SocketAddr {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            let mut stream = BufReader::new(stream);
+            let mut head = String::new();
+            while !head.ends_with("\r\n\r\n") && stream.read_line(&mut head).await.unwrap() > 0 {}
+            let status = if is_refused(&head) { "503 Service Unavailable" } else { "200 OK" };
+            let answer = format!("HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
+            stream.write_all(answer.as_bytes()).await.unwrap();
+        }
+    });
+    address
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs nginx"]
+async fn proxy_asks_the_backup_after_a_503_and_survives_a_503_from_both() {
+    let damaged = start_stand_in(|_| true).await;
+    let backup = start_stand_in(|request| request.contains("/events")).await;
+    let proxy = Nginx::start_proxy_with_backup(damaged, backup).await;
+    for path in ["/checkpoint", "/api/v1/results", "/api/v1/receipts/0", "/en/", "/tile/0/000"] {
+        assert_eq!(proxy.fetch(path, &[]).await.status, 200, "{path}");
+        assert!(proxy.fetch("/api/v1/events", &[]).await.status >= 502);
     }
 }
 
