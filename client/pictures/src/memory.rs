@@ -19,7 +19,7 @@ pub(crate) struct MemoryLimit(u64);
 
 impl MemoryLimit {
     /// The limit for files that the program's own user chooses. The program stays below 400 MiB.
-    pub(crate) const LOCAL: Self = Self(336 << 20);
+    pub(crate) const LOCAL: Self = Self(320 << 20);
     /// The limit for files that others send to a server. The server stays below 200 MiB.
     pub(crate) const UPLOAD: Self = Self(112 << 20);
 

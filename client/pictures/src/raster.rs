@@ -14,7 +14,7 @@ use tamga_ledger::documents::{DocumentError, FILE_BYTES_MAX, remove_metadata};
 use zune_jpeg::zune_core::bytestream::ZCursor;
 use zune_jpeg::zune_core::colorspace::ColorSpace;
 use zune_jpeg::zune_core::options::DecoderOptions;
-use zune_jpeg::{JpegDecoder, ScanlineStatus};
+use zune_jpeg::{JpegDecoder, RawImcuRowStatus};
 
 /// The memory that the JPEG decoder's row buffers take for each column of pixels.
 const JPEG_COLUMN_BYTES: u64 = 512;
@@ -71,10 +71,20 @@ impl<'a> JpegImage<'a> {
     /// Decodes every row, and discards it. `file_bytes` is the size of the file that the image came from.
     pub(crate) fn check(mut self, file_bytes: usize, limit: MemoryLimit) -> Result<(), PictureError> {
         let _memory = limit.reserve(2 * file_bytes as u64 + self.decoder_bytes)?;
-        let mut rows = self.decoder.scanline_output();
-        match rows.start().and_then(|_| rows.finish()) {
-            Ok(ScanlineStatus::Complete) => Ok(()),
-            _ => Err(DAMAGED),
+        // The decoder's output in colour would keep a second copy of a progressive image's coefficients.
+        let mut raw = self.decoder.raw_output();
+        let (planes, count) = raw.layout().zip(raw.num_components()).ok_or(DAMAGED)?;
+        let planes = planes.get(..count).ok_or(DAMAGED)?;
+        let widths: Vec<_> = planes.iter().map(|plane| plane.width).collect();
+        let mut rows: Vec<_> =
+            planes.iter().map(|plane| vec![0; 8 * plane.vertical_sampling_factor * plane.width]).collect();
+        let mut rows: Vec<_> = rows.iter_mut().map(Vec::as_mut_slice).collect();
+        loop {
+            match raw.decode_next_imcu_row(&mut rows, &widths) {
+                Ok(RawImcuRowStatus::RowReady { .. }) => {}
+                Ok(RawImcuRowStatus::Complete) => return Ok(()),
+                _ => return Err(DAMAGED),
+            }
         }
     }
 
