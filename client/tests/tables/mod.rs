@@ -9,6 +9,7 @@ mod definitions;
 mod layouts;
 mod lists;
 mod members;
+mod night;
 mod protocols;
 mod results;
 mod rolls;

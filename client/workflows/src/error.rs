@@ -51,6 +51,28 @@ pub enum WorkflowError {
     MissingSex,
     #[error("say which option adopts the proposal, with --parameter proposal=COLUMN or --parameter proposal=leading")]
     MissingProposal,
+    #[error(
+        "each station has several rows. If each row is one candidate's, use --column name=COLUMN --column count=COLUMN"
+    )]
+    RowForEachCandidate,
+    #[error(
+        "the column “{heading}” may divide the election. If each of its places elects its own winners, add {divided}. \
+         If all rows are one contest, add {merged}"
+    )]
+    UnclearContests { heading: String, divided: String, merged: String },
+    #[error(
+        "row {row} has {ballots} ballots, but an electorate of {electorate}. While such stations are missing, a loser \
+         could seem certain to win. Correct the electorate, or add --ceiling {ceiling}"
+    )]
+    SmallElectorate { row: u64, ballots: u64, electorate: u64, ceiling: u64 },
+    #[error("a regional threshold needs the region of every station, so there can be no --spare-stations")]
+    SparesWithoutRegion,
+    #[error("--law takes the code of one of these built-in elections: {codes}")]
+    UnknownLaw { codes: String },
+    #[error("this law needs --rule {rule}, without --parameter or --same-sex-max")]
+    OtherRule { rule: String },
+    #[error("expected a row's number, or a range such as 5-9")]
+    NotRows,
     #[error("this election's stations file their own protocols. To enter paper protocols, use tamga protocols enter")]
     NotProtocolsOnly,
     #[error("the ledger does not have the whole definition yet: run tamga election submit")]

@@ -50,7 +50,7 @@ const LAGGING_READS_MAX: u32 = 240;
 pub struct DraftChecker<'a> {
     pub(crate) state: &'a State,
     pub(crate) now_ms: u64,
-    author: PublicKey,
+    pub(crate) author: PublicKey,
     builder: RecordBuilder,
 }
 
@@ -172,21 +172,21 @@ impl<'a> FilingSession<'a> {
         signer: &dyn Signer,
         progress: Progress<'_>,
     ) -> Result<Vec<Result<(), Problem>>, WorkflowError> {
-        self.file_in_rounds(drafts, ROUND_SIZE, signer, progress)
+        self.file_in_stages(vec![drafts], signer, progress)
     }
 
-    /// Like [`file`](Self::file). With rounds of one record, the ledger keeps their order.
-    pub(crate) fn file_in_rounds(
+    /// Like [`file`](Self::file), but the ledger has all records of a stage before any of the next.
+    pub(crate) fn file_in_stages(
         &mut self,
-        drafts: Vec<Draft>,
-        round_size: usize,
+        stages: Vec<Vec<Draft>>,
         signer: &dyn Signer,
         progress: Progress<'_>,
     ) -> Result<Vec<Result<(), Problem>>, WorkflowError> {
         let opened = self.open_source()?;
         let mut next = self.state.next_number(&signer.public_key().id()).ok_or(WorkflowError::UnknownKey)?;
         let mut outcomes = Vec::new();
-        for round in drafts.chunks(round_size) {
+        let total = stages.iter().map(Vec::len).sum::<usize>();
+        for round in stages.iter().flat_map(|drafts| drafts.chunks(ROUND_SIZE)) {
             let first = self
                 .reserve_numbers(&opened, round, signer)
                 .unwrap_or(next)
@@ -199,9 +199,9 @@ impl<'a> FilingSession<'a> {
             let signed = set.merge(&[shares])?;
             self.journal().write_checksummed(signed.to_bytes())?;
             outcomes.extend(self.send(&signed)?);
-            progress(outcomes.len() as u64, drafts.len() as u64);
+            progress(outcomes.len() as u64, total as u64);
         }
-        drop(drafts);
+        drop(stages);
         if !outcomes.is_empty() {
             self.catch_up(&|_, _| ())?;
         }

@@ -17,6 +17,7 @@
 //! | [`define`] | writes an election's files from a table of stations or results |
 //! | [`rehearsal`] | founds a rehearsal whose keys are all on this machine |
 //! | [`import`] | finds the rows that are new or have changed |
+//! | [`spares`] | the stations that are reserved for added ones |
 //! | [`filing`] | submits records so that an interrupted run leaves no duplicates |
 //! | [`scans`] | adds scans to protocols that are already published |
 //!
@@ -36,6 +37,7 @@ pub mod record;
 pub mod registry;
 pub mod rehearsal;
 pub mod scans;
+pub mod spares;
 pub mod support;
 pub mod tasks;
 pub mod verify;

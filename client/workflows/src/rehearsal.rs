@@ -124,6 +124,7 @@ pub fn submit_definition(
         session.state().counts().by_kind.get(&Kind::DefinitionPart).copied().unwrap_or_default();
     let missing = plan.parts().iter().skip((accepted + flagged) as usize);
     let drafts = missing.map(|part| builder.draft(Scope::Election, &[commission.public_key()], part));
-    let outcomes = session.file_in_rounds(drafts.collect::<Result<_, _>>()?, 1, commission, progress)?;
+    let stages = drafts.map(|draft| draft.map(|draft| vec![draft])).collect::<Result<_, _>>()?;
+    let outcomes = session.file_in_stages(stages, commission, progress)?;
     outcomes.into_iter().collect::<Result<(), _>>().map_err(WorkflowError::from_other)
 }

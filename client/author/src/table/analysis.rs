@@ -59,6 +59,7 @@ impl AnalysedTable {
             }
             other => other,
         })?;
+        grid.reject_rows_below_other_headings();
         let known = if let WantedVotes::Like(names) = wanted { names } else { &[] };
         identify_candidates(&mut grid, known);
         grid.recognise_headings()?;

@@ -38,6 +38,11 @@ impl<'a> BallotColumns<'a> {
         Err(ReadingError::MissingCandidate { name: one.name_ru.clone() })
     }
 
+    /// Adds up those of a row's ballots that can be read.
+    pub fn add_up(&self, grid: &Grid, row: &GridRow) -> u64 {
+        grid.sum(row, &self.ballots)
+    }
+
     /// Reads a row's counts by ballot position. Returns `None` if it has no figures yet.
     pub fn read_counts(&self, grid: &Grid, row: &GridRow, constituency: u32) -> Result<Option<Vec<u64>>, Problem> {
         let unknown = || Problem::UnknownConstituency { name: constituency.to_string() };

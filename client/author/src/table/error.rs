@@ -34,6 +34,21 @@ pub enum ReadingError {
          candidate=FIRST..LAST, or leave that column out with --ignore-column"
     )]
     ContradictedVotes { heading: String },
+    #[error(
+        "the columns {headings} repeat for each candidate. Say which of them hold the name and the votes, with \
+         --column name=COLUMN --column count=COLUMN"
+    )]
+    RepeatedGroups { headings: String },
+    #[error(
+        "the column “{heading}” may name several contests: {values}. Choose one with --column \
+         \"only:CONTEST={heading}\". If all rows are one contest, use --ignore-column \"{heading}\""
+    )]
+    SeveralContests { heading: String, values: String },
+    #[error(
+        "the column “{heading}” may or may not be a candidate. If it is one, add {candidate}. If it holds invalid \
+         ballots, add {invalid}. To leave it out, add {ignored}"
+    )]
+    UnclearPile { heading: String, candidate: String, invalid: String, ignored: String },
     #[error("the saved columns in {path} are damaged ({why}): correct the file, or delete it")]
     DamagedMapping { path: PathBuf, why: String },
     #[error(transparent)]

@@ -2,7 +2,7 @@
 
 use super::role::NAMES;
 use super::{
-    ColumnReading, Mapping, Notice, Problem, Question, ReadingError, Role, RowProblem, TableInput, TableReading,
+    ColumnReading, Doubt, Mapping, Notice, Problem, Question, ReadingError, Role, RowProblem, TableInput, TableReading,
 };
 use crate::election::STATIONS_MAX;
 use crate::election::import::OmittedView;
@@ -11,11 +11,11 @@ use std::ops::ControlFlow;
 use tamga_tables::read::vocabulary::{is_ditto, place_key, recognise_heading};
 use tamga_tables::read::{
     Defect, Heading, Kind, Marks, NotWhole, Noun, Omissions, Outline, ReadingLog, Row, Table, TableError, Usage,
-    column_keys, listed, plain, words,
+    column_keys, listed, plain, same_heading, words,
 };
 
 /// The most cells that are kept in memory.
-const CELLS_MAX: usize = 16_000_000;
+pub(super) const CELLS_MAX: usize = 16_000_000;
 
 /// The columns that can tell apart stations with the same code, in order of preference.
 pub const PLACE_KEYS: [&[Role]; 4] = [
@@ -27,7 +27,7 @@ pub const PLACE_KEYS: [&[Role]; 4] = [
 
 /// Nearly all cells are plain figures or empty, and need no text.
 #[derive(Clone, PartialEq, Eq)]
-enum GridCell {
+pub(super) enum GridCell {
     Blank,
     Figure(u32),
     Text(Box<(String, Kind)>),
@@ -35,7 +35,7 @@ enum GridCell {
 
 pub struct GridRow {
     pub line: u64,
-    cells: Vec<GridCell>,
+    pub(super) cells: Vec<GridCell>,
 }
 
 impl GridRow {
@@ -72,7 +72,11 @@ impl GridRow {
         }
     }
 
-    fn has_digits(&self) -> bool {
+    pub(super) fn count_figures(&self) -> usize {
+        self.cells.iter().filter(|cell| matches!(cell, GridCell::Figure(_))).count()
+    }
+
+    pub(super) fn has_digits(&self) -> bool {
         (0..self.cells.len()).any(|column| self.text(column).contains(char::is_numeric))
     }
 
@@ -94,11 +98,16 @@ pub struct Grid {
     /// The rows that could not be split into cells.
     pub problems: Vec<RowProblem>,
     pub notices: Vec<Notice>,
+    pub doubts: Vec<Doubt>,
+    /// The line and column of the cell in which a text file ends, if it lacks its last line end.
+    pub(super) open_cell: Option<(u64, usize)>,
+    /// The first of the columns that were added for the piles of a long table, or of one with groups.
+    pub(super) first_pile: Option<usize>,
     pub(super) omitted: Omissions,
     /// The column that identifies a row.
     pub(super) key: usize,
     skipped: Vec<u64>,
-    marks: Vec<Marks>,
+    pub(super) marks: Vec<Marks>,
     /// The roles from which the user can choose.
     pub(super) offered: Vec<Role>,
     log: ReadingLog,
@@ -112,6 +121,13 @@ pub(super) fn open_table(input: &TableInput) -> Result<(Table<&[u8]>, Heading), 
     Ok((table, heading))
 }
 
+/// Returns whether the table is a text file that ends without a line end, as one does that was cut short.
+fn lacks_last_line_end(input: &TableInput) -> Result<bool, TableError> {
+    // UTF-16 has a zero beside each line end, and old programs end a file with 0x1a.
+    let last = input.bytes.iter().rfind(|byte| **byte != 0);
+    Ok(!matches!(last, Some(b'\n' | b'\r' | 0x1a)) && input.open()?.separator().is_some())
+}
+
 impl Grid {
     /// Reads the rows. Only the columns that the user or the mapping names have a role afterwards.
     pub fn read(input: &TableInput) -> Result<Self, ReadingError> {
@@ -121,7 +137,7 @@ impl Grid {
     pub(super) fn read_at_most(input: &TableInput, rows_max: usize) -> Result<Self, ReadingError> {
         let (table, heading) = open_table(input)?;
         let headings = heading.names.clone();
-        let roles = input.find_stated_roles(&headings)?;
+        let roles = input.find_present_roles(&headings)?;
         let stated = roles.iter().position(|role| *role == Some(Role::Station));
         let key = stated.or_else(|| headings.iter().position(|name| recognise_heading(name) == Some("station")));
         let mut grid = Self {
@@ -133,15 +149,22 @@ impl Grid {
             rows: Vec::new(),
             problems: Vec::new(),
             notices: Vec::new(),
+            doubts: Vec::new(),
+            open_cell: None,
+            first_pile: None,
             omitted: Omissions::default(),
             skipped: Vec::new(),
             offered: NAMES.map(|(_, role)| role).to_vec(),
             log: input.log.clone(),
         };
-        let sections = grid.read_rows(table, &heading, &input.skipped_rows.iter().copied().collect(), rows_max)?;
+        let width = grid.headings.len().max(1);
+        let (sections, last_line) =
+            grid.read_rows(table, &heading, &input.skipped_rows.iter().copied().collect(), rows_max)?;
         grid.add_subheading_columns(&sections);
-        grid.roles = input.find_stated_roles(&grid.headings)?;
-        grid.is_stated = grid.roles.iter().map(Option::is_some).collect();
+        grid.roles = input.find_present_roles(&grid.headings)?;
+        if lacks_last_line_end(input)? {
+            grid.open_cell = grid.rows.last().filter(|row| row.line == last_line).map(|row| (row.line, width - 1));
+        }
         // A first row of words above rows of figures still belongs to the heading: it gives units, or a translation.
         if matches!(&grid.rows[..], [first, second, ..] if !first.has_digits() && second.text(grid.key).contains(char::is_numeric))
         {
@@ -156,7 +179,23 @@ impl Grid {
                 }
             }
         }
+        grid.select_contest()?;
+        grid.doubt_marked_rows();
+        grid.spread_piles()?;
+        // A choice may name a pile, which has only now become a column.
+        for (role, stated) in grid.roles.iter_mut().zip(input.find_stated_roles(&grid.headings)?) {
+            *role = role.take().or(stated);
+        }
+        grid.is_stated = grid.roles.iter().map(Option::is_some).collect();
         Ok(grid)
+    }
+
+    /// Adds an empty column without a role.
+    pub(super) fn add_column(&mut self, heading: String, marks: Marks) {
+        self.headings.push(heading);
+        self.roles.push(None);
+        self.marks.push(marks);
+        self.rows.iter_mut().for_each(|row| row.cells.push(GridCell::Blank));
     }
 
     /// Turns subheadings such as "Constituency 2" into a column, unless the table has one for such places.
@@ -168,27 +207,29 @@ impl Grid {
             // Rows under another kind of subheading, such as a city's name, would join the place above them.
             let is_usable = starts.len() == sections.len() && !self.headings.iter().any(means);
             let Some(noun) = noun.filter(|_| is_usable) else { continue };
+            let column = self.headings.len();
+            self.add_column(format!("({noun})"), Marks::default());
             let mut cell = GridCell::Blank;
             for (index, row) in self.rows.iter_mut().enumerate() {
                 cell = starts.get(&index).map_or(cell, |text| GridCell::Text(Box::new((text.clone(), Kind::Text))));
-                row.cells.push(cell.clone());
+                row.cells[column] = cell.clone();
             }
-            self.headings.push(format!("({noun})"));
-            self.marks.push(Marks::default());
         }
     }
 
-    /// Reads the rows, and returns each subheading with the index of the first row below it.
+    /// Reads the rows. Returns each subheading with the index of the first row below it, and the last line's number.
     fn read_rows(
         &mut self,
         table: Table<&[u8]>,
         heading: &Heading,
         skipped: &BTreeSet<u64>,
         rows_max: usize,
-    ) -> Result<Vec<(usize, String)>, ReadingError> {
+    ) -> Result<(Vec<(usize, String)>, u64), ReadingError> {
         let mut sections: Vec<(usize, String)> = Vec::new();
         let width = self.headings.len();
         let max = rows_max.min(CELLS_MAX / width.max(1));
+        let known = self.headings.iter().map(|heading| same_heading(heading)).filter(|key| !key.is_empty()).collect();
+        let mut other_headings = Vec::new();
         let mut usage = Usage::default();
         usage.required.push(self.key);
         usage.optional.extend((0..width).filter(|column| self.has_role(*column, Role::is_figure)));
@@ -198,7 +239,7 @@ impl Grid {
                 ControlFlow::Continue(next) => next,
                 ControlFlow::Break(omitted) => break omitted,
             };
-            if self.rows.len() + self.problems.len() + self.skipped.len() == max {
+            if self.rows.len() + self.problems.len() + self.skipped.len() + other_headings.len() == max {
                 return Err(TableError::TooManyRows { max }.into());
             }
             if let Some(text) = stream.subheading().filter(|text| sections.last().is_none_or(|(_, last)| last != text))
@@ -208,6 +249,8 @@ impl Grid {
             match row {
                 // Totals are checked once the columns are known.
                 Err(Defect::WrongCount { .. } | Defect::WrongTotal) => {}
+                // Skipping such a heading must not make the rows below it look like any others.
+                Ok(Some(row)) if self.is_other_heading(&row, &known) => other_headings.push(line),
                 _ if skipped.contains(&line) => self.skipped.push(line),
                 Ok(Some(row)) if row.is_note() => self.skipped.push(line),
                 Ok(Some(row)) => self.rows.push(row),
@@ -217,8 +260,13 @@ impl Grid {
                 Err(defect) => self.problems.push(Problem::Defect(defect).in_row(line)),
             }
         };
+        self.doubt_rows_below(&other_headings);
+        self.require_rows().map(|()| (sections, stream.line()))
+    }
+
+    pub(super) fn require_rows(&self) -> Result<(), ReadingError> {
         match self.problems.first() {
-            _ if !self.rows.is_empty() => Ok(sections),
+            _ if !self.rows.is_empty() => Ok(()),
             Some(first) => Err(ReadingError::from_other(first)),
             None => Err(TableError::NoRows.into()),
         }
@@ -226,6 +274,11 @@ impl Grid {
 
     pub fn has_role(&self, column: usize, test: impl Fn(&Role) -> bool) -> bool {
         self.roles[column].as_ref().is_some_and(test)
+    }
+
+    /// Returns whether the user or a mapping has stated the column's role.
+    pub fn is_stated(&self, column: usize) -> bool {
+        self.is_stated[column]
     }
 
     pub fn select(&self, test: impl Fn(&Role) -> bool) -> Vec<usize> {

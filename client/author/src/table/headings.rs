@@ -1,5 +1,6 @@
 //! Recognises columns by the words of their headings.
 
+use super::candidates::may_be_other_pile;
 use super::{Grid, Question, ReadingError, Role};
 use tamga_tables::read::vocabulary::{NO, NUMBERED, PLACE_NAME, ROW_NUMBER, VOTES, YES, recognise_heading};
 use tamga_tables::read::{is_one_of, same_heading, words};
@@ -96,6 +97,17 @@ impl Grid {
 
     fn guess_role(&self, column: usize, is_referendum: bool) -> Option<Role> {
         let heading = &self.headings[column];
+        if self.is_named_pile(column) {
+            return match recognise_heading(heading) {
+                Some("invalid") => Some(Role::Invalid),
+                _ if is_against_all(heading) => Some(Role::AgainstAll),
+                _ if is_yes(heading) || is_answer(heading, NO) || find_ballot_number(heading).is_some() => {
+                    Some(Role::Votes)
+                }
+                // "Total" is no candidate, but "Joint List" is one.
+                meaning => (meaning.is_none() && !may_be_other_pile(heading)).then_some(Role::Votes),
+            };
+        }
         if self.numbers_rows(column) {
             return Some(Role::Ignored);
         }
@@ -124,6 +136,11 @@ impl Grid {
         })
     }
 
+    /// Returns whether a column's heading comes from the cells that name the piles.
+    pub(super) fn is_named_pile(&self, column: usize) -> bool {
+        self.first_pile.is_some_and(|first| column >= first)
+    }
+
     /// Returns whether a column, such as `№ п/п`, only numbers the rows.
     fn numbers_rows(&self, column: usize) -> bool {
         let heading = &self.headings[column];
@@ -137,6 +154,13 @@ impl Grid {
     /// Returns the columns whose headings have this meaning in the vocabulary, whatever their roles.
     pub(super) fn find_headed(&self, meaning: &str) -> Vec<usize> {
         (0..self.headings.len()).filter(|column| recognise_heading(&self.headings[*column]) == Some(meaning)).collect()
+    }
+
+    /// Makes a line of the form of each empty column that is headed like one, in a table that has no ballots yet.
+    pub fn keep_empty_lines(&mut self) {
+        let mut lines = [self.find_headed("other"), self.find_headed("other/issued")].concat();
+        lines.retain(|column| self.list_guessed(&Role::Ignored).contains(column) && self.is_empty(*column));
+        self.assign(&lines, &Role::OtherLine);
     }
 
     fn list_guessed(&self, role: &Role) -> Vec<usize> {

@@ -44,8 +44,13 @@ impl TableInput {
             return;
         }
         let Ok(headings) = super::grid::open_table(self).map(|(_, heading)| heading.names) else { return };
-        self.columns
-            .retain(|choice| choice.column.split("..").all(|name| !find_named_columns(&headings, name).is_empty()));
+        self.columns.retain(|choice| is_present(choice, &headings));
+    }
+
+    /// Like [`Self::find_stated_roles`], but passes over the choices of columns that are not among `headings`.
+    pub(super) fn find_present_roles(&self, headings: &[String]) -> Result<Vec<Option<Role>>, ReadingError> {
+        let columns = self.columns.iter().filter(|choice| is_present(choice, headings)).cloned().collect();
+        Self { columns, mapping: self.mapping.clone(), ..Self::default() }.find_stated_roles(headings)
     }
 
     /// Opens the table for an importer, and starts a new log.
@@ -204,6 +209,11 @@ impl TableInput {
         }
         Ok(roles)
     }
+}
+
+fn is_present(choice: &ColumnChoice, headings: &[String]) -> bool {
+    headings.contains(&choice.column)
+        || choice.column.split("..").all(|name| !find_named_columns(headings, name).is_empty())
 }
 
 /// Returns whether a range gives its role to a column. It skips percentages, and the piles that are not candidates.

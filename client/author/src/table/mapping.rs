@@ -22,6 +22,9 @@ pub struct Mapping {
     pub no_invalid: bool,
     /// The role of each column, by its heading. A column without a heading of its own is `#` and its number.
     pub columns: BTreeMap<String, Role>,
+    /// The code of the spare station that holds each added one, by its name in the table.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub added: BTreeMap<String, String>,
 }
 
 impl Mapping {

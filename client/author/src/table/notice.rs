@@ -43,6 +43,26 @@ pub enum Notice {
          in each district, name its column with --district-column"
     )]
     RepeatedNumbers { count: usize },
+    #[error("rows whose ballots contradict their own totals or electorate ({count}): {rows}")]
+    Contradictions { count: usize, rows: String },
+    #[error("the column “{heading}” has more than {max} territories, so the results will not be added up by it")]
+    TooManyTerritories { heading: String, max: usize },
+    #[error("the table puts these rows in doubt, so they are not in the totals below: {rows}")]
+    RowsInDoubt { rows: String },
+    #[error("no law was named with --law, so all the legal choices below are assumptions: check each of them")]
+    AssumedLaw,
+    #[error(
+        "the law counts the voters who took part, but no single line states them, so all ballots are counted instead"
+    )]
+    BallotsAsBase,
+    #[error("the table of candidates has no order of registration, so a tie is left to a lot, unlike in the law")]
+    TiesByLot,
+    #[error("if these are stations that were added, file them with --add-stations \"{names}\"")]
+    AddedStations { names: String },
+    #[error(
+        "readers are not told of any unfiled rows, because the export was not recorded. A daily key cannot do that: {0}"
+    )]
+    ExportNotRecorded(Message),
 }
 
 /// An error in a row or a scan.
@@ -86,6 +106,28 @@ pub enum Problem {
     Contradiction { station: u32, ballots: u64, stated: u64, heading: String },
     #[error("the figures of station {station} break the form's relation {relation}")]
     BrokenRelation { station: u32, relation: String },
+    #[error("the row has votes, but no name")]
+    NamelessPile,
+    #[error("it is below a different heading in row {heading}")]
+    BelowOtherHeading { heading: u64 },
+    #[error(
+        "it waits below a different heading in row {heading}. Publish these rows as a file of their own, or if the \
+         columns hold the same things, use --accept-rows {heading}"
+    )]
+    OtherHeading { heading: u64 },
+    #[error("it waits because the column “{heading}” says “{text}”. To file it anyway, use --accept-rows {row}")]
+    Unfinished { heading: String, text: String, row: u64 },
+    #[error("it waits because the file may be cut short in its last figure. If it is whole, use --accept-rows {row}")]
+    CutShort { row: u64 },
+    #[error("the total in row {total} differs from its rows, so they wait. To file them, use --accept-rows {total}")]
+    WrongTotal { total: u64 },
+    #[error("“{name}” cannot be added, because its constituency has no free spare station")]
+    NoSpare { name: String },
+    #[error(
+        "“{name}” may be the station that is published as {spare}. If so, use --add-stations \"{name}={spare}\". \
+         Otherwise name a free spare station in the same way"
+    )]
+    UnclaimedSpare { name: String, spare: String },
     #[error("the ledger does not accept it: {0}")]
     Rejected(Message),
     #[error("{0}")]

@@ -4,7 +4,7 @@
 //! the other rows and the broken sums are reported.
 
 use super::{
-    BallotColumns, Grid, GridRow, Problem, Question, ReadingError, Role, RowProblem, TableInput, TableReading,
+    BallotColumns, Grid, GridRow, Problem, Question, ReadingError, Role, RowProblem, RowSums, TableInput, TableReading,
     is_named_by,
 };
 use crate::election::form_lines::{find_invalid_line, find_valid_line, is_titled};
@@ -45,6 +45,7 @@ impl OfficialTable {
     /// Reads a table with one row for each station. It fails only if the columns are in doubt.
     pub fn read(input: &TableInput, definition: &Definition, form: &Form) -> Result<Self, ReadingError> {
         let mut grid = Grid::read(input)?;
+        grid.reject_rows_below_other_headings();
         recognise_columns(&mut grid, input, definition, form)?;
         let names: BTreeMap<u64, String> =
             grid.rows.iter().map(|row| row.line).zip(grid.list_texts(&[Role::Station])).collect();
@@ -53,7 +54,7 @@ impl OfficialTable {
         grid.remove_totals(input, |line| find(line).is_none())?;
         let ballots = BallotColumns::new(&grid, definition, input.mapping.empty_is_zero);
         let piles = grid.select(Role::is_ballots);
-        let visitors = grid.find_headed("visitors");
+        let sums = RowSums::new(&grid);
         let mut table = Self {
             digest: Digest(Sha256::digest(&input.bytes).into()),
             counts: BTreeMap::new(),
@@ -95,7 +96,7 @@ impl OfficialTable {
             };
             match read {
                 Ok(counts) => {
-                    let found = find_contradictions(&grid, first, station, form, &visitors);
+                    let found = find_contradictions(&grid, first, station, form, &sums);
                     table.contradictions.extend(found.into_iter().map(|problem| problem.in_row(first.line)));
                     table.counts.extend(counts.map(|counts| (station, counts)));
                 }
@@ -171,7 +172,7 @@ fn require_no_stray_figures(grid: &Grid) -> Result<(), ReadingError> {
 }
 
 /// Tests a row against its own sums, its electorate, and those hard relations of the form that it has the lines for.
-fn find_contradictions(grid: &Grid, row: &GridRow, station: u32, form: &Form, visitors: &[usize]) -> Vec<Problem> {
+fn find_contradictions(grid: &Grid, row: &GridRow, station: u32, form: &Form, sums: &RowSums) -> Vec<Problem> {
     let read = |role: &Role| {
         Some(grid.columns(role))
             .filter(|columns| !columns.is_empty())
@@ -179,22 +180,15 @@ fn find_contradictions(grid: &Grid, row: &GridRow, station: u32, form: &Form, vi
     };
     let candidates = grid.sum(row, &grid.select(Role::is_votes));
     let valid = candidates + read(&Role::AgainstAll).unwrap_or(0);
-    let all = valid + read(&Role::Invalid).unwrap_or(0);
-    // Voters from other stations are not in the electorate.
-    let local = all.saturating_sub(grid.sum(row, visitors));
-    let mut found = Vec::new();
-    for (role, ballots) in [(Role::Valid, valid), (Role::TookPart, all), (Role::Electorate, local)] {
-        if let Some(stated) =
-            read(&role).filter(|stated| *stated < ballots || (role == Role::Valid && *stated != ballots))
-        {
-            found.push(Problem::Contradiction {
-                station,
-                ballots,
-                stated,
-                heading: grid.label(grid.columns(&role)[0]),
-            });
-        }
-    }
+    let impossible = sums.compare(grid, row).into_iter().filter(|one| one.is_impossible());
+    let found: Vec<Problem> = impossible
+        .map(|one| Problem::Contradiction {
+            station,
+            ballots: one.ballots,
+            stated: one.stated,
+            heading: grid.label(one.columns[0]),
+        })
+        .collect();
     if !found.is_empty() || grid.select(|role| matches!(role, Role::Line(_))).is_empty() {
         return found;
     }

@@ -37,6 +37,8 @@ pub enum Role {
     Candidate(String),
     /// One of the roles that only some importers know.
     Field(String),
+    /// The contest, of which only the rows with this value are read.
+    Only(String),
     Ignored,
 }
 
@@ -111,6 +113,7 @@ impl Role {
             Self::OtherLine => language.say_as("column", "other lines"),
             Self::Line(code) => return say!(language, "form line {code}", code),
             Self::Votes | Self::Number(_) | Self::Candidate(_) => language.say_as("column", "votes"),
+            Self::Only(value) => return say!(language, "only “{value}”", value),
             Self::Field(name) => describe_field(name, language).unwrap_or_default(),
             Self::Ignored => language.say_as("column", "not read"),
         };
@@ -122,6 +125,7 @@ impl Role {
 fn describe_field(name: &str, language: Language) -> Option<&'static str> {
     Some(match name {
         "name" => language.say_as("column", "name"),
+        "count" => language.say_as("column", "number of votes"),
         "name-ky" => language.say_as("column", "name in Kyrgyz"),
         "surname" => language.say_as("column", "surname"),
         "given-name" => language.say_as("column", "given name"),
@@ -157,6 +161,7 @@ impl fmt::Display for Role {
             Self::Line(code) => write!(f, "line:{code}"),
             Self::Number(number) => write!(f, "number:{number}"),
             Self::Candidate(name) => write!(f, "candidate:{name}"),
+            Self::Only(value) => write!(f, "only:{value}"),
             Self::Field(name) => f.write_str(name),
             plain => f.write_str(NAMES.into_iter().find(|(_, role)| role == plain).map_or("", |(name, _)| name)),
         }
@@ -177,6 +182,7 @@ impl TryFrom<String> for Role {
             Some(("line", code)) => Some(Self::Line(code.to_owned())),
             Some(("number", number)) => number.parse().ok().map(Self::Number),
             Some(("candidate", name)) => Some(Self::Candidate(name.to_owned())),
+            Some(("only", value)) => Some(Self::Only(value.to_owned())),
             _ if describe_field(&text, Language::En).is_some() => Some(Self::Field(text.clone())),
             _ => NAMES.into_iter().find(|(name, _)| *name == text.replace('_', "-")).map(|(_, role)| role),
         };

@@ -1,7 +1,7 @@
 //! Finds rows of totals that no word marks as such, and checks those that one does.
 
 use super::grid::open_table;
-use super::{Grid, GridRow, Notice, ReadingError, Role, TableInput};
+use super::{Doubt, Grid, GridRow, Notice, Problem, ReadingError, Role, TableInput};
 use crate::election::import::list_rows;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -11,7 +11,7 @@ use tamga_tables::read::{Defect, Usage};
 const DIFFERENCES_MAX: usize = 20;
 
 impl Grid {
-    /// Warns about labelled totals that differ from their rows. Then removes each row that `may_be_total` accepts and
+    /// Doubts the rows of labelled totals that differ from them. Then removes each row that `may_be_total` accepts and
     /// that is the sum of the other rows of its district, constituency or region, or of the whole table.
     pub fn remove_totals(
         &mut self,
@@ -19,7 +19,7 @@ impl Grid {
         may_be_total: impl Fn(u64) -> bool,
     ) -> Result<(), ReadingError> {
         let figures = self.select(Role::is_figure);
-        if !self.omitted.totals.is_empty() && !figures.is_empty() {
+        if !self.omitted.totals.is_empty() && !figures.is_empty() && self.first_pile.is_none() {
             self.check_totals(input, &figures)?;
         }
         let levels: [&[Role]; 4] = [&[Role::Region, Role::District], &[Role::Constituency], &[Role::Region], &[]];
@@ -63,6 +63,10 @@ impl Grid {
         }
         if !wrong.is_empty() {
             self.notices.push(Notice::WrongTotals { rows: list_rows(&wrong) });
+            if let Some(&total) = wrong.get(DIFFERENCES_MAX) {
+                self.doubts
+                    .push(Doubt { lines: 0..=u64::MAX, ..Doubt::from_row(total, Problem::WrongTotal { total }) });
+            }
             wrong.truncate(DIFFERENCES_MAX);
             let (mut table, _) = open_table(input)?;
             let mut differences = Vec::new();
@@ -80,8 +84,9 @@ impl Grid {
     }
 
     /// Names the figures in which a total differs from the rows that it comes closest to: the whole table, or those
-    /// between it and another total or subheading. `stated` has each column's index and figure.
-    fn compare_total(&self, line: u64, stated: &[(usize, u64)]) -> Vec<Notice> {
+    /// between it and another total or subheading. If ballots differ, it doubts those rows. `stated` has each column's
+    /// index and figure.
+    fn compare_total(&mut self, line: u64, stated: &[(usize, u64)]) -> Vec<Notice> {
         let columns: Vec<usize> = stated.iter().map(|(column, _)| *column).collect();
         let target = stated.iter().fold(0, |sum, (_, figure)| figure.saturating_add(sum));
         let mut running = vec![0_u64];
@@ -99,8 +104,17 @@ impl Grid {
         let compare = |&(column, stated): &(usize, u64)| {
             let sum =
                 self.rows[from..to].iter().map(|row| self.read_sum(row, &[column], true).ok()).sum::<Option<u64>>()?;
-            (sum != stated).then(|| Notice::TotalDiffers { row: line, heading: self.label(column), stated, sum })
+            (sum != stated).then_some((column, stated, sum))
         };
-        stated.iter().filter_map(compare).collect()
+        let differences: Vec<_> = stated.iter().filter_map(compare).collect();
+        let piles = differences.iter().filter(|(column, ..)| self.has_role(*column, Role::is_ballots));
+        let ballots = piles.fold(0, |ballots, (_, stated, sum)| stated.abs_diff(*sum).saturating_add(ballots));
+        if ballots > 0 {
+            let lines = self.rows[from].line..=self.rows[to - 1].line;
+            self.doubts.push(Doubt { row: line, lines, problem: Problem::WrongTotal { total: line }, ballots });
+        }
+        let describe =
+            |(column, stated, sum)| Notice::TotalDiffers { row: line, heading: self.label(column), stated, sum };
+        differences.into_iter().map(describe).collect()
     }
 }

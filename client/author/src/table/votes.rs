@@ -55,6 +55,7 @@ impl Grid {
 
     /// Like [`Self::recognise_votes`], but where no sum confirms the columns, `is_plausible` may accept all of them.
     pub(super) fn recognise_votes_or(&mut self, is_plausible: fn(&Self, &[usize]) -> bool) -> Result<(), ReadingError> {
+        self.reject_unread_groups()?;
         let electorate = self.columns(&Role::Electorate);
         for column in self.unknown_columns() {
             if self.exceeds_electorate(column, &electorate) {
@@ -116,7 +117,7 @@ impl Grid {
             && [Role::Valid, Role::TookPart].iter().all(fits_sum)
     }
 
-    fn are_headed_alike(&self, one: usize, other: usize) -> bool {
+    pub(super) fn are_headed_alike(&self, one: usize, other: usize) -> bool {
         let style = |column: usize| {
             let (number, name) = split_number(&self.headings[column]);
             (number.is_none(), number.is_some() || name.contains(' '), number.is_some() || is_capitalised(name))
@@ -209,10 +210,8 @@ impl Grid {
 
     fn ask_about(&self, columns: &[usize]) -> ReadingError {
         self.ask(Question::Unclear(columns.to_vec()));
-        let mut ends: Vec<String> =
-            columns.first().into_iter().chain(columns.last()).map(|one| self.label(*one)).collect();
-        ends.dedup();
-        ReadingError::UnconfirmedVotes { headings: self.list_labels(columns), range: ends.join("..") }
+        // Any real range would be a guess, which the user would take for advice.
+        ReadingError::UnconfirmedVotes { headings: self.list_labels(columns), range: "FIRST..LAST".to_owned() }
     }
 
     /// Returns whether a column's figures are far too large to be votes, as phone numbers and postcodes are.
@@ -231,8 +230,7 @@ impl Grid {
             StatedSum { columns: self.columns(&Role::Valid), included: valid.clone() },
             StatedSum { columns: self.columns(&Role::TookPart), included: all.clone() },
         ];
-        let largest =
-            unknown.iter().max_by_key(|column| self.rows.iter().map(|row| self.sum(row, &[**column])).sum::<u64>());
+        let largest = unknown.iter().max_by_key(|column| self.add_up(&[**column]));
         let mut others = self.select(|role| matches!(role, Role::Ignored | Role::OtherLine));
         others.retain(|column| {
             matches!(recognise_heading(&self.headings[*column]), Some("other" | "other/issued" | "other/turnout"))
@@ -286,7 +284,8 @@ impl Grid {
         let tested = support.as_ref().map_or(&all[..], std::slice::from_ref);
         let is_doubtful = |column: &usize| {
             let is_ballots = self.has_role(*column, Role::is_ballots);
-            let is_among_votes = (first..last).contains(&column) && (is_ballots || support.is_none());
+            let is_among_votes =
+                (first..last).contains(&column) && !self.is_named_pile(*column) && (is_ballots || support.is_none());
             is_among_votes || (!is_ballots && tested.iter().any(|one| one.improves_with(self, *column, 1)))
         };
         let mut others = self.select(|role| !role.is_votes());

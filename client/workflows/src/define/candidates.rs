@@ -15,6 +15,8 @@ pub(super) struct ListedCandidate {
     pub(super) name: String,
     pub(super) name_ky: String,
     pub(super) is_woman: Option<bool>,
+    /// The rank in the order of registration.
+    pub(super) registration: Option<u32>,
     pub(super) seats: Option<u32>,
     pub(super) reserved: Option<u32>,
     /// The heading that the table of candidates gives for the votes.
@@ -47,6 +49,7 @@ impl CandidateList {
             vocabulary::PATRONYMIC,
             vocabulary::SEX,
             vocabulary::STATUS,
+            vocabulary::REGISTRATION,
             vocabulary::SEATS,
             vocabulary::RESERVED_SEATS,
             vocabulary::VOTES_HEADING,
@@ -143,6 +146,7 @@ fn read_row(row: &Record, index: &dyn Fn(&str) -> usize) -> Result<Option<Listed
         name: [parts, text("name"), text("name-ky")].into_iter().find(|name| !name.is_empty()).unwrap_or_default(),
         name_ky: text("name-ky"),
         is_woman,
+        registration: number("registration").ok().flatten(),
         seats: number("seats")?,
         reserved: number("reserved")?,
         heading: text("column"),

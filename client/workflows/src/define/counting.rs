@@ -109,6 +109,9 @@ fn choose_seats(
     for (name, seats) in settings.seats.iter().filter(|(name, _)| !name.is_empty()) {
         stated[find_constituency(name)?] = [*seats].into();
     }
+    if let Some(seats) = settings.default_seats.filter(|_| stated.iter().all(BTreeSet::is_empty)) {
+        stated.fill([seats].into());
+    }
     if stated.iter().all(BTreeSet::is_empty) && !matches!(&*settings.rule, "closed-lists" | "reserved-seats") {
         grid.notices.extend((settings.rule == "plurality").then_some(Notice::OneSeat));
         return Ok(vec![1; ballots.len()]);

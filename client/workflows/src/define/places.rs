@@ -1,13 +1,19 @@
 //! Numbers a table's stations, territories and constituencies.
 
 use super::ElectionSettings;
+use crate::spares::format_spare_code;
 use crate::table::{Grid, GridRow, PLACE_KEYS, Role};
-use crate::{Problem, WorkflowError};
+use crate::{Notice, Problem, WorkflowError};
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_author::election::STATIONS_MAX;
 use tamga_ledger::definition::TERRITORIES_MAX;
 use tamga_ledger::kinds::Title;
 use tamga_tables::read::{Marks, Noun, same};
 
+/// One territory is kept for the spares.
+const LISTED_TERRITORIES_MAX: usize = TERRITORIES_MAX - 1;
+
+#[derive(Default)]
 pub(super) struct ListedStation {
     pub(super) district: String,
     pub(super) code: String,
@@ -22,7 +28,7 @@ pub(super) struct ListedStation {
 }
 
 pub(super) struct Places {
-    /// One station for each of the table's rows.
+    /// One station for each of the table's rows, and then the spares.
     pub(super) stations: Vec<ListedStation>,
     pub(super) constituencies: Vec<Title>,
     /// Each territory's name, with the number of its region or 0.
@@ -63,7 +69,7 @@ pub(super) fn merge_constituencies(grid: &mut Grid) {
 }
 
 impl Places {
-    pub(super) fn read(grid: &Grid, settings: &ElectionSettings) -> Result<Self, WorkflowError> {
+    pub(super) fn read(grid: &mut Grid, settings: &ElectionSettings) -> Result<Self, WorkflowError> {
         let codes = grid.list_texts(&[Role::Station]);
         let keys = PLACE_KEYS.iter().map(|key| grid.list_texts(key));
         let count_repeats =
@@ -96,6 +102,24 @@ impl Places {
         };
         let stations = grid.rows.iter().enumerate().map(read_station).collect();
         Ok(Self { stations, constituencies, territories })
+    }
+
+    /// Adds `count` spares to each constituency, or by default one for every ten of its stations. Nobody knows yet
+    /// where they will be, so they form a region of their own.
+    pub(super) fn reserve_spares(&mut self, count: Option<u16>) {
+        let listed = self.stations.len();
+        let room = STATIONS_MAX.saturating_sub(listed) / self.constituencies.len();
+        let territory = if self.territories.is_empty() { 0 } else { self.territories.len() + 1 };
+        let mut sizes = vec![0_usize; self.constituencies.len()];
+        self.stations.iter().for_each(|station| sizes[station.constituency] += 1);
+        for (constituency, size) in sizes.into_iter().enumerate() {
+            // One more than the definition has room for is enough to have it refused.
+            for _ in 0..count.map_or_else(|| size.div_ceil(10).min(room), |count| usize::from(count).min(room + 1)) {
+                let code = format_spare_code(self.stations.len() - listed + 1);
+                let title = code.clone();
+                self.stations.push(ListedStation { code, title, constituency, territory, ..ListedStation::default() });
+            }
+        }
     }
 
     /// Returns a function that finds the index of a constituency that another table or an option names.
@@ -150,13 +174,19 @@ fn number_constituencies(grid: &Grid, election: &str) -> (Vec<Title>, Vec<usize>
 }
 
 /// Returns the territories, and the number of each row's. A level with too many territories is left out.
-fn number_territories(grid: &Grid) -> (Vec<(String, usize)>, Vec<usize>) {
+fn number_territories(grid: &mut Grid) -> (Vec<(String, usize)>, Vec<usize>) {
     let mut territories = Vec::new();
     let mut numbers = vec![0; grid.rows.len()];
     for (code, name) in [(Role::Region, Role::Region), (Role::District, Role::DistrictName)] {
+        let columns = grid.columns(&code);
         let codes = grid.list_texts(&[code]);
         let count = numbers.iter().zip(&codes).collect::<BTreeSet<_>>().len();
-        if codes.iter().all(String::is_empty) || territories.len() + count > TERRITORIES_MAX {
+        if codes.iter().all(String::is_empty) {
+            continue;
+        }
+        if territories.len() + count > LISTED_TERRITORIES_MAX {
+            grid.notices
+                .push(Notice::TooManyTerritories { heading: grid.label(columns[0]), max: LISTED_TERRITORIES_MAX });
             continue;
         }
         let mut known = BTreeMap::new();

@@ -2,6 +2,7 @@
 
 use super::ballots::Ballot;
 use super::counting::{ChosenRules, Parameters};
+use super::law::{ShippedLaw, format_neutral_law};
 use super::places::{ListedStation, Places, repeat_title};
 use super::{BALLOTS_MIN, ElectionFiles, ElectionSettings, MAIN_FILE};
 use crate::table::{Grid, Role};
@@ -15,20 +16,12 @@ const FORM_FILE: &str = "form.toml";
 /// The longest heading that a line's title repeats, in characters.
 const HEADING_CHARS_MAX: usize = 100;
 
-/// The legal choices that add nothing to the counting rule. The command prints them, and the founders review them.
-const NEUTRAL_LAW: &str = r#"counts_wait_for = "last-station"
-against_all = "ignored"
-cancelled_votes_max = "none"
-ties = "lot"
-one_sex = "votes"
-deadlines = { result = "none", publication = "none", complaint_filing = "none", complaint_decision = "none" }
-"#;
-
 pub(super) struct ElectionOutline<'a> {
     pub(super) settings: &'a ElectionSettings,
     pub(super) places: &'a Places,
     pub(super) ballots: &'a [Ballot],
     pub(super) counting: &'a ChosenRules,
+    pub(super) law: Option<&'a ShippedLaw>,
     pub(super) has_against_all: bool,
 }
 
@@ -68,9 +61,11 @@ impl ElectionOutline<'_> {
             quote(origin),
             format_title(&title)
         );
+        let hours = <[usize; 2]>::from(self.settings.hours.unwrap_or((8 * 60, 20 * 60)));
+        let [opens, closes] = hours.map(|minutes| format!("{:02}:{:02}", minutes / 60, minutes % 60));
         let _ =
-            writeln!(text, "day = {day}\nutc_offset = {}\nopens = \"08:00\"\ncloses = \"20:00\"", quote(utc_offset));
-        let _ = writeln!(text, "embargo = {day}T20:00:00{utc_offset}   # when the last station closes\n\n[decree]");
+            writeln!(text, "day = {day}\nutc_offset = {}\nopens = {opens:?}\ncloses = {closes:?}", quote(utc_offset));
+        let _ = writeln!(text, "embargo = {day}T{closes}:00{utc_offset}   # when the last station closes\n\n[decree]");
         let Some(real) = real else {
             return text
                 + &format!("number = \"0\"\ndate = \"{day}\"\ntext = \"A rehearsal, which no act has called.\"\n");
@@ -111,20 +106,11 @@ impl ElectionOutline<'_> {
         if let Some(parameters) = self.find_shared_parameters() {
             let _ = writeln!(text, "\n[counting]\n{}", self.format_rule(parameters, "\n"));
         }
-        let turnout = if took_part.is_empty() { "all-ballots" } else { "identified-voters" };
-        let _ = writeln!(
-            text,
-            "\n# Check these against the law: docs/reference/legal-choices.md.\n[law]\n\
-             {NEUTRAL_LAW}turnout_base = {turnout:?}"
+        text += "\n# Check these against the law: docs/reference/legal-choices.md.\n[law]\n";
+        text += &self.law.map_or_else(
+            || format_neutral_law(counting.majority_base, !took_part.is_empty(), *has_against_all),
+            ShippedLaw::format,
         );
-        let _ = match counting.majority_base {
-            Some(base) => {
-                let option = if *has_against_all { "on-ballot" } else { "not-on-ballot" };
-                let second_round = format!("candidates = 2, winning_rule = \"most-votes\", against_all = {option:?}");
-                writeln!(text, "majority_base = {base:?}\nsecond_round = {{ {second_round} }}")
-            }
-            None => writeln!(text, "share_base = \"valid-ballots\""),
-        };
         for (title, address) in &settings.links {
             let _ = writeln!(
                 text,
@@ -167,6 +153,9 @@ impl ElectionOutline<'_> {
             text += "candidate = [\n";
             for (one, position) in ballot.iter().zip(1..) {
                 let _ = write!(text, "  {{ position = {position}, ballot_number = {}", one.number.unwrap_or(position));
+                if let Some(rank) = one.registration.filter(|_| self.law.is_some_and(ShippedLaw::needs_registration)) {
+                    let _ = write!(text, ", registration = {rank}");
+                }
                 if self.counting.has_sex {
                     let _ = write!(text, ", sex = {:?}", if one.is_woman == Some(true) { "woman" } else { "man" });
                 }
@@ -184,6 +173,11 @@ impl ElectionOutline<'_> {
         for ((name, region), number) in self.places.territories.iter().zip(1_u32..) {
             let region = format_if_set("region", *region as u64);
             let _ = writeln!(text, "  {{ number = {number}{region}, title = {} }},", format_title(&repeat_title(name)));
+        }
+        let number = self.places.territories.len() + 1;
+        if self.places.stations.last().is_some_and(|spare| spare.territory == number) {
+            let [ky, ru, en] = Language::ALL.map(|language| language.say("Added stations").to_owned());
+            let _ = writeln!(text, "  {{ number = {number}, title = {} }},", format_title(&Title { ky, ru, en }));
         }
         text += "]\n\nstations = [\n";
         for (station, number) in self.places.stations.iter().zip(1_u32..) {

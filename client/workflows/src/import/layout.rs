@@ -1,7 +1,7 @@
 //! Matches a table's columns with an election's form and ballots, and reads a row's figures.
 
 use super::ImportRequest;
-use crate::table::{BallotColumns, Grid, GridRow, Question, ReadingError, Role};
+use crate::table::{BallotColumns, Grid, GridRow, Question, ReadingError, Role, RowSums};
 use crate::{Notice, Problem, WorkflowError};
 use tamga_author::election::form_lines::{find_invalid_line, find_valid_line};
 use tamga_ledger::definition::Definition;
@@ -14,6 +14,7 @@ pub(super) struct Layout<'a> {
     /// The columns of each line. An electorate without any comes from the definition.
     lines: Vec<Vec<usize>>,
     pub(super) ballots: BallotColumns<'a>,
+    pub(super) sums: RowSums,
     empty_is_zero: bool,
 }
 
@@ -43,7 +44,23 @@ impl<'a> Layout<'a> {
             grid.require(&Role::AgainstAll)?;
         }
         let lines = if request.is_remote { Vec::new() } else { find_lines(grid, definition, form, invalid_line)? };
+        let settings = definition.protocols_only().ok_or(WorkflowError::NotProtocolsOnly)?;
+        let find_sum = |role: &Role| {
+            let codes = if *role == Role::Electorate { &settings.electorate_lines } else { &settings.took_part_lines };
+            let is_part = |index: usize| match role {
+                Role::Valid => find_valid_line(form) == Some(index),
+                _ => codes.contains(&form.lines[index].code),
+            };
+            lines
+                .iter()
+                .enumerate()
+                .filter(|(index, _)| is_part(*index))
+                .flat_map(|(_, columns)| columns)
+                .copied()
+                .collect()
+        };
         Ok(Self {
+            sums: RowSums::with_columns(grid, find_sum),
             definition,
             form,
             lines,

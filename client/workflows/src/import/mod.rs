@@ -6,27 +6,46 @@
 //! |---|---|
 //! | `layout` | matches the columns with the election's form and ballots |
 //! | `places` | matches the rows with its stations or constituencies |
+//! | `added` | gives added stations a spare each |
 //! | `records` | decides what each row files |
-//! | `report` | the fate of every row |
+//! | `plan` | holds back the rows in doubt, and closes the unused spares |
+//! | `export`, `report` | the record of the export, and the fate of every row |
 
+mod added;
+mod export;
 mod layout;
 mod places;
+mod plan;
 mod records;
 mod report;
 
+pub use plan::plan_import;
 pub use report::ImportReport;
 
-use crate::filing::{DraftChecker, FilingSession};
-use crate::table::{Grid, Mapping, TableInput};
+use crate::filing::FilingSession;
+use crate::table::{Mapping, TableInput};
 use crate::{Notice, Progress, WorkflowError};
-use layout::Layout;
-use records::{RowChange, RowDrafter};
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+use std::str::FromStr;
 use tamga_author::author::Draft;
-use tamga_author::election::import::list_rows;
 use tamga_ledger::kinds::Basis;
-use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
+use tamga_message::ToMessage as _;
+
+/// Some rows of a table, written as `5` or `5-9`.
+#[derive(Debug, Clone)]
+pub struct RowRange(RangeInclusive<u64>);
+
+impl FromStr for RowRange {
+    type Err = WorkflowError;
+
+    fn from_str(text: &str) -> Result<Self, WorkflowError> {
+        let (first, last) = text.split_once('-').unwrap_or((text, text));
+        let parse = |row: &str| row.trim().parse().map_err(|_| WorkflowError::NotRows);
+        Ok(Self(parse(first)?..=parse(last)?))
+    }
+}
 
 /// An export, and what its figures are.
 #[derive(Debug, Clone)]
@@ -41,13 +60,26 @@ pub struct ImportRequest {
     pub confirms_zeros: bool,
     /// The stations whose ordered recount has left the figures as they were.
     pub recounted: Vec<String>,
+    /// The rows whose doubts the user has overruled.
+    pub accepted_rows: Vec<RowRange>,
+    /// The stations to file under a spare, each as `NAME` or `NAME=SPARE`.
+    pub added: Vec<String>,
 }
 
 impl ImportRequest {
     /// Creates a request for stations' protocols that corrects and confirms nothing.
     #[must_use]
     pub const fn new(table: TableInput, basis: Basis) -> Self {
-        Self { table, basis, is_remote: false, reason: None, confirms_zeros: false, recounted: Vec::new() }
+        Self {
+            table,
+            basis,
+            is_remote: false,
+            reason: None,
+            confirms_zeros: false,
+            recounted: Vec::new(),
+            accepted_rows: Vec::new(),
+            added: Vec::new(),
+        }
     }
 }
 
@@ -55,46 +87,26 @@ impl ImportRequest {
 #[must_use]
 pub struct ImportPlan {
     pub report: ImportReport,
-    mapping: Mapping,
+    pub mapping: Mapping,
+    /// The records that must precede those of the rows.
+    before: Vec<Draft>,
     drafts: Vec<Draft>,
     /// The row of each draft, and the name of its place.
     rows: Vec<(u64, String)>,
-}
-
-/// Works out what an export would file, without sending anything to a node.
-pub fn plan_import(request: &ImportRequest, checker: &DraftChecker<'_>) -> Result<ImportPlan, WorkflowError> {
-    let definition = checker.state.definition();
-    let mut grid = Grid::read(&request.table)?;
-    let layout = Layout::recognise(&mut grid, definition, request)?;
-    let mut scopes = places::find_scopes(&grid, definition, request.is_remote)?;
-    grid.remove_totals(&request.table, |line| scopes.get(&line).is_some_and(Result::is_err))?;
-    let present: BTreeSet<Scope> = scopes.values().flatten().copied().collect();
-    places::reject_repeats(&mut scopes, definition);
-    let drafter = RowDrafter::new(request, checker, &layout)?;
-    let report = ImportReport::new(grid.to_reading(), grid.problems.clone());
-    let mut plan =
-        ImportPlan { report, mapping: grid.to_mapping(&request.table.mapping), drafts: Vec::new(), rows: Vec::new() };
-    let mut vanished: BTreeSet<Scope> = drafter.list_published().filter(|scope| !present.contains(scope)).collect();
-    let mut zeros = Vec::new();
-    for (row, scope) in grid.rows.iter().filter_map(|row| Some((row, scopes.remove(&row.line)?))) {
-        match scope.and_then(|scope| Ok((scope, drafter.draft_row(&grid, row, scope)?))) {
-            Err(problem) => plan.report.problems.push(problem.in_row(row.line)),
-            Ok((scope, RowChange::Empty)) if drafter.find_published(scope).is_some() => vanished.extend([scope]),
-            Ok((_, RowChange::Empty)) => plan.report.waiting += 1,
-            Ok((_, RowChange::Unchanged)) => plan.report.unchanged += 1,
-            Ok((scope, RowChange::Drafted { draft, is_zero, is_withheld })) => {
-                zeros.extend(is_zero.then_some(row.line));
-                plan.add(row.line, places::name_scope(definition, scope), *draft, is_withheld && !is_zero);
-            }
-        }
-    }
-    plan.report.reading.notices.extend((!zeros.is_empty()).then(|| Notice::Zeros { rows: list_rows(&zeros) }));
-    plan.report.vanished = vanished.into_iter().map(|scope| places::name_scope(definition, scope)).collect();
-    plan.report.problems.sort_by_key(|problem| problem.row);
-    Ok(plan)
+    /// The records that must follow them.
+    after: Vec<Draft>,
 }
 
 impl ImportPlan {
+    const fn new(report: ImportReport, mapping: Mapping) -> Self {
+        Self { report, mapping, before: Vec::new(), drafts: Vec::new(), rows: Vec::new(), after: Vec::new() }
+    }
+
+    /// Lists the records in the order in which they would be filed.
+    pub fn list_drafts(&self) -> impl Iterator<Item = &Draft> {
+        self.before.iter().chain(&self.drafts).chain(&self.after)
+    }
+
     fn add(&mut self, row: u64, name: String, draft: Draft, is_withheld: bool) {
         match draft.record().supersedes.0 {
             Some(_) => self.report.corrected.push(name.clone()),
@@ -112,18 +124,22 @@ impl ImportPlan {
         signer: &dyn Signer,
         progress: Progress<'_>,
     ) -> Result<ImportReport, WorkflowError> {
-        let Self { mut report, mapping, drafts, rows } = self;
+        let Self { mut report, mapping, before, drafts, rows, after } = self;
         // A mapping under which no row could be read is probably wrong.
         if !drafts.is_empty() || report.unchanged > 0 {
             session.save_mapping(&mapping)?;
         }
         let mut rejected = BTreeSet::new();
-        for (outcome, (row, name)) in session.file(drafts, signer, progress)?.into_iter().zip(&rows) {
+        let of_rows = before.len()..before.len() + drafts.len();
+        let mut outcomes = session.file_in_stages(vec![before, drafts, after], signer, progress)?;
+        for (outcome, (row, name)) in outcomes.drain(of_rows).zip(&rows) {
             if let Err(problem) = outcome {
                 rejected.insert(name);
                 report.problems.push(problem.in_row(*row));
             }
         }
+        let unrecorded = outcomes.into_iter().find_map(Result::err);
+        report.reading.notices.extend(unrecorded.map(|problem| Notice::ExportNotRecorded(problem.to_message())));
         report.corrected.retain(|name| !rejected.contains(name));
         report.withheld.retain(|name| !rejected.contains(name));
         report.new = rows.len() - rejected.len() - report.corrected.len();

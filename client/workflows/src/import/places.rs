@@ -1,6 +1,7 @@
 //! Matches a table's rows with an election's stations or constituencies.
 
 use crate::define::index_constituencies;
+use crate::spares::is_spare;
 use crate::table::{Grid, PLACE_KEYS, Role};
 use crate::{Problem, WorkflowError};
 use std::collections::BTreeMap;
@@ -15,7 +16,7 @@ pub(super) type RowScopes = BTreeMap<u64, Result<Scope, Problem>>;
 /// two stations finds neither.
 fn index_spellings(definition: &Definition) -> BTreeMap<(String, String), Option<u32>> {
     let mut known = BTreeMap::new();
-    for number in definition.stations().keys().copied() {
+    for number in definition.stations().keys().copied().filter(|number| !is_spare(definition, *number)) {
         let label = definition.station_label(number);
         let code = label.map_or_else(|| number.to_string(), |label| station_key(&label.code));
         for district in [label.map(|label| station_key(&label.district)).unwrap_or_default(), String::new()] {
@@ -53,31 +54,35 @@ fn find_stations(grid: &Grid, definition: &Definition) -> Vec<Result<u32, Proble
     best
 }
 
-pub(super) fn find_scopes(grid: &Grid, definition: &Definition, is_remote: bool) -> Result<RowScopes, WorkflowError> {
+/// Returns the constituency that each row names, or the only one.
+pub(super) fn find_constituencies(grid: &Grid, definition: &Definition) -> Vec<Option<u32>> {
     let all = definition.constituencies();
     let find_index = index_constituencies(&all.iter().map(|one| &one.title).collect::<Vec<_>>());
-    let find_constituency =
-        |name: &str| if all.len() == 1 { Some(1) } else { find_index(name).map(|index| all[index].number) };
-    let names = grid.list_texts(&[Role::Constituency]);
+    let find = |name: &String| if all.len() == 1 { Some(1) } else { find_index(name).map(|index| all[index].number) };
+    grid.list_texts(&[Role::Constituency]).iter().map(find).collect()
+}
+
+pub(super) fn find_scopes(grid: &Grid, definition: &Definition, is_remote: bool) -> Result<RowScopes, WorkflowError> {
+    let stated = grid.list_texts(&[Role::Constituency]).into_iter().zip(find_constituencies(grid, definition));
     let lines = grid.rows.iter().map(|row| row.line);
     if is_remote {
-        if all.len() > 1 {
+        if definition.constituencies().len() > 1 {
             grid.require(&Role::Constituency)?;
         }
-        let find = |name: String| {
-            find_constituency(&name).map(Scope::Constituency).ok_or(Problem::UnknownConstituency { name })
+        let find = |(name, number): (String, Option<u32>)| {
+            number.map(Scope::Constituency).ok_or(Problem::UnknownConstituency { name })
         };
-        return Ok(lines.zip(names.into_iter().map(find)).collect());
+        return Ok(lines.zip(stated.map(find)).collect());
     }
     grid.require(&Role::Station)?;
-    let check = |(station, name): (Result<u32, Problem>, String)| {
+    let check = |(station, (name, number)): (Result<u32, Problem>, (String, Option<u32>))| {
         let station = station?;
-        if find_constituency(&name).is_some_and(|stated| stated != definition.shown_constituency(station)) {
+        if number.is_some_and(|number| number != definition.shown_constituency(station)) {
             return Err(Problem::OtherConstituency { name });
         }
         Ok(Scope::Unit(UnitId { station, unit: 1 }))
     };
-    Ok(lines.zip(find_stations(grid, definition).into_iter().zip(names).map(check)).collect())
+    Ok(lines.zip(find_stations(grid, definition).into_iter().zip(stated).map(check)).collect())
 }
 
 /// Rejects all rows of a place that has several, because nothing says which one is right.

@@ -1,6 +1,7 @@
 //! Decides whether a row is new, changed or already published, and drafts its record.
 
 use super::ImportRequest;
+use super::added::is_unused_spare;
 use super::layout::Layout;
 use crate::filing::DraftChecker;
 use crate::table::{Grid, GridRow};
@@ -8,12 +9,14 @@ use crate::{Problem, WorkflowError};
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::Basis;
+use tamga_ledger::kinds::{Basis, Constituency, FormLine, LineValue};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::Legal;
 
 /// The code of the reason "recount".
 const RECOUNT: u32 = 3;
+/// The code of the reason "decision", for a spare that is used after it was closed.
+const DECISION: u32 = 4;
 
 pub(super) enum RowChange {
     /// The row has no figures yet.
@@ -30,7 +33,7 @@ pub(super) struct RowDrafter<'a> {
     request: &'a ImportRequest,
     checker: &'a DraftChecker<'a>,
     layout: &'a Layout<'a>,
-    legal: Legal,
+    pub(super) legal: Legal,
     recounted: BTreeSet<u32>,
 }
 
@@ -90,7 +93,8 @@ impl<'a> RowDrafter<'a> {
             if state.has_figures(unit, &body) && !answers_order {
                 return Ok(RowChange::Unchanged);
             }
-            body.explanation = explain(if answers_order { Some(RECOUNT) } else { self.request.reason })?;
+            let reason = is_unused_spare(state, unit.station).then_some(DECISION).or(self.request.reason);
+            body.explanation = explain(if answers_order { Some(RECOUNT) } else { reason })?;
             (self.checker.draft(scope, &body, replaced)?, body.counts.is_empty())
         } else {
             let mut body = state.build_remote_total(basis, counts);
@@ -104,6 +108,17 @@ impl<'a> RowDrafter<'a> {
             (self.checker.draft(scope, &body, replaced)?, body.counts.is_empty())
         };
         Ok(RowChange::Drafted { draft: Box::new(draft), is_zero, is_withheld })
+    }
+
+    /// Drafts the protocol of a spare at which nobody voted.
+    pub(super) fn draft_empty(&self, unit: UnitId) -> Result<Draft, Problem> {
+        let state = self.checker.state;
+        let form = self.layout.form;
+        let constituency = state.definition().constituency(state.definition().shown_constituency(unit.station));
+        let counts = vec![0; constituency.map_or(0, Constituency::positions)];
+        let lines = form.lines.iter().map(|FormLine { code, .. }| LineValue { code: code.clone(), value: 0 }).collect();
+        let body = state.build_protocol(unit.station, Basis::Hand, form, lines, counts, &self.legal);
+        self.checker.draft(Scope::Unit(unit), &body, None)
     }
 
     /// Returns whether the user has named the unit as recounted, and the order still awaits its protocol.

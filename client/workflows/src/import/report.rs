@@ -1,5 +1,6 @@
 //! The report of an import or its preview.
 
+use super::export::ExportAccount;
 use crate::RowProblem;
 use crate::table::TableReading;
 use serde::Serialize;
@@ -21,13 +22,16 @@ pub struct ImportReport {
     pub withheld: Vec<String>,
     /// The places that have published figures, but none in this table.
     pub vanished: Vec<String>,
+    /// The added stations that this import publishes for the first time, each with its spare.
+    pub added: Vec<String>,
+    pub export: ExportAccount,
     pub problems: Vec<RowProblem>,
     /// The size of the audited checkpoint that covers the import, or `None` for a preview.
     pub published: Option<u64>,
 }
 
 impl ImportReport {
-    pub(super) const fn new(reading: TableReading, problems: Vec<RowProblem>) -> Self {
+    pub(super) const fn new(reading: TableReading, export: ExportAccount) -> Self {
         Self {
             reading,
             new: 0,
@@ -36,7 +40,9 @@ impl ImportReport {
             waiting: 0,
             withheld: Vec::new(),
             vanished: Vec::new(),
-            problems,
+            added: Vec::new(),
+            export,
+            problems: Vec::new(),
             published: None,
         }
     }
@@ -52,6 +58,7 @@ impl ImportReport {
     pub fn describe_rows(&self, language: Language) -> Vec<String> {
         let mut lines = RowProblem::describe_all(&self.problems, language);
         let lists = [
+            (language.say("Added stations"), &self.added),
             (language.say("Corrections"), &self.corrected),
             (language.say("Withheld, because they have too few ballots"), &self.withheld),
             (language.say("Published earlier and still in force, but missing from this table"), &self.vanished),
@@ -59,6 +66,10 @@ impl ImportReport {
         for (title, places) in lists.into_iter().filter(|(_, places)| !places.is_empty()) {
             lines.push(format!("{title} ({}): {}", places.len(), listed(places)));
         }
+        let ballots = self.export.unfiled_ballots;
+        lines.extend(
+            (ballots > 0).then(|| say!(language, "Ballots in the rows that were not filed: {ballots}", ballots)),
+        );
         lines
     }
 

@@ -89,14 +89,16 @@ fn read_request(mut table: TableInput, form: &mut FormData, basis: Basis) -> Res
     }
     table.mapping.empty_is_zero |= form.has("empty-is-zero");
     table.mapping.no_invalid |= form.has("no-invalid");
-    let recounted = form.text("recounted").split(',').map(str::trim).filter(|item| !item.is_empty());
+    let list = |name: &str| form.text(name).split(',').map(str::trim).filter(|item| !item.is_empty());
     Ok(ImportRequest {
         table,
         basis,
         is_remote: form.has("remote"),
         reason: form.text("reason").parse().ok().filter(|code| REASONS.contains(code)),
         confirms_zeros: form.has("confirm-zeros"),
-        recounted: recounted.map(str::to_owned).collect(),
+        recounted: list("recounted").map(str::to_owned).collect(),
+        accepted_rows: list("accept-rows").map(str::parse).collect::<Result<_, _>>()?,
+        added: list("add-stations").map(str::to_owned).collect(),
     })
 }
 
@@ -108,8 +110,8 @@ fn render_review(page: &Page, request: ImportRequest, mut form: FormData) -> Res
         return reject(page, form, language.say("This computer has no key that can sign. Create a daily key first."));
     };
     let checker = DraftChecker::new(page.state(), author, page.now_ms, Arc::clone(entropy));
-    let report = match checker.and_then(|checker| plan_import(&request, &checker)) {
-        Ok(plan) => plan.report,
+    let (has_records, report) = match checker.and_then(|checker| plan_import(&request, &checker)) {
+        Ok(plan) => (plan.list_drafts().count() > 0, plan.report),
         Err(error) => {
             TABLE.reject(&mut form, &request.table, &language.translate_error(&error), language);
             return render_form(page, &form);
@@ -128,7 +130,7 @@ fn render_review(page: &Page, request: ImportRequest, mut form: FormData) -> Res
         @if let Some(reason) = request.reason.filter(|_| !report.corrected.is_empty()) {
             p { (language.say("Reason for corrections")) ": " (correction_reason(reason, language)) }
         }
-        @if report.new + report.corrected.len() > 0 {
+        @if has_records {
             @if !waiting.is_empty() {
                 (error_notice(language.say("Other records by this key wait for signatures. After a large import, they \
                     have to be drafted again.")))
@@ -271,9 +273,14 @@ fn render_options(form: &FormData, language: Language) -> Markup {
         ("empty-is-zero", language.say("An empty cell means zero")),
         ("no-invalid", language.say("The table has no invalid ballots")),
     ];
+    let lists = [
+        ("accept-rows", language.say("Rows to file although the table puts them in doubt")),
+        ("add-stations", language.say("Added stations")),
+    ];
     html! {
         (MAPPING.render_file(mapping, form, language))
         (FormField::text("recounted", language.say("Stations whose ordered recount changed nothing")).state(form))
+        @for (name, label) in lists { (FormField::text(name, &format!("{label} (--{name})")).state(form)) }
         @for (name, label) in flags { (FormField::checkbox(name, &format!("{label} (--{name})")).state(form)) }
     }
 }

@@ -14,8 +14,12 @@ use tamga_client::election::{describe_choices, describe_extras};
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
+use tamga_tables::read::listed;
 use tamga_words::{Language, say};
-use tamga_workflows::define::{DefinedElection, ElectionSettings, MAIN_FILE, RealElection, define_election};
+use tamga_workflows::define::{
+    ContestPreview, DefinedElection, ElectionSettings, MAIN_FILE, RealElection, define_election,
+};
+use tamga_workflows::spares::is_spare;
 use tamga_workflows::table::{Mapping, TABLE_BYTES_MAX, TableInput};
 
 const DAY_MS: u64 = 86_400_000;
@@ -33,7 +37,7 @@ pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output:
     let defined = loop {
         let defined = define_election(&table, candidates.as_ref(), &settings);
         if defined.is_ok() || !candidates.iter_mut().chain([&mut table]).any(|input| answer_question(input, output)) {
-            break defined.map_err(workflow_error)?;
+            break defined.map_err(workflow_error).inspect_err(|_| print_numbered_columns(&table, output))?;
         }
     };
     if disk.list(out).is_ok_and(|names| names.iter().any(|name| defined.files.0.contains_key(name))) {
@@ -50,13 +54,28 @@ pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output:
     let definition = defined.plan.definition();
     let mut content = json!(defined.reading);
     content["folder"] = json!(out.display().to_string());
-    content["stations"] = json!(definition.stations().len());
+    content["stations"] = json!(definition.stations().len() - count_spares(&defined));
+    content["spare_stations"] = json!(count_spares(&defined));
+    content["guessed"] = json!(defined.guessed);
+    content["contests"] = json!(defined.contests);
     content["electorate"] = json!(definition.station_labels().iter().map(|one| u64::from(one.electorate)).sum::<u64>());
     content["constituencies"] = json!(definition.constituencies());
     content["counting_rules"] = json!(definition.counting_rules());
     content["candidate_columns"] = json!(defined.candidate_columns);
     output.print("protocols", "written", &content, || describe(&defined, arguments, output.language()));
     Ok(())
+}
+
+/// Lists the columns that a question is about. Its message shortens their headings, and lacks their numbers.
+fn print_numbered_columns(table: &TableInput, output: &Output) {
+    if table.question().is_some() && !output.is_json() {
+        table.list_keys().iter().zip(1..).for_each(|(key, number)| output.print_notice(&format!("{number:>4}  {key}")));
+    }
+}
+
+fn count_spares(defined: &DefinedElection) -> usize {
+    let definition = defined.plan.definition();
+    definition.stations().keys().filter(|station| is_spare(definition, **station)).count()
 }
 
 /// Returns the last part of a folder's path, also for `.`.
@@ -86,8 +105,11 @@ fn read_settings(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>) -> Resul
         ceiling: arguments.ceiling,
         remote_ceiling: arguments.remote_ceiling,
         publishes_small_stations: arguments.publish_small_stations,
+        spares: arguments.spare_stations,
+        law: arguments.law.clone(),
         links: arguments.link.clone(),
         real: arguments.real.as_ref().zip(arguments.decree.as_ref()).map(read_real).transpose()?,
+        ..ElectionSettings::default()
     })
 }
 
@@ -104,6 +126,14 @@ fn describe(defined: &DefinedElection, arguments: &ProtocolsDefineArgs, language
     let definition = defined.plan.definition();
     let all = definition.constituencies();
     let mut lines = vec![format_reading(&defined.reading, language)];
+    let spares = count_spares(defined);
+    if !defined.guessed.is_empty() {
+        lines.push(say!(
+            language,
+            "Guessed to be candidates, from the table's sums: {columns}",
+            columns = listed(&defined.guessed)
+        ));
+    }
     if !defined.candidate_columns.is_empty() {
         let pairs: Vec<_> =
             defined.candidate_columns.iter().map(|(heading, role)| format!("{role}={heading}")).collect();
@@ -113,14 +143,16 @@ fn describe(defined: &DefinedElection, arguments: &ProtocolsDefineArgs, language
         language,
         "Stations: {stations}; constituencies: {constituencies}; seats: {seats}; \
          candidates, lists or options: {options}",
-        stations = definition.stations().len(),
+        stations = definition.stations().len() - spares,
         constituencies = all.len(),
         seats = all.iter().map(|one| u64::from(one.seats)).sum::<u64>(),
         options = all.iter().map(|one| one.candidates.len()).sum::<usize>()
     ));
+    lines.extend((spares > 0).then(|| say!(language, "Spare stations, for those that are added: {spares}", spares)));
     lines.extend(describe_extras(definition, language));
     lines.extend(describe_choices(definition, language));
     lines.extend(defined.plan.notices().iter().map(|notice| language.translate_error(&notice.what)));
+    lines.extend(ContestPreview::describe_all(&defined.contests, definition, language));
     let file = arguments.out.join(MAIN_FILE);
     let command = match arguments.real {
         Some(_) => format!("tamga election show {}", arguments.out.display()),

@@ -119,6 +119,8 @@ fn read_request(
         reason: arguments.reason.map(|reason| reason as u32),
         confirms_zeros: arguments.confirm_zeros,
         recounted: arguments.recounted.clone(),
+        accepted_rows: arguments.waiting.accept_rows.clone(),
+        added: arguments.waiting.add_stations.clone(),
     })
 }
 

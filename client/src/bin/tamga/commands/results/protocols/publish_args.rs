@@ -3,6 +3,7 @@
 use crate::support::args::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs, parse_pair};
 use clap::{Args, ValueEnum};
 use std::path::PathBuf;
+use tamga_workflows::import::RowRange;
 use tamga_workflows::prepare::election::args::parse_date;
 use tamga_workflows::table::ColumnChoice;
 use toml::value::Date;
@@ -11,7 +12,7 @@ use toml::value::Date;
 pub(crate) struct ResultsTableArgs {
     /// Say what a column holds, such as invalid=Spoiled or candidate=5..12. Give its heading or number; may be
     /// repeated. The main roles are station, district, region, constituency, electorate, took-part, valid, invalid,
-    /// against-all and candidate.
+    /// against-all and candidate. If cells name the candidates, give name and count.
     #[arg(long, value_name = "ROLE=COLUMN")]
     pub(crate) column: Vec<ColumnChoice>,
     #[command(flatten)]
@@ -30,8 +31,18 @@ pub(crate) struct ResultsTableArgs {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct WaitingRowArgs {
+    /// File rows although the table puts them in doubt. Give the rows that the messages name, such as 5,9-12.
+    #[arg(long, value_name = "ROW,…", value_delimiter = ',')]
+    pub(crate) accept_rows: Vec<RowRange>,
+    /// File these stations, which the definition lacks, under spare ones. NAME=SPARE chooses the spare.
+    #[arg(long, value_name = "NAME,…", value_delimiter = ',')]
+    pub(crate) add_stations: Vec<String>,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct ProtocolsDefineArgs {
-    /// The stations (.xlsx, .ods, CSV), one per row, with or without their results.
+    /// The stations (.xlsx, .ods, CSV), with or without their results.
     #[arg(value_name = "FILE")]
     pub(crate) table: PathBuf,
     /// The counting rule: plurality, majority (two rounds), reserved-seats, referendum, closed-lists or totals-only.
@@ -40,6 +51,9 @@ pub(crate) struct ProtocolsDefineArgs {
     /// A parameter of the rule, such as method=dhondt, threshold=3% or turnout=30%. May be repeated.
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_pair)]
     pub(crate) parameter: Vec<(String, String)>,
+    /// Take the legal choices from this built-in election, such as kg-2027-president-v6. Default: neutral ones.
+    #[arg(long, value_name = "CODE")]
+    pub(crate) law: Option<String>,
     /// The seats of every constituency, or of each by its name: North=7,South=6.
     #[arg(long, value_name = "N|NAME=N,…", value_delimiter = ',', value_parser = parse_seats)]
     pub(crate) seats: Vec<(String, u32)>,
@@ -64,6 +78,10 @@ pub(crate) struct ProtocolsDefineArgs {
     /// The most ballots that a station can have, unless its electorate is larger. Default: its electorate.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) ceiling: Option<u32>,
+    /// The stations to reserve in each constituency for those that are added later. Default: a tenth of its stations,
+    /// or none if the table has results.
+    #[arg(long, value_name = "N")]
+    pub(crate) spare_stations: Option<u16>,
     /// The most remote ballots that a constituency can have. Default: the election has no remote voting.
     #[arg(long, value_name = "N")]
     pub(crate) remote_ceiling: Option<u32>,
@@ -106,6 +124,8 @@ pub(crate) struct ProtocolsRehearseArgs {
     pub(crate) table: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) reading: ResultsTableArgs,
+    #[command(flatten)]
+    pub(crate) waiting: WaitingRowArgs,
     /// The name under which other commands find the rehearsal. Default: the folder's name.
     #[arg(long, value_name = "NAME")]
     pub(crate) name: Option<String>,
@@ -118,7 +138,7 @@ pub(crate) struct ProtocolsRehearseArgs {
 pub(crate) struct ProtocolsPublishArgs {
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// The export (.xlsx, .ods, CSV), with a row for each station.
+    /// The export (.xlsx, .ods, CSV).
     #[arg(value_name = "FILE", required_unless_present = "scans")]
     pub(crate) table: Option<PathBuf>,
     /// The count that the figures come from. Only the hand count decides the election.
@@ -138,6 +158,8 @@ pub(crate) struct ProtocolsPublishArgs {
     /// Confirm that a row of zeros means that nobody voted, and not that the station has yet to report.
     #[arg(long)]
     pub(crate) confirm_zeros: bool,
+    #[command(flatten)]
+    pub(crate) waiting: WaitingRowArgs,
     /// The table has a row for each constituency, with its total of remote ballots.
     #[arg(long, requires = "table")]
     pub(crate) remote: bool,

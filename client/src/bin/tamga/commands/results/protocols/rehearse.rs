@@ -87,7 +87,12 @@ fn start(
         submit_definition(&mut session, &plan, key.signer(), progress)
     })?;
     drop(plan);
-    let request = table.map(|table| ImportRequest { confirms_zeros: true, ..ImportRequest::new(table, Basis::Hand) });
+    let request = table.map(|table| ImportRequest {
+        confirms_zeros: true,
+        accepted_rows: arguments.waiting.accept_rows.clone(),
+        added: arguments.waiting.add_stations.clone(),
+        ..ImportRequest::new(table, Basis::Hand)
+    });
     let table = request.map(|request| import_table(&mut session, &request, key.signer(), output)).transpose()?;
     let key = folder.path.join(ORGANISATIONS[0]).join("organisation/record.key").display().to_string();
     Ok(RehearsalInfo { name, genesis, address, key, table })

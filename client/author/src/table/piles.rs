@@ -1,0 +1,287 @@
+//! Reads the layouts in which cells, and not headings, name the piles of ballots.
+//!
+//! | layout | has a `name` and a `count` |
+//! |---|---|
+//! | long | once, and a row for each station and pile |
+//! | groups | for each pile, side by side in the station's row |
+//!
+//! Both are read into [`Tally`]s, and each pile then gets a column at the right of the grid. The other columns keep
+//! their places, so every later step sees one row for each station and one column for each pile.
+
+use super::grid::{CELLS_MAX, GridCell};
+use super::{Doubt, Grid, GridRow, Problem, Question, ReadingError, Role};
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_tables::read::vocabulary::{VOTES, is_share, recognise_heading};
+use tamga_tables::read::{TableError, is_one_of, listed, same_heading, words};
+
+/// The headings of a long table's names, in order of preference.
+const NAME_HEADINGS: [&[&str]; 2] =
+    [&["candidate", "choice", "кандидат*", "талапкер*", "фио"], &["party", "list", "партия", "партии"]];
+const COUNT_HEADINGS: &[&str] = &["vote", "votes", "count", "голос*", "добуш*"];
+const CONTEST_HEADINGS: &[&str] = &["office", "contest", "race", "election", "выборы", "должность", "шайлоо"];
+
+/// The ballots in one pile of one station.
+struct Tally {
+    /// The index of the station's row.
+    station: usize,
+    /// The pile's name, as the table spells it.
+    pile: String,
+    count: GridCell,
+    line: u64,
+}
+
+/// The columns of one pile's name, and the column of its count.
+type Group = (Vec<usize>, usize);
+
+fn name_role() -> Role {
+    Role::from_field("name")
+}
+
+fn count_role() -> Role {
+    Role::from_field("count")
+}
+
+impl Grid {
+    /// Keeps only the rows of the contest that the user has chosen.
+    pub(super) fn select_contest(&mut self) -> Result<(), ReadingError> {
+        for (column, role) in self.roles.iter().enumerate() {
+            if let Some(Role::Only(value)) = role {
+                let value = same_heading(value);
+                self.rows.retain(|row| same_heading(&row.text(column)) == value);
+            }
+        }
+        if self.rows.is_empty() { Err(TableError::NoRows.into()) } else { Ok(()) }
+    }
+
+    /// Gives each pile a column, if the table names the piles in its cells.
+    pub(super) fn spread_piles(&mut self) -> Result<(), ReadingError> {
+        self.guess_long_layout();
+        if self.select(|role| *role == name_role() || *role == count_role()).is_empty() {
+            return Ok(());
+        }
+        self.offered.extend([name_role(), count_role()]);
+        self.require(&name_role())?;
+        self.require(&count_role())?;
+        let groups = self.find_groups()?;
+        let stations = if groups.len() == 1 { self.number_stations()? } else { (0..self.rows.len()).collect() };
+        let mut tallies = Vec::new();
+        for (row, station) in self.rows.iter_mut().zip(&stations) {
+            for (names, count) in &groups {
+                let pile = names.iter().map(|name| row.text(*name)).collect::<Vec<_>>().join(" ").trim().to_owned();
+                if !pile.is_empty() || !row.is_blank(*count) {
+                    tallies.push(Tally { station: *station, pile, count: row.cells[*count].clone(), line: row.line });
+                }
+                names.iter().chain([count]).for_each(|column| row.cells[*column] = GridCell::Blank);
+            }
+        }
+        let is_cut = |(line, column)| {
+            groups.iter().any(|group| group.1 == column) && tallies.last().is_some_and(|last| last.line == line)
+        };
+        let is_cut = self.open_cell.is_some_and(is_cut);
+        self.merge_rows(&stations);
+        self.add_piles(tallies, groups[0].1, is_cut)
+    }
+
+    /// Recognises a long table by a column of candidates and a column of votes.
+    fn guess_long_layout(&mut self) {
+        let find = |required: &[&str]| {
+            let mut found = self.unknown_columns();
+            found.retain(|column| {
+                let words = words(&self.headings[*column]);
+                !is_share(&self.headings[*column])
+                    && words.iter().any(|word| is_one_of(word, required))
+                    && words.iter().all(|word| is_one_of(word, required) || is_one_of(word, VOTES) || word == "name")
+            });
+            found
+        };
+        let is_text = |column: &usize| !self.has_figures(*column);
+        let names = NAME_HEADINGS.map(find).into_iter().find(|found| found.iter().any(is_text));
+        let names: Vec<usize> = names.into_iter().flatten().filter(is_text).collect();
+        let counts = find(COUNT_HEADINGS);
+        let repeats =
+            || self.rows.iter().map(|row| row.text(self.key)).collect::<BTreeSet<_>>().len() < self.rows.len();
+        if names.len() == 1
+            && counts.len() == 1
+            && self.select(|role| *role == name_role() || *role == count_role()).is_empty()
+            && repeats()
+        {
+            self.assign(&names, &name_role());
+            self.assign(&counts, &count_role());
+        }
+    }
+
+    /// Returns the sets of columns whose headings differ only by a number, such as `Votes 1` and `Votes 2`.
+    fn list_series(&self) -> Vec<Vec<usize>> {
+        let mut series: BTreeMap<(Vec<String>, bool), Vec<usize>> = BTreeMap::new();
+        for (column, heading) in self.headings.iter().enumerate().filter(|(_, text)| text.contains(char::is_alphabetic))
+        {
+            series.entry((words(heading), heading.contains('%'))).or_default().push(column);
+        }
+        let mut series: Vec<_> = series.into_values().filter(|columns| columns.len() > 1).collect();
+        series.sort();
+        series
+    }
+
+    /// Returns the groups. The roles of one group extend to the others, whose remaining columns are ignored.
+    fn find_groups(&mut self) -> Result<Vec<Group>, ReadingError> {
+        let series = self.list_series();
+        let extend = |role: &Role| {
+            let find =
+                |column| series.iter().find(|all| all.contains(&column)).cloned().unwrap_or_else(|| vec![column]);
+            self.columns(role).into_iter().map(find).collect::<BTreeSet<_>>()
+        };
+        let names = extend(&name_role());
+        let counts = extend(&count_role());
+        let counts = match counts.first() {
+            Some(all) if counts.len() == 1 && names.iter().all(|parts| parts.len() == all.len()) => all,
+            _ => {
+                let stated = self.columns(&count_role());
+                if let [count] = stated[..] {
+                    return Ok(vec![(self.columns(&name_role()), count)]);
+                }
+                self.ask(Question::Rivals(count_role().to_string(), stated.clone()));
+                let headings = self.list_labels(&stated);
+                return Err(ReadingError::SeveralColumns { role: count_role().to_string(), headings });
+            }
+        };
+        for column in series.iter().filter(|all| all.len() == counts.len()).flatten() {
+            self.roles[*column].get_or_insert(Role::Ignored);
+        }
+        names.iter().for_each(|parts| self.assign(parts, &name_role()));
+        self.assign(counts, &count_role());
+        let group = |(index, count): (usize, &usize)| (names.iter().map(|parts| parts[index]).collect(), *count);
+        Ok(counts.iter().enumerate().map(group).collect())
+    }
+
+    /// Fails if columns of text and of figures repeat side by side. The figures' headings then name no candidate.
+    pub(super) fn reject_unread_groups(&mut self) -> Result<(), ReadingError> {
+        let series = self.list_series();
+        let is_text = |column: &usize| {
+            !self.is_stated[*column] && !self.has_figures(*column) && !is_share(&self.headings[*column])
+        };
+        let may_be_votes = |column: &usize| self.roles[*column].as_ref().is_none_or(|role| *role == Role::Votes);
+        for counts in series.iter().filter(|all| all.iter().any(may_be_votes)) {
+            let alike = series.iter().filter(|all| all.len() == counts.len());
+            if alike.clone().any(|all| is_text(&all[0])) {
+                let first: Vec<usize> = alike.map(|all| all[0]).collect();
+                self.offered.extend([name_role(), count_role()]);
+                self.ask(Question::Unclear(first.clone()));
+                return Err(ReadingError::RepeatedGroups { headings: self.list_labels(&first) });
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the index of each row's station, in order of first appearance. Fails if the rows may belong to several
+    /// contests, whose candidates would otherwise compete with each other.
+    fn number_stations(&mut self) -> Result<Vec<usize>, ReadingError> {
+        let find_places = |role: &Role, meaning: &str| {
+            let mut guessed = self.find_headed(meaning);
+            guessed.retain(|column| self.roles[*column].is_none());
+            [self.columns(role), guessed].concat()
+        };
+        let stations = find_places(&Role::Station, "station");
+        if stations.is_empty() {
+            self.require(&Role::Station)?;
+        }
+        let areas =
+            [(Role::Region, "region"), (Role::District, "district"), (Role::Constituency, "other/constituency")];
+        let places = [stations, areas.iter().flat_map(|(role, meaning)| find_places(role, meaning)).collect()].concat();
+        places.iter().for_each(|column| self.fill_down(*column));
+        let mut known = BTreeMap::new();
+        let number = |row: &GridRow| {
+            let next = known.len();
+            *known.entry(places.iter().map(|column| row.text(*column)).collect::<Vec<_>>()).or_insert(next)
+        };
+        let numbers: Vec<usize> = self.rows.iter().map(number).collect();
+        match self.unknown_columns().into_iter().find(|column| self.may_name_contests(*column, &numbers)) {
+            None => Ok(numbers),
+            Some(column) => {
+                let values: BTreeSet<String> = self.rows.iter().map(|row| row.text(column)).collect();
+                let values = listed(&Vec::from_iter(values));
+                Err(ReadingError::SeveralContests { heading: self.label(column), values })
+            }
+        }
+    }
+
+    /// Returns whether a column is headed as the contest and has several, or sorts a station's rows into groups.
+    fn may_name_contests(&self, column: usize, stations: &[usize]) -> bool {
+        let heading = words(&self.headings[column]);
+        if heading.iter().any(|word| is_one_of(word, CONTEST_HEADINGS)) && heading.iter().all(|word| word != "day") {
+            return self.rows.iter().any(|row| row.cells[column] != self.rows[0].cells[column]);
+        }
+        if self.has_figures(column) || recognise_heading(&self.headings[column]).is_some() {
+            return false;
+        }
+        let mut values: BTreeMap<usize, Vec<String>> = BTreeMap::new();
+        for (row, station) in self.rows.iter().zip(stations).filter(|(row, _)| !row.is_blank(column)) {
+            values.entry(*station).or_default().push(row.text(column));
+        }
+        values.values().any(|all| (2..all.len()).contains(&all.iter().collect::<BTreeSet<_>>().len()))
+    }
+
+    /// Merges the rows of each station into its first. A cell keeps its value if the rows agree on it. A column on
+    /// which most stations' rows disagree describes the piles, and is emptied.
+    fn merge_rows(&mut self, stations: &[usize]) {
+        let doubts: BTreeMap<u64, Doubt> =
+            self.index_doubts().into_iter().map(|(line, one)| (line, one.clone())).collect();
+        self.doubts.clear();
+        let mut merged: Vec<GridRow> = Vec::new();
+        let mut conflicts = vec![BTreeSet::new(); self.headings.len()];
+        for (row, &station) in std::mem::take(&mut self.rows).into_iter().zip(stations) {
+            let line = merged.get(station).map_or(row.line, |first| first.line);
+            self.doubts.extend(doubts.get(&row.line).map(|doubt| Doubt { lines: line..=line, ..doubt.clone() }));
+            self.open_cell = self.open_cell.map(|(cut, column)| (if cut == row.line { line } else { cut }, column));
+            let Some(first) = merged.get_mut(station) else {
+                merged.push(row);
+                continue;
+            };
+            for ((kept, cell), conflicts) in first.cells.iter_mut().zip(row.cells).zip(&mut conflicts) {
+                if *kept == GridCell::Blank {
+                    *kept = cell;
+                } else if cell != GridCell::Blank && cell != *kept {
+                    conflicts.insert(station);
+                }
+            }
+        }
+        let count = merged.len();
+        for (station, row) in merged.iter_mut().enumerate() {
+            for (cell, conflicts) in row.cells.iter_mut().zip(&conflicts) {
+                if conflicts.len() * 2 > count || conflicts.contains(&station) {
+                    *cell = GridCell::Blank;
+                }
+            }
+        }
+        self.rows = merged;
+    }
+
+    /// Adds a column for each pile. A station that has a pile twice, or one without a name, becomes a problem.
+    fn add_piles(&mut self, tallies: Vec<Tally>, count_column: usize, is_cut: bool) -> Result<(), ReadingError> {
+        let first_pile = self.headings.len();
+        self.first_pile = Some(first_pile);
+        let mut columns = BTreeMap::new();
+        let mut filled = BTreeMap::new();
+        let mut rejected = BTreeSet::new();
+        for Tally { station, pile, count, line } in tallies {
+            let column = *columns.entry(same_heading(&pile)).or_insert(self.headings.len());
+            if column == self.headings.len() {
+                if (column + 1) * self.rows.len() > CELLS_MAX {
+                    return Err(TableError::TooManyRows { max: CELLS_MAX / (column + 1) }.into());
+                }
+                self.add_column(pile.clone(), self.marks[count_column]);
+            }
+            let problem = match filled.insert((station, column), line) {
+                _ if pile.is_empty() => Some(Problem::NamelessPile),
+                other => other.map(|other| Problem::Repeated { name: pile, other }),
+            };
+            let row = &mut self.rows[station];
+            row.cells[column] = count;
+            self.open_cell = if is_cut { Some((row.line, column)) } else { self.open_cell };
+            if let Some(problem) = problem.filter(|_| rejected.insert(row.line)) {
+                self.problems.push(problem.in_row(line));
+            }
+        }
+        self.rows.retain(|row| !rejected.contains(&row.line));
+        self.require_rows()
+    }
+}

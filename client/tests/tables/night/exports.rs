@@ -1,0 +1,166 @@
+//! Rows that wait, added stations, and the record of each export.
+
+use super::{Dice, Ledger, define, list_problems, settings};
+use tamga_platform::entropy::SeededEntropy;
+use tamga_words::error_code;
+use tamga_workflows::define::ElectionSettings;
+use tamga_workflows::import::ImportRequest;
+use tamga_workflows::table::Mapping;
+
+const HEADING: &str = "Station,Voters,Invalid,Misalova,Ulguev\n";
+const ROWS: &str = "1,900,5,380,320\n2,900,4,330,310\n3,900,3,270,290\n";
+const ADDED: &str = "Barracks,900,4,150,550\n";
+
+fn found_ledger(rows: &str, spares: u16) -> Ledger {
+    let settings = ElectionSettings { spares: Some(spares), ..settings("plurality") };
+    Ledger::found(&define(&format!("{HEADING}{rows}"), &["candidate=Misalova..Ulguev"], &settings).unwrap())
+}
+
+fn add_column(heading: &str, cells: [&str; 3]) -> String {
+    let rows = HEADING.lines().chain(ROWS.lines()).zip([heading].into_iter().chain(cells));
+    rows.map(|(row, cell)| format!("{row},{cell}\n")).collect()
+}
+
+#[test]
+fn rows_in_doubt_wait_until_the_row_that_the_message_names_is_accepted() {
+    let joined = ROWS.replace("3,900", "Station,Voters,Invalid,Ulguev,Misalova\n3,900");
+    let cases = [
+        (format!("{HEADING}{joined}"), vec![5], "other_heading"),
+        (format!("{HEADING}{}", ROWS.trim_end()), vec![4], "cut_short"),
+        (format!("{HEADING}{ROWS}Total,2700,12,980,1920\n"), vec![2, 3, 4, 5], "wrong_total"),
+        (add_column("Counted", ["true", "true", "false"]), vec![4], "unfinished"),
+        (add_column("Подсчитано", ["да", "", "да"]), vec![3], "unfinished"),
+        (add_column("Reporting", ["25%", "100%", "100.0 %"]), vec![2], "unfinished"),
+        (add_column("Test", ["false", "true", "false"]), vec![3], "unfinished"),
+        (add_column("Status", ["final", "not counted", "signed"]), vec![3], "unfinished"),
+    ];
+    for (table, rows, code) in cases {
+        let mut ledger = found_ledger(ROWS, 0);
+        let report = ledger.publish(&table);
+        assert_eq!(list_problems(&report), rows.iter().map(|row| (*row, code)).collect::<Vec<_>>(), "{table}");
+        assert_eq!(ledger.find_winner(), None, "{table}");
+
+        let message = report.problems[0].to_string();
+        let accepted_rows = vec![message.rsplit_once("--accept-rows ").unwrap().1.parse().unwrap()];
+        assert!(ledger.file(&ImportRequest { accepted_rows, ..ledger.request(&table) }, |_| ()).unwrap().is_complete());
+        assert_eq!(ledger.read_counts(), [980, 920, 0, 12], "{table}");
+    }
+}
+
+#[test]
+fn ordinary_marks_totals_and_repeated_headings_hold_nothing_back() {
+    let tables = [
+        format!("{HEADING}{}", ROWS.replace("3,900", &format!("{HEADING}3,900"))),
+        format!("{HEADING}{ROWS}Total,2700,12,980,920"),
+        add_column("Counted", ["yes"; 3]),
+        add_column("Test", ["no"; 3]),
+        add_column("Note", ["", "signed late", ""]),
+    ];
+    for table in tables {
+        let report = found_ledger(ROWS, 0).publish(&table);
+        assert_eq!((report.new, list_problems(&report)), (3, vec![]), "{table}");
+    }
+}
+
+#[test]
+fn row_that_contradicts_its_electorate_is_filed_with_a_remark() {
+    let report = found_ledger(ROWS, 0).publish(&format!("{HEADING}{}", ROWS.replace("2,900", "2,90")));
+    assert_eq!(report.new, 3);
+    assert_eq!(report.reading.notices.iter().map(error_code).collect::<Vec<_>>(), ["workflow_notice.contradictions"]);
+}
+
+#[test]
+fn export_is_recorded_once_with_the_ballots_that_the_bound_lacks() {
+    let mut ledger = found_ledger(ROWS, 0);
+    let table = format!("{HEADING}{ROWS}{ADDED}");
+    let is_recorded_first =
+        |ledger: &Ledger| assert_eq!(ledger.read_export(), "rows=4 unfiled=1 ballots=704 open=1:704");
+    assert_eq!(ledger.file(&ledger.request(&table), is_recorded_first).unwrap().new, 3);
+    let size = ledger.world.leaves.len();
+    assert_eq!(ledger.publish(&table).unchanged, 3);
+    assert_eq!(ledger.world.leaves.len(), size);
+
+    assert!(!ledger.publish(&format!("{HEADING}{}", ROWS.replace("380,320", "320,380"))).is_complete());
+    assert_eq!(ledger.read_export(), "rows=3 unfiled=1 ballots=705 open=1:120");
+    assert!(ledger.publish(&format!("{HEADING}{ROWS}")).is_complete());
+    assert_eq!(ledger.read_export(), "rows=3 unfiled=0 ballots=0");
+}
+
+#[test]
+fn added_station_keeps_the_result_open_and_never_counts_twice() {
+    let mut ledger = found_ledger(ROWS, 2);
+    let table = format!("{HEADING}{ROWS}{ADDED}");
+    assert_eq!(list_problems(&ledger.publish(&table)), [(5, "unknown_station")]);
+    assert_eq!(ledger.find_winner(), None);
+
+    let add = |ledger: &mut Ledger, table: &str, choice: &str| {
+        let request = ImportRequest { added: vec![choice.to_owned()], reason: Some(1), ..ledger.request(table) };
+        ledger.file(&request, |_| ()).unwrap()
+    };
+    assert_eq!(add(&mut ledger, &table, "Barracks").added, ["Barracks (spare-1)"]);
+    assert_eq!(ledger.find_winner().as_deref(), Some("Ulguev"));
+
+    // Another computer lacks the mapping.
+    ledger.mapping = Mapping::default();
+    assert_eq!(ledger.publish(&table).unchanged, 4);
+    ledger.mapping = Mapping::default();
+    let changed = table.replace("550", "551");
+    assert_eq!(list_problems(&add(&mut ledger, &changed, "Barracks")), [(5, "unclaimed_spare")]);
+    assert!(add(&mut ledger, &changed, "Barracks=spare-1").is_complete());
+
+    // The other spare has been closed, but can still be used.
+    let more = format!("{changed}Ship,50,0,10,20\nHospital,50,0,9,9\n");
+    assert_eq!(add(&mut ledger, &more, "Ship").added, ["Ship (spare-2)"]);
+    assert_eq!(list_problems(&add(&mut ledger, &more, "Hospital")), [(7, "no_spare")]);
+    assert_eq!(ledger.read_counts(), [1_140, 1_491, 0, 16]);
+}
+
+#[test]
+fn unused_spares_close_once_the_listed_stations_are_counted() {
+    let mut ledger = found_ledger(ROWS, 2);
+    assert_eq!(ledger.publish(&format!("{HEADING}{ROWS}Barracks,900,,,\n")).export.unfiled_rows, 1);
+    assert_eq!(ledger.find_winner(), None);
+    for _ in 0..2 {
+        assert!(ledger.publish(&format!("{HEADING}{ROWS}")).is_complete());
+        assert_eq!(ledger.find_winner().as_deref(), Some("Misalova"));
+    }
+}
+
+#[test]
+fn night_of_thirty_exports_is_never_settled_for_the_loser_and_ends_exact() {
+    const LISTED: usize = 30;
+    for seed in 0..3 {
+        let dice = Dice(SeededEntropy::new(seed));
+        // The first candidate leads at every listed station, and loses to the three that are added.
+        let invent =
+            |index: usize| if index < LISTED { [320 + dice.roll(10), 300] } else { [100, 700 + dice.roll(50)] };
+        let votes: Vec<[usize; 2]> = (0..LISTED + 3).map(invent).collect();
+        let format_row = |index: usize, error: usize| {
+            format!("{},900,2,{},{}\n", index + 1, votes[index][0] + error, votes[index][1])
+        };
+        let mut ledger = found_ledger(&(0..LISTED).map(|index| format_row(index, 0)).collect::<String>(), 4);
+        for export in 1..=30 {
+            let is_last = export == 30;
+            let added = (LISTED..LISTED + 3).filter(|index| export > 10 + 5 * (index - LISTED));
+            let mut rows: Vec<usize> = (0..export).chain(added).filter(|_| is_last || dice.roll(8) > 0).collect();
+            dice.shuffle(&mut rows);
+            let error = || if is_last || dice.roll(10) > 0 { 0 } else { dice.roll(5) };
+            let table = HEADING.to_owned()
+                + &format_row(0, 0)
+                + &rows.iter().filter(|index| **index > 0).map(|index| format_row(*index, error())).collect::<String>();
+            // The commission is slow to notice the added stations, and to give a reason for its corrections.
+            let mut request = ledger.request(&table);
+            if export % 3 == 0 {
+                request.reason = Some(1);
+                request.added = (LISTED..LISTED + 3).map(|index| (index + 1).to_string()).collect();
+            }
+            let inspect =
+                |ledger: &Ledger| assert_ne!(ledger.find_winner().as_deref(), Some("Misalova"), "seed {seed}");
+            let report = ledger.file(&request, inspect).unwrap();
+            assert!(!is_last || report.is_complete(), "seed {seed}: {report:?}");
+        }
+        let total = |candidate: usize| votes.iter().map(|row| row[candidate] as u64).sum::<u64>();
+        assert_eq!(ledger.read_counts(), [total(0), total(1), 0, 66]);
+        assert_eq!(ledger.find_winner().as_deref(), Some("Ulguev"));
+    }
+}

@@ -1,0 +1,119 @@
+//! Defines elections from tables, and publishes exports on a ledger in memory.
+
+mod exports;
+mod layouts;
+mod questions;
+
+use std::sync::Arc;
+use tamga_client::author::GenesisDraft;
+use tamga_ledger::assessment::{Standing, assess};
+use tamga_ledger::kinds::Basis;
+use tamga_ledger::record::Scope;
+use tamga_platform::entropy::{SeededEntropy, random_bytes};
+use tamga_test_election::{World, founding, public, record_key};
+use tamga_words::error_code;
+use tamga_workflows::WorkflowError;
+use tamga_workflows::define::{DefinedElection, ElectionSettings, define_election};
+use tamga_workflows::filing::DraftChecker;
+use tamga_workflows::import::{ImportReport, ImportRequest, plan_import};
+use tamga_workflows::table::{MAPPING_FILE, Mapping, TableInput};
+
+/// A time long after the election's day.
+const NIGHT_MS: u64 = 1_900_000_000_000;
+
+fn settings(rule: &str) -> ElectionSettings {
+    let [title, day, utc_offset, rule] = ["Test", "2025-11-30", "+06:00", rule].map(str::to_owned);
+    ElectionSettings { title, day, utc_offset, rule, ..ElectionSettings::default() }
+}
+
+fn to_input(table: &str, columns: &[&str]) -> TableInput {
+    TableInput { columns: columns.iter().map(|choice| choice.parse().unwrap()).collect(), ..TableInput::new(table) }
+}
+
+fn define(table: &str, columns: &[&str], settings: &ElectionSettings) -> Result<DefinedElection, WorkflowError> {
+    define_election(&to_input(table, columns), None, settings)
+}
+
+/// Returns each constituency's candidates with their votes in the table.
+fn list_totals(defined: &DefinedElection) -> Vec<Vec<(&str, u64)>> {
+    let contests = defined.plan.definition().constituencies().iter().zip(&defined.contests);
+    contests
+        .map(|(one, preview)| one.candidates.iter().map(|one| &*one.name_ru).zip(preview.counts.clone()).collect())
+        .collect()
+}
+
+fn list_problems(report: &ImportReport) -> Vec<(u64, &'static str)> {
+    let name = |problem| error_code(problem).trim_start_matches("workflow_problem.");
+    report.problems.iter().map(|one| (one.row, name(&one.problem))).collect()
+}
+
+struct Dice(SeededEntropy);
+
+impl Dice {
+    fn roll(&self, sides: usize) -> usize {
+        usize::from(u16::from_be_bytes(random_bytes(&self.0))) % sides
+    }
+
+    fn shuffle<T>(&self, items: &mut [T]) {
+        (1..items.len()).for_each(|index| items.swap(index, self.roll(index + 1)));
+    }
+}
+
+/// A ledger of protocols, and the mapping that its commission keeps.
+struct Ledger {
+    world: World,
+    mapping: Mapping,
+}
+
+impl Ledger {
+    fn found(defined: &DefinedElection) -> Self {
+        let plan = defined.plan.file().genesis_plan(founding(1).election().organisations);
+        let draft = GenesisDraft::under(6, plan, defined.plan.parts(), &SeededEntropy::new(1)).unwrap();
+        let share = draft.share(&record_key(1)).unwrap();
+        let mut world = World { time_ms: NIGHT_MS, ..World::empty() };
+        assert!(world.submit(&draft.merge(&[share]).unwrap()).is_accepted());
+        for part in defined.plan.parts() {
+            assert!(world.record(Scope::Election, &[&record_key(1)], part).is_accepted());
+        }
+        Self { world, mapping: Mapping::from_bytes(&defined.files.0[MAPPING_FILE]).unwrap() }
+    }
+
+    fn request(&self, table: &str) -> ImportRequest {
+        ImportRequest::new(TableInput { mapping: self.mapping.clone(), ..TableInput::new(table) }, Basis::Hand)
+    }
+
+    /// Files an export, and calls `inspect` after each record.
+    fn file(&mut self, request: &ImportRequest, inspect: impl Fn(&Self)) -> Result<ImportReport, WorkflowError> {
+        let key = record_key(1);
+        let entropy = Arc::new(SeededEntropy::new(self.world.leaves.len() as u64));
+        let plan = plan_import(request, &DraftChecker::new(&self.world.state, public(&key), NIGHT_MS, entropy)?)?;
+        for draft in plan.list_drafts() {
+            let number = self.world.state.next_number(&public(&key).id()).unwrap();
+            let verdict = self.world.submit(&draft.clone().with_sequence(number).unwrap().sign(&[&key]).unwrap());
+            assert!(verdict.is_accepted(), "{verdict:?}");
+            inspect(self);
+        }
+        self.mapping = plan.mapping;
+        Ok(plan.report)
+    }
+
+    fn publish(&mut self, table: &str) -> ImportReport {
+        self.file(&self.request(table), |_| ()).unwrap()
+    }
+
+    /// Returns the winner of the first constituency, if its result is settled.
+    fn find_winner(&self) -> Option<String> {
+        let contest = assess(&self.world.state).contests.remove(0);
+        let winner = contest.result.elected.first().filter(|_| contest.standing == Standing::Settled)?;
+        Some(self.world.state.definition().constituencies()[0].candidates[winner.position as usize - 1].name_ru.clone())
+    }
+
+    fn read_counts(&self) -> Vec<u64> {
+        assess(&self.world.state).contests.remove(0).result.counts
+    }
+
+    /// Returns the text of the statement that records the latest export of hand counts.
+    fn read_export(&self) -> &str {
+        &self.world.state.statements()[&(public(&record_key(1)).id(), 7)].statement.text
+    }
+}

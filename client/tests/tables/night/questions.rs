@@ -1,0 +1,135 @@
+//! `define` asks where a guess could change the outcome, and each answer that it prints works.
+
+use super::{define, list_totals, settings, to_input};
+use tamga_ledger::definition::{AgainstAllRule, Base, TieRule};
+use tamga_ledger::tally::Outcome;
+use tamga_words::error_code;
+use tamga_workflows::define::{DefinedElection, ElectionSettings, define_election};
+
+/// Returns the election that follows from each answer in the message, which must have this error code.
+fn follow_advice(table: &str, code: &str) -> Vec<DefinedElection> {
+    let settings = settings("plurality");
+    let error = define(table, &[], &settings).unwrap_err().into_message();
+    assert_eq!(error_code(&error), format!("workflow.{code}"));
+    let follow = |answer: &str| {
+        let columns: Vec<&str> = answer.split('"').skip(1).step_by(2).collect();
+        define(table, &columns, &settings).unwrap()
+    };
+    error.to_string().split(" add ").skip(1).map(follow).collect()
+}
+
+fn list_notices(defined: &DefinedElection) -> Vec<&'static str> {
+    defined.reading.notices.iter().map(|notice| error_code(notice).trim_start_matches("workflow_notice.")).collect()
+}
+
+#[test]
+fn column_that_may_divide_the_contest_is_asked_about() {
+    for names in ["Misalova,Ulguev", "n1,n2"] {
+        let table = format!(
+            "Округ,УИК,Избиратели,Приняли участие,Недействительные,{names}\n1,1,1500,1010,10,800,200\n2,1,900,604,4,280,320\n"
+        );
+        let winners = |one: &DefinedElection| one.contests.iter().map(|contest| contest.named[0]).collect::<Vec<_>>();
+        assert_eq!(
+            follow_advice(&table, "unclear_contests").iter().map(winners).collect::<Vec<_>>(),
+            [vec![1, 2], vec![1]]
+        );
+    }
+    let table = "District,Station,Voters,Took part,Invalid,Arin,Bolot,Chynara,Dastan\n\
+                 1,1,900,510,10,300,200,,\n2,1,900,405,5,,,150,250\n";
+    let answers = follow_advice(table, "unclear_contests");
+    assert_eq!(list_totals(&answers[0]), [[("Arin", 300), ("Bolot", 200)], [("Chynara", 150), ("Dastan", 250)]]);
+    assert_eq!(answers[1].contests.len(), 1);
+}
+
+#[test]
+fn pile_that_may_not_be_a_candidate_is_asked_about() {
+    for pile in ["Under Votes", "Blank", "Enthaltungen"] {
+        let table = format!(
+            "Station,Voters,Took part,Invalid,Dana Whitlock,Ruben Ashgrove,{pile}\n1,900,705,5,230,170,300\n2,900,714,4,240,160,310\n"
+        );
+        let counts: Vec<_> =
+            follow_advice(&table, "unclear_pile").into_iter().map(|mut one| one.contests.remove(0).counts).collect();
+        assert_eq!(counts, [vec![470, 330, 610, 0, 9], vec![470, 330, 0, 619], vec![470, 330, 0, 9]], "{pile}");
+    }
+}
+
+#[test]
+fn electorate_below_the_ballots_stops_only_if_it_could_hide_the_lead() {
+    let table = "Station,Voters,Took part,Invalid,Misalova,Ulguev\n1,1200,705,5,380,320\n2,1,704,4,150,550\n";
+    let error = define(table, &[], &settings("majority")).unwrap_err();
+    assert!(error.to_string().ends_with("--ceiling 800"), "{error}");
+    let defined = define(table, &[], &ElectionSettings { ceiling: Some(800), ..settings("majority") }).unwrap();
+    assert_eq!([1, 2].map(|station| defined.plan.definition().ceiling(station)), [1_200, 800]);
+    assert_eq!(
+        list_notices(&define(&table.replace("2,1,", "2,700,"), &[], &settings("majority")).unwrap()),
+        ["contradictions"]
+    );
+}
+
+#[test]
+fn groups_of_columns_need_their_names_and_may_differ_between_constituencies() {
+    let table = "Constituency;Station;Voters;Invalid;Panneau 1;Nom 1;Prénom 1;Voix 1;Panneau 2;Nom 2;Prénom 2;Voix 2\n\
+                 1;1;900;5;1;DUVALLON;Camille;400;2;ORSINET;Lou;250\n2;2;900;4;1;TALMONT;Camille;300;;;;\n";
+    for columns in [&[][..], &["candidate=Voix 1", "candidate=Voix 2"]] {
+        let error = define(table, columns, &settings("plurality")).unwrap_err().into_message();
+        assert_eq!(error_code(&error), "workflow.repeated_groups");
+    }
+    let defined = define(table, &["name=Nom 1", "name=Prénom 1", "count=Voix 1"], &settings("plurality")).unwrap();
+    assert_eq!(
+        list_totals(&defined),
+        [vec![("DUVALLON Camille", 400), ("ORSINET Lou", 250)], vec![("TALMONT Camille", 300)]]
+    );
+}
+
+#[test]
+fn long_table_keeps_its_contests_and_other_piles_apart() {
+    let rows = [
+        "Governor,Arin,300",
+        "Governor,Bolot,200",
+        "Governor,Under Votes,400",
+        "Senate,Chynara,450",
+        "Senate,Dastan,90",
+    ];
+    let table = ["P1", "P2"].iter().flat_map(|station| rows.map(|row| format!("{station},1000,{row}\n")));
+    let table = "precinct,voters,office,candidate,votes\n".to_owned() + &table.collect::<String>();
+    let read = |columns: &[&str]| {
+        let mut input = to_input(&table, columns);
+        input.mapping.no_invalid = true;
+        define_election(&input, None, &settings("plurality")).map_err(|error| error_code(&error.into_message()))
+    };
+    assert_eq!(read(&[]).unwrap_err(), "workflow.several_contests");
+    assert_eq!(read(&["only:Governor=office"]).unwrap_err(), "workflow.unconfirmed_votes");
+    let governor = read(&["only:Governor=office", "ignore=Under Votes"]).unwrap();
+    assert_eq!(list_totals(&governor), [[("Arin", 600), ("Bolot", 400)]]);
+    assert_eq!(list_totals(&read(&["only:Senate=office"]).unwrap()), [[("Chynara", 900), ("Dastan", 180)]]);
+}
+
+#[test]
+fn named_law_decides_the_outcome_and_says_what_the_tables_lack() {
+    let table = "УИК,Избиратели,Приняли участие,Недействительные,Против всех,Мисалова,Улгуев,Примеров\n1,1500,1020,20,10,505,385,100\n";
+    let candidates = to_input("ФИО,Очередность регистрации\nМисалова,2\nУлгуев,1\nПримеров,3\n", &[]);
+    let named = ElectionSettings { law: Some("kg-2027-president-v6".to_owned()), ..settings("majority") };
+    assert_eq!(define(table, &[], &settings("majority")).unwrap().contests[0].outcome, Some(Outcome::Elected));
+    let defined = define_election(&to_input(table, &[]), Some(&candidates), &named).unwrap();
+    let choices = defined.plan.definition().choices();
+    assert_eq!(defined.contests[0].outcome, Some(Outcome::SecondRound));
+    assert_eq!(choices.majority_base, Base::Line("2".to_owned()));
+    assert_eq!((choices.against_all, choices.ties), (AgainstAllRule::FailsIfAhead, TieRule::EarlierRegistration));
+
+    let bare = define(table, &["ignore=Приняли участие", "candidate=6..8"], &named).unwrap();
+    assert_eq!(list_notices(&bare), ["ballots_as_base", "ties_by_lot"]);
+    let other = ElectionSettings { rule: "plurality".to_owned(), ..named };
+    assert_eq!(error_code(&define(table, &[], &other).unwrap_err()), "workflow.other_rule");
+}
+
+#[test]
+fn table_without_results_keeps_its_lines_and_gets_spares() {
+    let rows: String = (1..=11).map(|station| format!("North,{station},900,,,\n")).collect();
+    let table = format!("District,Station,Voters,Ballots issued,Unused ballots,Invalid\n{rows}");
+    let candidates = to_input("Name\nArin\nBolot\n", &[]);
+    let defined = define_election(&to_input(&table, &[]), Some(&candidates), &settings("plurality")).unwrap();
+    let definition = defined.plan.definition();
+    assert_eq!(definition.forms().values().next().unwrap().lines.len(), 3);
+    assert_eq!([12, 13].map(|station| definition.station_code(station)), ["spare-1", "spare-2"]);
+    assert_eq!((definition.stations().len(), definition.electorate(13), definition.ceiling(13)), (13, 0, 900));
+}
