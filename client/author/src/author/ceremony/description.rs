@@ -186,6 +186,12 @@ fn warnings(election: &Election, definition: &Definition, quorum: usize, languag
     // The list of candidates can push the top of the text off the screen.
     if !weaknesses(election, language).is_empty() {
         lines.push(language.say("WARNING: read the known weaknesses at the top of this text").to_owned());
+    } else if !describe_weaknesses(election.rules_version, language).is_empty() {
+        lines.push(say!(
+            language,
+            "Note: rules version {version} has known weaknesses. A real election should use version 6",
+            version = election.rules_version
+        ));
     }
     let organisations = election.organisations.len();
     let is_official = !definition.is_parallel();
