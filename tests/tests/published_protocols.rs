@@ -142,7 +142,7 @@ async fn guide_leads_from_a_table_to_a_sealed_result_with_evidence() {
     for expected in ["New scans: 1; unchanged: 0", "New scans: 0; unchanged: 1"] {
         let printed = computer.reader.follow(GUIDE, "Publish an export").await;
         assert!(printed[2].out.contains(expected), "{printed:?}");
-        assert_eq!(computer.read_size().await, size + 2);
+        assert_eq!(computer.read_size().await, size + 3);
     }
     computer.run(0, &format!("prove demo --leaf {size} --out receipt.tamga")).await;
     computer.run(0, "verify receipt.tamga").await;
