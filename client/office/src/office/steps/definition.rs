@@ -2,6 +2,7 @@
 
 use super::super::party::Item;
 use super::super::write;
+use super::protocols::{self, PROTOCOLS};
 use super::round::{Round, clear, read, read_text, render_output};
 use super::template::{PARLIAMENT, PRESIDENT, Template, complete_rules, find_version, has_one_round};
 use super::{Card, Status, Step};
@@ -29,10 +30,10 @@ pub(super) static DEFINE: Step =
 pub(super) static SUBMIT: Step =
     Step { id: "submit", title: |language| language.say("Submit the definition"), show: show_submission, take: submit };
 
-static CANDIDATES: TableField = TableField::new("candidates");
-static STATIONS: TableField = TableField::new("stations");
+pub(super) static CANDIDATES: TableField = TableField::new("candidates");
+pub(super) static STATIONS: TableField = TableField::new("stations");
 static MEMBERS: TableField = TableField::new("members");
-static DECREE: TableField = TableField::new("decree");
+pub(super) static DECREE: TableField = TableField::new("decree");
 static PROTOCOL_FORM: TableField = TableField::new("form");
 
 const FORM_FILE: &str = "protocol-form.toml";
@@ -100,6 +101,7 @@ fn render_contest(round: &Round<'_>, form: &FormData) -> Markup {
     let kinds = [
         (PRESIDENT.id, language.say("Election of the President")),
         (PARLIAMENT.id, language.say("Election of deputies")),
+        (PROTOCOLS, language.say("Publish protocols")),
     ];
     let versions = [
         ("6", language.say("Version 6 (recommended): counts late and corrected remote votes")),
@@ -109,6 +111,7 @@ fn render_contest(round: &Round<'_>, form: &FormData) -> Markup {
         .hint(language.say("Each station gets a seat for each of its members. Their names are not published."));
     html! {
         (choice("election", language.say("Kind of election"), &kinds).value(PRESIDENT.id))
+        (protocols::render_fields(round, form))
         (choice("version", language.say("Version of the ledger's rules"), &versions).value("6"))
         div.fields {
             (field(FormField::text, "ky", language.say("Title in Kyrgyz")))
@@ -154,6 +157,7 @@ fn take(round: &Round<'_>, form: &mut FormData) -> CliResult {
     clear(&folder)?;
     match form.text("prepared") {
         _ if round.number == 2 => define_second_round(round, form, &folder)?,
+        "" if form.text("election") == PROTOCOLS => protocols::define_protocols(round, form, &folder)?,
         prepared if prepared.is_empty() || is_check(form) => define_first_round(round, form, &folder)?,
         prepared => unpack(&pack(prepared.as_ref())?, &folder)?,
     }
@@ -166,7 +170,7 @@ fn take(round: &Round<'_>, form: &mut FormData) -> CliResult {
 }
 
 /// Rejects each of these fields that is empty, and each date that is invalid.
-fn require(round: &Round<'_>, form: &mut FormData, texts: &[&str], files: &[&str]) {
+pub(super) fn require(round: &Round<'_>, form: &mut FormData, texts: &[&str], files: &[&str]) {
     let language = round.language;
     for name in texts {
         form.read_required(name, language);
@@ -188,7 +192,7 @@ fn name_decree(bytes: &[u8]) -> &'static str {
     if bytes.starts_with(b"%PDF") { "decree.pdf" } else { "decree" }
 }
 
-fn read_minutes(round: &Round<'_>, form: &mut FormData, name: &str) -> Option<usize> {
+pub(super) fn read_minutes(round: &Round<'_>, form: &mut FormData, name: &str) -> Option<usize> {
     let parts = form
         .text(name)
         .split_once(':')
@@ -203,7 +207,7 @@ fn read_minutes(round: &Round<'_>, form: &mut FormData, name: &str) -> Option<us
 }
 
 /// Reads a number that may be left out.
-fn read_optional(form: &mut FormData, name: &str, language: Language) -> Option<u32> {
+pub(super) fn read_optional(form: &mut FormData, name: &str, language: Language) -> Option<u32> {
     if form.text(name).is_empty() { None } else { form.number(name, language) }
 }
 
@@ -293,7 +297,7 @@ fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> 
 }
 
 /// Returns the file that keeps a table's corrected columns. It lies outside the definition, which gets published.
-fn locate_columns(round: &Round<'_>, table: &str) -> PathBuf {
+pub(super) fn locate_columns(round: &Round<'_>, table: &str) -> PathBuf {
     round.office.folder.join([table, "columns.toml"].join("-"))
 }
 
@@ -401,9 +405,10 @@ fn show_submission(round: &Round<'_>, form: &FormData) -> Card {
 
 fn submit(round: &Round<'_>, form: &mut FormData) -> CliResult {
     let definition = round.path("founding").join("election");
+    let is_protocols_only = read_plan(&definition)?.definition().is_protocols_only();
     round
         .run(form, |tasks| tasks.submit_definition(definition, round.record_key(), round.path("definition.records")))?;
-    round.publish(Item::Submitted, "")
+    round.publish(Item::Submitted, if is_protocols_only { PROTOCOLS } else { "" })
 }
 
 #[cfg(test)]

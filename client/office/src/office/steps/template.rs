@@ -14,7 +14,7 @@ pub(super) struct Template {
     /// The name of the form's field with this kind's rules.
     pub(super) rules_field: &'static str,
     /// The built-in definition whose rules version, rules and legal choices the form starts with.
-    code: &'static str,
+    pub(super) code: &'static str,
     /// The code of the built-in protocol form.
     pub(super) protocol_form: &'static str,
     /// The usual title in Kyrgyz, Russian and English.
