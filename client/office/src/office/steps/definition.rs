@@ -1,12 +1,16 @@
 //! The commission defines the election from a form and its tables, or its second round from the first round's ledger.
 
+mod protocols;
+
+pub(super) use protocols::is_ledger_of_protocols;
+
 use super::super::party::Item;
 use super::super::write;
-use super::protocols::{self, PROTOCOLS};
 use super::round::{Round, clear, read, read_text, render_output};
 use super::template::{PARLIAMENT, PRESIDENT, Template, complete_rules, find_version, has_one_round};
 use super::{Card, Status, Step};
 use maud::{Markup, html};
+use protocols::PROTOCOLS;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use tamga_author::author::iso_date;
@@ -30,10 +34,10 @@ pub(super) static DEFINE: Step =
 pub(super) static SUBMIT: Step =
     Step { id: "submit", title: |language| language.say("Submit the definition"), show: show_submission, take: submit };
 
-pub(super) static CANDIDATES: TableField = TableField::new("candidates");
-pub(super) static STATIONS: TableField = TableField::new("stations");
+static CANDIDATES: TableField = TableField::new("candidates");
+static STATIONS: TableField = TableField::new("stations");
 static MEMBERS: TableField = TableField::new("members");
-pub(super) static DECREE: TableField = TableField::new("decree");
+static DECREE: TableField = TableField::new("decree");
 static PROTOCOL_FORM: TableField = TableField::new("form");
 
 const FORM_FILE: &str = "protocol-form.toml";
@@ -170,7 +174,7 @@ fn take(round: &Round<'_>, form: &mut FormData) -> CliResult {
 }
 
 /// Rejects each of these fields that is empty, and each date that is invalid.
-pub(super) fn require(round: &Round<'_>, form: &mut FormData, texts: &[&str], files: &[&str]) {
+fn require(round: &Round<'_>, form: &mut FormData, texts: &[&str], files: &[&str]) {
     let language = round.language;
     for name in texts {
         form.read_required(name, language);
@@ -192,7 +196,7 @@ fn name_decree(bytes: &[u8]) -> &'static str {
     if bytes.starts_with(b"%PDF") { "decree.pdf" } else { "decree" }
 }
 
-pub(super) fn read_minutes(round: &Round<'_>, form: &mut FormData, name: &str) -> Option<usize> {
+fn read_minutes(round: &Round<'_>, form: &mut FormData, name: &str) -> Option<usize> {
     let parts = form
         .text(name)
         .split_once(':')
@@ -207,7 +211,7 @@ pub(super) fn read_minutes(round: &Round<'_>, form: &mut FormData, name: &str) -
 }
 
 /// Reads a number that may be left out.
-pub(super) fn read_optional(form: &mut FormData, name: &str, language: Language) -> Option<u32> {
+fn read_optional(form: &mut FormData, name: &str, language: Language) -> Option<u32> {
     if form.text(name).is_empty() { None } else { form.number(name, language) }
 }
 
@@ -297,7 +301,7 @@ fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> 
 }
 
 /// Returns the file that keeps a table's corrected columns. It lies outside the definition, which gets published.
-pub(super) fn locate_columns(round: &Round<'_>, table: &str) -> PathBuf {
+fn locate_columns(round: &Round<'_>, table: &str) -> PathBuf {
     round.office.folder.join([table, "columns.toml"].join("-"))
 }
 

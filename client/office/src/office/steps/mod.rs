@@ -4,7 +4,6 @@
 //! |---|---|
 //! | `round` | none: it has one round's files, commands and form fields |
 //! | `definition` | the commission defines the election, or its second round |
-//! | `protocols` | none: it defines a ledger of protocols |
 //! | `template` | none: it has the built-in rules of a presidential and a parliamentary election |
 //! | `founding` | an organisation's keys, key card and signature; the draft and the genesis record |
 //! | `server` | a node; on the commission's server also the invitations and the enrolment service |
@@ -15,7 +14,6 @@
 mod common;
 mod definition;
 mod founding;
-mod protocols;
 mod registry;
 mod replacement;
 mod round;
@@ -103,7 +101,7 @@ fn list_steps(round: &Round<'_>) -> Vec<&'static Step> {
             (&common::PIN, true),
             (&replacement::NEW_NODE, replacement::is_offered(round)),
             (&server::START_NODE, true),
-            (&server::ENROLMENT, hosts && !protocols::is_ledger_of_protocols(round)),
+            (&server::ENROLMENT, hosts && !definition::is_ledger_of_protocols(round)),
         ],
         Role::Organisation(_) => &[
             (&founding::KEYS, is_first),

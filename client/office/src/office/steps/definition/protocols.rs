@@ -1,10 +1,10 @@
 //! The commission defines a ledger of protocols, as `tamga protocols define --real` does.
 
-use super::super::party::Item;
-use super::super::write;
-use super::definition::{CANDIDATES, DECREE, DEFINE, STATIONS, locate_columns, read_minutes, read_optional, require};
-use super::round::{Round, read_text};
-use super::template::{PARLIAMENT, PRESIDENT};
+use super::super::round::{Round, read_text};
+use super::super::template::{PARLIAMENT, PRESIDENT};
+use super::{CANDIDATES, DECREE, DEFINE, STATIONS, locate_columns, read_minutes, read_optional, require};
+use crate::office::party::Item;
+use crate::office::write;
 use maud::{Markup, html};
 use std::path::Path;
 use tamga_import_page::is_check;
@@ -19,7 +19,7 @@ use tamga_workflows::support::error::CliResult;
 /// The value of the form's choice, and the content of [`Item::Submitted`] for such a ledger.
 pub(super) const PROTOCOLS: &str = "protocols";
 
-pub(super) fn is_ledger_of_protocols(round: &Round<'_>) -> bool {
+pub(in crate::office::steps) fn is_ledger_of_protocols(round: &Round<'_>) -> bool {
     round.of_commission(Item::Submitted).is_some_and(|file| read_text(&file.path) == PROTOCOLS)
 }
 
