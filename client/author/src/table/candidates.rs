@@ -1,6 +1,6 @@
 //! Asks about piles that may or may not be candidates. Sums show that a column is a pile of ballots, but never whose.
 
-use super::{Grid, Question, ReadingError, Role};
+use super::{Grid, GridRow, Question, ReadingError, Role};
 use tamga_tables::read::vocabulary::recognise_heading;
 use tamga_tables::read::{column_keys, is_one_of, words};
 
@@ -39,6 +39,9 @@ pub(super) fn may_be_other_pile(heading: &str) -> bool {
 impl Grid {
     /// Fails if one of the `guessed` candidates may be another pile, or a pile that was left out may be a candidate.
     pub fn confirm_candidates(&self, guessed: &[usize]) -> Result<(), ReadingError> {
+        if !guessed.is_empty() && self.has_too_many_ballots() {
+            return Err(self.ask_about(guessed));
+        }
         let votes = self.select(Role::is_votes);
         let ballots = self.add_up(&self.select(Role::is_ballots));
         let leading = votes.iter().map(|column| self.add_up(&[*column])).max().unwrap_or(0);
@@ -69,6 +72,17 @@ impl Grid {
             candidate: self.format_choice(&Role::Votes, &with(self.columns(&Role::Votes))),
             invalid: format!("{others} {}", self.format_choice(&Role::Invalid, &with(self.columns(&Role::Invalid)))),
             ignored: format!("{others} {}", self.format_choice(&Role::Ignored, &[column])),
+        })
+    }
+
+    /// Returns whether most rows have more ballots than voters who took part, or nearly as many as their electorate.
+    /// Unused ballots and abstentions complete a sum too, and this is how they show.
+    fn has_too_many_ballots(&self) -> bool {
+        let piles = self.select(Role::is_ballots);
+        [(Role::TookPart, 110), (Role::Electorate, 95)].into_iter().any(|(role, percent)| {
+            let stated = self.columns(&role);
+            let is_above = |row: &GridRow| self.sum(row, &piles) * 100 > self.sum(row, &stated) * percent;
+            self.holds_mostly(&stated, is_above)
         })
     }
 

@@ -121,7 +121,7 @@ pub(super) fn open_table(input: &TableInput) -> Result<(Table<&[u8]>, Heading), 
     Ok((table, heading))
 }
 
-/// Returns whether the table is a text file that ends without a line end, as one does that was cut short.
+/// Returns whether the table is a text file that lacks its last line end, which suggests that it was cut short.
 fn lacks_last_line_end(input: &TableInput) -> Result<bool, TableError> {
     // UTF-16 has a zero beside each line end, and old programs end a file with 0x1a.
     let last = input.bytes.iter().rfind(|byte| **byte != 0);

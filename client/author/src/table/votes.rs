@@ -208,7 +208,7 @@ impl Grid {
             && self.columns(&Role::Invalid).iter().all(|column| sum.included.contains(column))
     }
 
-    fn ask_about(&self, columns: &[usize]) -> ReadingError {
+    pub(super) fn ask_about(&self, columns: &[usize]) -> ReadingError {
         self.ask(Question::Unclear(columns.to_vec()));
         // Any real range would be a guess, which the user would take for advice.
         ReadingError::UnconfirmedVotes { headings: self.list_labels(columns), range: "FIRST..LAST".to_owned() }

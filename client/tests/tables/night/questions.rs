@@ -26,7 +26,8 @@ fn list_notices(defined: &DefinedElection) -> Vec<&'static str> {
 fn column_that_may_divide_the_contest_is_asked_about() {
     for names in ["Misalova,Ulguev", "n1,n2"] {
         let table = format!(
-            "Округ,УИК,Избиратели,Приняли участие,Недействительные,{names}\n1,1,1500,1010,10,800,200\n2,1,900,604,4,280,320\n"
+            "Округ,УИК,Избиратели,Приняли участие,Недействительные,{names}\n\
+             1,1,1500,1010,10,800,200\n2,1,900,604,4,280,320\n"
         );
         let winners = |one: &DefinedElection| one.contests.iter().map(|contest| contest.named[0]).collect::<Vec<_>>();
         assert_eq!(
@@ -45,11 +46,24 @@ fn column_that_may_divide_the_contest_is_asked_about() {
 fn pile_that_may_not_be_a_candidate_is_asked_about() {
     for pile in ["Under Votes", "Blank", "Enthaltungen"] {
         let table = format!(
-            "Station,Voters,Took part,Invalid,Dana Whitlock,Ruben Ashgrove,{pile}\n1,900,705,5,230,170,300\n2,900,714,4,240,160,310\n"
+            "Station,Voters,Took part,Invalid,Dana Whitlock,Ruben Ashgrove,{pile}\n\
+             1,900,705,5,230,170,300\n2,900,714,4,240,160,310\n"
         );
         let counts: Vec<_> =
             follow_advice(&table, "unclear_pile").into_iter().map(|mut one| one.contests.remove(0).counts).collect();
         assert_eq!(counts, [vec![470, 330, 610, 0, 9], vec![470, 330, 0, 619], vec![470, 330, 0, 9]], "{pile}");
+    }
+}
+
+#[test]
+fn unused_ballots_that_complete_a_sum_do_not_become_a_candidate() {
+    let table = "Station,Voters,Took part,Zimogi,Invalid,Neizlietotie,Alba,Berzs\n\
+                 1,3000,505,2000,5,1495,300,200\n2,3000,404,2000,4,1596,150,250\n3,3000,307,2000,3,1697,100,200\n";
+    for (electorate, columns) in [("3000", &[][..]), ("2000", &["ignore=Took part"])] {
+        let error =
+            define(&table.replace("3000", electorate), columns, &settings("plurality")).unwrap_err().into_message();
+        assert_eq!(error_code(&error), "workflow.unconfirmed_votes");
+        assert!(error.to_string().contains("candidate=FIRST..LAST"), "{error}");
     }
 }
 
@@ -106,7 +120,8 @@ fn long_table_keeps_its_contests_and_other_piles_apart() {
 
 #[test]
 fn named_law_decides_the_outcome_and_says_what_the_tables_lack() {
-    let table = "УИК,Избиратели,Приняли участие,Недействительные,Против всех,Мисалова,Улгуев,Примеров\n1,1500,1020,20,10,505,385,100\n";
+    let table = "УИК,Избиратели,Приняли участие,Недействительные,Против всех,Мисалова,Улгуев,Примеров\n\
+                 1,1500,1020,20,10,505,385,100\n";
     let candidates = to_input("ФИО,Очередность регистрации\nМисалова,2\nУлгуев,1\nПримеров,3\n", &[]);
     let named = ElectionSettings { law: Some("kg-2027-president-v6".to_owned()), ..settings("majority") };
     assert_eq!(define(table, &[], &settings("majority")).unwrap().contests[0].outcome, Some(Outcome::Elected));

@@ -16,7 +16,7 @@ use tamga_words::{Language, say};
 /// The most lines that the contests take together, so that the summary fits a screen.
 const LINES_MAX: usize = 14;
 
-/// What the table's figures add up to in one constituency.
+/// The totals of the table's figures in one constituency, and their outcome.
 #[derive(Debug, Serialize)]
 pub struct ContestPreview {
     pub constituency: u32,
