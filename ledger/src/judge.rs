@@ -247,9 +247,9 @@ impl State {
         self.move_clock(time_ms);
         self.ids.push(Some(id.short()));
         if let Some(effect) = effect {
-            self.log_replaced_accounts(authentic.content(), authentic.record());
+            let claim = self.read_claim(authentic.content(), authentic.record(), id, index.get());
             effect(self, index.get());
-            self.log_account(authentic.content(), authentic.record(), &verdict, index.get());
+            self.log_claim(claim, authentic.record(), &verdict, index.get());
             self.register_document(authentic, index.get());
             self.track_outcome_inputs(authentic.content(), index.get());
         }

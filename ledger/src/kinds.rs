@@ -43,6 +43,8 @@ pub use crate::rules::rolls::{
     AmendmentBasis, ROLL_AMENDMENT_LEAVES_MAX, ROLL_CHUNK_LEAVES_MAX, RollAmendment, RollChunk,
 };
 pub use crate::rules::seals::{Seal, Stage, VotingSeal};
+#[doc(hidden)]
+pub use crate::rules::statements::ENDORSEMENT_TOPIC;
 pub use crate::rules::statements::{STATEMENT_TEXT_BYTES_MAX, Statement, TOPICS_MAX, Topic};
 pub use crate::rules::summary::{SUMMARIES_MAX, SUMMARY_SOURCES_MAX, SummaryTable, TerritorialTable};
 pub use crate::rules::takedowns::Takedown;

@@ -40,14 +40,14 @@ pub use crate::assessment::{certain_result, certain_results, certain_results_und
 pub use crate::compat::tally::*;
 #[doc(hidden)]
 pub use certain::counting;
+pub(crate) use certain::{
+    Ballots, Contribution, Interval, IntervalShift, LinearForm, Place, Proof, Reading, Scenarios, Shift, TallyUnits,
+    Worlds, certainly_succeeds, majority_line, results_without_doubts, share_base,
+};
 pub use certain::{
     BaseKind, Bound, Cause, CertainResult, Effect, FrozenCell, FrozenContest, FrozenResults, FrozenUnit, Outcome,
     Reason, Remedy, ShareBase, TerritoryCounts, TerritoryResult, Turnout, UnitBallots, certain_result_by,
     certain_results_by, territory_results,
-};
-pub(crate) use certain::{
-    Contribution, Interval, IntervalShift, Scenarios, Shift, TallyUnits, certainly_succeeds, majority_line,
-    results_without_doubts, share_base,
 };
 #[doc(hidden)]
 pub use difference::ballots_counted_differently;
@@ -231,12 +231,11 @@ impl Tally {
 /// Returns the digest of the results that a Results seal must contain if it is recorded at `time_ms`.
 ///
 /// Since rules version 4, the digest also covers each constituency's [`Bound`], so that the seal states how many
-/// ballots were left uncounted. Since version 6, it is the [`outcome_digest`] of the current revision.
+/// ballots were left uncounted. Since version 6, it is the [`outcome_digest`] of the revision that signers name.
 #[must_use]
 pub fn results_digest(state: &State, time_ms: u64) -> Digest {
-    let revision = Revision::for_ledger(state);
-    if !revision.is_frozen() {
-        return outcome_digest(state, time_ms, revision);
+    if !Revision::for_ledger(state).is_frozen() {
+        return outcome_digest(state, time_ms, Revision::for_statement(state, time_ms));
     }
     if !state.has_rules_4() {
         return tally_at(state, time_ms).digest();

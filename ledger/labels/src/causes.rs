@@ -24,6 +24,7 @@ pub fn reason(definition: &Definition, reason: Reason, language: Language) -> &'
         Reason::ProtocolBlocked if definition.is_parallel() => language.say("The copy's figures do not add up"),
         Reason::AccountsDiffer => language.say("The counts of the same ballots disagree"),
         Reason::BallotsMissing => language.say("Fewer ballots than voters"),
+        Reason::BallotsUnfiled => language.say("The commission's export has ballots that are in no protocol"),
         Reason::PaperDiffers => language.say("The paper audit contradicts the protocol"),
         _ => results::reason(reason.slug(), language),
     }

@@ -1,92 +1,117 @@
-//! Collects a unit's accounts from the state, except those of audit boards.
+//! Collects a unit's claims, except those of audit boards.
 
+use super::answers::Confirmations;
 use super::claim::{Claim, Figure, Subject};
 use super::objections::is_majority_of_room;
-use super::{AccountStatus, Source};
-use crate::kinds::{ActEffect, Basis, ProtocolBasis, Stage};
-use crate::record::Scope;
-use crate::state::{Legal, ProtocolInForce, UnitState, UnitStatus};
-use itertools::Either;
+use super::reports::{read_reports, read_stated_sizes, split_voters};
+use super::{AccountStatus, Source, total};
+use crate::kinds::{Basis, ProtocolBasis, Stage};
+use crate::state::{Document, DocumentKind, UnitClaims, UnitState, UnitStatus};
+use itertools::{Either, Itertools as _};
 
-/// Returns the unit's accounts, starting with the one in force if it has one.
-pub(super) fn collect<'a>(subject: Subject<'a>, legal: &Legal) -> Vec<Claim<'a>> {
+/// Returns the unit's claims, starting with the one in force if it has one.
+pub(super) fn collect<'a>(subject: Subject<'a>, confirmations: &Confirmations) -> Vec<Claim<'a>> {
     let Subject { state, unit, .. } = subject;
     if state.definition().is_parallel() {
         let mut claims = read_parallel_copies(subject);
+        claims.extend(read_stated_sizes(subject));
         claims.extend(read_official_figures(subject));
         return claims;
     }
-    let Some(recorded) = state.unit(unit) else { return Vec::new() };
-    let history = state.unit_history(unit);
-    let is_replaced = |one: &&ProtocolInForce| subject.protocol.is_none_or(|in_force| in_force.id != one.id);
-    let replaced = history.into_iter().flat_map(|history| &history.protocols).filter(is_replaced);
-    let mut claims: Vec<_> =
-        subject.protocol.into_iter().chain(replaced).map(|one| read_protocol(subject, one)).collect();
-    claims.extend(read_admissions(subject, recorded, legal));
-    claims.extend(read_stated_voters(subject, recorded));
-    if history.and_then(|history| history.reopened_by.as_ref()).is_some_and(|keys| !is_majority_of_room(subject, keys))
-    {
-        let mut claim = Claim::new(subject, Source::UnusedBox, None, &[]);
+    let empty = (UnitState::default(), UnitClaims::default());
+    let (recorded, log) = match (state.unit(unit), state.unit_claims(unit)) {
+        (None, None) => return Vec::new(),
+        (recorded, log) => (recorded.unwrap_or(&empty.0), log.unwrap_or(&empty.1)),
+    };
+    let mut protocols = Vec::new();
+    let mut scanner = Vec::new();
+    let mut copies = Vec::new();
+    for document in subject.documents {
+        match document.kind {
+            DocumentKind::Original(ProtocolBasis::Hand) => {
+                protocols.push(read_protocol(subject, Source::Protocol, document))
+            }
+            DocumentKind::Original(ProtocolBasis::Recount) => {
+                protocols.push(read_protocol(subject, Source::Recount, document))
+            }
+            DocumentKind::Original(ProtocolBasis::Transcribed) => {
+                protocols.push(read_protocol(subject, Source::Transcription, document));
+            }
+            DocumentKind::Original(ProtocolBasis::Machine) | DocumentKind::Opening => scanner.push(document),
+            DocumentKind::Copy(basis) => copies.push(read_copy(subject, basis, document)),
+        }
+    }
+    let mut claims = protocols;
+    claims.sort_by_key(|claim| claim.account.status != AccountStatus::InForce);
+    claims.extend(read_admissions(subject, recorded, log.admissions_leaf));
+    claims.extend(read_stated_sizes(subject));
+    claims.extend(read_reports(subject, recorded, log));
+    if let Some((leaf, _)) = log.reopened_by.as_ref().filter(|(_, keys)| !is_majority_of_room(subject, keys)) {
+        let mut claim = Claim::from_sum(subject, Source::UnusedBox, *leaf);
         claim.compare_sizes(subject.piles().map(|number| (Some(number), 0)), 0);
         claims.push(claim);
     }
-    claims.extend(read_batches(subject, recorded));
-    claims.extend(read_scanner(subject, recorded));
-    claims.extend(read_copies(subject));
+    claims.extend(read_batches(subject, recorded, log.batches_leaf));
+    claims.extend(read_scanner(subject, scanner, confirmations));
+    claims.extend(copies);
     claims
 }
 
-/// Returns the copies on an official ledger. Authors correct their typing by filing again, so a copy replaces the
-/// same author's earlier ones, unless it lacks their counts.
-fn read_copies(subject: Subject<'_>) -> Vec<Claim<'_>> {
-    let copies = subject.state.unit_history(subject.unit).map_or(&[][..], |history| &history.copies);
-    let mut claims: Vec<Claim<'_>> = Vec::new();
-    for copy in copies {
-        let mut claim = Claim::new(subject, Source::Copy, Some(copy.leaf), &copy.signers);
-        claim.compare_counts(&copy.counts);
-        claim.compare_lines(&copy.lines);
-        for Claim { account: earlier, .. } in &mut claims {
-            let is_colleague = earlier.organisations.iter().any(|name| claim.account.organisations.contains(name));
-            if (is_colleague || earlier.signers == copy.signers) && earlier.counts.len() <= copy.counts.len() {
-                earlier.answered_by = Some(copy.leaf);
-            }
-        }
-        claims.push(claim);
-    }
-    claims
-}
-
-fn read_protocol<'a>(subject: Subject<'a>, protocol: &'a ProtocolInForce) -> Claim<'a> {
-    let source = match protocol.basis {
-        ProtocolBasis::Recount => Source::Recount,
-        ProtocolBasis::Transcribed => Source::Transcription,
-        ProtocolBasis::Hand | ProtocolBasis::Machine => Source::Protocol,
-    };
-    let mut claim = Claim::new(subject, source, Some(protocol.leaf), &protocol.signers);
-    claim.compare_counts(&protocol.counts);
-    if subject.protocol.is_some_and(|in_force| in_force.id == protocol.id) {
+fn read_protocol<'a>(subject: Subject<'a>, source: Source, protocol: &'a Document) -> Claim<'a> {
+    let mut claim = Claim::from_document(subject, source, protocol);
+    if subject.document.is_some_and(|in_force| in_force.leaf == protocol.leaf) {
         claim.account.status = AccountStatus::InForce;
     } else {
         claim.compare_lines(&protocol.lines);
-        for (constituency, (ballots, commitment)) in &protocol.cells {
-            claim.compare_cell(*constituency, *ballots, commitment.to_bytes());
-        }
     }
-    let stated = Subject { protocol: Some(protocol), ..subject };
-    let own = stated.ballots(subject.home);
-    claim.account.ballots = (subject.home != 0).then_some(own);
-    claim.account.remote_ballots = subject.piles().any(|pile| pile != subject.home).then(|| stated.all_ballots() - own);
+    let hidden = |is_own: bool| {
+        let cells = protocol.cells.iter().filter(|(pile, _)| (**pile == subject.home) == is_own);
+        cells.map(|(_, (ballots, _))| u64::from(*ballots)).sum::<u64>()
+    };
+    claim.account.ballots = (subject.home != 0).then(|| total(&protocol.counts) + hidden(true));
+    claim.account.remote_ballots = subject.piles().any(|pile| pile != subject.home).then(|| hidden(false));
     claim
 }
 
-/// Divides voters among the piles, as far as a unit's counters do.
-fn split_voters(subject: Subject<'_>, local: u64, remote: u64) -> std::vec::IntoIter<(Option<u32>, u64)> {
-    let sizes = match (subject.state.definition().constituencies().len(), subject.home) {
-        (1, _) => vec![(Some(1), local + remote)],
-        (_, 0) => vec![(None, local + remote)],
-        (_, home) => vec![(Some(home), local), (None, remote)],
-    };
-    sizes.into_iter()
+fn read_copy<'a>(subject: Subject<'a>, basis: Basis, copy: &'a Document) -> Claim<'a> {
+    let mut claim = Claim { is_limited: true, ..Claim::from_document(subject, Source::Copy, copy) };
+    match basis {
+        Basis::Hand => claim.compare_lines(&copy.lines),
+        Basis::Machine => compare_scanners_lines(&mut claim, copy),
+    }
+    claim
+}
+
+/// A scanner does not know the lines that people fill in later. It leaves them at 0, so they claim nothing.
+fn compare_scanners_lines(claim: &mut Claim<'_>, document: &Document) {
+    claim.compare_meaning(&document.lines.iter().filter(|line| line.value > 0).cloned().collect_vec());
+}
+
+/// Returns the scanner's opening, and then its protocols from the latest to the first. The opening also stands for a
+/// protocol with nothing else to say, unless a confirmation came between them.
+fn read_scanner<'a>(
+    subject: Subject<'a>,
+    mut documents: Vec<&'a Document>,
+    confirmations: &Confirmations,
+) -> Vec<Claim<'a>> {
+    documents.retain(|one| !one.counts.is_empty() || !one.cells.is_empty());
+    documents.sort_by_key(|one| (one.kind != DocumentKind::Opening, std::cmp::Reverse(one.leaf)));
+    let mut claims: Vec<Claim<'a>> = Vec::new();
+    for document in documents {
+        let mut claim = Claim::from_document(subject, Source::Scanner, document);
+        compare_scanners_lines(&mut claim, document);
+        if document.kind == DocumentKind::Opening {
+            claim.account.signers.clear();
+            claim.account.leaf.take_if(|leaf| confirmations.next_after(0).is_none_or(|first| first > *leaf));
+        }
+        let repeats_opening = claims.first().is_some_and(|first| {
+            first.document.is_some_and(|one| one.kind == DocumentKind::Opening && one.counts == document.counts)
+                && claim.repeats(first)
+                && confirmations.next_after(first.leaf) == confirmations.next_after(claim.leaf)
+        });
+        claims.extend((!repeats_opening).then_some(claim));
+    }
+    claims
 }
 
 /// Returns whether the ledger records admissions. Before rules version 5, one without voters holds paper protocols.
@@ -94,20 +119,19 @@ pub(super) fn has_admissions(subject: Subject<'_>) -> bool {
     subject.state.definition().has_roll() && (subject.state.has_rules_5() || subject.state.counts().roll > 0)
 }
 
-/// Returns the local and remote voters in the unit's closing report, if that has more than the ledger.
-fn find_unrecorded_voters(recorded: &UnitState) -> Option<(u64, u64)> {
-    let report = recorded.closing.as_ref()?;
-    let voters = (u64::from(report.identified_local), u64::from(report.identified_remote));
-    (voters.0 + voters.1 > recorded.identified() + u64::from(recorded.conflicts)).then_some(voters)
+/// Returns whether the unit's closing report has more voters than the ledger.
+fn has_unrecorded_voters(recorded: &UnitState) -> bool {
+    let reported = recorded.closing.map_or(0, |one| u64::from(one.identified_local) + u64::from(one.identified_remote));
+    reported > recorded.identified() + u64::from(recorded.conflicts)
 }
 
-fn read_admissions<'a>(subject: Subject<'a>, recorded: &UnitState, legal: &Legal) -> Option<Claim<'a>> {
+fn read_admissions<'a>(subject: Subject<'a>, recorded: &UnitState, leaf: u64) -> Option<Claim<'a>> {
     if !has_admissions(subject) {
         return None;
     }
     let Subject { state, unit, home, .. } = subject;
-    let mut claim = Claim::new(subject, Source::Admissions, None, &[]);
-    let is_delivered = recorded.status == UnitStatus::Closed && find_unrecorded_voters(recorded).is_none();
+    let mut claim = Claim::from_sum(subject, Source::Admissions, leaf);
+    let is_delivered = recorded.status == UnitStatus::Closed && !has_unrecorded_voters(recorded);
     claim.is_incomplete = state.has_rules_4() && state.seal(Stage::Voting).is_none() && !is_delivered;
     // A voter who was identified offline for a second time has received a ballot too.
     let twice = u64::from(recorded.conflicts);
@@ -123,61 +147,14 @@ fn read_admissions<'a>(subject: Subject<'a>, recorded: &UnitState, legal: &Legal
             }
         };
     claim.compare_sizes(sizes, recorded.voided.len() as u64);
-
-    // By raising a capacity, two organisations state that the unit had more voters than its admissions show.
-    let is_granted = |(number, _): &(u32, Figure<'_>)| {
-        let ballots = subject.ballots(*number);
-        capacities.is_some_and(|all| all.admitted(*number) < ballots && ballots <= all.corroborated(*number))
-    };
-    if claim.finds_surplus && claim.figures.iter().all(is_granted) {
-        claim.account.answered_by =
-            find_latest_act(subject, legal, |effect| matches!(effect, ActEffect::RaiseCapacity { .. }));
-    }
     Some(claim)
 }
 
-/// Returns the leaf of the latest wanted act in force about the unit.
-pub(super) fn find_latest_act(
-    subject: Subject<'_>,
-    legal: &Legal,
-    is_wanted: impl Fn(&ActEffect) -> bool,
-) -> Option<u64> {
-    let own = subject.state.acts.iter().filter(|act| act.scope == Scope::Unit(subject.unit));
-    own.filter(|act| is_wanted(&act.act.effect))
-        .map(|act| act.leaf)
-        .rfind(|leaf| legal.in_force.binary_search(leaf).is_ok())
-}
-
-fn read_stated_voters<'a>(subject: Subject<'a>, recorded: &UnitState) -> Option<Claim<'a>> {
-    let mut claim = Claim::new(subject, Source::StatedVoters, None, &[]);
-    if let Some((local, remote)) = find_unrecorded_voters(recorded) {
-        claim.compare_sizes(split_voters(subject, local, remote), recorded.voided.len() as u64);
-    } else {
-        let voters = subject.state.definition().stated_voters(&subject.protocol?.lines)?;
-        claim.compare_sizes(subject.piles().map(|number| (Some(number), voters)), 0);
-    }
-    Some(claim)
-}
-
-fn read_batches<'a>(subject: Subject<'a>, recorded: &UnitState) -> Option<Claim<'a>> {
+fn read_batches<'a>(subject: Subject<'a>, recorded: &UnitState, leaf: u64) -> Option<Claim<'a>> {
     (recorded.last_batch > 0).then(|| {
-        let mut claim = Claim::new(subject, Source::Batches, None, &[]);
+        let mut claim = Claim::from_sum(subject, Source::Batches, leaf);
         claim.is_incomplete = !recorded.batches_complete || subject.state.scanner_failed(subject.unit);
         claim.compare_sizes((1..).zip(&recorded.cells).map(|(number, cell)| (Some(number), cell.papers.into())), 0);
-        claim
-    })
-}
-
-/// Returns the scanner's opening and its machine protocol. They are one account if they have the same counts.
-fn read_scanner<'a>(subject: Subject<'a>, recorded: &'a UnitState) -> impl Iterator<Item = Claim<'a>> {
-    let protocol = recorded.protocol(Basis::Machine).filter(|protocol| !protocol.counts.is_empty());
-    let opening = recorded.own_opening.as_ref();
-    let opening_leaf = subject.state.unit_history(subject.unit).and_then(|history| history.opening_leaf);
-    let opened = opening.map(|counts| (Claim::new(subject, Source::Scanner, opening_leaf, &[]), counts));
-    let stated = protocol.filter(|one| opening != Some(&one.counts) || opening_leaf.is_some());
-    let stated = stated.map(|one| (Claim::new(subject, Source::Scanner, Some(one.leaf), &one.signers), &one.counts));
-    opened.into_iter().chain(stated).map(|(mut claim, counts)| {
-        claim.compare_counts(counts);
         claim
     })
 }
@@ -191,7 +168,7 @@ fn read_parallel_copies(subject: Subject<'_>) -> Vec<Claim<'_>> {
     let mut claims = Vec::new();
     let mut in_force = None;
     for copy in subject.state.copies(subject.unit.station) {
-        let mut claim = Claim::new(subject, Source::Copy, Some(copy.leaf), &[copy.author]);
+        let mut claim = Claim::new(subject, Source::Copy, copy.leaf, &[copy.author]);
         claim.account.organisations = vec![copy.organisation.clone()];
         claim.compare_counts(&copy.counts);
         claim.compare_lines(&copy.lines);
@@ -206,7 +183,7 @@ fn read_parallel_copies(subject: Subject<'_>) -> Vec<Claim<'_>> {
     }
     if subject.protocol.is_some() {
         // Where copies count as far as they agree, the counts in force are on no single copy.
-        let mut claim = in_force.unwrap_or_else(|| Claim::new(subject, Source::Copy, None, &[]));
+        let mut claim = in_force.unwrap_or_else(|| Claim::from_sum(subject, Source::Copy, 0));
         claim.compare_counts(subject.counts());
         claim.account.status = AccountStatus::InForce;
         claims.insert(0, claim);
@@ -214,17 +191,14 @@ fn read_parallel_copies(subject: Subject<'_>) -> Vec<Claim<'_>> {
     claims
 }
 
-/// Returns every version of the official figures. An organisation's latest version replaces its earlier ones.
+/// Returns every version of the official figures.
 fn read_official_figures(subject: Subject<'_>) -> Vec<Claim<'_>> {
     let versions = subject.state.official_versions().iter();
-    let rows: Vec<_> = versions.filter_map(|one| Some((one, one.stations.get(&subject.unit.station)?))).collect();
     let mut claims = Vec::new();
-    for &(version, row) in &rows {
-        let mut claim = Claim::new(subject, Source::Official, Some(row.leaf), &[]);
+    for (version, row) in versions.filter_map(|one| Some((one, one.stations.get(&subject.unit.station)?))) {
+        let mut claim = Claim::new(subject, Source::Official, row.leaf, &[]);
         claim.account.organisations = vec![version.organisation.clone()];
         claim.account.as_of_ms = Some(version.as_of_ms);
-        let latest = rows.iter().rfind(|(other, _)| other.organisation == version.organisation);
-        claim.account.answered_by = latest.map(|(_, row)| row.leaf).filter(|leaf| *leaf != row.leaf);
         if !row.counts.is_empty() {
             claim.compare_counts(&row.counts);
         } else if subject.state.has_rules_6() {

@@ -55,7 +55,7 @@ impl<'a> Boards<'a> {
     /// Compares some of a count's piles with the protocol that is now in force.
     fn compare(&self, count: &'a RecordedAuditCount, piles: &[u32]) -> Claim<'a> {
         let subject = self.subject;
-        let mut claim = Claim::new(subject, Source::Audit, Some(count.leaf), count.signers());
+        let mut claim = Claim::new(subject, Source::Audit, count.leaf, count.signers());
         claim.account.organisations.clone_from(&count.board);
         let is_intact = count.condition == BallotCondition::Intact;
         for &pile in piles {

@@ -1,14 +1,15 @@
-//! One account of a unit's ballots, and its comparison with the protocol in force.
+//! One claim about a unit's ballots, and its comparison with the protocol in force.
 //!
 //! A *pile* is a unit's ballots for one constituency. Every account is reduced to [`Figure`]s about piles, so nothing
 //! after this module needs to know what kind of fault a difference may be.
 
+use super::lines::Sheet;
 use super::{Account, AccountStatus, Source, total};
 use crate::ids::KeyId;
-use crate::kinds::LineValue;
+use crate::kinds::{Basis, Form, LineValue};
 use crate::record::UnitId;
-use crate::state::{ProtocolInForce, State};
-use crate::tally::{ballots_counted_differently, majority_line};
+use crate::state::{Document, ProtocolInForce, State};
+use crate::tally::ballots_counted_differently;
 use itertools::Itertools as _;
 
 /// A figure that may be true of a pile instead of its protocol.
@@ -46,12 +47,42 @@ pub(super) struct Subject<'a> {
     /// The constituency whose counts the unit shows, or 0.
     pub(super) home: u32,
     pub(super) protocol: Option<&'a ProtocolInForce>,
+    /// The unit's protocols and copies, oldest first.
+    pub(super) documents: &'a [Document],
+    /// The one of them that is `protocol`. A parallel count has none.
+    pub(super) document: Option<&'a Document>,
 }
 
 impl<'a> Subject<'a> {
     pub(super) fn new(state: &'a State, unit: UnitId) -> Self {
         let home = state.definition().shown_constituency(unit.station);
-        Self { state, unit, home, protocol: state.hand_protocol(unit) }
+        let protocol = state.hand_protocol(unit);
+        let documents = state.unit_claims(unit).map_or(&[][..], |claims| &claims.documents);
+        let document = documents.iter().find(|one| protocol.is_some_and(|in_force| in_force.leaf == one.leaf));
+        Self { state, unit, home, protocol, documents, document }
+    }
+
+    /// Iterates over the hand protocols that have the figures in force, oldest first.
+    pub(super) fn same_protocols(self) -> impl Iterator<Item = &'a Document> {
+        let is_same = move |one: &&Document| self.document.is_some_and(|in_force| in_force.has_same_figures(one));
+        self.documents.iter().filter(|one| one.is_original(Basis::Hand)).filter(is_same)
+    }
+
+    /// Returns the form of a document. A copy names none, and is read on the form in force.
+    pub(super) fn form(self, document: Option<&Document>) -> Option<&'a Form> {
+        let forms = self.state.definition().forms();
+        let named = document.into_iter().chain(self.document).find_map(|one| one.form.as_ref());
+        named.map_or_else(|| forms.values().next(), |name| forms.get(name))
+    }
+
+    fn sheet(self) -> Option<Sheet<'a>> {
+        self.protocol.map(|protocol| Sheet { form: self.form(None), lines: &protocol.lines, counts: &protocol.counts })
+    }
+
+    /// Returns the figures that would repair the relations of the protocol in force, unless it is left out anyway.
+    pub(super) fn repaired_figures(self) -> Vec<Figure<'static>> {
+        let is_usable = self.protocol.is_some_and(|protocol| !protocol.blocked) && self.home != 0;
+        self.sheet().filter(|_| is_usable).map_or_else(Vec::new, |sheet| sheet.repair_relations(self))
     }
 
     pub(super) fn counts(self) -> &'a [u64] {
@@ -83,12 +114,17 @@ impl<'a> Subject<'a> {
 
 /// An account, with the figures in which it departs from the protocol in force.
 pub(super) struct Claim<'a> {
-    subject: Subject<'a>,
+    pub(super) subject: Subject<'a>,
     pub(super) account: Account,
+    /// The leaf of its latest entry. Only a later one can answer it.
+    pub(super) leaf: u64,
+    pub(super) document: Option<&'a Document>,
+    /// Whether it is only weighed up to what the unit can hold.
+    pub(super) is_limited: bool,
     /// Each figure with its constituency.
     pub(super) figures: Vec<(u32, Figure<'a>)>,
     /// The values of `account.differing_lines`.
-    line_values: Vec<u64>,
+    pub(super) line_values: Vec<u64>,
     /// Whether the protocol has ballots that this account of their number lacks.
     pub(super) finds_surplus: bool,
     /// Whether more of the account's entries may arrive.
@@ -96,17 +132,34 @@ pub(super) struct Claim<'a> {
 }
 
 impl<'a> Claim<'a> {
-    pub(super) fn new(subject: Subject<'a>, source: Source, leaf: Option<u64>, signers: &[KeyId]) -> Self {
-        let state = subject.state;
-        // A station's members never sign together with organisations.
-        let of_organisations = signers.iter().take_while(|key| !state.is_station_key(key));
-        let organisations = of_organisations.filter_map(|key| state.organisation_of(key));
+    /// Creates the claim of one entry.
+    pub(super) fn new(subject: Subject<'a>, source: Source, leaf: u64, signers: &[KeyId]) -> Self {
+        let mut claim = Self::from_sum(subject, source, leaf);
+        claim.account.leaf = Some(leaf);
+        claim.account.signers = signers.to_vec();
+        claim
+    }
+
+    /// Creates the claim of a logged document, with its counts and its hidden piles.
+    pub(super) fn from_document(subject: Subject<'a>, source: Source, document: &'a Document) -> Self {
+        let mut claim =
+            Self { document: Some(document), ..Self::new(subject, source, document.leaf, &document.signers) };
+        claim.account.organisations.clone_from(&document.organisations);
+        claim.compare_counts(&document.counts);
+        for (constituency, (ballots, commitment)) in &document.cells {
+            claim.compare_cell(*constituency, *ballots, commitment.to_bytes());
+        }
+        claim
+    }
+
+    /// Creates a claim that outputs cite no single entry for.
+    pub(super) fn from_sum(subject: Subject<'a>, source: Source, leaf: u64) -> Self {
         let account = Account {
             source,
             status: AccountStatus::Agrees,
-            leaf,
-            signers: signers.to_vec(),
-            organisations: organisations.sorted_unstable().dedup().map(str::to_owned).collect(),
+            leaf: None,
+            signers: Vec::new(),
+            organisations: Vec::new(),
             as_of_ms: None,
             counts: Vec::new(),
             ballots: None,
@@ -115,9 +168,19 @@ impl<'a> Claim<'a> {
             differing_piles: Vec::new(),
             differing_lines: Vec::new(),
             answered_by: None,
+            is_impossible: false,
         };
-        let figures = Vec::new();
-        Self { subject, account, figures, line_values: Vec::new(), finds_surplus: false, is_incomplete: false }
+        Self {
+            subject,
+            account,
+            leaf,
+            document: None,
+            is_limited: false,
+            figures: Vec::new(),
+            line_values: Vec::new(),
+            finds_surplus: false,
+            is_incomplete: false,
+        }
     }
 
     pub(super) fn differs(&self) -> bool {
@@ -172,25 +235,51 @@ impl<'a> Claim<'a> {
         }
     }
 
-    /// Compares the lines that both the account and the protocol have.
+    /// Compares the lines that both the account and the protocol have, and what they mean.
     pub(super) fn compare_lines(&mut self, lines: &[LineValue]) {
         let Some(protocol) = self.subject.protocol else { return };
-        let definition = self.subject.state.definition();
         let stated = |own: &LineValue| lines.iter().find(|line| line.code == own.code && line.value != own.value);
         for line in protocol.lines.iter().filter_map(stated) {
             self.account.differing_lines.push(line.code.clone());
             self.line_values.push(line.value);
-            if majority_line(definition) == Some(line.code.as_str()) {
-                self.depart(1, Figure::Line(line.value), 0);
-            }
         }
-        if self.line_values.is_empty() {
+        self.compare_meaning(lines);
+    }
+
+    /// Adds the sizes, electorates and bases that `lines` claim, unless the protocol in force claims them too.
+    pub(super) fn compare_meaning(&mut self, lines: &[LineValue]) {
+        let subject = self.subject;
+        let Some(in_force) = subject.sheet().filter(|_| !lines.is_empty()) else { return };
+        let counts =
+            if self.account.counts.is_empty() && self.is_limited { in_force.counts } else { &self.account.counts };
+        if lines == in_force.lines && counts == in_force.counts {
             return;
         }
-        let merged: Vec<LineValue> = protocol.lines.iter().map(|own| stated(own).unwrap_or(own).clone()).collect();
-        let in_force = definition.stated_electorate(&protocol.lines);
-        if let Some(electorate) = definition.stated_electorate(&merged).filter(|stated| Some(*stated) != in_force) {
-            self.depart(self.subject.home, Figure::Electorate(electorate), 0);
+        let mut known = in_force.list_figures(subject);
+        known.push(Figure::Size(subject.ballots(subject.home)));
+        for figure in (Sheet { form: subject.form(self.document), lines, counts }).list_figures(subject) {
+            let pile = if matches!(figure, Figure::Line(_)) { 1 } else { subject.home };
+            if !known.contains(&figure) && pile != 0 {
+                known.push(figure);
+                self.figures.push((pile, figure));
+            }
+        }
+    }
+
+    /// Compares the number of all the unit's ballots. The difference may be in any of its piles.
+    pub(super) fn compare_total(&mut self, size: u64) {
+        let subject = self.subject;
+        let counted = subject.all_ballots();
+        self.account.ballots = Some(size);
+        if size < counted && self.is_incomplete {
+            self.account.status = AccountStatus::NotCompared;
+            return;
+        }
+        self.finds_surplus = size < counted;
+        self.account.difference = size.abs_diff(counted);
+        for pile in subject.piles() {
+            let own = (subject.ballots(pile) + size).saturating_sub(counted);
+            self.figures.extend((own != subject.ballots(pile)).then_some((pile, Figure::Size(own))));
         }
     }
 

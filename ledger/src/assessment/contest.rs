@@ -1,41 +1,52 @@
-//! Decides a contest's standing, and describes its dispute.
+//! Decides a contest's standing. A proof settles it, a world with another outcome disputes it, and nothing else does
+//! either.
 
 use super::boards::BoardCount;
-use super::search::{Failure, Search, names_anything};
-use super::stake::{Stake, Variant};
-use super::summary::{find_margin, sum_differences, to_gains};
+use super::claim::Figure;
+use super::dispute::{Challenge, Finding, names_anything, supports};
+use super::open_acts::OpenActs;
+use super::places::Places;
+use super::summary::{find_margin, sum_differences};
 use super::unit::{Question, examine};
-use super::{Agreement, ContestAssessment, Dispute, DisputedUnit, Standing, Step, UnitAssessment, paper};
-use crate::rules::versions::Guard;
+use super::{Agreement, ContestAssessment, Dispute, Standing, Step, UnitAssessment, paper, remote, total};
+use crate::rules::parallel::is_slight_difference;
 use crate::state::{Legal, State};
-use crate::tally::counting::{Area, RuleCalculation};
-use crate::tally::{Cause, CertainResult, Effect, Outcome, Reason, Remedy, Scenarios, Shift, UnitBallots};
+use crate::tally::counting::RuleCalculation;
+use crate::tally::{CertainResult, Outcome, Proof, Scenarios, ballots_counted_differently};
 use itertools::Itertools as _;
-use std::cmp::Reverse;
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 /// The units' unanswered figures for one constituency, in ascending order of unit.
 #[derive(Default)]
-struct ContestEvidence<'a> {
-    questions: Vec<Question<'a>>,
+pub(super) struct ContestEvidence<'a> {
+    pub(super) questions: Vec<Question<'a>>,
     board_counts: Vec<BoardCount<'a>>,
     units_differing: u32,
+    /// Whether any of those units differs by more than honest counts do.
+    needs_attention: bool,
 }
 
 /// The units' unanswered figures for each constituency.
-pub(super) struct Evidence<'a>(BTreeMap<u32, ContestEvidence<'a>>);
+pub(super) struct Evidence<'a> {
+    contests: BTreeMap<u32, ContestEvidence<'a>>,
+    none: ContestEvidence<'a>,
+}
 
 impl<'a> Evidence<'a> {
     /// Examines every unit, and passes its assessment to `keep`.
-    pub(super) fn collect(state: &'a State, legal: &Legal, mut keep: impl FnMut(UnitAssessment)) -> Self {
+    fn collect(state: &'a State, legal: &Legal, open: &OpenActs<'_>, mut keep: impl FnMut(UnitAssessment)) -> Self {
         let mut contests: BTreeMap<u32, ContestEvidence<'a>> = BTreeMap::new();
         for unit in state.definition().units() {
-            let found = examine(state, legal, unit);
+            let found = examine(state, legal, open, unit);
             if found.assessment.status == Agreement::Differs {
                 let is_own = found.questions.is_empty() || !found.assessment.objections.is_empty();
                 let piles = found.questions.iter().map(|one| one.constituency);
                 for pile in piles.chain(is_own.then_some(found.assessment.constituency)).sorted_unstable().dedup() {
-                    contests.entry(pile).or_default().units_differing += 1;
+                    let contest = contests.entry(pile).or_default();
+                    contest.units_differing += 1;
+                    contest.needs_attention |= found.assessment.needs_attention;
                 }
             }
             for question in found.questions {
@@ -46,113 +57,152 @@ impl<'a> Evidence<'a> {
             }
             keep(found.assessment);
         }
-        Self(contests)
+        Self { contests, none: ContestEvidence::default() }
+    }
+
+    pub(super) fn about(&self, constituency: u32) -> &ContestEvidence<'a> {
+        self.contests.get(&constituency).unwrap_or(&self.none)
     }
 }
 
-/// One constituency's result and the evidence about it.
-pub(super) struct Contest<'s, 'a> {
-    pub(super) state: &'s State,
-    pub(super) evidence: &'s Evidence<'s>,
-    pub(super) scenarios: Scenarios<'a>,
-    pub(super) result: CertainResult,
+/// The evidence and the open acts of one ledger, which all its contests share.
+pub(super) struct Assessor<'a> {
+    state: &'a State,
+    legal: &'a Legal,
+    evidence: Evidence<'a>,
+    open: OpenActs<'a>,
+    /// The places of all constituencies with lists under the acts in force, without and with the open acts.
+    nation: [OnceCell<Rc<Places>>; 2],
 }
 
-impl Contest<'_, '_> {
-    pub(super) fn assess(mut self) -> ContestAssessment {
-        let nothing = ContestEvidence::default();
-        let own = self.evidence.0.get(&self.result.constituency).unwrap_or(&nothing);
-        let is_weighed = names_anything(&self.result) && self.state.enforces(Guard::Doubts);
-        let stakes = if is_weighed { self.list_stakes(&own.questions) } else { Vec::new() };
-        let search = Search { state: self.state, scenarios: &self.scenarios, result: &self.result, stakes: &stakes };
-        let (dispute, doubts) = search.find_failure().map(|failure| self.describe(&stakes, failure, own)).unzip();
-        self.result.doubts = doubts.unwrap_or_default();
-
-        let mut is_complete = match self.result.outcome {
-            Outcome::TotalsOnly => self.result.bound.total() == 0,
-            _ => self.result.is_decided(),
-        };
-        if let Some(RuleCalculation::ClosedLists(allocation)) = &mut self.result.calculation
-            && allocation.is_final
-        {
-            let mut thresholds = allocation.lists.iter().flat_map(|list| &list.thresholds);
-            let differs_elsewhere = thresholds.any(|threshold| threshold.area != Area::Constituency)
-                && self.evidence.0.values().any(|other| other.units_differing > 0);
-            is_complete = own.units_differing == 0 && stakes.is_empty() && !differs_elsewhere;
-            allocation.is_final = is_complete;
-        }
-        ContestAssessment {
-            standing: match &dispute {
-                Some(dispute) if dispute.paper.is_some() => Standing::Refuted,
-                Some(_) => Standing::Disputed,
-                None if is_complete => Standing::Settled,
-                None => Standing::Incomplete,
-            },
-            margin: find_margin(self.state, &self.scenarios, &self.result),
-            differences: sum_differences(&self.scenarios, &own.questions),
-            units_differing: own.units_differing,
-            dispute,
-            result: self.result,
-        }
+impl<'a> Assessor<'a> {
+    /// Examines every unit, and passes its assessment to `keep`.
+    pub(super) fn new(state: &'a State, legal: &'a Legal, keep: impl FnMut(UnitAssessment)) -> Self {
+        let open = OpenActs::find(state, legal);
+        let evidence = Evidence::collect(state, legal, &open, keep);
+        Self { state, legal, evidence, open, nation: Default::default() }
     }
 
-    fn list_stakes(&self, questions: &[Question<'_>]) -> Vec<Stake> {
-        let mut stakes = Vec::new();
-        let mut by_unit = questions.chunk_by(|first, second| first.unit == second.unit).peekable();
-        for (unit, is_outstanding) in self.scenarios.serving_units() {
-            let asked = by_unit.next_if(|asked| asked[0].unit == unit).unwrap_or_default();
-            if is_outstanding || !asked.is_empty() {
-                let part = self.scenarios.contribution(unit);
-                stakes.extend(part.and_then(|part| Stake::for_unit(self.state, unit, &part, asked)));
+    pub(super) fn assess(&self, scenarios: &Scenarios<'_>, mut result: CertainResult) -> ContestAssessment {
+        let own = self.evidence.about(result.constituency);
+        let mut open_acts = Vec::new();
+        let mut proof = None;
+        let mut dispute = None;
+        if result.is_decided() || names_anything(&result) {
+            let places = self.list_places(scenarios, &result, false, Some(&self.nation[0]));
+            match scenarios.prove(&result, &places.worlds) {
+                Ok(_) if result.outcome == Outcome::TotalsOnly && !self.has_firm_totals(&result) => {}
+                Ok(in_force) => match self.prove_with_open_acts(scenarios, &result) {
+                    Ok(()) => proof = Some(in_force),
+                    Err(leaves) => open_acts = leaves,
+                },
+                Err(unproven) => {
+                    let challenge = Challenge { state: self.state, scenarios, result: &result, places: &places };
+                    dispute = challenge.find_dispute(&unproven).map(|found| self.record(found, scenarios, &mut result));
+                }
             }
         }
-        stakes.extend(Stake::for_remote_total(self.state, self.result.constituency, &self.result.remote_counts));
-        stakes
+        if let Some(RuleCalculation::ClosedLists(allocation)) = &mut result.calculation {
+            allocation.is_final &= proof.is_some();
+        }
+        ContestAssessment {
+            standing: find_standing(proof, dispute.as_ref()),
+            margin: find_margin(self.state, scenarios, &result),
+            differences: sum_differences(scenarios, &own.questions),
+            units_differing: own.units_differing,
+            dispute,
+            open_acts,
+            result,
+        }
     }
 
-    /// Returns the dispute, and the same units as the causes of [`CertainResult::doubts`].
-    fn describe(&self, stakes: &[Stake], failure: Failure<'_>, own: &ContestEvidence<'_>) -> (Dispute, Vec<Cause>) {
-        let harmful =
-            stakes.iter().zip(failure.harm).filter_map(|(stake, harm)| Some((stake, describe_unit(stake, harm)?)));
-        let (stakes, units): (Vec<&Stake>, Vec<DisputedUnit>) =
-            harmful.sorted_by_key(|(_, one)| Reverse(one.votes)).unzip();
-        let mut gains = Shift { votes: vec![0; self.result.counts.len()], ..Shift::default() };
-        units.iter().for_each(|unit| gains.add(&Shift { votes: unit.gains.clone(), ..Shift::default() }));
-        let paper = paper::refute(&self.scenarios, &self.result, &own.board_counts);
-        let step = units.first().filter(|_| paper.is_none()).map_or(Step::Recount, |largest| largest.step);
-        let challenged = failure.challenged.into_iter().collect();
-        (Dispute { challenged, units, gains: gains.votes, step, paper }, list_causes(self.state, &stakes))
+    /// Returns the places that a result depends on. `cache` keeps them if they are the whole nation's.
+    fn list_places(
+        &self,
+        scenarios: &Scenarios<'_>,
+        result: &CertainResult,
+        has_open_acts: bool,
+        cache: Option<&OnceCell<Rc<Places>>>,
+    ) -> Rc<Places> {
+        let none = OpenActs::default();
+        let open = if has_open_acts { &self.open } else { &none };
+        let Some(nation) = scenarios.nation() else {
+            let mut places = Places::default();
+            places.add(self.state, (scenarios, result), &self.evidence, open);
+            return Rc::new(places);
+        };
+        let list_all = || {
+            let mut places = Places::default();
+            for (other, result) in nation.iter().map(|constituency| Scenarios::new(scenarios.units, constituency)) {
+                places.add(self.state, (&other, &result), &self.evidence, open);
+            }
+            Rc::new(places)
+        };
+        cache.map_or_else(list_all, |cache| Rc::clone(cache.get_or_init(list_all)))
+    }
+
+    /// Proves the result again for each way in which the open acts may end.
+    ///
+    /// # Errors
+    /// Returns the leaves of those acts.
+    fn prove_with_open_acts(&self, scenarios: &Scenarios<'_>, result: &CertainResult) -> Result<(), Vec<u64>> {
+        let all = self.state.definition().constituencies().iter().map(|one| one.number);
+        let read = if scenarios.nation().is_some() { all.collect() } else { vec![result.constituency] };
+        let leaves = self.open.concerning(self.state, &read);
+        if leaves.is_empty() {
+            return Ok(());
+        }
+        let is_proven = |scenarios: &Scenarios<'_>, result: &CertainResult, cache| {
+            scenarios.prove(result, &self.list_places(scenarios, result, true, cache).worlds).is_ok()
+        };
+        let holds_under = |legal: &Legal| {
+            let units = scenarios.units.under(legal);
+            let (scenarios, other) = Scenarios::new(&units, scenarios.constituency);
+            supports(&other, result) && is_proven(&scenarios, &other, None)
+        };
+        let holds = result.outcome != Outcome::TotalsOnly
+            && is_proven(scenarios, result, Some(&self.nation[1]))
+            && self.open.list_cases(self.state, self.legal, &read).is_some_and(|cases| cases.iter().all(holds_under));
+        if holds { Ok(()) } else { Err(leaves) }
+    }
+
+    /// Returns whether the totals are complete, and differ from no claim by more than honest counts do.
+    fn has_firm_totals(&self, result: &CertainResult) -> bool {
+        let number = result.constituency;
+        let is_slight = |question: &Question<'_>| match question.figure {
+            Figure::Counts(counts) if !result.remote_counts.is_empty() => {
+                let difference = ballots_counted_differently(&result.remote_counts, counts);
+                is_slight_difference(difference, total(&result.remote_counts))
+            }
+            _ => false,
+        };
+        result.bound.total() == 0
+            && self.state.unfiled_ballots(number) == 0
+            && !self.evidence.about(number).needs_attention
+            && remote::list_questions(self.state, number).iter().all(is_slight)
+    }
+
+    /// Adds a finding to the result, and returns its dispute with what the paper says.
+    fn record(&self, finding: Finding, scenarios: &Scenarios<'_>, result: &mut CertainResult) -> Dispute {
+        let Finding { mut dispute, doubts, open_seats } = finding;
+        dispute.paper = paper::refute(scenarios, result, &self.evidence.about(result.constituency).board_counts);
+        if dispute.paper.is_some() {
+            dispute.step = Step::Recount;
+        }
+        result.doubts = doubts;
+        if let Some(RuleCalculation::ClosedLists(allocation)) = &mut result.calculation {
+            allocation.open_seats = open_seats;
+        }
+        dispute
     }
 }
 
-/// Returns `None` if the unit's accounts could only strengthen the result.
-fn describe_unit(stake: &Stake, harm: Option<(&Variant, u64)>) -> Option<DisputedUnit> {
-    let (reason, votes, gains) = match harm {
-        Some((variant, votes)) => {
-            (variant.reason, votes, variant.source.map(|source| to_gains(&variant.shift.votes, source)))
-        }
-        None if stake.bases == Shift::default() => return None,
-        None => stake.causes.iter().map(|((reason, _), ballots)| (*reason, *ballots, None)).max_by_key(|one| one.1)?,
-    };
-    Some(DisputedUnit { unit: stake.unit, votes, reason, gains: gains.unwrap_or_default(), step: stake.step })
-}
-
-fn list_causes(state: &State, stakes: &[&Stake]) -> Vec<Cause> {
-    let mut causes: BTreeMap<(Reason, Effect, bool), Cause> = BTreeMap::new();
-    for stake in stakes {
-        for (&(reason, effect), &ballots) in &stake.causes {
-            let remedy = match stake.step {
-                Step::CorrectRemoteTotal => Remedy::RemoteTotal,
-                Step::Court if reason == Reason::AccountsDiffer => Remedy::Act,
-                _ => reason.remedy(state),
-            };
-            let empty = || Cause { reason, effect, remedy, ballots: 0, unit_count: 0, units: Vec::new() };
-            let cause = causes.entry((reason, effect, stake.unit.is_none())).or_insert_with(empty);
-            cause.ballots = cause.ballots.saturating_add(ballots);
-            cause.units.extend(stake.unit.map(|unit| UnitBallots { unit, ballots }));
-            cause.unit_count = cause.units.len() as u64;
-        }
+/// This is the only place that calls a result settled, and it takes a [`Proof`] to get there.
+const fn find_standing(proof: Option<Proof>, dispute: Option<&Dispute>) -> Standing {
+    match (proof, dispute) {
+        (Some(_), _) => Standing::Settled,
+        (None, Some(Dispute { paper: Some(_), .. })) => Standing::Refuted,
+        (None, Some(_)) => Standing::Disputed,
+        (None, None) => Standing::Incomplete,
     }
-    causes.values_mut().for_each(|cause| cause.units.sort_by_key(|one| (Reverse(one.ballots), one.unit)));
-    causes.into_values().sorted_by_key(|cause| Reverse(cause.ballots)).collect()
 }

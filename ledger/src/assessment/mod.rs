@@ -1,8 +1,8 @@
 //! The assessment: what all the evidence says about each unit, and whether it could change a contest's result.
 //!
-//! An *account* is one statement about a unit's ballots, such as its admissions, a scanner's counts or a copy. A result
-//! is settled only if it holds whichever unanswered account of each unit is true, and wherever missing or surplus
-//! ballots went. `docs/reference/assessment.md` is the specification.
+//! Every entry makes *claims* about a place's ballots (`state::claim_log`). A result is only settled if its counting
+//! rule's conditions are proven whichever unanswered claim is true (`tally::certain::proof`), and however the open acts
+//! end. `docs/reference/assessment.md` is the specification.
 //!
 //! No verdict and no outcome depends on this module, and it reads only public entries. Tamga's own pages, commands and
 //! reports render it. It is not part of the API.
@@ -10,24 +10,33 @@
 //! | file | contents |
 //! |---|---|
 //! | `report` | the types that outputs render |
-//! | `claim` | one account, and its comparison with the protocol in force |
-//! | `accounts`, `boards` | collect a unit's accounts from the state |
+//! | `claim` | one claim, and its comparison with the protocol in force |
+//! | `accounts`, `reports`, `boards` | collect a unit's claims |
+//! | `lines` | what the lines of a form claim |
 //! | `objections` | what is wrong with the protocol in force itself |
-//! | `unit` | which accounts are answered, and the unit's status |
-//! | `stake` | how one unit's unanswered accounts could change a constituency's figures |
-//! | `search` | finds the choices of accounts under which a result fails |
+//! | `answers` | who answers whom |
+//! | `unit`, `remote` | the unanswered claims about a unit or a remote total, and a unit's status |
+//! | `stake`, `places` | what one place may really hold, and all places of a constituency |
+//! | `open_acts` | the acts that may or may not end up in force |
+//! | `dispute` | finds a world in which a result fails, and the places to blame |
 //! | `paper` | whether the audit boards' counts refute a result |
 //! | `summary` | the margin, and the sums of the differences |
-//! | `contest` | a contest's standing and dispute |
+//! | `contest` | a contest's standing |
 
 mod accounts;
+mod answers;
 mod boards;
 mod claim;
 mod contest;
+mod dispute;
+mod lines;
 mod objections;
+mod open_acts;
 mod paper;
+mod places;
+mod remote;
 mod report;
-mod search;
+mod reports;
 mod stake;
 mod summary;
 mod unit;
@@ -38,11 +47,11 @@ use crate::kinds::Constituency;
 use crate::record::UnitId;
 use crate::state::{Legal, State};
 use crate::tally::{CertainResult, Revision, Scenarios, TallyUnits};
-use contest::{Contest, Evidence};
+use contest::Assessor;
 use std::collections::BTreeSet;
 
 /// The revision of the method of assessment.
-pub const REVISION: u32 = 1;
+pub const REVISION: u32 = 2;
 
 /// Assesses every unit and contest, under the acts in force at the ledger's current time.
 #[must_use]
@@ -54,7 +63,7 @@ pub fn assess(state: &State) -> Assessment {
 #[must_use]
 pub fn assess_under(state: &State, legal: &Legal) -> Assessment {
     let mut units = Vec::new();
-    let contests = weigh_contests(state, legal, &Evidence::collect(state, legal, |unit| units.push(unit)));
+    let contests = weigh_contests(state, legal, &Assessor::new(state, legal, |unit| units.push(unit)));
     let disputes = contests.iter().filter_map(|contest| contest.dispute.as_ref());
     let disputed: BTreeSet<UnitId> = disputes.flat_map(|dispute| &dispute.units).filter_map(|one| one.unit).collect();
     for unit in &mut units {
@@ -66,24 +75,24 @@ pub fn assess_under(state: &State, legal: &Legal) -> Assessment {
 /// Like [`assess_under`], without keeping the units.
 #[must_use]
 pub fn assess_contests(state: &State, legal: &Legal) -> Vec<ContestAssessment> {
-    weigh_contests(state, legal, &Evidence::collect(state, legal, drop))
+    weigh_contests(state, legal, &Assessor::new(state, legal, drop))
 }
 
 /// Assesses one unit, without reading any other.
 #[must_use]
 pub fn assess_unit(state: &State, legal: &Legal, unit: UnitId) -> UnitAssessment {
-    unit::examine(state, legal, unit).assessment
+    unit::examine(state, legal, &open_acts::OpenActs::find(state, legal), unit).assessment
 }
 
 /// Returns each constituency's [result to show](ContestAssessment::result).
 #[must_use]
 pub fn displayed_results(state: &State, legal: &Legal) -> Vec<CertainResult> {
-    let mut evidence = None;
-    map_displayed(state, legal, |scenarios, result| add_doubts(state, legal, (scenarios, result), &mut evidence))
+    let mut assessor = None;
+    map_displayed(state, legal, |scenarios, result| add_doubts(state, legal, (scenarios, result), &mut assessor))
 }
 
-fn weigh_contests(state: &State, legal: &Legal, evidence: &Evidence<'_>) -> Vec<ContestAssessment> {
-    map_displayed(state, legal, |scenarios, result| Contest { state, evidence, scenarios, result }.assess())
+fn weigh_contests(state: &State, legal: &Legal, assessor: &Assessor<'_>) -> Vec<ContestAssessment> {
+    map_displayed(state, legal, |scenarios, result| assessor.assess(&scenarios, result))
 }
 
 /// Passes each constituency's result to show, with its calculation, to `finish`.
@@ -92,9 +101,9 @@ fn map_displayed<T>(state: &State, legal: &Legal, mut finish: impl FnMut(Scenari
     let corrected = units.is_corrected_later().then(|| TallyUnits::with_revision(state, legal, Revision::CURRENT));
     let weigh = |constituency| {
         let own = Scenarios::new(&units, constituency);
-        let later = corrected.as_ref().filter(|_| search::names_anything(&own.1));
+        let later = corrected.as_ref().filter(|_| dispute::names_anything(&own.1));
         let later = later.map(|units| Scenarios::new(units, constituency));
-        let (scenarios, result) = later.filter(|(_, later)| !search::supports(later, &own.1)).unwrap_or(own);
+        let (scenarios, result) = later.filter(|(_, later)| !dispute::supports(later, &own.1)).unwrap_or(own);
         finish(scenarios, result)
     };
     state.definition().constituencies().iter().map(weigh).collect()
@@ -110,9 +119,9 @@ pub fn certain_results(state: &State) -> Vec<CertainResult> {
 #[must_use]
 pub fn certain_results_under(state: &State, legal: &Legal) -> Vec<CertainResult> {
     let units = TallyUnits::new(state, legal);
-    let mut evidence = None;
+    let mut assessor = None;
     let constituencies = state.definition().constituencies().iter();
-    constituencies.map(|one| add_doubts(state, legal, Scenarios::new(&units, one), &mut evidence)).collect()
+    constituencies.map(|one| add_doubts(state, legal, Scenarios::new(&units, one), &mut assessor)).collect()
 }
 
 /// Computes one constituency's certain result under the acts in `legal`.
@@ -124,15 +133,14 @@ pub fn certain_result(state: &State, constituency: &Constituency, legal: &Legal)
 /// Fills in the doubts about a result. The evidence is only collected once some result needs it.
 fn add_doubts<'a>(
     state: &'a State,
-    legal: &Legal,
+    legal: &'a Legal,
     (scenarios, result): (Scenarios<'_>, CertainResult),
-    evidence: &mut Option<Evidence<'a>>,
+    assessor: &mut Option<Assessor<'a>>,
 ) -> CertainResult {
-    if !search::names_anything(&result) {
+    if !dispute::names_anything(&result) {
         return result;
     }
-    let evidence = &*evidence.get_or_insert_with(|| Evidence::collect(state, legal, drop));
-    Contest { state, evidence, scenarios, result }.assess().result
+    assessor.get_or_insert_with(|| Assessor::new(state, legal, drop)).assess(&scenarios, result).result
 }
 
 /// Returns `to − from`.

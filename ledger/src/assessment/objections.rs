@@ -28,7 +28,12 @@ impl Objections {
             BlockReason::ImposedKeys => Reason::UnusualSigners,
             BlockReason::CopiesDiffer => Reason::CopiesDiffer,
         }));
-        if is_confirmed || state.definition().is_parallel() {
+        if is_confirmed {
+            return found;
+        }
+        let bases = subject.repaired_figures().into_iter().filter(|figure| figure.ballots().is_none());
+        found.figures.extend(bases.map(|figure| (subject.home, figure, Reason::LineUnconfirmed)));
+        if state.definition().is_parallel() {
             return found;
         }
         if let Some(reason) = find_reason_to_set_aside(subject, protocol, legal) {
@@ -36,6 +41,9 @@ impl Objections {
             found.figures.extend(subject.piles().map(|pile| (pile, Figure::SetAside, reason)));
         }
         found.check_ceiling(subject);
+        if state.definition().is_protocols_only() {
+            found.check_electorate(subject, protocol);
+        }
         found.check_voters(subject);
         found.reasons.sort_unstable();
         found.reasons.dedup();
@@ -51,6 +59,17 @@ impl Objections {
             self.reasons.push(Reason::AboveCeiling);
             self.figures.push((home, Figure::Size(state.ceiling_in_force(unit)), Reason::AboveCeiling));
         }
+    }
+
+    /// Allows for a mistyped electorate: it may be the definition's, and is at least the station's own voters.
+    fn check_electorate(&mut self, subject: Subject<'_>, protocol: &ProtocolInForce) {
+        let definition = subject.state.definition();
+        let declared = definition.electorate(subject.unit.station);
+        let stated = definition.stated_electorate(&protocol.lines).unwrap_or(declared);
+        let declared = Some(declared).filter(|one| ![0, stated].contains(one));
+        let voters = definition.stated_voters(&protocol.lines).unwrap_or(0).max(subject.all_ballots());
+        let others = declared.into_iter().chain((voters > stated).then_some(voters));
+        self.figures.extend(others.map(|one| (subject.home, Figure::Electorate(one), Reason::LineUnconfirmed)));
     }
 
     /// Allows for the ballots of voters who came twice, and compares the base of the majority with the admissions.

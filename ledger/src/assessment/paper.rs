@@ -3,7 +3,7 @@
 //! A refutation trusts no protocol: the ballots that no board has counted may be marked in any way.
 
 use super::boards::BoardCount;
-use super::search::{named_positions, supports};
+use super::dispute::{named_positions, supports};
 use super::stake::PileContents;
 use super::{PaperResult, change, total};
 use crate::rules::parallel::find_common_counts;
@@ -26,14 +26,13 @@ pub(super) fn refute(
         let readings: Option<Vec<&[u64]>> = own.iter().map(|one| one.counts).collect();
         let lines = own.iter().map(|one| one.line).minmax().into_option();
         let Some((readings, (least, greatest))) = readings.zip(lines) else {
-            unread
-                .add(&PileContents { counts: Some(&[]), unread: part.counted + part.uncounted }.to_shift(&part, None));
+            unread.add(&PileContents { counts: Some(&[]), unread: part.counted + part.uncounted }.to_shift(&part));
             continue;
         };
         let common = find_common_counts(readings.iter().copied());
         let most = readings.iter().map(|counts| total(counts)).max().unwrap_or(0);
         if !common.is_empty() {
-            by_boards.add(&PileContents { counts: Some(&common), unread: most - total(&common) }.to_shift(&part, None));
+            by_boards.add(&PileContents { counts: Some(&common), unread: most - total(&common) }.to_shift(&part));
         }
         let line = IntervalShift { min: change(part.line.min, least), max: change(part.line.max, greatest) };
         by_boards.add(&Shift { line, ..Shift::default() });

@@ -159,7 +159,7 @@ named! {
         Transcription = "transcription",
         /// The voters who received a ballot, according to the ledger's identifications.
         Admissions = "admissions",
-        /// The voters according to the station: its protocol on a ledger of protocols, or else its closing report.
+        /// The voters according to the station: the lines of its protocol, or the counters of a report.
         StatedVoters = "stated-voters",
         /// The station's declaration that a mobile box was not used.
         UnusedBox = "unused-box",
@@ -223,6 +223,9 @@ pub struct Account {
     pub differing_lines: Vec<String>,
     /// The entry that answered or replaced it.
     pub answered_by: Option<u64>,
+    /// Whether it states more ballots than the unit can hold. It is then only weighed up to that number.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_impossible: bool,
 }
 
 /// A comparison that could not be made.
@@ -258,8 +261,10 @@ named! {
         Confirm = "confirm",
         /// An act orders a recount, and two organisations confirm its protocol.
         Recount = "recount",
-        /// The commission corrects its remote total.
+        /// The commission publishes the hand count's remote total.
         CorrectRemoteTotal = "correct-remote-total",
+        /// Two organisations check the remote ballots, and endorse their total or a corrected one.
+        ConfirmRemoteTotal = "confirm-remote-total",
         /// In a parallel count, the organisations check their photographs, and file or correct their copies.
         CheckCopies = "check-copies",
         /// This ledger cannot record a confirmation, so the commission or a court decides.
@@ -270,9 +275,9 @@ named! {
 named! {
     /// Whether the evidence bears out a contest's result. Later variants are worse.
     Standing {
-        /// The result holds whichever unanswered account is true, and wherever missing or surplus ballots went.
+        /// The result is proven to hold whichever unanswered account is true, and however the open acts end.
         Settled = "settled",
-        /// The protocols have not decided everything yet, or the seats of lists are provisional.
+        /// The protocols have not decided everything yet, or the result is neither proven nor disputed.
         Incomplete = "incomplete",
         /// Unanswered accounts could change what the protocols decide.
         Disputed = "disputed",
@@ -298,6 +303,9 @@ pub struct ContestAssessment {
     pub units_differing: u32,
     /// Present exactly if the result is disputed or refuted.
     pub dispute: Option<Dispute>,
+    /// The leaves of the acts that may or may not end up in force, if only they keep the result from being settled.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub open_acts: Vec<u64>,
 }
 
 /// The lead of the last winner over the first loser who could take the place. Without winners, it compares the top two.
@@ -353,8 +361,11 @@ pub struct Dispute {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DisputedUnit {
-    /// The unit, or `None` for the constituency's remote total.
+    /// The unit, or `None` for the remote total and for [`Reason::BallotsUnfiled`].
     pub unit: Option<UnitId>,
+    /// The constituency of these ballots, if it is another one that a national or regional threshold reads.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub constituency: Option<u32>,
     /// The most votes by which it could narrow a lead that is in dispute.
     pub votes: u64,
     /// Why its figures are in question.

@@ -1,39 +1,44 @@
-//! How one unit's unanswered accounts could change one constituency's figures.
-//!
-//! Everything here is a change to the result's own counts and bound, so nothing that the bound covers is added twice.
+//! Turns one place's unanswered claims into the readings that a proof must cover.
 
 use super::claim::Figure;
-use super::unit::{Question, choose_step};
+use super::unit::Question;
 use super::{Source, Step, change, changes, total};
-use crate::kinds::Basis;
 use crate::record::UnitId;
 use crate::state::State;
 use crate::tally::{
-    Contribution, Effect, Interval, IntervalShift, Reason, Shift, ballots_counted_differently, majority_line,
+    Contribution, Effect, Interval, Place, Reading, Reason, Shift, ballots_counted_differently, majority_line,
 };
 use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// One way in which a pile may really have been marked.
-pub(super) struct Variant {
-    pub(super) shift: Shift,
+/// Why a place may hold one of its readings.
+pub(super) struct Origin {
     pub(super) reason: Reason,
-    /// The source of the shown counts that `shift.votes` leads to, if it does lead to an account's.
-    pub(super) source: Option<Source>,
+    /// The source of the reading's counts and their change from those in force, if both are shown.
+    pub(super) counts: Option<(Source, Vec<i64>)>,
 }
 
-/// Everything that is in question about one pile.
+/// One place's part in a dispute.
 pub(super) struct Stake {
-    /// `None` for the remote total.
+    /// `None` for the ballots that belong to no unit.
     pub(super) unit: Option<UnitId>,
-    /// The alternatives to the protocol in force. At most one of them is true.
-    pub(super) variants: Vec<Variant>,
-    /// Widens the figures other than votes, whichever variant is true.
-    pub(super) bases: Shift,
+    /// One for each of the place's readings after the first.
+    pub(super) origins: Vec<Origin>,
     /// The ballots in question, as [`CertainResult::doubts`](crate::tally::CertainResult::doubts) lists them.
     pub(super) causes: BTreeMap<(Reason, Effect), u64>,
+    /// Whether a claim widens the line, the electorate or the cancelled ballots.
+    pub(super) widens_bases: bool,
     pub(super) step: Step,
+}
+
+impl Stake {
+    /// Iterates over the causes. Those about the line, the electorate or cancelled ballots need `reads_bases`.
+    pub(super) fn list_causes(&self, reads_bases: bool) -> impl Iterator<Item = (&(Reason, Effect), &u64)> {
+        self.causes
+            .iter()
+            .filter(move |((_, effect), _)| reads_bases || matches!(effect, Effect::Missing | Effect::Excess))
+    }
 }
 
 /// A pile's ballots according to one account.
@@ -46,193 +51,195 @@ pub(super) struct PileContents<'a> {
 }
 
 impl PileContents<'_> {
-    /// Returns the change if these contents are true, and the pile should have `size` ballots.
-    pub(super) fn to_shift(self, part: &Contribution<'_>, size: Option<u64>) -> Shift {
+    /// Returns the reading in which these contents are true, and the pile should have `size` ballots.
+    fn to_reading(self, part: &Contribution<'_>, size: Option<u64>) -> Reading {
         let read = self.counts.map_or(part.counted, total);
         let size = size.unwrap_or(read);
-        // A hidden cell's votes are unknown, so taking it out of the counts can cost any candidate.
-        let withdrawn = self.counts.map_or(0, |_| part.counted - total(part.shown));
-        let excess = withdrawn + read.saturating_sub(size.min(part.corroborated));
-        Shift {
-            votes: self.counts.map_or_else(Vec::new, |counts| changes(part.shown, counts)),
-            missing: change(part.uncounted, self.unread.max(size.saturating_sub(read))),
-            excess: change(part.counted.saturating_sub(part.corroborated), excess),
-            ..Shift::default()
-        }
+        let surplus = read.saturating_sub(size.min(part.corroborated));
+        let counts = self.counts.unwrap_or(part.shown).to_vec();
+        // A hidden cell stays in the opened total unless other counts replace it.
+        let kept = self.counts.map_or((part.counted - total(part.shown)).saturating_sub(surplus), |_| 0);
+        let removed = Interval::up_to(surplus.min(total(&counts)));
+        let added = self.unread.max(size.saturating_sub(read));
+        Reading { counts, added, removed, withdrawn: part.in_total.saturating_sub(kept) }
+    }
+
+    /// Returns the change to the result's counts and bound if these contents are true.
+    pub(super) fn to_shift(self, part: &Contribution<'_>) -> Shift {
+        measure_change(&read_in_force(part), &self.to_reading(part, None))
     }
 }
 
-impl Stake {
-    fn new(unit: Option<UnitId>, step: Step) -> Self {
-        Self { unit, variants: Vec::new(), bases: Shift::default(), causes: BTreeMap::new(), step }
-    }
+fn read_in_force(part: &Contribution<'_>) -> Reading {
+    PileContents { counts: None, unread: part.uncounted }.to_reading(part, None)
+}
 
-    /// Returns `None` if the result's bound already allows for every question.
-    pub(super) fn for_unit(
-        state: &State,
-        unit: UnitId,
-        part: &Contribution<'_>,
-        asked: &[Question<'_>],
-    ) -> Option<Self> {
-        let step = match part.outstanding {
-            Some(reason) => choose_step(state, [(Source::Protocol, reason)]),
-            None => choose_step(state, asked.iter().map(|one| (one.source, one.reason))),
+fn measure_change(from: &Reading, to: &Reading) -> Shift {
+    let excess = |reading: &Reading| reading.removed.max.saturating_add(reading.withdrawn);
+    Shift {
+        votes: changes(&from.counts, &to.counts),
+        missing: change(from.added, to.added),
+        excess: change(excess(from), excess(to)),
+        ..Shift::default()
+    }
+}
+
+/// Builds one place and its stake.
+pub(super) struct StakeBuilder<'b> {
+    part: Contribution<'b>,
+    asked: &'b [Question<'b>],
+    /// The most ballots that the place may hold if its protocol proves nothing.
+    most: u64,
+    place: Place,
+    stake: Stake,
+}
+
+impl<'b> StakeBuilder<'b> {
+    pub(super) fn new(unit: Option<UnitId>, step: Step, part: Contribution<'b>, asked: &'b [Question<'b>]) -> Self {
+        let place = Place {
+            line: part.line,
+            electorate: part.electorate,
+            cancelled: part.cancelled.unwrap_or_default(),
+            region: part.region,
+            ..Place::default()
         };
-        let mut stake = Self::new(Some(unit), step);
-        let sizes = || asked.iter().filter_map(|one| Some((one.figure.ballots()?, one.reason)));
-        let most = sizes().map(|(ballots, _)| ballots).fold(part.ballots_max, u64::max);
-        let set_aside = asked.iter().find(|one| one.figure == Figure::SetAside).map(|one| one.reason);
-        let unusable = part.outstanding.or(set_aside);
-        if let Some(cancelled) = part.cancelled {
-            state.definition().choices().cancelled_limit()?;
-            stake.bases.cancelled = match unusable {
-                Some(_) => {
-                    let range = [0, most].map(|ballots| (ballots, Reason::AnnulledWithoutProtocol));
-                    stake.widen(cancelled, Effect::Cancelled, range)
-                }
-                None => stake.widen(cancelled, Effect::Cancelled, sizes()),
-            };
-        } else if let Some(reason) = unusable {
-            if stake.add_variant(PileContents { counts: Some(&[]), unread: most }.to_shift(part, None), reason, None) {
-                stake.add_cause(reason, Effect::Missing, most);
-                stake.add_cause(reason, Effect::Excess, part.counted - total(part.shown));
-                if majority_line(state.definition()).is_some() {
-                    stake.bases.line = widening(part.line, 0, most);
-                }
-            }
-        } else {
-            stake.add_readings(part, asked);
-            stake.add_bases(part, asked);
-        }
-        (!stake.causes.is_empty()).then_some(stake)
+        let most = asked.iter().filter_map(Question::ballots).fold(part.ballots_max, u64::max);
+        let stake = Stake { unit, origins: Vec::new(), causes: BTreeMap::new(), widens_bases: false, step };
+        Self { part, asked, most, place, stake }
     }
 
-    /// Compares a stated remote total with its ceiling, and any remote total with that of the scanners.
-    pub(super) fn for_remote_total(state: &State, constituency: u32, counts: &[u64]) -> Option<Self> {
-        if counts.is_empty() {
-            return None;
+    /// `has_open_annulment` says that the unit may or may not end up annulled.
+    pub(super) fn build(mut self, state: &State, has_open_annulment: bool) -> (Place, Stake) {
+        let has_line = majority_line(state.definition()).is_some();
+        let set_aside = self.asked.iter().find(|one| one.figure == Figure::SetAside).map(|one| one.reason);
+        let unusable = self.part.outstanding.or(set_aside);
+        let annulled = Reading { withdrawn: self.part.in_total, ..Reading::default() };
+        if self.part.cancelled.is_some() && !has_open_annulment {
+            self.place.readings.push(annulled);
+            self.widen_bases(false);
+            if state.definition().choices().cancelled_limit().is_some() {
+                self.widen_cancelled(unusable.is_some());
+            }
+            return (self.place, self.stake);
         }
-        let is_stated = state.definition().is_protocols_only();
-        let mut stake = Self::new(None, if is_stated { Step::CorrectRemoteTotal } else { Step::Court });
-        let [machine, hand] =
-            [Basis::Machine, Basis::Hand].map(|basis| state.remote_openings(basis, constituency).last());
-        let opened = machine.zip(hand).filter(|(machine, hand)| machine.without == hand.without);
-        let stated = state.remote_total(Basis::Machine, constituency).map(|total| &total.counts);
-        let scanned = stated.or(opened.map(|(machine, _)| &machine.counts)).filter(|scanned| !scanned.is_empty());
-        if let Some(scanned) = scanned {
-            let shift = Shift { votes: changes(counts, scanned), ..Shift::default() };
-            stake.add_variant(shift, Reason::AccountsDiffer, Some(Source::Scanner));
-            stake.add_cause(Reason::AccountsDiffer, Effect::Excess, ballots_counted_differently(counts, scanned));
+        self.place.readings.push(read_in_force(&self.part));
+        match unusable {
+            Some(reason) => self.allow_anything(reason, has_line),
+            None => self.add_readings(),
         }
-        if is_stated {
-            let excess = total(counts).saturating_sub(state.definition().remote_ballots_max(constituency));
-            stake.add_variant(Shift { excess: change(0, excess), ..Shift::default() }, Reason::AboveCeiling, None);
-            stake.add_cause(Reason::AboveCeiling, Effect::Excess, excess);
+        self.widen_bases(true);
+        if has_open_annulment {
+            self.add_reading(annulled, Reason::AnnulledWithoutProtocol, None);
+            self.place.cancelled = Interval::up_to(self.most);
+            self.place.line = Interval::up_to(if has_line { self.place.line.max.max(self.most) } else { 0 });
         }
-        (!stake.causes.is_empty()).then_some(stake)
+        (self.place, self.stake)
+    }
+
+    fn allow_anything(&mut self, reason: Reason, has_line: bool) {
+        let anything = PileContents { counts: Some(&[]), unread: self.most }.to_reading(&self.part, None);
+        if self.add_reading(anything, reason, None) {
+            self.add_cause(reason, Effect::Missing, self.most);
+            self.add_cause(reason, Effect::Excess, self.part.counted - total(self.part.shown));
+        }
+        if has_line {
+            let wider = Interval::up_to(self.place.line.max.max(self.most));
+            self.stake.widens_bases |= wider != self.place.line;
+            self.place.line = wider;
+        }
     }
 
     /// Combines each account of the votes with the least and the greatest account of the number of ballots.
-    fn add_readings(&mut self, part: &Contribution<'_>, asked: &[Question<'_>]) {
+    fn add_readings(&mut self) {
+        let part = self.part;
         let stated = part.counted + part.uncounted;
-        let sizes = asked.iter().filter(|one| matches!(one.figure, Figure::Size(_)));
-        let sizes = sizes.filter_map(|one| Some((one.figure.ballots()?, one.reason)));
+        let sizes = self.asked.iter().filter(|one| matches!(one.figure, Figure::Size(_)));
+        let sizes = sizes.filter_map(|one| Some((one.ballots()?, one.reason)));
         let sizes: Vec<(u64, Reason)> = sizes.sorted_by_key(|(size, _)| Reverse(*size)).collect();
-        let mut accounted = part.counted.min(part.corroborated);
-        for &(size, reason) in &sizes {
-            self.add_variant(
-                PileContents { counts: None, unread: part.uncounted }.to_shift(part, Some(size)),
-                reason,
-                None,
-            );
-            self.add_cause(reason, Effect::Missing, size.saturating_sub(stated));
-            if size < accounted {
-                *self.causes.entry((reason, Effect::Excess)).or_default() += accounted - size;
-                accounted = size;
-            }
-        }
-        for question in asked {
+        // The counts come first, because they explain a loss better than a size that costs as much.
+        for question in self.asked {
             let (counts, unread) = match question.figure {
                 Figure::Counts(counts) => (counts, 0),
                 Figure::Unread(ballots) => (&[][..], ballots),
-                _ => continue,
+                Figure::Size(_) | Figure::SetAside | Figure::Line(_) | Figure::Electorate(_) => continue,
             };
             let is_compared = !counts.is_empty() && !part.shown.is_empty();
-            let ballots = total(counts) + unread;
+            let ballots = question.ballots().unwrap_or(0);
             let moved = if is_compared { ballots_counted_differently(part.shown, counts) } else { ballots.max(stated) };
             let known = sizes.iter().map(|(size, _)| *size).chain(question.is_size_attested.then_some(stated));
             let (least, greatest) = known.minmax().into_option().unwrap_or((ballots, ballots));
             for size in [least, greatest].into_iter().dedup() {
-                let shift = PileContents { counts: Some(counts), unread }.to_shift(part, Some(size));
-                if self.add_variant(shift, question.reason, is_compared.then_some(question.source)) {
+                let mut reading = PileContents { counts: Some(counts), unread }.to_reading(&part, Some(size));
+                reading.removed.min = total(counts).saturating_sub(ballots);
+                reading.removed.max = reading.removed.max.max(reading.removed.min);
+                if self.add_reading(reading, question.reason, is_compared.then_some(question.source)) {
                     let effect = if ballots > stated { Effect::Missing } else { Effect::Excess };
-                    self.add_cause(question.reason, effect, moved);
+                    self.add_cause(question.reason, effect, moved.min(ballots.max(stated)));
                 }
             }
         }
-    }
-
-    fn add_bases(&mut self, part: &Contribution<'_>, asked: &[Question<'_>]) {
-        let mut lines = Vec::new();
-        let mut electorates = Vec::new();
-        for question in asked {
-            match question.figure {
-                Figure::Line(value) => lines.push((value, question.reason)),
-                Figure::Electorate(value) => electorates.push((value, question.reason)),
-                _ => {}
+        let mut accounted = part.counted.min(part.corroborated);
+        for &(size, reason) in &sizes {
+            let reading = PileContents { counts: None, unread: part.uncounted }.to_reading(&part, Some(size));
+            self.add_reading(reading, reason, None);
+            self.add_cause(reason, Effect::Missing, size.saturating_sub(stated));
+            if size < accounted {
+                *self.stake.causes.entry((reason, Effect::Excess)).or_default() += accounted - size;
+                accounted = size;
             }
         }
-        self.bases.line = self.widen(part.line, Effect::Base, lines);
-        self.bases.electorate = self.widen(Interval::exactly(part.electorate), Effect::Base, electorates);
     }
 
-    /// Returns the change after which `interval` includes all `values`, and notes their causes.
-    fn widen(
-        &mut self,
-        interval: Interval,
-        effect: Effect,
-        values: impl IntoIterator<Item = (u64, Reason)>,
-    ) -> IntervalShift {
-        let mut wider = interval;
-        for (value, reason) in values {
-            self.add_cause(reason, effect, interval.min.saturating_sub(value).max(value.saturating_sub(interval.max)));
-            wider = Interval { min: wider.min.min(value), max: wider.max.max(value) };
+    /// An annulled unit stays in the electorate, but its line does not count.
+    fn widen_bases(&mut self, counts_line: bool) {
+        for question in self.asked {
+            match question.figure {
+                Figure::Line(value) if counts_line => {
+                    self.place.line = self.widen(self.place.line, self.part.line, value, question.reason, Effect::Base);
+                }
+                Figure::Electorate(value) => {
+                    let own = self.part.electorate;
+                    self.place.electorate =
+                        self.widen(self.place.electorate, own, value, question.reason, Effect::Base);
+                }
+                Figure::Counts(_) | Figure::Unread(_) | Figure::Size(_) | Figure::SetAside | Figure::Line(_) => {}
+            }
         }
-        widening(interval, wider.min, wider.max)
     }
 
-    /// Adds a variant unless the bound covers it, and returns whether it did.
-    fn add_variant(&mut self, shift: Shift, reason: Reason, source: Option<Source>) -> bool {
-        let (added, removed) = count_moved_ballots(&shift);
-        let is_new = added > 0 || removed > 0;
-        self.variants.extend(is_new.then_some(Variant { shift, reason, source }));
-        is_new
+    fn widen_cancelled(&mut self, is_unusable: bool) {
+        let sizes = match is_unusable {
+            true => [0, self.most].map(|ballots| (ballots, Reason::AnnulledWithoutProtocol)).to_vec(),
+            false => self.asked.iter().filter_map(|one| Some((one.ballots()?, one.reason))).collect(),
+        };
+        let own = self.place.cancelled;
+        for (ballots, reason) in sizes {
+            self.place.cancelled = self.widen(self.place.cancelled, own, ballots, reason, Effect::Cancelled);
+        }
+    }
+
+    /// Returns `current` widened to include `value`, and notes how far that is from the result's `own` range.
+    fn widen(&mut self, current: Interval, own: Interval, value: u64, reason: Reason, effect: Effect) -> Interval {
+        let distance = own.min.saturating_sub(value).max(value.saturating_sub(own.max));
+        self.add_cause(reason, effect, distance);
+        self.stake.widens_bases |= distance > 0;
+        Interval { min: current.min.min(value), max: current.max.max(value) }
+    }
+
+    /// Adds a reading, and returns whether it goes beyond the result's own bound.
+    fn add_reading(&mut self, reading: Reading, reason: Reason, source: Option<Source>) -> bool {
+        let Shift { votes, missing, excess, .. } = measure_change(&read_in_force(&self.part), &reading);
+        let added = votes.iter().map(|votes| (*votes).max(0)).fold(missing, i64::saturating_add);
+        let removed = votes.iter().map(|votes| (*votes).min(0)).fold(excess, i64::saturating_sub);
+        self.stake.origins.push(Origin { reason, counts: source.map(|source| (source, votes)) });
+        self.place.readings.push(reading);
+        added > 0 || removed > 0
     }
 
     fn add_cause(&mut self, reason: Reason, effect: Effect, ballots: u64) {
         if ballots > 0 {
-            let most = self.causes.entry((reason, effect)).or_default();
+            let most = self.stake.causes.entry((reason, effect)).or_default();
             *most = ballots.max(*most);
         }
     }
-
-    /// Returns one change that covers every variant, by forgetting whom the ballots were for.
-    pub(super) fn envelope(&self) -> Shift {
-        let moved = || self.variants.iter().map(|variant| count_moved_ballots(&variant.shift));
-        Shift {
-            missing: moved().map(|(added, _)| added).fold(0, i64::max),
-            excess: moved().map(|(_, removed)| removed).fold(0, i64::max),
-            ..self.bases.clone()
-        }
-    }
-}
-
-/// Returns how many ballots a change may add, and how many it may remove.
-pub(super) fn count_moved_ballots(shift: &Shift) -> (i64, i64) {
-    let added = shift.votes.iter().map(|votes| (*votes).max(0)).fold(shift.missing, i64::saturating_add);
-    (added, shift.votes.iter().map(|votes| (*votes).min(0)).fold(shift.excess, i64::saturating_sub))
-}
-
-fn widening(interval: Interval, least: u64, greatest: u64) -> IntervalShift {
-    IntervalShift { min: change(interval.min, least).min(0), max: change(interval.max, greatest).max(0) }
 }

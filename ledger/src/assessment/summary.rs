@@ -1,10 +1,11 @@
 //! A contest's margin, and the sums of the differences that readers set against it.
 
 use super::claim::Figure;
-use super::search::{named_positions, needs_majority};
+use super::dispute::named_positions;
 use super::unit::Question;
 use super::{Lead, Source, SummedDifference, change, changes};
 use crate::state::State;
+use crate::tally::counting::RuleCalculation;
 use crate::tally::{CertainResult, Scenarios, Shift, ballots_counted_differently};
 use itertools::Itertools as _;
 use std::cmp::Reverse;
@@ -20,7 +21,7 @@ pub(super) fn sum_differences(scenarios: &Scenarios<'_>, questions: &[Question<'
     let mut largest = BTreeMap::new();
     for question in questions {
         let Figure::Counts(stated) = question.figure else { continue };
-        let part = scenarios.contribution(question.unit);
+        let part = question.unit.and_then(|unit| scenarios.contribution(unit));
         let Some(part) = part.filter(|part| part.cancelled.is_none() && !part.shown.is_empty()) else { continue };
         let source = match question.source {
             Source::Recount | Source::Transcription => Source::Protocol,
@@ -46,6 +47,13 @@ pub(super) fn sum_differences(scenarios: &Scenarios<'_>, questions: &[Question<'
     }
     sums.sort_by_key(|sum| Reverse(sum.ballots));
     sums
+}
+
+fn needs_majority(state: &State, result: &CertainResult) -> bool {
+    match &result.calculation {
+        None => state.definition().needs_majority(),
+        Some(calculation) => matches!(calculation, RuleCalculation::Majority { .. }),
+    }
 }
 
 pub(super) fn find_margin(state: &State, scenarios: &Scenarios<'_>, result: &CertainResult) -> Option<Lead> {

@@ -1,14 +1,16 @@
-//! Decides which of a unit's accounts are answered, and what the unit's status is.
+//! Lists a unit's unanswered claims, and decides its status.
 
+use super::answers::{Confirmations, answer_claims};
 use super::boards::{self, BoardCount};
 use super::claim::{Claim, Figure, Subject};
 use super::objections::Objections;
+use super::open_acts::OpenActs;
 use super::{AccountStatus, Agreement, ExplainedFlag, Obstacle, Omission, Source, Step, UnitAssessment, accounts};
 use crate::irregularities::{KeyNote, key_notes_of};
-use crate::kinds::{ActEffect, Basis, HolderClass};
+use crate::kinds::{Basis, HolderClass};
 use crate::record::UnitId;
 use crate::rules::parallel::{CopyStatus, is_slight_difference};
-use crate::state::{Legal, ProtocolInForce, State};
+use crate::state::{DocumentKind, Legal, State};
 use crate::tally::Reason;
 use crate::verdict::{FlagCode, FlagKind};
 use itertools::Itertools as _;
@@ -16,13 +18,23 @@ use itertools::Itertools as _;
 /// An unanswered figure about one pile.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Question<'a> {
-    pub(super) unit: UnitId,
+    /// `None` for ballots that belong to no unit.
+    pub(super) unit: Option<UnitId>,
     pub(super) constituency: u32,
     pub(super) figure: Figure<'a>,
     pub(super) source: Source,
     pub(super) reason: Reason,
     /// Whether some account of the number of ballots bears out the protocol's number for this pile.
     pub(super) is_size_attested: bool,
+    /// The most ballots that the pile can hold, if the figure is only weighed up to that number.
+    pub(super) limit: Option<u64>,
+}
+
+impl Question<'_> {
+    /// Returns how many ballots the pile has if the figure is true, as far as that is possible.
+    pub(super) fn ballots(&self) -> Option<u64> {
+        self.figure.ballots().map(|ballots| ballots.min(self.limit.unwrap_or(u64::MAX)))
+    }
 }
 
 /// A unit's assessment, with what the contests need from it.
@@ -32,18 +44,18 @@ pub(super) struct Examination<'a> {
     pub(super) board_counts: Vec<BoardCount<'a>>,
 }
 
-pub(super) fn examine<'a>(state: &'a State, legal: &Legal, unit: UnitId) -> Examination<'a> {
+pub(super) fn examine<'a>(state: &'a State, legal: &Legal, open: &OpenActs<'_>, unit: UnitId) -> Examination<'a> {
     let subject = Subject::new(state, unit);
-    let confirmed_by = find_confirmation(subject, legal);
-    let mut claims = accounts::collect(subject, legal);
-    if let Some(leaf) = confirmed_by {
-        answer_claims(&mut claims, leaf);
-    }
+    let confirmations = Confirmations::for_unit(subject, &open.firm);
+    let confirmed_by = confirmations.latest();
+    let mut claims = accounts::collect(subject, &confirmations);
     let (counted, board_counts) = boards::collect(subject, confirmed_by);
     claims.extend(counted);
+    answer_claims(subject, &open.firm, &confirmations, &mut claims);
+    let limit = find_limit(subject, &claims);
     let objections = Objections::find(subject, legal, confirmed_by.is_some());
-    let questions = list_questions(subject, &claims, &objections);
-    claims.iter_mut().for_each(|claim| set_status(subject, claim));
+    let questions = list_questions(subject, &claims, &objections, limit);
+    claims.iter_mut().for_each(|claim| set_status(subject, claim, limit));
 
     let differing = || claims.iter().filter(|claim| claim.account.status == AccountStatus::Differs);
     let status = find_status(subject, legal, &claims, &objections);
@@ -74,36 +86,27 @@ pub(super) fn examine<'a>(state: &'a State, legal: &Legal, unit: UnitId) -> Exam
     Examination { assessment, questions, board_counts }
 }
 
-/// Returns the latest act that confirms the protocol in force, or an earlier one with the same figures.
-fn find_confirmation(subject: Subject<'_>, legal: &Legal) -> Option<u64> {
-    let in_force = subject.protocol?;
-    subject.state.details(subject.unit)?.confirmed.as_ref()?;
-    let earlier = subject.state.unit_history(subject.unit).into_iter().flat_map(|history| &history.protocols);
-    let is_same = |one: &&ProtocolInForce| {
-        one.counts == in_force.counts && one.lines == in_force.lines && one.cells == in_force.cells
-    };
-    let ids: Vec<_> = earlier.filter(is_same).chain([in_force]).map(|protocol| protocol.id).collect();
-    let confirms = |effect: &ActEffect| matches!(effect, ActEffect::Confirm { protocol } if ids.contains(protocol));
-    accounts::find_latest_act(subject, legal, confirms)
-}
-
-/// Lets the confirmation at `leaf` answer the accounts before it, and later ones that only repeat them.
-fn answer_claims(claims: &mut [Claim<'_>], leaf: u64) {
-    let is_earlier = |claim: &Claim<'_>| claim.account.leaf.is_none_or(|own| own < leaf);
-    let is_repeated = |claim: &Claim<'_>| claims.iter().any(|other| is_earlier(other) && claim.repeats(other));
-    let answered: Vec<bool> = claims.iter().map(|claim| is_earlier(claim) || is_repeated(claim)).collect();
-    for (claim, _) in claims.iter_mut().zip(answered).filter(|(_, is_answered)| *is_answered) {
-        claim.account.answered_by = Some(leaf);
+/// Returns the most ballots that the unit's own pile can hold, or `None` if nothing limits it.
+fn find_limit(subject: Subject<'_>, claims: &[Claim<'_>]) -> Option<u64> {
+    let Subject { state, unit, home, .. } = subject;
+    if state.definition().is_parallel() || !claims.iter().any(|claim| claim.is_limited) {
+        return None;
     }
+    let roll = state.roll(unit.station).map_or(0, |roll| u64::from(roll.total()));
+    let twice = state.unit(unit).filter(|_| roll > 0).map_or(0, |recorded| u64::from(recorded.conflicts));
+    let declared = Some(state.ceiling_in_force(unit).max(roll + twice)).filter(|voters| *voters > 0)?;
+    let stated = claims.iter().filter(|claim| !claim.is_limited).filter_map(|claim| claim.account.ballots);
+    Some(stated.chain([state.ballots_max(unit, home)]).fold(declared, u64::max))
 }
 
 fn has_too_few_ballots(subject: Subject<'_>) -> bool {
     subject.state.copy_status(subject.unit.station) == CopyStatus::WithoutCounts
 }
 
-fn set_status(subject: Subject<'_>, claim: &mut Claim<'_>) {
+fn set_status(subject: Subject<'_>, claim: &mut Claim<'_>, limit: Option<u64>) {
     let differs = claim.differs();
     let account = &mut claim.account;
+    account.is_impossible = claim.is_limited && limit.is_some_and(|limit| account.ballots > Some(limit));
     if subject.protocol.is_none() && !(differs && has_too_few_ballots(subject)) {
         account.status = AccountStatus::NotCompared;
         account.difference = 0;
@@ -116,7 +119,12 @@ fn set_status(subject: Subject<'_>, claim: &mut Claim<'_>) {
     }
 }
 
-fn list_questions<'a>(subject: Subject<'a>, claims: &[Claim<'a>], objections: &Objections) -> Vec<Question<'a>> {
+fn list_questions<'a>(
+    subject: Subject<'a>,
+    claims: &[Claim<'a>],
+    objections: &Objections,
+    limit: Option<u64>,
+) -> Vec<Question<'a>> {
     let attests = |claim: &Claim<'_>, pile: u32| {
         matches!(claim.account.source, Source::Admissions | Source::StatedVoters | Source::Batches)
             && !claim.is_incomplete
@@ -125,7 +133,7 @@ fn list_questions<'a>(subject: Subject<'a>, claims: &[Claim<'a>], objections: &O
     let ask = |constituency: u32, figure: Figure<'a>, source: Source, reason: Reason| {
         let is_size_attested =
             !matches!(figure, Figure::Size(_)) && claims.iter().any(|one| attests(one, constituency));
-        Question { unit: subject.unit, constituency, figure, source, reason, is_size_attested }
+        Question { unit: Some(subject.unit), constituency, figure, source, reason, is_size_attested, limit: None }
     };
     let mut questions = Vec::new();
     for claim in claims.iter().filter(|claim| claim.account.answered_by.is_none()) {
@@ -139,7 +147,14 @@ fn list_questions<'a>(subject: Subject<'a>, claims: &[Claim<'a>], objections: &O
                 (Source::Admissions | Source::StatedVoters, _) => Reason::SurplusBallots,
                 _ => Reason::AccountsDiffer,
             };
-            questions.push(ask(pile, figure, source, reason));
+            let limit = limit.filter(|_| claim.is_limited).map(|limit| limit.max(subject.ballots(pile)));
+            let figure = match (figure, limit) {
+                (Figure::Line(value), Some(limit)) => Figure::Line(value.min(limit.max(subject.all_ballots()))),
+                // Voters can be added to a list, so its electorate may well exceed the ceiling.
+                (Figure::Electorate(value), Some(limit)) => Figure::Electorate(value.min(limit.saturating_mul(2))),
+                _ => figure,
+            };
+            questions.push(Question { limit, ..ask(pile, figure, source, reason) });
         }
     }
     questions
@@ -159,7 +174,7 @@ fn find_status(subject: Subject<'_>, legal: &Legal, claims: &[Claim<'_>], object
         Agreement::Differs
     } else if is_owed || state.awaits_recount(unit, legal) {
         Agreement::Missing
-    } else if has(AccountStatus::Answered) || state.unit_history(unit).is_some_and(|one| one.late_leaves.is_some()) {
+    } else if has(AccountStatus::Answered) || state.unit_claims(unit).is_some_and(|one| one.late_leaves.is_some()) {
         Agreement::Explained
     } else {
         Agreement::Agrees
@@ -175,6 +190,7 @@ fn is_slight(subject: Subject<'_>, claim: &Claim<'_>) -> bool {
     };
     let can_be_honest = match claim.account.source {
         Source::Admissions | Source::StatedVoters | Source::UnusedBox => !claim.finds_surplus,
+        Source::Copy if claim.document.is_some_and(|copy| copy.kind == DocumentKind::Copy(Basis::Machine)) => true,
         Source::Copy | Source::Official => is_on_a_copy(),
         Source::Audit => claim.figures.iter().all(|(_, figure)| matches!(figure, Figure::Counts(_))),
         Source::Protocol | Source::Recount | Source::Transcription | Source::Batches | Source::Scanner => true,
@@ -257,7 +273,7 @@ fn explain_flags(subject: Subject<'_>, confirmed_by: Option<u64>) -> Vec<Explain
     let Some(recorded) = state.unit(unit) else { return Vec::new() };
     let explain = |code: u16, (first_leaf, last_leaf)| ExplainedFlag { code, first_leaf, last_leaf };
     let mut explained = Vec::new();
-    if let Some(leaves) = state.unit_history(unit).and_then(|history| history.late_leaves) {
+    if let Some(leaves) = state.unit_claims(unit).and_then(|claims| claims.late_leaves) {
         let reported = recorded.reported_discrepancies();
         let mut cells = (1..).zip(&recorded.cells);
         let conditions = [

@@ -18,6 +18,10 @@ pub const STATEMENT_TEXT_BYTES_MAX: usize = 256;
 /// The highest topic number. Numbers that [`Topic`] does not define are free for other uses.
 pub const TOPICS_MAX: u8 = 8;
 
+/// The topic with which an organisation vouches for the record whose id is the subject. Only the assessment reads it.
+#[doc(hidden)]
+pub const ENDORSEMENT_TOPIC: u8 = 5;
+
 /// A general-purpose record that changes no result. Scope: the part of the election that it concerns; signed by any
 /// one registered key. Before rules version 6, it also carries votes for takedowns.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]

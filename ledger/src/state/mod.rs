@@ -31,7 +31,7 @@ use std::sync::Arc;
 use tamga_platform::disk::DiskFile;
 use tamga_proof::genesis::Election;
 
-mod account_log;
+mod claim_log;
 mod collision_log;
 mod key_register;
 mod records;
@@ -60,6 +60,7 @@ pub use crate::rules::rolls::{OnTwoRolls, StationRoll};
 pub use crate::rules::statements::{RecordedRelease, RecordedStatement};
 pub use crate::rules::summary::{TableInForce, TerritorialTableInForce};
 pub use crate::tally::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
+pub(crate) use claim_log::{Document, DocumentKind, ReportedSizes, UnitClaims};
 pub(crate) use records::RecordIndex;
 pub(crate) use roll_leaves::RollLeaves;
 pub(crate) use spill_file::SpillFile;
@@ -191,9 +192,10 @@ pub struct State {
     /// The records that stated outcomes, and what they depend on (rules version 6).
     #[n(37)]
     pub(crate) outcomes: Option<OutcomeRegister>,
-    /// The accounts of units' ballots that the rules forget. No verdict depends on them.
+    /// The entries' claims about ballots. No verdict depends on them.
     #[n(39)]
-    pub(crate) account_log: Option<BTreeMap<UnitId, account_log::UnitHistory>>,
+    #[cbor(decode_with = "claim_log::decode")]
+    pub(crate) claim_log: Option<claim_log::ClaimLog>,
 }
 
 /// The part of the state that concerns stated outcomes.

@@ -19,8 +19,12 @@ pub struct Revision(u32);
 impl Revision {
     /// The method that the verdicts of rules versions 1 to 5 read. It never changes, and knows no counting rule.
     pub const FROZEN: Self = Self(1);
+    /// The first method with counting rules.
+    pub(crate) const COUNTING_RULES: Self = Self(2);
+    /// The first method that allocates the seats of lists while ballots are uncertain.
+    pub(crate) const BOUNDED_LISTS: Self = Self(3);
     /// The newest method that this release knows.
-    pub const CURRENT: Self = Self(2);
+    pub const CURRENT: Self = Self::BOUNDED_LISTS;
 
     /// Returns the revision with this number, or `None` if this release cannot compute it.
     #[must_use]
@@ -33,6 +37,17 @@ impl Revision {
     #[must_use]
     pub fn for_ledger(state: &State) -> Self {
         if state.rules() <= 5 { Self::FROZEN } else { Self::CURRENT }
+    }
+
+    /// Returns the oldest revision that gives the current results at `time_ms`. Signers name it, so that earlier
+    /// releases can check as many statements as possible.
+    pub(crate) fn for_statement(state: &State, time_ms: u64) -> Self {
+        let definition = state.definition();
+        if definition.constituencies().iter().all(|one| definition.counting_rule(one.number).is_none()) {
+            return Self::COUNTING_RULES;
+        }
+        let results = certain_results_by(state, &state.legal_at(time_ms), Self::CURRENT);
+        results.iter().map(|result| result.revision).fold(Self::COUNTING_RULES, Self::max)
     }
 
     /// Returns the number by which records and results name this revision.

@@ -52,7 +52,7 @@ pub struct CheckedStatement {
     /// The record's leaf index.
     #[n(0)]
     pub leaf: u64,
-    /// The revision that the record names. A lot names none, and is checked by the current one.
+    /// The revision that the record names. A lot names none, and is checked by the one that signers would name.
     #[n(1)]
     pub revision: u32,
     /// The result of the check.
@@ -80,10 +80,11 @@ impl State {
         let Some(content) = content.filter(Content::states_outcome) else { return record };
         let time_ms = self.sequenced_ms(time_ms);
         let is_plan = matches!(content, Content::BettingPlan(_));
+        let revision = Revision::for_statement(self, time_ms);
         let claim = OutcomeClaim {
-            revision: Revision::CURRENT.number(),
+            revision: revision.number(),
             inputs: self.outcome_inputs(time_ms),
-            outcome: Maybe(is_plan.then(|| outcome_digest(self, time_ms, Revision::CURRENT))),
+            outcome: Maybe(is_plan.then(|| outcome_digest(self, time_ms, revision))),
         };
         claim.attach_to(&record).unwrap_or(record)
     }
@@ -148,7 +149,8 @@ impl State {
             return None;
         }
         let checked_by = Revision::CURRENT.number();
-        let revision = OutcomeClaim::from_record(record).map_or(checked_by, |claim| claim.revision);
+        let revision = OutcomeClaim::from_record(record)
+            .map_or_else(|| Revision::for_statement(self, time_ms).number(), |claim| claim.revision);
         let status = match (Revision::from_number(revision), content) {
             (None, _) => StatementStatus::UnknownRevision,
             (Some(named), Content::LegalAct(act)) => self.check_act(time_ms, act, record, named)?,
@@ -207,7 +209,7 @@ impl State {
             match &act.effect {
                 _ if matches!(result.outcome, Outcome::TotalsOnly | Outcome::UnknownRule) => None,
                 ActEffect::Elect { positions } => Some(result.winners().as_ref() == Some(positions)),
-                // Only one revision may be named so far. The next one must be passed to this function too.
+                // Revisions 2 and 3 agree on successions. One that does not must be passed to this function too.
                 ActEffect::Succeed { vacated, successor } if result.calculation.is_none() => {
                     Some(succession_fits(self, constituency, *vacated, *successor, time_ms))
                 }

@@ -246,31 +246,37 @@ fn scanners_remote_total_can_dispute_the_stated_one() {
     accepted(world.publish(1, &SECOND));
     accepted(world.publish_remote_total(1, Basis::Hand, &SWAPPED));
     accepted(world.publish_remote_total(1, Basis::Machine, &TRUE));
-    assert_eq!(disputed(&world), [(0, 20, Reason::AccountsDiffer, Step::CorrectRemoteTotal)]);
+    assert_eq!(disputed(&world), [(0, 20, Reason::AccountsDiffer, Step::ConfirmRemoteTotal)]);
 }
 
 #[test]
 fn version_3_is_assessed_too() {
     let world = kit::doubts::version_3_without_voters();
-    assert_eq!(disputed(&world), [1, 2].map(|station| (station, 30, Reason::SurplusBallots, Step::Court)));
+    assert_eq!(disputed(&world), [1, 2].map(|station| (station, 15, Reason::SurplusBallots, Step::Court)));
 }
 
-/// Returns the state as an earlier release saved it, with only the 39 fields before the log of accounts.
-fn without_account_log(state: &State) -> State {
+/// Returns the state as an earlier release saved it: with the 39 fields before the log, or with a map in its place.
+fn save_as_earlier(state: &State, has_map: bool) -> State {
     let mut bytes = minicbor::to_vec(state).unwrap();
-    assert_eq!(bytes[0], 0x98, "an array whose length is in the next byte");
-    bytes[1] = bytes[1].min(39);
+    let mut decoder = minicbor::Decoder::new(&bytes);
+    assert_eq!(decoder.array().unwrap(), Some(40));
+    (0..39).for_each(|_| decoder.skip().unwrap());
+    bytes.truncate(decoder.position());
+    if has_map {
+        bytes.extend(minicbor::to_vec(std::collections::BTreeMap::from([(unit(1), [0; 6])])).unwrap());
+    } else {
+        bytes[1] = 39;
+    }
     minicbor::decode(&bytes).unwrap()
 }
 
 #[test]
-fn older_saved_state_needs_a_replay_only_if_it_forgot_an_account_and_public_entries_restore_it() {
+fn older_saved_state_loads_but_needs_a_replay_and_public_entries_restore_its_claims() {
     let changes: [fn(&mut World); 2] = [|world| file(world, 1, SWAPPED), |world| file_copy(world, 1, &SWAPPED)];
-    for change in changes {
+    for (change, has_map) in changes.into_iter().zip([false, true]) {
         let mut world = election(5, TRUE);
-        assert!(!without_account_log(&world.state).lacks_account_log());
         change(&mut world);
-        assert!(without_account_log(&world.state).lacks_account_log() && !world.state.lacks_account_log());
+        assert!(save_as_earlier(&world.state, has_map).lacks_account_log() && !world.state.lacks_account_log());
 
         let entries = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect_vec();
         let mut auditor = Auditor::new(Trust::from_entry(&entries[0], &world.state.election_id()).unwrap());

@@ -2,18 +2,23 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod accounts;
+mod claims;
+mod every_figure;
 mod figures;
+mod lists;
 mod national;
 mod oracle;
 mod paper;
 mod parallel;
+mod parties;
 
 use crate::rules_v4::certain::{EMPTY, counted, evening, file, presidential};
 use crate::rules_v4::{check_story, last_id};
-use crate::rules_v5::{confirm, enact, under};
+use crate::rules_v5::{QUORUM, confirm, enact, under};
 use itertools::Itertools as _;
 use tamga_ledger::assessment::*;
-use tamga_ledger::kinds::{ActEffect, Basis};
+use tamga_ledger::ids::{Digest, Maybe, RecordId};
+use tamga_ledger::kinds::{ActEffect, Basis, Statement};
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::{Outcome, Reason};
 use tamga_ledger::verdict::Verdict;
@@ -35,6 +40,12 @@ fn accepted(verdict: Verdict) {
 /// Returns a counted presidential election with these counts at station 1.
 fn election(rules: u32, first: [u64; 5]) -> World {
     counted(&under(rules, presidential()), [first, SECOND, EMPTY])
+}
+
+/// Has an organisation vouch for a record with a statement.
+fn endorse(world: &mut World, organisation: u32, record: RecordId) {
+    let statement = Statement { topic: 5, subject: Maybe(Some(Digest(record.0))), text: String::new() };
+    accepted(world.by_organisations(&[organisation], Scope::Election, &statement));
 }
 
 fn last_leaf(world: &World) -> u64 {

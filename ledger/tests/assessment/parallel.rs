@@ -134,14 +134,14 @@ fn every_counting_rule_decides_a_parallel_count_and_can_be_disputed() {
 }
 
 #[test]
-fn seats_of_lists_are_provisional_while_any_unit_differs() {
+fn seats_of_lists_are_provisional_only_while_a_difference_could_move_them() {
     let mut world = count_under("closed-lists method=largest-remainder", 8);
     accepted(world.file_copy(1, 2, &[50, 10, 20, 0, 0], None));
-    for (moved, expected) in [(1, Standing::Incomplete), (20, Standing::Disputed), (0, Standing::Settled)] {
+    for (moved, expected) in [(1, Standing::Settled), (20, Standing::Disputed), (0, Standing::Settled)] {
         accepted(world.import_figures(1, 2, 0, &[50 - moved, 10 + moved, 20, 0, 0]));
         let found = contest(&world);
         let allocation = found.result.allocation().unwrap();
-        assert_eq!((found.standing, allocation.is_final), (expected, moved == 0));
+        assert_eq!((found.standing, allocation.is_final), (expected, moved < 20));
         assert_eq!(allocation.lists.iter().map(|list| list.seats).collect_vec(), [5, 1, 2]);
         assert!(found.dispute.is_none_or(|dispute| dispute.challenged == [1, 2]));
     }

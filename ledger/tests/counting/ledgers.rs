@@ -141,7 +141,7 @@ fn rule_that_elects_no_candidate_gives_totals_but_no_plurality_winner() {
         let world = publish(rule, 4);
         let state = &world.state;
         let result = first_result(&world);
-        assert_eq!((result.outcome, result.revision), (outcome, Revision::CURRENT), "{rule}");
+        assert_eq!((result.outcome, result.revision), (outcome, Revision::from_number(2).unwrap()), "{rule}");
         assert_eq!(result.counts, [600, 298, 102, 0, 0]);
         assert_eq!(check_rules(state.definition()).is_err(), outcome == Outcome::UnknownRule, "{rule}");
         assert_eq!(serde_json::from_value::<CertainResult>(serde_json::to_value(&result).unwrap()).unwrap(), result);
@@ -201,7 +201,8 @@ fn steps_give_every_figure_needed_to_repeat_the_calculation() {
 #[test]
 fn difference_in_another_constituency_makes_seats_provisional_only_under_a_national_threshold() {
     for (threshold, is_final) in [("threshold", true), ("national-threshold", false)] {
-        let mut world = publish(&format!("{HARE} {threshold}=5%"), 4);
+        // List 3 has exactly this share nationwide, and the copy takes one of its votes.
+        let mut world = publish(&format!("{HARE} {threshold}=5.4%"), 4);
         tamga_test_election::doubts::file_copy(&mut world, 4, &[0, 250, 250, 0, 0]);
         assert_eq!(first_result(&world).allocation().map(|seats| seats.is_final), Some(is_final));
     }

@@ -6,7 +6,10 @@ use itertools::Itertools as _;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::Path;
+use tamga_ledger::assessment::{ContestAssessment, Standing, assess};
+use tamga_ledger::kinds::Basis;
 use tamga_ledger::tally::Outcome;
+use tamga_test_election::protocols::ProtocolsPlan;
 
 type Row = BTreeMap<String, String>;
 
@@ -137,5 +140,61 @@ fn kyrgyz_lists_of_2010_and_2015_have_the_official_seats() {
         let counts = lists.iter().map(|list| figure(list, "votes")).chain([0, 0]).collect_vec();
         let counted = count("closed-lists method=largest-remainder cap=65", 120, exact(&counts));
         assert_eq!(seats(&counted), lists.iter().map(|list| figure(list, "seats") as u32).collect_vec(), "{day}");
+    }
+}
+
+/// Publishes a table whose votes start at column `first`, and returns each constituency's assessment by its name. The
+/// stations whose ballots equal their voters are filed as one.
+fn assess_table(file: &str, first: usize, rule: &str, seats: impl Fn(&str) -> u32) -> Vec<(String, ContestAssessment)> {
+    let (headings, rows) = read_table(file);
+    let options = &headings[first..];
+    let is_national = rule.contains("largest-remainder") || file.contains("president");
+    let constituencies =
+        if is_national { BTreeMap::from([(String::new(), rows)]) } else { group(rows, "constituency") };
+    let mut stations = Vec::new();
+    for (number, rows) in (1..).zip(constituencies.values()) {
+        let is_exact =
+            |row: &Row| sum_counts(std::slice::from_ref(row), options).iter().sum::<u64>() == figure(row, "took_part");
+        let (exact, others): (Vec<Row>, Vec<Row>) = rows.iter().cloned().partition(is_exact);
+        for rows in [&exact[..]].into_iter().chain(others.chunks(1)) {
+            let counts = sum_counts(rows, options);
+            let voters = sum(rows, "took_part");
+            stations.push((number, voters.max(counts.iter().sum()).max(1) as u32, voters, counts));
+        }
+    }
+    let ballots = vec![options.len() as u32; constituencies.len()];
+    let mut plan = ProtocolsPlan::with_stations(&ballots, &stations.iter().map(|one| (one.0, one.1)).collect_vec());
+    plan.extra.presentation = None;
+    plan.extra.counting_rules = vec![define_rule(rule)];
+    plan.settings().publishes_every_station = true;
+    plan.constituencies.iter_mut().zip(constituencies.keys()).for_each(|(one, name)| one.seats = seats(name));
+    let mut world = plan.found();
+    for (station, (_, _, voters, counts)) in (1..).zip(&stations) {
+        let body = world.published_protocol(station, Basis::Hand, *voters, counts);
+        assert!(world.publish_protocol(station, &body).is_accepted());
+    }
+    constituencies.into_keys().zip(assess(&world.state).contests).collect()
+}
+
+#[test]
+#[ignore = ".ci/run: needs outside data"]
+fn real_results_are_settled_unless_missing_or_surplus_ballots_could_change_them() {
+    let list_unsettled = |mut contests: Vec<(String, ContestAssessment)>| {
+        contests.retain(|(_, contest)| contest.standing != Standing::Settled);
+        assert!(contests.iter().all(|(_, contest)| contest.standing == Standing::Disputed));
+        contests
+    };
+    let official = read_official("al-2017-parliament");
+    let seats = |name: &str| official[name]["seats"].as_u64().unwrap() as u32;
+    let albania = assess_table("al-2017-parliament/stations.csv", 5, "closed-lists method=dhondt threshold=3%", seats);
+    let [(name, contest)] = list_unsettled(albania).try_into().unwrap();
+    let open = contest.result.allocation().unwrap().open_seats.as_ref().unwrap();
+    assert_eq!((name.as_str(), open.seats, open.closest), ("Tirane", 1, Some((13, 29))));
+
+    let rule = "closed-lists method=largest-remainder threshold=1%";
+    assert_eq!(list_unsettled(assess_table("ge-2020-parliament/lists.csv", 5, rule, |_| 120)).len(), 1);
+    assert_eq!(list_unsettled(assess_table("ge-2020-parliament/constituencies.csv", 4, "majority", |_| 1)).len(), 1);
+    for round in ["ge-2018-president/round1.csv", "ge-2018-president/round2.csv"] {
+        assert_eq!(list_unsettled(assess_table(round, 7, "majority", |_| 1)), []);
     }
 }

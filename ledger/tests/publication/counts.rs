@@ -95,7 +95,10 @@ fn remote_total_is_bounded_while_missing_and_unproven_once_stated() {
         [FlagKind::Correction.with(leaf), FlagKind::CorrectionUnexplained.with(0), FlagKind::AboveCeiling.with(100)];
     assert_eq!(world.publish_remote_total(1, Basis::Hand, &[50, 200, 0, 0, 0]).flags(), flags);
     let inflated = result(&world, 1);
-    assert_eq!((inflated.elected[0].votes, reasons(&inflated.doubts)), (320, vec![Reason::AboveCeiling]));
+    assert_eq!(
+        (inflated.elected[0].votes, reasons(&inflated.doubts)),
+        (320, vec![Reason::AccountsDiffer, Reason::AboveCeiling])
+    );
     check_story(&world);
 }
 

@@ -99,7 +99,7 @@ pub(crate) fn load(folder: &Arc<StateFolder>, election: &ElectionId, store: &Sto
         error => Unusable::Saved(error),
     })?;
     if loaded.state.lacks_account_log() {
-        let reason = SavedError::Head("from a version that did not keep replaced protocols and copies");
+        let reason = SavedError::Head("from a version that did not keep every claim about ballots");
         return Err(Unusable::Saved(reason));
     }
     let at = loaded.state.head();

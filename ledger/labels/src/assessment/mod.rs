@@ -26,6 +26,7 @@ use tamga_ledger::assessment::{
     Assessment, ContestAssessment, Dispute, Lead, Standing, SummedDifference, UnitAssessment,
 };
 use tamga_ledger::record::UnitId;
+use tamga_ledger::tally::counting::OpenSeats;
 
 /// The assessment of one contest. It omits the result, which outputs carry in their released fields.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,13 +47,19 @@ pub struct ContestEvidence {
     pub units_needing_attention: usize,
     /// Why the result is disputed or refuted.
     pub dispute: Option<Dispute>,
+    /// The disputed seats of lists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub open_seats: Option<OpenSeats>,
+    /// The leaves of the acts that keep the result from being settled.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub open_acts: Vec<u64>,
 }
 
 impl ContestEvidence {
     /// Returns whether the result needs a remark. The slight differences of an honest count do not.
     #[must_use]
     pub const fn is_notable(&self) -> bool {
-        self.dispute.is_some() || self.units_needing_attention > 0
+        self.dispute.is_some() || self.units_needing_attention > 0 || !self.open_acts.is_empty()
     }
 }
 
@@ -84,6 +91,8 @@ impl EvidenceSummary {
                 units_differing: contest.units_differing,
                 units_needing_attention: attention.iter().filter(|unit| concerns(unit, constituency)).count(),
                 dispute: contest.dispute.clone(),
+                open_seats: contest.result.allocation().and_then(|allocation| allocation.open_seats.clone()),
+                open_acts: contest.open_acts.clone(),
             }
         };
         let differences = assessment.units.iter().filter_map(MachineDifference::from_unit);

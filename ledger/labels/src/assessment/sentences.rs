@@ -3,11 +3,13 @@
 use std::cmp::Reverse;
 
 use tamga_ledger::assessment::{
-    Account, AccountStatus, Agreement, Dispute, Lead, PaperResult, Source, Standing, SummedDifference, UnitAssessment,
+    Account, AccountStatus, Agreement, Dispute, DisputedUnit, Lead, PaperResult, Source, Standing, SummedDifference,
+    UnitAssessment,
 };
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::Reason;
+use tamga_ledger::tally::counting::{OpenSeats, Rule};
 use tamga_words::{Language, say};
 
 use super::{ContestEvidence, EvidenceSummary, terms};
@@ -84,10 +86,17 @@ impl<'a> EvidenceFormatter<'a> {
     pub fn heading(&self, contest: &ContestEvidence) -> Option<String> {
         let language = self.language;
         let count = contest.units_needing_attention;
+        let has_outcome = || Rule::from_definition(self.definition, contest.constituency) != Some(Ok(Rule::TotalsOnly));
         match terms::warning(contest.standing, language) {
             Some(warning) => Some(format!("{warning}.")),
+            None if !contest.open_acts.is_empty() => Some(say!(
+                language,
+                "The outcome depends on acts that are not yet in force, are suspended, or were cancelled by the \
+                 commission alone. Entries: {entries}.",
+                entries = abbreviate(contest.open_acts.iter().map(u64::to_string), UNITS_MAX, ", ")
+            )),
             None if count == 0 => None,
-            None if contest.standing == Standing::Settled => Some(say!(
+            None if contest.standing == Standing::Settled && has_outcome() => Some(say!(
                 language,
                 "Protocols that need a second look: {count}. They cannot change the outcome.",
                 count
@@ -103,7 +112,20 @@ impl<'a> EvidenceFormatter<'a> {
         let paper = contest.dispute.as_ref().and_then(|dispute| dispute.paper.as_ref());
         let paper = paper.map(|paper| self.describe_paper(number, paper));
         let sums = contest.differences.iter().map(|sum| self.describe_sum(number, sum));
-        paper.into_iter().chain(sums).chain(contest.margin.map(|lead| self.describe_margin(number, lead))).collect()
+        let margin = match &contest.open_seats {
+            Some(open) => Some(self.describe_open_seats(number, open)),
+            None => contest.margin.map(|lead| self.describe_margin(number, lead)),
+        };
+        paper.into_iter().chain(sums).chain(margin).collect()
+    }
+
+    fn describe_open_seats(&self, constituency: u32, open: &OpenSeats) -> String {
+        let language = self.language;
+        let seats = say!(language, "Seats in dispute: {seats}.", seats = open.seats);
+        let Some((position, votes)) = open.closest else { return seats };
+        let name = self.candidate(constituency, position);
+        let votes = number(votes, language);
+        format!("{seats} {}", say!(language, "Votes that {name} lacks for another seat: {votes}.", name, votes))
     }
 
     fn describe_paper(&self, constituency: u32, paper: &PaperResult) -> String {
@@ -176,7 +198,7 @@ impl<'a> EvidenceFormatter<'a> {
         }
         let describe = |reason: Reason| {
             let units = || dispute.units.iter().filter(|one| one.reason == reason);
-            let names = abbreviate(units().map(|one| self.name_part(one.unit)), UNITS_MAX, ", ");
+            let names = abbreviate(units().map(|one| self.name_place(one)), UNITS_MAX, ", ");
             let stake = self.describe_stake(units().map(|one| one.votes).fold(0, u64::saturating_add));
             format!("{}: {names} ({stake}).", causes::reason(self.definition, reason, self.language))
         };
@@ -188,6 +210,17 @@ impl<'a> EvidenceFormatter<'a> {
     pub fn name_part(&self, unit: Option<UnitId>) -> String {
         let remote = || crate::publication::remote_label(self.language).to_owned();
         unit.map_or_else(remote, |unit| places::unit_code(self.definition, unit))
+    }
+
+    /// Names the place of some disputed ballots.
+    #[must_use]
+    pub fn name_place(&self, place: &DisputedUnit) -> String {
+        let constituency = self.language.say("Constituency");
+        match (place.unit, place.constituency) {
+            _ if place.reason == Reason::BallotsUnfiled => self.language.say("Unpublished rows").to_owned(),
+            (None, Some(number)) => format!("{} ({constituency} {number})", self.name_part(None)),
+            (unit, _) => self.name_part(unit),
+        }
     }
 
     /// Says by how many votes a disputed lead could shrink.
@@ -278,7 +311,13 @@ impl<'a> EvidenceFormatter<'a> {
             true => say!(language, "{name}: differs from the observers' count.", name),
             false => say!(language, "{name}: differs from the protocol in force.", name),
         };
-        format!("{claim} {detail}").trim_end().to_owned()
+        let impossible = account.is_impossible.then(|| language.say("The station cannot hold that many ballots."));
+        [claim.as_str(), &detail]
+            .into_iter()
+            .chain(impossible)
+            .filter(|one| !one.is_empty())
+            .collect::<Vec<_>>()
+            .join(" ")
     }
 }
 

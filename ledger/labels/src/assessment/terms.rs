@@ -105,6 +105,8 @@ pub const fn step(step: Step, language: Language) -> &'static str {
             language.say("Next step: an act orders a recount, and two organisations confirm its protocol.")
         }
         Step::CorrectRemoteTotal => language.say("Next step: the commission corrects its total of remote votes."),
+        Step::ConfirmRemoteTotal => language
+            .say("Next step: two organisations check the remote ballots, and confirm their total or a corrected one."),
         Step::CheckCopies => language.say("Next step: the observers check their copies against the photographs."),
         Step::Court => language.say("Next step: the commission or a court decides."),
     }

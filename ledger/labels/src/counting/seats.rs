@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::Candidate;
+use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::tally::CertainResult;
-use tamga_ledger::tally::counting::{RuleCalculation, list_key};
+use tamga_ledger::tally::counting::{Allocation, ListResult, RuleCalculation, list_key};
 use tamga_words::{Language, say};
 
 use super::{Step, mark_doubtful};
@@ -25,6 +25,9 @@ pub struct Chamber<'a> {
     pub has_doubts: bool,
     /// The lists, in descending order of seats and then of votes.
     pub lists: Vec<ListSeats<'a>>,
+    /// The constituencies whose seats are disputed, each with the number of those seats.
+    #[serde(skip)]
+    disputed: Vec<(&'a Constituency, u32)>,
 }
 
 /// One list's part of a [`Chamber`].
@@ -36,6 +39,9 @@ pub struct ListSeats<'a> {
     pub votes: u64,
     /// Its seats, whether final or provisional.
     pub seats: u32,
+    /// The fewest and the most seats that it can have, as far as that is proven.
+    #[serde(skip)]
+    range: (u32, u32),
 }
 
 /// Adds up the seats of lists with the same name. Returns `None` if none of `results` allocates seats to lists.
@@ -44,7 +50,7 @@ pub fn national_seats<'a, 'r>(
     definition: &'a Definition,
     results: impl IntoIterator<Item = &'r CertainResult>,
 ) -> Option<Chamber<'a>> {
-    let mut chamber = Chamber { seats: 0, is_final: true, has_doubts: false, lists: Vec::new() };
+    let mut chamber = Chamber { seats: 0, is_final: true, has_doubts: false, lists: Vec::new(), disputed: Vec::new() };
     let mut sums = BTreeMap::new();
     for result in results {
         let Some(RuleCalculation::ClosedLists(stated)) = &result.calculation else { continue };
@@ -52,14 +58,19 @@ pub fn national_seats<'a, 'r>(
         chamber.is_final &= result.is_decided() && result.allocation().is_none_or(|seats| seats.is_final);
         chamber.has_doubts |= !result.doubts.is_empty();
         let Some(allocation) = result.allocation() else { continue };
-        let ballot = &definition.constituency(result.constituency)?.candidates;
+        let constituency = definition.constituency(result.constituency)?;
+        let ballot = &constituency.candidates;
+        chamber.disputed.extend(allocation.open_seats.as_ref().map(|open| (constituency, open.seats)));
         let mut namesakes = BTreeMap::new();
         for (list, won) in ballot.iter().zip(&allocation.lists).filter(|(_, won)| !won.is_excluded) {
             // Two lists on one ballot stay apart, even if both are called "Independent".
             let namesake = *namesakes.entry(list_key(list)).and_modify(|seen| *seen += 1).or_insert(0_u32);
-            let sum = sums.entry((list_key(list), namesake)).or_insert(ListSeats { list, votes: 0, seats: 0 });
+            let sum =
+                sums.entry((list_key(list), namesake)).or_insert(ListSeats { list, votes: 0, seats: 0, range: (0, 0) });
             sum.votes = sum.votes.saturating_add(won.votes);
             sum.seats = sum.seats.saturating_add(won.seats);
+            let (fewest, most) = bound_seats(allocation, won);
+            sum.range = (sum.range.0.saturating_add(fewest), sum.range.1.saturating_add(most));
         }
     }
     chamber.lists.extend(sums.into_values());
@@ -67,7 +78,26 @@ pub fn national_seats<'a, 'r>(
     (!chamber.lists.is_empty()).then_some(chamber)
 }
 
+/// Returns the fewest and the most seats that a list can have in one constituency.
+fn bound_seats(allocation: &Allocation, list: &ListResult) -> (u32, u32) {
+    match &allocation.open_seats {
+        _ if allocation.is_final => (list.seats, list.seats),
+        Some(open) => {
+            let own = open.seats_min.get((list.position as usize).saturating_sub(1)).copied().unwrap_or(0);
+            (own, open.seats_min.iter().copied().fold(allocation.seats.saturating_add(own), u32::saturating_sub))
+        }
+        None => (0, allocation.seats),
+    }
+}
+
 impl<'a> Chamber<'a> {
+    /// Returns the list that is proven to have the most seats, although some seats are disputed.
+    #[must_use]
+    pub fn undisputed_leader(&self) -> Option<&ListSeats<'a>> {
+        let (first, others) = self.lists.split_first().filter(|_| !self.disputed.is_empty())?;
+        others.iter().all(|other| other.range.1 < first.range.0).then_some(first)
+    }
+
     /// Iterates over the lists that have a seat.
     pub fn seated(&self) -> impl Iterator<Item = &ListSeats<'a>> {
         self.lists.iter().filter(|one| one.seats > 0)
@@ -79,9 +109,26 @@ impl<'a> Chamber<'a> {
         self.lists.iter().map(|one| one.seats).fold(self.seats, u32::saturating_sub)
     }
 
-    /// Says in one line which list has the most seats.
+    /// Says in one line which list has the most seats. If a dispute cannot change that, says what it can change.
     #[must_use]
     pub fn headline(&self, language: Language) -> String {
+        if let Some(leader) = self.undisputed_leader() {
+            let name = candidate_name(leader.list, language);
+            let count = self.disputed.iter().map(|(_, seats)| *seats).fold(0, u32::saturating_add);
+            let titles =
+                self.disputed.iter().map(|(one, _)| language.select(&one.title.ky, &one.title.ru, &one.title.en));
+            let places = titles.collect::<Vec<_>>().join(", ");
+            return match count {
+                1 => say!(language, "{name} has the most seats; one seat in {places} is disputed", name, places),
+                _ => say!(
+                    language,
+                    "{name} has the most seats; disputed seats in {places}: {count}",
+                    name,
+                    places,
+                    count
+                ),
+            };
+        }
         let all = self.seats;
         let seats = self.lists.first().map_or(0, |first| first.seats);
         let largest: Vec<_> = self

@@ -102,7 +102,9 @@ impl Participation {
         }
         for unit in units.serving(constituency) {
             if !definition.has_roll() {
-                sums.add_electorate(units, unit);
+                let electorate = units.electorate(unit);
+                sums.roll += electorate.min;
+                sums.roll_growth_max += electorate.max - electorate.min;
             }
             sums.identified += match is_national || !definition.has_roll() {
                 true => count_voters(units, unit),
@@ -122,16 +124,6 @@ impl Participation {
     /// Returns the largest electorate that the outstanding protocols may lead to.
     pub(super) const fn roll_max(&self) -> u64 {
         self.roll.saturating_add(self.roll_growth_max)
-    }
-
-    /// Adds a station's electorate, on a ledger without a roll.
-    fn add_electorate(&mut self, units: &TallyUnits<'_>, unit: &TallyUnit<'_>) {
-        let electorate = roll_size(units.state, unit.id.station);
-        self.roll += electorate;
-        let is_stated = units.state.definition().protocols_only().is_some_and(|one| !one.electorate_lines.is_empty());
-        if is_stated && unit.is_outstanding() && !unit.is_annulled {
-            self.roll_growth_max += units.ballots_max(unit, unit.shown).saturating_sub(electorate);
-        }
     }
 
     /// Returns the figure that `counts` are divided by to give vote shares.

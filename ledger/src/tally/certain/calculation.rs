@@ -3,14 +3,16 @@
 use super::bases::{Participation, valid_votes};
 use super::bound::Count;
 use super::contest::{BoundedContest, CancellationLimit, Conclusion, Interval, Majority, TieBreak};
-use super::counting::{Rule, RuleCalculation};
-use super::nation::sum_nation;
+use super::counting::{Allocation, Nation, Rule, RuleCalculation};
+use super::nation::{BoundedNation, bound_ballots};
+use super::proof::{Obligations, Worlds};
 use super::units::TallyUnits;
 use super::{CertainResult, Outcome, ShareBase};
 use crate::definition::{AgainstAllRule, StruckVotes};
 use crate::kinds::Constituency;
 use crate::state::{Legal, State};
-use crate::tally::LegalStatus;
+use crate::tally::{LegalStatus, Revision};
+use std::collections::BTreeMap;
 
 /// The inputs of one constituency's [`CertainResult`].
 #[derive(Clone)]
@@ -23,6 +25,8 @@ pub(super) struct Calculation<'a> {
     rule: Option<Rule>,
     pub(super) count: Count,
     pub(super) participation: Participation,
+    /// National sums to use instead of those in force.
+    pub(super) nation: Option<Nation>,
 }
 
 impl<'a> Calculation<'a> {
@@ -37,6 +41,7 @@ impl<'a> Calculation<'a> {
             count: Count::new(units, constituency),
             rule: rule.filter(|_| !units.revision.is_frozen()),
             participation: Participation::of_constituency(units, number),
+            nation: None,
         }
     }
 
@@ -47,6 +52,10 @@ impl<'a> Calculation<'a> {
             // Otherwise a page could show a candidate above 50 % and still announce a second round.
             Some(RuleCalculation::Majority { test }) => ShareBase { kind: test.threshold.base, value: test.base },
             _ => self.base(),
+        };
+        let revision = match outcome == Outcome::Allocated && self.is_uncertain() {
+            true => Revision::BOUNDED_LISTS,
+            false => self.units.revision.min(Revision::COUNTING_RULES),
         };
         let contest = self.contest();
         let includes_struck = contest.cancellation_limit.is_some_and(|limit| limit.includes_struck);
@@ -71,7 +80,7 @@ impl<'a> Calculation<'a> {
             base,
             cancelled,
             doubts: Vec::new(),
-            revision: self.units.revision,
+            revision,
             calculation,
         }
     }
@@ -93,14 +102,65 @@ impl<'a> Calculation<'a> {
         }
         let (conclusion, calculation) = match &self.rule {
             Some(rule) => {
-                let reads_nation = matches!(rule, Rule::ClosedLists(lists) if lists.reads_nation());
-                let nation = reads_nation.then(|| self.units.nation.get_or_init(|| sum_nation(self.units)));
                 let electorate = Interval { min: self.participation.roll, max: self.participation.roll_max() };
-                rule.apply(contest, electorate, nation)
+                let (mut conclusion, mut calculation) = rule.apply(contest, electorate, self.national_sums());
+                if let RuleCalculation::ClosedLists(allocation) = &mut calculation
+                    && overriding.is_none()
+                    && self.has_certain_seats(allocation)
+                {
+                    conclusion = Conclusion::new(Outcome::Allocated);
+                    allocation.is_final = true;
+                }
+                (conclusion, calculation)
             }
             None => (Conclusion::new(Outcome::UnknownRule), RuleCalculation::Unknown { name: stated.name.clone() }),
         };
         (overriding.unwrap_or(conclusion), Some(calculation))
+    }
+
+    /// Returns whether votes in other constituencies can change the outcome.
+    pub(super) fn reads_nation(&self) -> bool {
+        matches!(&self.rule, Some(Rule::ClosedLists(lists)) if lists.reads_nation())
+    }
+
+    fn bounded_nation(&self) -> &'a BoundedNation {
+        self.units.nation.get_or_init(|| BoundedNation::new(self.units))
+    }
+
+    fn national_sums(&self) -> Option<&Nation> {
+        self.reads_nation().then(|| self.nation.as_ref().unwrap_or_else(|| &self.bounded_nation().sums))
+    }
+
+    fn is_uncertain(&self) -> bool {
+        self.count.bound.total() > 0 || self.national_sums().is_some_and(|nation| nation.is_uncertain)
+    }
+
+    /// Returns whether some ballots are uncertain, but cannot move a seat or make the election fail (since revision 3).
+    fn has_certain_seats(&self, allocation: &Allocation) -> bool {
+        let Some(Rule::ClosedLists(rule)) = &self.rule else { return false };
+        let is_valid =
+            || self.contest().unless_failed(Conclusion::new(Outcome::Allocated)).outcome == Outcome::Allocated;
+        if self.units.revision < Revision::BOUNDED_LISTS
+            || allocation.undrawn > 0
+            || !self.is_uncertain()
+            || !is_valid()
+        {
+            return false;
+        }
+        let mut obligations = self.obligations();
+        if let TieBreak::Lots(lots) = &mut obligations.contest.ties {
+            *lots = &[];
+        }
+        if self.reads_nation() {
+            return obligations.proves_seats(rule, allocation, &self.bounded_nation().worlds);
+        }
+        let own = bound_ballots(&self.count, &self.participation, BTreeMap::new());
+        obligations.proves_seats(rule, allocation, &Worlds(BTreeMap::from([(self.constituency.number, own)])))
+    }
+
+    pub(super) fn obligations(&self) -> Obligations<'_> {
+        let Self { units, constituency, rule, .. } = self;
+        Obligations { units, constituency: constituency.number, contest: self.contest(), rule: rule.as_ref() }
     }
 
     /// Returns the outcome that holds whatever the counts are, if there is one.

@@ -12,6 +12,7 @@
 //! | `contest` | the outcome, as a pure function of the counts and the bound |
 //! | `counting` | the counting rules that a definition can name, which are pure functions too |
 //! | `nation` | the votes of lists across constituencies and in each region |
+//! | `proof` | whether an outcome holds whatever each place may really hold |
 //! | `calculation` | applies the definition and the acts in force to one constituency |
 //! | `scenario` | the result if units had reported other figures |
 //! | `what_if` | who succeeds to a seat, and which places would change the outcome if annulled |
@@ -26,6 +27,7 @@ mod contest;
 pub mod counting;
 mod frozen;
 mod nation;
+mod proof;
 mod scenario;
 mod territories;
 mod total;
@@ -37,6 +39,7 @@ pub(crate) use bases::{majority_line, share_base};
 pub use bound::{Bound, Cause, Effect, Reason, Remedy, UnitBallots};
 pub(crate) use contest::Interval;
 pub use frozen::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
+pub(crate) use proof::{Ballots, LinearForm, Place, Proof, Reading, Worlds};
 pub(crate) use scenario::{Contribution, IntervalShift, Scenarios, Shift};
 pub use territories::{TerritoryCounts, TerritoryResult, territory_results};
 pub(crate) use units::TallyUnits;
@@ -183,7 +186,7 @@ pub struct CertainResult {
     /// them, or cannot corroborate them. Empty if that evidence could not change the outcome.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub doubts: Vec<Cause>,
-    /// The revision of the method that computed this result. JSON omits revision 1, whose output is frozen.
+    /// The revision of the method that this result needs. JSON omits revision 1, whose output is frozen.
     #[serde(default = "Revision::frozen", skip_serializing_if = "Revision::is_frozen")]
     pub revision: Revision,
     /// The steps of the constituency's counting rule, if the definition gives it one.

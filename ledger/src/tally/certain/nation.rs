@@ -1,55 +1,100 @@
 //! Adds up the votes of lists across constituencies, for national and regional thresholds.
 
-use super::bases::{Participation, roll_size};
+use super::bases::Participation;
 use super::bound::Count;
+use super::contest::Interval;
 use super::counting::{CLOSED_LISTS, Nation};
+use super::proof::{Ballots, LinearForm, Place, Reading, World, Worlds};
 use super::units::TallyUnits;
 use crate::kinds::Constituency;
 use crate::tally::add;
 use std::collections::BTreeMap;
 
-/// Returns the totals of all constituencies that vote for lists and are not annulled.
-pub(super) fn sum_nation(units: &TallyUnits<'_>) -> Nation {
+/// The national sums on the counts so far, and everything that the constituencies' bounds allow instead.
+pub(super) struct BoundedNation {
+    pub(super) sums: Nation,
+    pub(super) worlds: Worlds,
+}
+
+impl BoundedNation {
+    pub(super) fn new(units: &TallyUnits<'_>) -> Self {
+        let mut worlds = Worlds::default();
+        let mut is_uncertain = false;
+        for constituency in list_constituencies(units) {
+            let count = Count::new(units, constituency);
+            let participation = Participation::of_constituency(units, constituency.number);
+            is_uncertain |= count.bound.total() > 0;
+            let regions = sum_regional_parts(units, constituency);
+            worlds.0.insert(constituency.number, bound_ballots(&count, &participation, regions));
+        }
+        let sums = Nation { is_uncertain, ..sum_nation(units, &worlds.find_worst(&LinearForm::default(), false)) };
+        Self { sums, worlds }
+    }
+}
+
+/// Iterates over the constituencies that vote for lists and are not annulled.
+pub(super) fn list_constituencies<'a>(units: &TallyUnits<'a>) -> impl Iterator<Item = &'a Constituency> + use<'a> {
     let definition = units.state.definition();
-    let has_lists = |constituency: &&Constituency| {
+    let legal = units.legal;
+    definition.constituencies().iter().filter(move |constituency| {
         definition.counting_rule(constituency.number).is_some_and(|rule| rule.name == CLOSED_LISTS)
             && definition.holds_vote(constituency.number)
-            && !units.legal.annulled_constituencies.contains_key(&constituency.number)
-    };
-    let parts = sum_regional_parts(units);
+            && !legal.annulled_constituencies.contains_key(&constituency.number)
+    })
+}
+
+/// Returns the national and regional totals in one world.
+pub(super) fn sum_nation(units: &TallyUnits<'_>, world: &World) -> Nation {
+    let definition = units.state.definition();
     let mut nation = Nation::default();
-    for constituency in definition.constituencies().iter().filter(has_lists) {
-        let number = constituency.number;
-        let lists = &constituency.candidates;
+    for (&(number, region), figures) in &world.figures {
+        let Some(constituency) = definition.constituency(number) else { continue };
+        let totals = match region.and_then(|region| definition.territory(region)) {
+            None => &mut nation.totals,
+            Some(territory) => {
+                let region = nation.regions.entry(territory.number).or_default();
+                region.names = [territory.title.ky.clone(), territory.title.ru.clone()];
+                &mut region.totals
+            }
+        };
         let struck: Vec<u32> = units.legal.struck(number).collect();
-        let count = Count::new(units, constituency);
-        nation.is_uncertain |= count.bound.total() > 0;
-        nation.totals.add(lists, &count.counts, &struck, Participation::of_constituency(units, number).roll);
-        for ((_, region), (counts, electorate)) in parts.range((number, 0)..=(number, u32::MAX)) {
-            let Some(territory) = definition.territory(*region) else { continue };
-            let region = nation.regions.entry(*region).or_default();
-            region.names = [territory.title.ky.clone(), territory.title.ru.clone()];
-            region.totals.add(lists, counts, &struck, *electorate);
-        }
+        totals.add(&constituency.candidates, &figures.counts, &struck, figures.electorate);
     }
     nation
 }
 
-/// Returns the shown counts and the electorate for each constituency and region that share a station. Remote totals
-/// belong to no region.
-fn sum_regional_parts(units: &TallyUnits<'_>) -> BTreeMap<(u32, u32), (Vec<u64>, u64)> {
-    let definition = units.state.definition();
-    let mut parts = BTreeMap::new();
-    for station in units.all.chunk_by(|first, second| first.id.station == second.id.station) {
-        let Some(first) = station.first() else { continue };
-        let Some(constituency) = definition.constituency(first.shown) else { continue };
-        let Some(region) = definition.region_of(first.id.station) else { continue };
-        let empty = || (vec![0; constituency.positions()], 0);
-        let (counts, electorate) = parts.entry((constituency.number, region.number)).or_insert_with(empty);
-        *electorate += roll_size(units.state, first.id.station);
-        for protocol in station.iter().filter_map(|unit| unit.counted()) {
-            add(counts, &protocol.counts);
-        }
+/// The shown counts and the electorate of a constituency's part of each region.
+type RegionalParts = BTreeMap<u32, (Vec<u64>, u64)>;
+
+/// Returns a constituency as one place, which its bound can change. Its part of each region can change as much.
+pub(super) fn bound_ballots(count: &Count, participation: &Participation, regions: RegionalParts) -> Ballots {
+    let bound = |counts: Vec<u64>, electorate: u64| Place {
+        readings: vec![Reading {
+            counts,
+            added: count.bound.missing,
+            removed: Interval::up_to(count.bound.excess),
+            withdrawn: 0,
+        }],
+        electorate: Interval { min: electorate, max: electorate.saturating_add(participation.roll_growth_max) },
+        ..Place::default()
+    };
+    let parts = regions.into_iter().map(|(region, (counts, electorate))| Place {
+        region: Some(region),
+        is_only_regional: true,
+        ..bound(counts, electorate)
+    });
+    let whole = bound(count.counts.clone(), participation.roll);
+    Ballots::new(count.counts.len(), Vec::new(), parts.chain([whole]).collect())
+}
+
+/// Remote totals belong to no region.
+fn sum_regional_parts(units: &TallyUnits<'_>, constituency: &Constituency) -> RegionalParts {
+    let mut parts = RegionalParts::new();
+    for unit in units.serving(constituency.number).filter(|unit| unit.shown == constituency.number) {
+        let Some(region) = units.state.definition().region_of(unit.id.station) else { continue };
+        let (counts, electorate) = parts.entry(region.number).or_insert_with(|| (vec![0; constituency.positions()], 0));
+        *electorate += units.electorate(unit).min;
+        add(counts, unit.counted().map_or(&[], |protocol| &protocol.counts));
     }
     parts
 }

@@ -1,8 +1,10 @@
 //! Computes a constituency's result as if its units had reported other figures.
 
-use super::bases::{read_line, roll_size, share_base};
+use super::bases::{read_line, share_base};
 use super::calculation::Calculation;
 use super::contest::Interval;
+use super::nation::{list_constituencies, sum_nation};
+use super::proof::{LinearForm, Place, Proof, World, Worlds};
 use super::total::TotalInForce;
 use super::units::{Checks, TallyUnits, hidden_ballots};
 use super::{CertainResult, Reason};
@@ -30,7 +32,7 @@ impl IntervalShift {
     }
 }
 
-/// A change to every figure that an outcome depends on.
+/// A change to the counts, the bound and the line.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Shift {
     /// By ballot position. Positions beyond its end do not change.
@@ -39,9 +41,6 @@ pub(crate) struct Shift {
     pub(crate) excess: i64,
     /// The form line that is the base of the majority.
     pub(crate) line: IntervalShift,
-    pub(crate) electorate: IntervalShift,
-    /// The ballots of annulled units.
-    pub(crate) cancelled: IntervalShift,
 }
 
 impl Shift {
@@ -51,8 +50,6 @@ impl Shift {
         self.missing = self.missing.saturating_add(other.missing);
         self.excess = self.excess.saturating_add(other.excess);
         self.line.add(other.line);
-        self.electorate.add(other.electorate);
-        self.cancelled.add(other.cancelled);
     }
 }
 
@@ -74,12 +71,16 @@ pub(crate) struct Contribution<'a> {
     /// The most ballots that the unit could hold without a usable protocol, under the checks of the newest rules.
     pub(crate) ballots_max: u64,
     pub(crate) line: Interval,
-    pub(crate) electorate: u64,
+    pub(crate) electorate: Interval,
+    /// The unit's ballots in the opened total, whether or not they are still those of its protocol.
+    pub(crate) in_total: u64,
+    /// The region of the unit's own pile.
+    pub(crate) region: Option<u32>,
 }
 
 /// One constituency's calculation, kept so that it can be repeated with other figures.
 pub(crate) struct Scenarios<'a> {
-    units: &'a TallyUnits<'a>,
+    pub(crate) units: &'a TallyUnits<'a>,
     pub(crate) constituency: &'a Constituency,
     calculation: Calculation<'a>,
     total: TotalInForce<'a>,
@@ -102,12 +103,51 @@ impl<'a> Scenarios<'a> {
         count.counts.iter_mut().zip(&shift.votes).for_each(|(sum, votes)| *sum = sum.saturating_add_signed(*votes));
         count.bound.missing = count.bound.missing.saturating_add_signed(shift.missing);
         count.bound.excess = count.bound.excess.saturating_add_signed(shift.excess);
-        count.annulled = shift.cancelled.apply(count.annulled);
         participation.share_line = shift.line.apply(participation.share_line);
-        let electorate = shift.electorate.apply(Interval { min: participation.roll, max: participation.roll_max() });
-        participation.roll = electorate.min;
-        participation.roll_growth_max = electorate.max.saturating_sub(electorate.min);
         calculation.finish()
+    }
+
+    /// Returns the result in one world, or `None` if that world lacks the constituency.
+    pub(crate) fn result_in(&self, world: &World) -> Option<CertainResult> {
+        let figures = world.figures.get(&(self.constituency.number, None))?;
+        let mut calculation = self.calculation.clone();
+        calculation.nation = calculation.reads_nation().then(|| sum_nation(self.units, world));
+        let Calculation { count, participation, .. } = &mut calculation;
+        count.counts.clone_from(&figures.counts);
+        count.bound.missing = figures.unmarked;
+        count.bound.excess = 0;
+        count.annulled = Interval::exactly(figures.cancelled);
+        participation.share_line = Interval::exactly(figures.line);
+        participation.roll = figures.electorate;
+        participation.roll_growth_max = 0;
+        Some(calculation.finish())
+    }
+
+    /// Proves that `result`, the one in force, holds in all `worlds`.
+    ///
+    /// # Errors
+    /// Returns the forms whose worst worlds may give another outcome.
+    pub(crate) fn prove(&self, result: &CertainResult, worlds: &Worlds) -> Result<Proof, Vec<LinearForm>> {
+        self.calculation.obligations().prove(result, worlds)
+    }
+
+    /// Returns a number of seats that each list of `result` has in all `worlds`.
+    pub(crate) fn count_sure_seats(&self, result: &CertainResult, worlds: &Worlds) -> Vec<u32> {
+        result
+            .allocation()
+            .map_or_else(Vec::new, |seats| self.calculation.obligations().count_sure_seats(seats, worlds))
+    }
+
+    /// Returns the constituencies that a national or regional threshold adds up, if the rule has one.
+    pub(crate) fn nation(&self) -> Option<Vec<&'a Constituency>> {
+        self.calculation.reads_nation().then(|| list_constituencies(self.units).collect())
+    }
+
+    /// Returns the constituency's line, electorate and cancelled ballots, as a place without readings.
+    pub(crate) fn bases(&self) -> Place {
+        let Calculation { count, participation, .. } = &self.calculation;
+        let electorate = Interval { min: participation.roll, max: participation.roll_max() };
+        Place { line: participation.share_line, electorate, cancelled: count.annulled, ..Place::default() }
     }
 
     /// Iterates over the units that can have ballots for the constituency, and says whether each is outstanding.
@@ -115,9 +155,10 @@ impl<'a> Scenarios<'a> {
         self.units.serving(self.constituency.number).map(|unit| (unit.id, unit.is_outstanding()))
     }
 
-    /// Returns the positions whose votes do not count.
-    pub(crate) fn struck_positions(&self) -> &[u32] {
-        &self.calculation.struck
+    /// Iterates over the units that show the constituency's counts or are outstanding.
+    pub(crate) fn own_and_outstanding_units(&self) -> impl Iterator<Item = UnitId> {
+        let number = self.constituency.number;
+        self.units.serving(number).filter(move |unit| unit.shown == number || unit.is_outstanding()).map(|unit| unit.id)
     }
 
     /// Returns the positions of the candidates who can take a seat.
@@ -134,7 +175,14 @@ impl<'a> Scenarios<'a> {
             corroborated: u64::MAX - units.surplus(unit, number, u64::MAX),
             ballots_max: units.ballots_max_under(Checks::widest(units.state), unit, number),
             line: read_line(units, unit, share_base(units.state.definition())),
-            electorate: roll_size(units.state, id.station),
+            electorate: if unit.shown == number { units.electorate(unit) } else { Interval::default() },
+            in_total: self.total.cell(unit).ballots,
+            region: units
+                .state
+                .definition()
+                .region_of(id.station)
+                .filter(|_| unit.shown == number)
+                .map(|one| one.number),
             ..Contribution::default()
         };
         match unit.protocol {

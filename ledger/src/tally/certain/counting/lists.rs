@@ -1,7 +1,7 @@
 //! Closed lists. The constituency's candidates are the lists, and who fills a list's seats is decided elsewhere.
 //!
 //! One vote can move a list across a threshold, and with it many seats. Seats are therefore computed from the counts so
-//! far, and are final only when no ballot that they depend on is uncertain.
+//! far. While ballots are uncertain, they are only final once the calculation has a proof for them.
 
 use super::apportion::{Method, QuotaRound, Quotient};
 use super::threshold::{Bases, Threshold, ThresholdTest};
@@ -107,6 +107,21 @@ pub struct Allocation {
     pub tied: Vec<u32>,
     /// The number of seats that wait for a lot between those lists. It is 0 once the tie is broken.
     pub undrawn: u32,
+    /// The seats that the assessment disputes, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub open_seats: Option<OpenSeats>,
+}
+
+/// The part of an [`Allocation`] that is disputed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct OpenSeats {
+    /// The most seats that went to another list in any one of the worlds that were tried.
+    pub seats: u32,
+    /// The position of the list that is closest to gaining a seat, and the votes that it lacks.
+    pub closest: Option<(u32, u64)>,
+    /// For each list, a number of seats that it is proven to have.
+    pub seats_min: Vec<u32>,
 }
 
 /// One list's part of an [`Allocation`].
@@ -141,7 +156,7 @@ pub struct ListThreshold {
 
 impl ClosedLists {
     /// Returns whether votes in other constituencies can change the seats.
-    pub(in crate::tally) fn reads_nation(&self) -> bool {
+    pub(crate) fn reads_nation(&self) -> bool {
         self.thresholds.iter().any(|(area, _)| *area != Area::Constituency)
     }
 
@@ -169,6 +184,7 @@ impl ClosedLists {
             quotients: Vec::new(),
             tied: Vec::new(),
             undrawn: 0,
+            open_seats: None,
         };
         allocation.apportion(match contest.ties {
             TieBreak::Lots(_) if !is_exact => TieBreak::Lots(&[]),

@@ -18,7 +18,9 @@ mod rule;
 mod threshold;
 
 pub use apportion::{Method, QuotaRound, QuotaShare, Quotient};
-pub use lists::{Allocation, Area, AreaTotals, ClosedLists, ListResult, ListThreshold, Nation, Region, list_key};
+pub use lists::{
+    Allocation, Area, AreaTotals, ClosedLists, ListResult, ListThreshold, Nation, OpenSeats, Region, list_key,
+};
 pub use referendum::{Referendum, ReferendumResult};
 pub(super) use rule::CLOSED_LISTS;
 pub use rule::{RULE_NAMES, Reservation, Rule, RuleError, check_rules};

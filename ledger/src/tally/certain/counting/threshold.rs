@@ -50,7 +50,7 @@ pub struct Threshold {
 }
 
 impl Threshold {
-    pub(super) const fn more_than_half(base: BaseKind) -> Self {
+    pub(in crate::tally) const fn more_than_half(base: BaseKind) -> Self {
         Self { share: Fraction { numerator: 50, denominator: 100 }, must_exceed: true, base }
     }
 
