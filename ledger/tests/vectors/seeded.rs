@@ -1,20 +1,21 @@
 //! Compares the Python checker with the tally on seeded ledgers of protocols, under every counting rule.
 //!
 //! Counts are small multiples of five, so ties and exact thresholds are common. Stations arrive one by one, and may be
-//! missing, mistyped, withheld, annulled or recounted. The results are compared after every record. `TAMGA_RULE_SEEDS`
-//! sets the number of ledgers.
+//! missing, mistyped, withheld, annulled, recounted, contradicted or confirmed. The results and their assessment are
+//! compared after every step. `TAMGA_RULE_SEEDS` sets the number of ledgers.
 
 use crate::checker::check;
 use crate::kit::audited::audited;
 use crate::kit::protocols::ProtocolsPlan;
 use crate::kit::tools::checker_python;
 use crate::kit::version_4::legal_act;
-use crate::kit::{World, title, unit};
+use crate::kit::{World, relation, title, unit};
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
 use tamga_ledger::definition::{AgainstAllRule, Base, CancelledLimit, CountingRule, StruckVotes, Territory, TieRule};
-use tamga_ledger::kinds::{ActEffect, Basis, Issuer};
+use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::kinds::{ActEffect, Basis, Countersign, CountersignFinding, Issuer, LegalAct, Statement};
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::{certain_results, results_digest};
 
@@ -91,6 +92,9 @@ fn draw_plan(dice: &mut Dice) -> ProtocolsPlan {
     let mut plan = ProtocolsPlan::with_stations(&[4, 4], &stations);
     plan.extra.station_labels[5].electorate *= dice.below(2);
     plan.majority = dice.one_in(6);
+    if dice.one_in(3) {
+        plan.founding.relations = vec![relation(&["10"], 0, &["@valid"], 0), relation(&["1"], 1, &["2"], 0)];
+    }
     let rule = (!plan.majority || dice.one_in(3)).then(|| draw_rule(dice));
     let seats_max = match rule.as_ref().map(|rule| rule.name.as_str()) {
         Some("closed-lists") => 9,
@@ -153,7 +157,45 @@ fn record_act(world: &mut World, dice: &mut Dice) {
         7 | 8 => (whole, ActEffect::Elect { positions: (1..position).collect() }),
         _ => (whole, ActEffect::Lot { order: dice.pick(&[vec![4, 2, 3, 1], vec![2, 1], vec![1, 3, 4, 2]]) }),
     };
-    world.by_organisations(&[1, 2, 3], scope, &legal_act("1", Issuer::Central, effect));
+    let effective_ms = if dice.one_in(8) { world.time_ms + 1 } else { 0 };
+    let signers = dice.pick::<&[u32]>(&[&[1], &[1, 2, 3], &[1, 2, 3]]);
+    world.by_organisations(signers, scope, &LegalAct { effective_ms, ..legal_act("1", Issuer::Central, effect) });
+}
+
+/// Records something that only the assessment weighs: a copy, another remote total, a confirmation or a statement.
+fn record_claim_or_answer(world: &mut World, dice: &mut Dice, station: u32) {
+    let scope = Scope::Unit(unit(station));
+    let counts = dice.draw_counts();
+    let state = |topic, subject, text: &str| Statement { topic, subject: Maybe(subject), text: text.to_owned() };
+    match dice.below(8) {
+        0..3 => {
+            let lines = world.published_protocol(station, Basis::Hand, dice.pick(&[20, 60, 900]), &counts).lines;
+            let lines = if dice.one_in(2) { lines } else { Vec::new() };
+            let finding = CountersignFinding::Copy as u8;
+            let copy = Countersign { target: Maybe(None), finding, lines, counts, photo: Maybe(None) };
+            world.by_organisations(&[dice.pick(&[1, 3, 3, 4])], scope, &copy);
+        }
+        3 => drop(world.publish_remote_total(1, dice.pick(&[Basis::Hand, Basis::Machine]), &counts)),
+        4 | 5 => {
+            let in_force = world.state.unit(unit(station)).and_then(|unit| unit.protocol(Basis::Hand));
+            if let Some(protocol) = in_force.map(|protocol| protocol.id) {
+                let confirmation = legal_act("2", Issuer::Central, ActEffect::Confirm { protocol });
+                world.by_organisations(&[1, 2], scope, &confirmation);
+            }
+        }
+        6 => {
+            let last = world.leaves.last().unwrap().id;
+            let record = world.state.remote_total(Basis::Hand, 1).map_or(last, |total| total.id);
+            let endorsement = state(5, Some(Digest(dice.pick(&[record, last]).0)), "");
+            for organisation in [dice.pick(&[1, 1, 3]), 2] {
+                world.by_organisations(&[organisation], Scope::Election, &endorsement);
+            }
+        }
+        _ => {
+            let unfiled = state(7, Some(Digest([7; 32])), &dice.pick_value("rows=6|rows=7 open=1:5|rows=7 open=0:20"));
+            world.by_organisations(&[dice.pick(&[1, 1, 2])], Scope::Election, &unfiled);
+        }
+    }
 }
 
 /// Returns one ledger in the format of `tamga_check/simulated.py`.
@@ -162,12 +204,14 @@ fn play(seed: u64) -> Value {
     let plan = draw_plan(&mut dice);
     let mut world = plan.found();
     let mut snapshots = Vec::new();
-    for step in 0..STATIONS + 6 {
+    for step in 0..STATIONS + 9 {
         let station = if step < STATIONS { step + 1 } else { 1 + dice.below(STATIONS) };
         if step == STATIONS {
             world.publish_remote_total(1, Basis::Hand, &dice.draw_counts());
         } else if step < STATIONS || dice.one_in(4) {
             publish_station(&mut world, &mut dice, station);
+        } else if dice.one_in(2) {
+            record_claim_or_answer(&mut world, &mut dice, station);
         } else {
             record_act(&mut world, &mut dice);
         }

@@ -4,7 +4,8 @@ The file has one JSON object on each line, with `seed`, `rules`, `election`, the
 `bodies` in hexadecimal, and `snapshots`. A snapshot has the `results` and the `paper_audit` at the ledger's `size`.
 In a parallel count it also has `parallel`: each station's `copies`, the official `differences` and the `sample`.
 It may have the outcome `digest`, which also covers the seats of lists and the option that a referendum adopts.
-It may have the `assessment`, of which the statuses, standings and disputed units are compared.
+It may have the `assessment`, of which each unit's status and difference are compared, and which contests are settled.
+A result that the checker settles must have no `doubts`.
 A ledger may have `outcome_findings`: the number and the entry of each finding about a stated outcome.
 """
 
@@ -109,21 +110,19 @@ def describe_result(assessment: Assessment, number: int) -> dict[str, Any]:
         "elected": outcome.elected,
         "advancing": outcome.advancing,
         "base": {"kind": BASES[contest.base_kind], "value": contest.find_displayed_base()},
-        "doubts": assessment.find_own(number).has_doubts,
-    }
+    } | ({"doubts": False} if assessment.find_own(number).standing == "settled" else {})
 
 
 def describe_assessment(assessment: Assessment) -> dict[str, Any]:
     contests = (assessment.find_displayed(number) for number, *_ in assessment.state.constituencies)
     return {
         "units": [{"status": unit.status, "difference": unit.difference} for unit in assessment.units.values()],
-        "contests": [(one.outcome.name, one.standing, one.disputed_units) for one in contests],
+        "contests": [{"outcome": one.outcome.name, "is_settled": one.standing == "settled"} for one in contests],
     }
 
 
-def simplify_contest(contest: dict[str, Any]) -> tuple[str, str, list[tuple[int, int]]]:
-    units = [one["unit"] for one in contest["dispute"]["units"] if one["unit"]] if contest["dispute"] else []
-    return contest["result"]["outcome"], contest["standing"], sorted((unit["station"], unit["unit"]) for unit in units)
+def simplify_contest(contest: dict[str, Any]) -> dict[str, Any]:
+    return {"outcome": contest["result"]["outcome"], "is_settled": contest["standing"] == "settled"}
 
 
 def simplify_result(result: dict[str, Any]) -> dict[str, Any]:

@@ -2,7 +2,7 @@
 
 from typing import Literal, NamedTuple
 
-from .counting import REVISION, Results
+from .counting import LIST_REVISION, Results
 from .record import Record
 from .rules import legal
 from .rules4 import claims
@@ -74,11 +74,11 @@ def is_auditable(results: Results, number: int) -> bool:
 
 def evaluate(state: State, record: Record, claim: Claim | None, time: int) -> Status:
     """Evaluates a statement. Only a lot has no claim."""
-    results = Results(state, time)
+    results = Results(state, time, revision=claim.revision if claim else None)
     if claim is None:
         _, outcome = results.find(record.scope[1])
         return "true" if outcome.name == "tied" and set(outcome.tied) <= set(record.body[4][1][0]) else "unconfirmed"
-    if claim.revision != REVISION:
+    if claim.revision > LIST_REVISION:
         return "unknown-revision"
     if record.kind == claims.LEGAL_ACT:
         return evaluate_act(results, record)

@@ -9,7 +9,7 @@ from typing import Any, Literal
 
 from .. import Fault, shapes
 from ..audit import Ends, audit, is_forged_genesis
-from ..counting import REVISION
+from ..counting import Results
 from ..damage import Contradiction, looks_zero_filled, refutes
 from ..history import Trust, prove, read_receipt
 from ..paper_audit import compute_status
@@ -73,7 +73,8 @@ class AuditedLedger:
     @property
     def revision(self) -> int:
         """The revision of the method that computed the results."""
-        return REVISION if self.rules_version >= 6 else 1
+        state = self._state
+        return Results(state, state.time).find_revision() if isinstance(state, State) and state.rules >= 6 else 1
 
     @property
     def unconfirmed_outcomes(self) -> tuple[int, ...]:

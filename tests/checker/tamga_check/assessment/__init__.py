@@ -1,16 +1,24 @@
 """Each unit's status and each contest's standing (assessment.md), from rules version 4 on."""
 
+from functools import cache
 from typing import NamedTuple
 
 from ..counting import Results
+from ..counting.forms import Area, Place, Prover, Reading
+from ..counting.lists import ClosedLists
 from ..hidden.context import UnitId
 from ..rules4.bounds import RevisedTally, WiderTally
 from ..rules4.outcomes import Contest, Outcome
 from ..rules4.results import Tally
 from ..rules4.state import State
-from .search import Search, is_decided, names_anything, rules_out, supports
-from .stakes import Pile, add_shifts, list_stakes
+from .acts import Acts
+from .places import Pile, build_area, read_remote_total
+from .proof import Proof
+from .remote import AssessedRemoteTotal
+from .search import World, bound_area, is_decided, names_anything, rules_out, supports
 from .units import AssessedUnit
+
+OPEN_ACTS_MAX = 4
 
 
 class AssessedContest(NamedTuple):
@@ -30,40 +38,109 @@ class Assessment:
 
     def __init__(self, state: State) -> None:
         self.state = state
-        self.results = Results(state, state.time)
-        self.units = {unit: AssessedUnit(state, unit) for unit in state.list_units()}
+        self.acts = Acts(state)
+        self.units = {unit: AssessedUnit(state, unit, self.acts) for unit in state.list_units()}
+        self._own = Assessor(self, RevisedTally if state.rules >= 6 else Tally)
+        self.results = self._own.results
 
     def find_own(self, number: int) -> AssessedContest:
         """Assesses the result by the revision that the ledger's rules version uses."""
-        return self._assess(self.results, RevisedTally if self.state.rules >= 6 else Tally, number)
+        return self._own.assess(number)
 
     def find_displayed(self, number: int) -> AssessedContest:
         """Like `find_own`, unless revision 2 corrects the outcome of a version 5 ledger."""
         _, own = self.results.find(number)
-        corrected = Results(self.state, self.state.time, WiderTally)
-        if self.state.rules == 5 and names_anything(own) and not supports(corrected.find(number)[1], own):
-            return self._assess(corrected, WiderTally, number)
+        if self.state.rules == 5 and names_anything(own):
+            corrected = Assessor(self, WiderTally)
+            other = corrected.results.find(number)[1]
+            if not supports(other, own):
+                return corrected.assess(number)
         return self.find_own(number)
 
-    def _assess(self, results: Results, new_tally: type[Tally], number: int) -> AssessedContest:
-        contest, outcome = results.find(number)
-        is_complete = not contest.count.uncertain if outcome.name == "totals-only" else is_decided(outcome)
-        if names_anything(outcome):
-            tally = new_tally(self.state, number, self.state.time)
-            piles = [Pile(tally, self.units[unit]) for unit in tally.units]
-            search = Search(results, number, list_stakes(tally, piles))
-            if harmful := search.list_harmful():
-                paper = add_shifts(pile.read_paper() for pile in piles if pile.is_usable and not pile.is_annulled)
-                is_audited = any(pile.unit.board_counts[number] for pile in piles)
-                is_refuted = is_audited and rules_out(search.find_outcome_after(paper), outcome)
-                units = sorted(stake.unit for stake in harmful if stake.unit)
-                return AssessedContest(contest, outcome, "refuted" if is_refuted else "disputed", units)
-            if outcome.name == "allocated":
-                is_complete = not search.stakes and not self._has_differing_lists(number)
-        return AssessedContest(contest, outcome, "settled" if is_complete else "incomplete", [])
 
-    def _has_differing_lists(self, number: int) -> bool:
-        """Whether any unit differs whose votes the seats of this constituency's lists depend on."""
-        rule = self.state.get_counting_rule(number)
-        is_national = rule and rule.parameters.keys() & {"national-threshold", "regional-threshold"}
-        return any(unit.status == "differs" and (is_national or unit.home == number) for unit in self.units.values())
+class Assessor:
+    """Assesses the results that one revision of the tally gives."""
+
+    def __init__(self, assessment: Assessment, new_tally: type[Tally]) -> None:
+        state = assessment.state
+        self.state = state
+        self.acts = assessment.acts
+        self.units = assessment.units
+        self.new_tally = new_tally
+        self.results = Results(state, state.time, new_tally)
+        self.assess = cache(self._assess)
+        self.get_tally = cache(lambda number: new_tally(state, number, state.time))
+        self.get_piles = cache(self._list_piles)
+        self.get_area = cache(self._build_area)
+
+    def _list_piles(self, number: int) -> list[Pile]:
+        tally = self.get_tally(number)
+        return [Pile(tally, self.units[unit]) for unit in tally.units]
+
+    def _build_area(self, number: int, region: int, acts: Acts | None) -> Area:
+        places = [pile.to_place(acts) for pile in self.get_piles(number)]
+        remote = read_remote_total(AssessedRemoteTotal(self.state, number))
+        unfiled = Place([Reading(added=self._count_unfiled(number))])
+        return build_area(self.get_tally(number), [*places, remote, unfiled], region)
+
+    def _count_unfiled(self, number: int) -> int:
+        return self.state.unfiled_ballots[0] + self.state.unfiled_ballots[number]
+
+    def _assess(self, number: int) -> AssessedContest:
+        contest, outcome = self.results.find(number)
+        if is_decided(outcome) and self._is_proven(number, outcome):
+            return AssessedContest(contest, outcome, "settled", [])
+        worlds = self._find_contrary_worlds(number, outcome)
+        if not worlds:
+            return AssessedContest(contest, outcome, "incomplete", [])
+        units = sorted({unit for world in worlds for unit in world.units})
+        return AssessedContest(contest, outcome, "refuted" if self._is_refuted(contest, outcome) else "disputed", units)
+
+    def _is_proven(self, number: int, outcome: Outcome) -> bool:
+        rule = self.results.get_rule(number)
+        is_national = isinstance(rule, ClosedLists) and rule.needs_nation
+        numbers = [one for one, *_ in self.state.constituencies] if is_national else [number]
+        varied = self.acts.list_open(numbers)
+        if outcome.name == "totals-only":
+            return not varied and self._has_quiet_totals(number)
+        if len(varied) > OPEN_ACTS_MAX:
+            return False
+        prover = Prover(lambda own, region: self.get_area(own, region, self.acts if self.acts.open else None))
+        has_one_world = all(prover.get_area(one, 0).is_exact for one in numbers)
+        variants = (Results(state, state.time, self.new_tally) for state in self.acts.vary(varied))
+        for results in variants if varied else [self.results]:
+            _, other = results.find(number)
+            if not supports(other, outcome):
+                return False
+            rule = results.get_rule(number)
+            if rule and names_anything(other) and not has_one_world and not Proof(rule, prover).proves(other):
+                return False
+        return True
+
+    def _has_quiet_totals(self, number: int) -> bool:
+        uncertain = self.results.find(number)[0].count.uncertain + self._count_unfiled(number)
+        if uncertain or AssessedRemoteTotal(self.state, number).needs_attention:
+            return False
+        own = [pile.unit for pile in self.get_piles(number) if pile.unit.home == number or pile.figures]
+        is_open = (self.acts.has_open_annulment(unit.unit) or self.acts.has_open_recount(unit.unit) for unit in own)
+        return not any(is_open) and not any(unit.needs_attention for unit in own)
+
+    def _find_contrary_worlds(self, number: int, outcome: Outcome) -> list[World]:
+        rule = self.results.get_rule(number)
+        if not rule or not names_anything(outcome):
+            return []
+        prover = Prover(lambda own, region: self.get_area(own, region, None))
+        proof = Proof(rule, prover)
+        if not is_decided(outcome):
+            proof.probe(outcome)
+        elif proof.proves(outcome):
+            return []
+        worlds = (World(self.results, prover, form, region) for form, region in prover.failed)
+        return [world for world in worlds if not supports(world.decide(number, not is_decided(outcome)), outcome)]
+
+    def _is_refuted(self, contest: Contest, outcome: Outcome) -> bool:
+        piles = self.get_piles(contest.number)
+        if not any(pile.unit.board_counts[contest.number] for pile in piles):
+            return False
+        area = build_area(self.get_tally(contest.number), [pile.read_paper() for pile in piles], 0)
+        return rules_out(self.results.decide(bound_area(contest, area)), outcome)

@@ -1,17 +1,15 @@
-"""Tries the worst choice of accounts for each inequality that an outcome needs."""
+"""Applies the counting rule to single worlds, to find one in which the outcome fails."""
 
-from collections.abc import Collection
+from collections import defaultdict
 from dataclasses import replace
-from fractions import Fraction
 
 from ..counting import Results
-from ..counting.parameters import Parameters
-from ..rules4 import choices
+from ..counting.forms import CANCELLED, ELECTORATE, LINE, Area, Form, Prover, add_votes, weigh
+from ..counting.lists import ClosedLists, Nation, Totals
+from ..hidden.context import UnitId
 from ..rules4.outcomes import Contest, Outcome
-from .stakes import Shift, Stake, add_shifts
-
-# The weight of each ballot position in a sum that an outcome needs to be large.
-Direction = list[int]
+from ..rules4.results import Count
+from .proof import FAILURES
 
 
 def is_decided(outcome: Outcome) -> bool:
@@ -24,7 +22,9 @@ def names_anything(outcome: Outcome) -> bool:
 
 
 def supports(other: Outcome, outcome: Outcome) -> bool:
-    """Whether `other` names everything that `outcome` does."""
+    """Whether `other` names everything that `outcome` does. All ways to fail are the same."""
+    if outcome.name in FAILURES:
+        return other.name in FAILURES
     is_same = (other.name, other.winners, other.seats) == (outcome.name, outcome.winners, outcome.seats)
     is_same = is_same and len(other.advancing) == len(outcome.advancing)
     return (
@@ -42,104 +42,62 @@ def rules_out(paper: Outcome, outcome: Outcome) -> bool:
     return has_lost or (paper.second_round_is_certain and bool(outcome.elected))
 
 
-def find_loss(direction: Direction, shift: Shift) -> int:
-    missing, excess = shift.bound
-    return excess * max(0, *direction) - missing * min(0, *direction) - sum(map(int.__mul__, direction, shift.votes))
+def replace_count(contest: Contest, count: Count, roll: int) -> Contest:
+    changed = Contest(contest.state, contest.number, count, contest.time)
+    changed.roll = roll
+    return changed
 
 
-def find_worst(direction: Direction, stake: Stake) -> Shift:
-    """Of equally bad variants, this takes the greatest, comparing the votes and then M and X."""
-    harmful = (variant for variant in stake.variants if find_loss(direction, variant) > 0)
-    return max(harmful, key=lambda one: (find_loss(direction, one), list(one.votes), one.bound), default=Shift())
+def bound_area(contest: Contest, area: Area) -> Contest:
+    """Returns the contest with each place's first reading, whose added and removed ballots form the bound."""
+    readings = [place.readings[0] for place in area.places]
+    count = replace(contest.count, votes=area.votes, missing=sum(one.added for one in readings))
+    count.excess = sum(one.removed + one.withdrawn for one in readings)
+    count.line_min, count.line_max = area.ranges[LINE]
+    return replace_count(contest, count, contest.roll)
 
 
-class Search:
-    def __init__(self, results: Results, number: int, stakes: list[Stake]) -> None:
+class World:
+    """The worst world for one form. `units` has the units that lower the form."""
+
+    def __init__(self, results: Results, prover: Prover, form: Form, region: int) -> None:
         self.results = results
-        self.contest, self.outcome = results.find(number)
-        self.stakes = stakes
-        self.positions = range(1, len(self.contest.count.votes) + 1)
+        self.prover = prover
+        self.form = form
+        self.region = region
+        self.units: set[UnitId] = set()
 
-    def find_outcome_after(self, shift: Shift) -> Outcome:
-        contest, count = self.contest, self.contest.count
-        electorate = (contest.roll, contest.roll + count.roll_growth)
-        cancelled = (count.cancelled_min, count.cancelled_max)
-        now = Shift(count.votes, (count.missing, count.excess), (count.line_min, count.line_max), electorate, cancelled)
-        then = Shift(*([max(value, 0) for value in values] for values in add_shifts([now, shift])))
-        count = replace(count, votes=list(then.votes), roll_growth=then.electorate[1] - then.electorate[0])
-        count.missing, count.excess = then.bound
-        count.line_min, count.line_max = then.line
-        count.cancelled_min, count.cancelled_max = then.cancelled
-        changed = Contest(contest.state, contest.number, count, contest.time)
-        changed.roll = then.electorate[0]
-        return self.results.decide(changed)
+    def decide(self, number: int, keeps_bound: bool) -> Outcome:
+        """With `keeps_bound`, the ballots that the result lacks may still be marked in any way."""
+        regions: dict[int, Totals] = defaultdict(Totals)
+        rule = self.results.get_rule(number)
+        others = rule.get_nation().contests if isinstance(rule, ClosedLists) and rule.needs_nation else []
+        contests = {one.number: one for one in [self.results.find(number)[0], *others]}
+        contests = {own: self._choose(contest, regions, keeps_bound) for own, contest in contests.items()}
+        return self.results.decide(contests[number], Nation(list(contests.values()), regions))
 
-    def list_harmful(self) -> list[Stake]:
-        """Returns the stakes that could change the outcome. There are none if it holds in every scenario."""
-        outcome = self.outcome
-        if supports(self.find_outcome_after(add_shifts(stake.envelope for stake in self.stakes)), outcome):
-            return []
-        if outcome.name in ("rejected", "failed-cancelled", "failed-against-all"):
-            return self.stakes
-        failing = [one for one in self._list_directions() if not supports(self._try(one), outcome)]
-        if outcome.name != "allocated":
-            failing = list(filter(self._is_exhausted, failing)) or failing
-        if not failing and not is_decided(outcome):
-            failing = [one for named in outcome.elected + outcome.advancing for one in self._try_all_rivals(named)]
-        return [
-            stake
-            for stake in self.stakes
-            if any(stake.bases != Shift() or find_worst(direction, stake) != Shift() for direction in failing)
-        ]
-
-    def _is_exhausted(self, direction: Direction) -> bool:
-        """Whether the sum is positive by the protocols, and is not in its worst case."""
-        count = self.contest.count
-        least = -find_loss(direction, Shift(count.votes, (count.missing, count.excess)))
-        return 0 < least <= self._sum_losses(direction)
-
-    def _sum_losses(self, direction: Direction) -> int:
-        return sum(find_loss(direction, find_worst(direction, stake)) for stake in self.stakes)
-
-    def _try(self, direction: Direction) -> Outcome:
-        shift = add_shifts(one for stake in self.stakes for one in (stake.bases, find_worst(direction, stake)))
-        if self.outcome.name == "allocated":
-            marked = [0] * len(direction)
-            marked[direction.index(min(direction))] += shift.bound[0]
-            marked[-1 - direction[::-1].index(max(direction))] -= shift.bound[1]
-            shift = add_shifts([shift._replace(bound=(0, 0)), Shift(marked)])
-        return self.find_outcome_after(shift)
-
-    def _try_all_rivals(self, named: int) -> list[Direction]:
-        directions = [self._lead(named, rival) for rival in self.positions[:-2]]
-        gains = [self._sum_losses(one) for one in directions]
-        other = self.find_outcome_after(Shift(gains))
-        return [] if named in other.elected + other.advancing else directions
-
-    def _list_directions(self) -> list[Direction]:
-        contest, outcome = self.contest, self.outcome
-        named = outcome.winners + outcome.advancing
-        rivals = [one for one in [*contest.runners, self.positions[-2], 0] if one not in named or outcome.seats]
-        leads = [self._lead(one, rival) for one in [*named, 0] for rival in rivals if one != rival]
-        rule = contest.state.get_counting_rule(contest.number)
-        shares = []
-        if rule and rule.name == "referendum":
-            majority = Parameters(rule.parameters, has_electorate=True).take_threshold("majority", "50%")
-            shares.append(self._share(named, majority.share, majority.base))
-            shares += [self._share([], Fraction(1), base) for base in (choices.VALID_BALLOTS, choices.ALL_BALLOTS)]
-        elif rule.name == "majority" if rule else contest.state.majority:
-            tested = outcome.elected or list(contest.runners)
-            shares += [self._share([runner], Fraction(1, 2), contest.base_kind) for runner in tested]
-        numerator, denominator, _ = contest.choices.cancelled
-        if denominator:
-            limit = Fraction(numerator, denominator)
-            shares += [self._share(cancelled, limit, choices.ALL_BALLOTS) for cancelled in (contest.struck, ())]
-        return leads + shares + [[-weight for weight in share] for share in shares]
-
-    def _lead(self, leader: int, rival: int) -> Direction:
-        return [(position == leader) - (position == rival) for position in self.positions]
-
-    def _share(self, own: Collection[int], share: Fraction, base: int) -> Direction:
-        valid = set(self.positions[:-1]) - self.contest.struck
-        in_base = {choices.ALL_BALLOTS: set(self.positions), choices.VALID_BALLOTS: valid}.get(base, set())
-        return [share.denominator * (one in own) - share.numerator * (one in in_base) for one in self.positions]
+    def _choose(self, contest: Contest, regions: dict[int, Totals], keeps_bound: bool) -> Contest:
+        area = self.prover.get_area(contest.number, 0)
+        votes = area.votes
+        missing = 0
+        totals = dict.fromkeys(area.ranges, 0)
+        selected = self.form.select(contest.number)
+        for place in area.places:
+            weights = selected if self.region in (0, place.region) else {}
+            change = [] if place.is_exact or not weights else area.find_worst_change(place, weights)
+            is_harmful = weigh(weights, change) < 0
+            change = change if is_harmful else []
+            votes = add_votes([votes, change]) if change else votes
+            missing += place.readings[0].added if keeps_bound and not change else 0
+            ends = {figure: ends[weights.get(figure, 0) < 0] for figure, ends in place.ranges.items()}
+            for figure, end in ends.items():
+                totals[figure] += end
+                is_harmful |= bool(weights.get(figure)) and len(set(place.ranges[figure])) > 1
+            if place.unit and is_harmful:
+                self.units.add(place.unit)
+            if place.region:
+                counts = add_votes([place.readings[0].counts, change])
+                regions[place.region].add(contest, counts, ends.get(ELECTORATE, 0))
+        line, cancelled = totals[LINE], totals[CANCELLED]
+        count = Count([max(count, 0) for count in votes], missing, 0, cancelled, cancelled, line, line, line)
+        return replace_count(contest, count, totals[ELECTORATE])

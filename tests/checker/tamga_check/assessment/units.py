@@ -4,35 +4,41 @@ from collections import defaultdict
 
 from ..hidden.context import UnitId
 from ..rules.coverage import HAND
-from ..rules.legal import annulled_units, in_force
+from ..rules.legal import annulled_units
 from ..rules.sealing import VOTING
-from ..rules4.capacity import CONFIRM, get_unblocked_protocol
+from ..rules4.capacity import CONFIRM, find_maximum, get_unblocked_protocol
 from ..rules4.paper_state import AuditCount, PaperAudit
-from ..rules4.publication import find_ceiling
+from ..rules4.publication import count_voters, find_ceiling
 from ..rules4.recounts import awaits_recount, list_orders
+from ..rules4.results import count_electorate
 from ..rules4.state import Protocol, State
-from .accounts import Account, Figure, Subject, get_majority_line, is_majority, list_accounts, list_seats
+from .accounts import Account, Figure, Subject, is_majority, list_accounts, list_seats
+from .acts import Acts, find_endorsement
+from .lines import get_majority_line
 
 INTACT = 1
 
 
 class AssessedUnit(Subject):
-    def __init__(self, state: State, unit: UnitId) -> None:
+    def __init__(self, state: State, unit: UnitId, acts: Acts) -> None:
         super().__init__(state, unit)
-        self.confirmed_by = self._find_confirmation()
+        confirmations = self._list_confirmations(acts)
+        self.confirmed_by = max(confirmations, default=0)
+        self.is_annulled = unit in annulled_units(state, state.time)
         self.accounts = list(list_accounts(self))
-        earlier = [account for account in self.accounts if account.leaf < self.confirmed_by]
+        answer_claims(state, self.accounts, confirmations)
         for account in self.accounts:
-            account.is_answered |= any(repeats(account, other) for other in earlier)
+            account.is_answered |= bool(account.order) and acts.is_cancelled_by_agreement(account.order)
         # Each pile's unanswered counts by audit boards. A count that establishes nothing is None.
         self.board_counts: dict[int, list[AuditCount | None]] = defaultdict(list)
         for audit in state.paper_audits:
             for count in (count for counted, count in audit.all_counts() if counted == unit):
                 self._add_board(audit, count)
         self.differing = [account for account in self.accounts if account.differs and not account.is_answered]
-        self.figures = [figure for account in self.differing for figure in account.figures]
-        is_usable = self.copy_status == "counted" or get_unblocked_protocol(state, unit, state.time)
-        self.has_objection = bool(self.protocol) and not is_usable
+        claimed = ((figure, figure in one.limited) for one in self.differing for figure in one.figures)
+        self.figures = [self._clip(figure) if is_limited else figure for figure, is_limited in claimed]
+        self.figures += [self._clip(figure) for figure in self.mended if figure.kind != "size" and not confirmations]
+        self.has_objection = bool(self.protocol) and not self.is_unblocked
         if self.protocol and not self.confirmed_by and not state.is_unofficial:
             self._object_to(self.protocol)
         self.status = self._find_status()
@@ -45,12 +51,21 @@ class AssessedUnit(Subject):
     def difference(self) -> int:
         return max((account.difference for account in self.differing if self.is_comparable), default=0)
 
+    @property
+    def needs_attention(self) -> bool:
+        """Whether the unit needs attention even if it is part of no dispute."""
+        sizes = [one.figures for one in self.differing if one.source in ("admissions", "stated-voters")]
+        is_stuffed = any(one.kind == "size" and one.number < self.ballots[one.pile] for own in sizes for one in own)
+        is_denied = any(one.source in ("copy", "official") and one.is_of_hand_protocol for one in self.differing)
+        is_grave = self.has_objection or is_stuffed or is_denied or not is_slight(self.difference, self.ballots.total())
+        return self.status == "differs" and is_grave
+
     def is_size_attested(self, pile: int) -> bool:
         return any(one.attests_size and all(figure.pile != pile for figure in one.figures) for one in self.accounts)
 
     def _find_status(self) -> str:
         state = self.state
-        if self.unit in annulled_units(state, state.time):
+        if self.is_annulled:
             return "explained"
         if self.has_objection or (self.is_comparable and self.differing):
             return "differs"
@@ -59,13 +74,25 @@ class AssessedUnit(Subject):
         is_answered = self.is_comparable and any(account.differs for account in self.accounts)
         return "explained" if is_answered or self.facts.has_late_entries else "agrees"
 
-    def _find_confirmation(self) -> int:
-        """Returns the entry of the latest act that confirms the figures in force, or 0."""
-        keys = ("counts", "lines", "cells")
-        protocol = self.protocol or {}
-        same = [[one["id"]] for one in self.facts.hand_protocols if all(one[key] == protocol[key] for key in keys)]
-        acts = ((act["leaf"], *act["body"][4]) for act in in_force(self.state, self.state.time))
-        return max((int(leaf) for leaf, action, content in acts if action == CONFIRM and content in same), default=0)
+    def _list_confirmations(self, acts: Acts) -> list[int]:
+        """Returns the leaves of the confirmations of the figures in force."""
+        same = [protocol["id"] for protocol in self.list_same_protocols()]
+        if self.state.rules < 5:
+            return [leaf for protocol in same if (leaf := find_endorsement(self.state, protocol))]
+        return [act["leaf"] for act in acts.firm if act["body"][4][0] == CONFIRM and act["body"][4][1][0] in same]
+
+    def _clip(self, figure: Figure) -> Figure:
+        """Cuts a figure's number to the pile's limit. Its counts stay as they are."""
+        state, station, pile = self.state, self.unit[0], figure.pile
+        if state.is_unofficial or not (state.count_roll(station) or state.get_ceiling(station)):
+            return figure
+        others = (one for account in self.accounts for one in account.figures if one not in account.limited)
+        limits = [one.number for one in others if one.pile == pile and one.kind in ("counts", "unread", "size")]
+        limits += [self.ballots[pile], state.count_roll(station) + self.recorded.collisions]
+        limits.append(find_ceiling(state, self.unit, state.time))
+        if VOTING in state.seals and state.has_roll:
+            limits.append(find_maximum(state, self.unit, pile, state.time))
+        return figure._replace(number=min(figure.number, max(limits) * (2 if figure.kind == "electorate" else 1)))
 
     def _object_to(self, protocol: Protocol) -> None:
         state, home = self.state, self.home
@@ -77,6 +104,11 @@ class AssessedUnit(Subject):
         elif self.ballots[home] > (ceiling := find_ceiling(state, self.unit, state.time)):
             self.has_objection = True
             self.figures.append(Figure(home, "size", ceiling))
+        if state.is_protocols_only:
+            roll = count_electorate(state, self.unit[0])
+            voters = max(count_voters(state, self.unit, protocol), self.ballots[home], roll)
+            electorates = (state.get_label(self.unit[0]).electorate or roll, voters)
+            self.figures += [Figure(home, "electorate", value) for value in electorates if value != roll]
         if not self.has_admissions:
             return
         if home and self.recorded.collisions and self.ballots[home] > self.count_corroborated(home):
@@ -150,6 +182,22 @@ class AssessedUnit(Subject):
         is_recounted = protocol and protocol["rank"] > 1 and protocol["leaf"] > both[0].leaf
         upheld = [one for one in both if is_recounted and not self._compare_board(audit, one, [pile]).differs]
         return count not in upheld if upheld else count == both[0] and self._is_impossible(audit, count, pile)
+
+
+def is_slight(difference: int, ballots: int) -> bool:
+    return difference <= min(max(ballots // 50, 1), 10)
+
+
+def answer_claims(state: State, accounts: list[Account], confirmations: list[int]) -> None:
+    """Marks the accounts that the confirmations of the figures in force answer."""
+    latest = max(confirmations, default=0)
+    earlier = [account for account in accounts if account.leaf < latest and account.differs]
+    for account in accounts:
+        is_repeated = account.source == "copy" and any(repeats(account, other) for other in earlier)
+        alike = [one for one in earlier if one.source == account.source and one.author and account.author]
+        own = [one for one in alike if state.is_same_author(one.author, account.author)]
+        rounds = {min(leaf for leaf in confirmations if leaf > one.leaf) for one in own}
+        account.is_answered |= account.leaf < latest or is_repeated or len(rounds) >= 2
 
 
 def repeats(account: Account, earlier: Account) -> bool:

@@ -25,14 +25,18 @@ def apply_dhondt(votes: dict[int, int], seats: int, cap: int, orders: list[list[
     return award([(Fraction(votes[one], divisor), one) for one in votes for divisor in divisors], seats, orders)
 
 
-def apply_largest_remainder(votes: dict[int, int], seats: int, cap: int, orders: list[list[int]]) -> Apportionment:
+def list_quota_rounds(votes: dict[int, int], seats: int, cap: int, orders: list[list[int]]) -> list[Apportionment]:
+    """Returns each division by largest remainder. Lists above the cap keep the cap, and leave the next one."""
     quotas = {position: Fraction(seats * count, sum(votes.values())) for position, count in votes.items()}
     won = Counter({position: int(quota) for position, quota in quotas.items()})
     extra, tied = award([(quota % 1, position) for position, quota in quotas.items()], seats - won.total(), orders)
     won += extra
-    capped = Counter({position: cap for position in won if won[position] > cap})
-    if not capped:
-        return won, tied
-    others = {position: count for position, count in votes.items() if position not in capped}
-    won, tied = apply_largest_remainder(others, seats - capped.total(), cap, orders)
-    return won + capped, tied
+    others = {position: count for position, count in votes.items() if won[position] <= cap}
+    if others == votes:
+        return [(won, tied)]
+    return [(won, tied), *list_quota_rounds(others, seats - cap * (len(votes) - len(others)), cap, orders)]
+
+
+def apply_largest_remainder(votes: dict[int, int], seats: int, cap: int, orders: list[list[int]]) -> Apportionment:
+    *earlier, (won, tied) = list_quota_rounds(votes, seats, cap, orders)
+    return won + Counter({one: cap for above, _ in earlier for one in above if above[one] > cap}), tied

@@ -7,7 +7,9 @@ from ..rules4 import choices
 from ..rules4.bounds import new_tally
 from ..rules4.outcomes import Contest, Outcome
 from ..rules4.results import count_electorate
+from ..rules4.state import State
 from .apportionment import apply_dhondt, apply_largest_remainder
+from .forms import ELECTORATE, Area, Place, Reading, add_votes
 from .parameters import Parameters, Threshold, read_number, require
 
 METHODS = {"largest-remainder": apply_largest_remainder, "dhondt": apply_dhondt}
@@ -15,7 +17,7 @@ SEATS_MAX = 10_000
 ListName = tuple[str, str]
 
 
-class Area:
+class Totals:
     """The votes of each list in several constituencies or stations together, and the value of each base there."""
 
     def __init__(self) -> None:
@@ -37,24 +39,51 @@ class Area:
 class Nation:
     """The sums over all constituencies that elect lists."""
 
-    def __init__(self, contests: list[Contest]) -> None:
+    def __init__(self, contests: list[Contest], regions: dict[int, Totals]) -> None:
+        self.contests = contests
         self.is_exact = not any(contest.count.uncertain for contest in contests)
-        self.whole = Area()
-        self.regions: dict[int, Area] = defaultdict(Area)
-        territories = contests[0].state.definition.territories.values()
-        regions = {station: one.parent or one.number for one in territories for station in one.stations}
+        self.regions = regions
+        self.whole = Totals()
         for contest in contests:
             self.whole.add(contest, contest.count.votes, contest.roll)
-            if regions:
-                self._add_to_regions(contest, regions)
 
-    def _add_to_regions(self, contest: Contest, regions: dict[int, int]) -> None:
-        state = contest.state
-        for station in state.showing_stations[contest.number]:
-            self.regions[regions[station]].add(contest, [], count_electorate(state, station))
-        for (station, _), protocol in new_tally(state, contest.number, contest.time).list_counted().items():
-            if state.home(station) == contest.number:
-                self.regions[regions[station]].add(contest, protocol["counts"], 0)
+
+def count_nation(contests: list[Contest]) -> Nation:
+    regions: dict[int, Totals] = defaultdict(Totals)
+    for contest in contests:
+        for region, (votes, electorate) in split_by_region(contest).items():
+            regions[region].add(contest, votes, electorate)
+    return Nation(contests, regions)
+
+
+def find_regions(state: State) -> dict[int, int]:
+    """Returns the region of each station."""
+    territories = state.definition.territories.values()
+    return {station: one.parent or one.number for one in territories for station in one.stations}
+
+
+def split_by_region(contest: Contest) -> dict[int, tuple[list[int], int]]:
+    """Returns the constituency's shown counts and electorate in each region where it has a station."""
+    state = contest.state
+    regions = find_regions(state)
+    counted = new_tally(state, contest.number, contest.time).list_counted() if regions else {}
+    parts: dict[int, tuple[list[int], int]] = {}
+    for station in state.showing_stations[contest.number] if regions else []:
+        votes, electorate = parts.get(regions[station], ([], 0))
+        shown = [counted[station, unit]["counts"] for unit in state.stations[station][6] if (station, unit) in counted]
+        parts[regions[station]] = (add_votes([votes, *shown]), electorate + count_electorate(state, station))
+    return parts
+
+
+def build_bounded_area(contest: Contest, region: int) -> Area:
+    """Returns the constituency, or its part of a region, as one place with the result's bound (revision 3)."""
+    count = contest.count
+    part = split_by_region(contest).get(region) if region else (count.votes, contest.roll)
+    if part is None:
+        return Area(len(count.votes), [])
+    votes, electorate = part
+    ranges = {ELECTORATE: (electorate, electorate + count.roll_growth)}
+    return Area(len(count.votes), [Place([Reading(votes, count.missing, count.excess)], ranges)])
 
 
 def list_names(contest: Contest) -> list[ListName]:
@@ -91,16 +120,29 @@ class ClosedLists:
             if region not in self.exempt and area.bases[choices.ALL_BALLOTS]
         )
 
-    def decide(self) -> Outcome:
+    def list_qualified(self) -> dict[int, int]:
+        return {position: votes for position, votes in self.contest.runners.items() if self.qualifies(position, votes)}
+
+    @property
+    def is_exact(self) -> bool:
+        return not self.contest.count.uncertain and (not self.needs_nation or self.get_nation().is_exact)
+
+    @property
+    def orders(self) -> list[list[int]]:
+        """The orders that break ties. A lot settles one particular tie, so it needs exact counts."""
         contest = self.contest
-        if contest.count.uncertain or (self.needs_nation and not self.get_nation().is_exact):
-            return Outcome("undecided")
-        votes = {position: count for position, count in contest.runners.items() if self.qualifies(position, count)}
-        orders = [contest.registration] if contest.registration else contest.lots
-        won, tied = self.apportion(votes, contest.seats, self.cap, orders)
+        return [contest.registration] if contest.registration else contest.lots if self.is_exact else []
+
+    def divide(self) -> Outcome:
+        """Returns the outcome of the counts so far."""
+        contest = self.contest
+        won, tied = self.apportion(self.list_qualified(), contest.seats, self.cap, self.orders)
         if tied:
             return Outcome("tied", tied=tied)
         return Outcome("allocated", seats=[won[position] for position, *_ in contest.candidates])
+
+    def decide(self) -> Outcome:
+        return self.divide() if self.is_exact else Outcome("undecided")
 
 
 def read_exempt_regions(parameters: Parameters, contest: Contest) -> set[int]:

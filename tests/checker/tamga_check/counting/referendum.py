@@ -1,19 +1,32 @@
 """The referendum. Each test is applied to the worst and to the best completion of the counts."""
 
+from typing import NamedTuple
+
 from ..rules4 import choices
 from ..rules4.outcomes import Contest, Outcome
-from .candidates import Rule
 from .parameters import Parameters, Threshold, read_number, require
 
 
-def read_referendum(parameters: Parameters, contest: Contest) -> Rule:
+class Referendum(NamedTuple):
+    """Without a `proposal`, any option can be adopted."""
+
+    contest: Contest
+    proposal: int | None
+    majority: Threshold
+    turnout: Threshold | None
+
+    def decide(self) -> Outcome:
+        return decide(*self)
+
+
+def read_referendum(parameters: Parameters, contest: Contest) -> Referendum:
     text = parameters.take("proposal")
     proposal = None if text == "leading" else read_number(text)
     require(proposal is None or 1 <= proposal <= len(contest.candidates))
     majority = parameters.take_threshold("majority", "50%")
     turnout = parameters.take_threshold("turnout", base="all-ballots") if "turnout" in parameters else None
     require(turnout is None or (turnout.base != choices.ROLL and parameters.has_electorate))
-    return lambda: decide(contest, proposal, majority, turnout)
+    return Referendum(contest, proposal, majority, turnout)
 
 
 def apply_test(contest: Contest, votes: int, threshold: Threshold) -> tuple[bool, bool]:

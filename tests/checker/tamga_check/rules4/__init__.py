@@ -14,7 +14,7 @@ Whatever these modules do not override is judged as under version 3 (`rules/`). 
 | `paper_records`, `paper_state` | RULES.md §14a |
 | `claims`, `late`, `publication`, `publication_parts` | RULES.md §5, §9, §14b, §14d |
 | `results`, `bounds`, `outcomes` | certain-results.md |
-| `account_log` | the replaced protocols and copies that assessment.md reads |
+| `account_log` | the claims and endorsements that assessment.md reads |
 """
 
 from .judge import Judge4

@@ -1,13 +1,19 @@
-"""Keeps the statements about each unit that the rules forget and the assessment needs. No verdict reads them."""
+"""Keeps the claims that the rules forget and the assessment needs. No verdict reads them."""
+
+import re
+from collections import Counter
 
 from ..record import Entry, Record
 from ..rules import phases
 from ..rules.coverage import MACHINE
 from .late import CONFIRM_ADMISSIONS
 from .parallel import COPY
-from .state import Copy, State, unit_of
+from .state import Copy, Report, State, unit_of
+from .units import UNUSED
 
-PHASE, IDENTIFICATION, BATCH, OPENING, PROTOCOL, COUNTERSIGN, ACT = 7, 8, 10, 11, 12, 13, 16
+PHASE, IDENTIFICATION, VOID, BATCH, OPENING, PROTOCOL, COUNTERSIGN, ACT = 7, 8, 9, 10, 11, 12, 13, 16
+STATEMENT, SETUP, ADMISSION_TABLE, REMOTE_TOTAL = 24, 30, 33, 36
+VOUCHING_TOPIC, UNFILED_TOPIC = 5, 7
 # The flags that an entry can get by arriving before the admissions or batches that it counts.
 ORDER_FLAGS = {5, 15, 17, 57}
 
@@ -18,21 +24,66 @@ def confirms_admissions(record: Record) -> bool:
 
 def log_entry(state: State, record: Record, entry: Entry) -> None:
     """Call this once the record is applied, and before its entry is added to the trees."""
-    if entry.code or record.scope[0] != 3 or state.is_late(record):
+    if entry.code:
         return
+    if record.kind == ACT:
+        log_vouchers(state, record, record.id)
+    elif record.kind == STATEMENT and state.archive_time is None:
+        log_statement(state, record)
+    elif record.kind == REMOTE_TOTAL:
+        basis, number = record.body[0], record.scope[1]
+        state.logged_totals[number].append((basis, state.signed_totals[basis, number]))
+    elif record.kind == ADMISSION_TABLE:
+        for (station, unit), visitors in record.body[0]:
+            if any(visitors):
+                state.facts[station, unit].admissions_leaf = state.size
+    if record.scope[0] == 3:
+        log_unit_entry(state, record, entry)
+
+
+def log_statement(state: State, record: Record) -> None:
+    topic, subject, text = record.body
+    if topic == VOUCHING_TOPIC:
+        log_vouchers(state, record, subject)
+    elif topic == UNFILED_TOPIC and state.is_protocols_only and state.is_by_commission_alone(record):
+        fields = dict(field.partition("=")[::2] for field in text.split())
+        if fields.keys() & {"rows", "open"}:
+            state.unfiled_ballots = Counter()
+            for number, ballots in re.findall("([0-9]+):([0-9]+)", fields.get("open", "")):
+                state.unfiled_ballots[int(number)] += int(ballots)
+
+
+def log_vouchers(state: State, record: Record, subject: bytes) -> None:
+    state.vouchers[subject].update(dict.fromkeys(state.signed_organisations(record), state.size))
+
+
+def log_unit_entry(state: State, record: Record, entry: Entry) -> None:
     unit = unit_of(record.scope)
     facts = state.facts[unit]
-    protocol = state.get_hand_protocol(unit)
-    if record.kind == PROTOCOL and protocol and protocol["id"] == record.id:
-        facts.hand_protocols.append(protocol)
+    if record.kind == PHASE:
+        phase, _, counters, *_ = record.body
+        facts.reports.append(Report(state.size, phase, counters))
+    if state.is_late(record):
+        facts.late_admissions_leaf = state.size if record.kind == IDENTIFICATION else facts.late_admissions_leaf
+        return
+    if record.kind == PROTOCOL:
+        for side, protocol in state.get_unit(unit).protocols.items():
+            if protocol["id"] == record.id:
+                (facts.machine_protocols if side == MACHINE else facts.hand_protocols).append(protocol)
     elif record.kind == OPENING:
         facts.opening_leaf = state.size
+    elif record.kind == SETUP and record.body[0] == UNUSED:
+        facts.unused_leaf = state.size
     elif record.kind == PHASE and record.body[0] == phases.OPEN and facts.declared_unused:
         facts.reopened_by = record.signers
-    elif record.kind in (IDENTIFICATION, BATCH) or confirms_admissions(record):
+    elif record.kind == BATCH:
+        facts.batches_leaf = state.size
         facts.has_late_entries |= facts.has_order_flag
-    elif record.kind == COUNTERSIGN and not state.is_unofficial:
-        target, finding, lines, counts, _ = record.body
-        if finding == COPY and target != state.get_unit(unit).protocols.get(MACHINE, {}).get("id"):
-            facts.copies.append(Copy(state.size, record.id, record.author, record.sequence, lines, counts, False))
+    elif record.kind in (IDENTIFICATION, VOID) or confirms_admissions(record):
+        facts.admissions_leaf = state.size
+        facts.has_late_entries |= facts.has_order_flag and record.kind != VOID
+    elif record.kind == COUNTERSIGN and not state.is_unofficial and record.body[1] == COPY:
+        target, _, lines, counts, _ = record.body
+        copies = facts.machine_copies if any(one["id"] == target for one in facts.machine_protocols) else facts.copies
+        copies.append(Copy(state.size, record.id, record.author, record.sequence, lines, counts, False))
     facts.has_order_flag |= any(code in ORDER_FLAGS for code, _ in entry.flags)

@@ -153,7 +153,12 @@ class Contest:
     def apply_seat_rule(self) -> Outcome:
         if not self.state.majority:
             return self.allocate(self.seats, self.sex_limits)
-        return self.apply_majority(0 if self.choices.round == choices.SECOND_ROUND else self.choices.second_round[0])
+        return self.apply_majority(self.advancing)
+
+    @property
+    def advancing(self) -> int:
+        """The places in a second round, by the legal choices."""
+        return 0 if self.choices.round == choices.SECOND_ROUND else self.choices.second_round[0]
 
     def find_status(self) -> Outcome | None:
         """Returns the outcome if it does not depend on the counts."""

@@ -48,6 +48,7 @@ def judge_protocol(state: State, record: Record, time: int) -> Decision:
         "breaks_hard_relation": any(hard for _, hard in broken),
         "transcribed": basis == TRANSCRIBED,
         "signers": record.signers,
+        "order": record.order,
         "imposed": state.has_roll and basis in (HAND, RECOUNT) and is_imposed_majority(state, record),
     }
     flags = [(6 if hard else 7, number) for number, hard in broken] + count_flags((19, len(dissenting)))

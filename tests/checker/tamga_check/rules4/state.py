@@ -74,6 +74,12 @@ class Copy(NamedTuple):
     is_withdrawal: bool
 
 
+class Report(NamedTuple):
+    leaf: int
+    phase: int
+    counters: list[int]
+
+
 class OfficialRow(NamedTuple):
     leaf: int
     counts: list[int]
@@ -184,8 +190,16 @@ class UnitFacts:
     late_confirmed: int = 0
     # Only the assessment reads the rest (see `account_log`).
     hand_protocols: list[Protocol] = field(default_factory=list)
+    machine_protocols: list[Protocol] = field(default_factory=list)
     copies: list[Copy] = field(default_factory=list)
+    machine_copies: list[Copy] = field(default_factory=list)
+    reports: list[Report] = field(default_factory=list)
     opening_leaf: int = 0
+    # The last entry of each running sum, and the declaration of an unused box.
+    admissions_leaf: int = 0
+    late_admissions_leaf: int = 0
+    batches_leaf: int = 0
+    unused_leaf: int = 0
     # The signers of the report that opened a box which had been declared unused.
     reopened_by: list[bytes] = field(default_factory=list)
     has_order_flag: bool = False
@@ -263,6 +277,12 @@ class State(Judge):
         self.showing_stations: dict[int, list[int]] = defaultdict(list)
         # The RemoteTotal records in force, by basis and constituency.
         self.signed_totals: dict[tuple[int, int], SignedTotal] = {}
+        # Only the assessment reads these three. Every RemoteTotal with its basis, by constituency.
+        self.logged_totals: dict[int, list[tuple[int, SignedTotal]]] = defaultdict(list)
+        # The latest leaf at which each organisation vouched for a record, by the record's id.
+        self.vouchers: dict[bytes, dict[str, int]] = defaultdict(dict)
+        # The ballots that the commission says it could not file, by constituency. Constituency 0 stands for any.
+        self.unfiled_ballots: Counter[int] = Counter()
         # The latest entry that outdated all earlier claims.
         self.last_input = 0
 

@@ -1,0 +1,193 @@
+"""Linear forms, and their least values over all worlds (assessment.md, "Worlds" and "Proofs")."""
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+from functools import cache
+from itertools import zip_longest
+from typing import NamedTuple
+
+from ..hidden.context import UnitId
+from ..rules4 import choices
+from ..rules4.outcomes import Contest
+from .parameters import Threshold
+
+# The figures that are not votes. Votes are named by their ballot position, from 1 on.
+LINE, ELECTORATE, CANCELLED = -1, -2, -3
+Range = tuple[int, int]
+
+
+@dataclass(frozen=True)
+class Form:
+    """A constant, plus a weight for each pair of a constituency and one of its figures."""
+
+    weights: dict[tuple[int, int], int] = field(default_factory=dict)
+    constant: int = 0
+
+    def __add__(self, other: "Form | int") -> "Form":
+        if isinstance(other, int):
+            return Form(self.weights, self.constant + other)
+        weights = Counter(self.weights)
+        weights.update(other.weights)
+        return Form(dict(weights), self.constant + other.constant)
+
+    def __rmul__(self, factor: int) -> "Form":
+        return Form({key: factor * weight for key, weight in self.weights.items()}, factor * self.constant)
+
+    def __sub__(self, other: "Form") -> "Form":
+        return self + -1 * other
+
+    @property
+    def opposite(self) -> "Form":
+        return -1 * self + 1
+
+    @property
+    def constituencies(self) -> list[int]:
+        return sorted({number for number, _ in self.weights})
+
+    def select(self, number: int) -> dict[int, int]:
+        """Returns the weights of one constituency's figures."""
+        return {figure: weight for (own, figure), weight in self.weights.items() if own == number}
+
+
+def add_figures(contest: Contest, *figures: int) -> Form:
+    return Form({(contest.number, figure): 1 for figure in figures})
+
+
+def add_base(contest: Contest, kind: int) -> Form:
+    positions = range(1, len(contest.count.votes) + 1)
+    bases: dict[int, Iterable[int]] = {
+        choices.VALID_BALLOTS: set(positions[:-1]) - contest.struck,
+        choices.ALL_BALLOTS: positions,
+        choices.LINE: [LINE],
+        choices.ROLL: [ELECTORATE],
+    }
+    return add_figures(contest, *bases[kind])
+
+
+def reaches(votes: Form, threshold: Threshold, base: Form) -> Form:
+    return threshold.share.denominator * votes - threshold.share.numerator * base + int(not threshold.is_strict)
+
+
+def add_votes(rows: Iterable[Sequence[int]]) -> list[int]:
+    return list(map(sum, zip_longest(*rows, fillvalue=0)))
+
+
+def weigh(weights: dict[int, int], votes: Sequence[int]) -> int:
+    return sum(weights.get(position, 0) * count for position, count in enumerate(votes, 1))
+
+
+class Reading(NamedTuple):
+    """Counts that may gain ballots and lose some of their own. They must lose at least `clipped`."""
+
+    counts: Sequence[int] = ()
+    added: int = 0
+    removed: int = 0
+    clipped: int = 0
+    # The ballots that may leave the opened total.
+    withdrawn: int = 0
+
+    def find_worst(self, weights: dict[int, int], opened: Sequence[int], positions: int) -> list[int]:
+        """Returns the votes that weigh least. Ballots that leave the opened total are negative."""
+        votes = list(self.counts) or [0] * positions
+        order = sorted(range(positions), key=lambda index: -weights.get(index + 1, 0))
+        harmful = [index for index in order if weights.get(index + 1, 0) > 0]
+        removed = 0
+        for index in order:
+            most = max(self.removed, self.clipped) if index in harmful else self.clipped
+            taken = min(votes[index], max(most - removed, 0))
+            votes[index] -= taken
+            removed += taken
+        if weights.get(order[-1] + 1, 0) < 0:
+            votes[order[-1]] += self.added
+        for index in [index for index in harmful if opened and opened[index]][:1]:
+            votes[index] -= self.withdrawn
+        return votes
+
+
+@dataclass
+class Place:
+    """The first reading is the one in force. The remote total has no unit, and belongs to no region."""
+
+    readings: list[Reading]
+    ranges: dict[int, Range] = field(default_factory=dict)
+    unit: UnitId | None = None
+    region: int = 0
+
+    @property
+    def is_exact(self) -> bool:
+        return self.readings == [Reading(self.readings[0].counts)]
+
+
+class Area:
+    """The places of one constituency, or of its part of one region. Those without any doubt are added up once."""
+
+    def __init__(self, positions: int, places: list[Place], opened: Sequence[int] = ()) -> None:
+        self.positions = positions
+        self.places = places
+        self.opened = opened
+        self.doubtful = [place for place in places if not place.is_exact]
+        self.votes = add_votes([[0] * positions, opened, *(place.readings[0].counts for place in places)])
+        self.ballots_in_doubt = sum(max(count_moved(one, place) for one in place.readings) for place in self.doubtful)
+        self.ranges = {
+            figure: add_votes([(0, 0), *(place.ranges.get(figure, ()) for place in places)])
+            for figure in (LINE, ELECTORATE, CANCELLED)
+        }
+
+    @property
+    def is_exact(self) -> bool:
+        return not self.doubtful and all(least == most for least, most in self.ranges.values())
+
+    def find_worst_change(self, place: Place, weights: dict[int, int]) -> list[int]:
+        candidates = (reading.find_worst(weights, self.opened, self.positions) for reading in place.readings)
+        worst = min(candidates, key=lambda votes: weigh(weights, votes))
+        return add_votes([worst, [-count for count in place.readings[0].counts]])
+
+    def weigh_in_force(self, weights: dict[int, int]) -> int:
+        """The value of the votes in force, with the other figures at their worst."""
+        ends = (min(weights.get(figure, 0) * end for end in ends) for figure, ends in self.ranges.items())
+        return weigh(weights, self.votes) + sum(ends)
+
+    def find_loss(self, weights: dict[int, int]) -> int:
+        return -sum(weigh(weights, self.find_worst_change(place, weights)) for place in self.doubtful)
+
+    def bound_loss(self, weights: dict[int, int]) -> int:
+        """A quick upper bound of `find_loss`."""
+        return self.ballots_in_doubt * max((abs(weight) for key, weight in weights.items() if key > 0), default=0)
+
+
+def count_moved(reading: Reading, place: Place) -> int:
+    """The most ballots that are added or removed on the way from the counts in force to this reading."""
+    pairs = zip_longest(reading.counts, place.readings[0].counts, fillvalue=0)
+    return sum(abs(one - other) for one, other in pairs) + sum(reading[1:])
+
+
+def try_all(proofs: Iterable[bool]) -> bool:
+    """Like `all`, but continues after a failure, so that the prover remembers every form that fails."""
+    return False not in list(proofs)
+
+
+class Prover:
+    """Proves forms, and remembers those that fail. `get_area` takes a constituency and a region, or 0 for all of it."""
+
+    def __init__(self, get_area: Callable[[int, int], Area]) -> None:
+        self.get_area = cache(get_area)
+        self.failed: list[tuple[Form, int]] = []
+
+    def holds(self, form: Form, region: int = 0) -> bool:
+        parts = [(self.get_area(number, region), form.select(number)) for number in form.constituencies]
+        value = form.constant + sum(area.weigh_in_force(weights) for area, weights in parts)
+        if value > sum(area.bound_loss(weights) for area, weights in parts):
+            return True
+        is_proven = value > sum(area.find_loss(weights) for area, weights in parts)
+        if not is_proven:
+            self.failed.append((form, region))
+        return is_proven
+
+    def holds_all(self, forms: Iterable[Form]) -> bool:
+        return try_all(map(self.holds, forms))
+
+    def beats(self, contest: Contest, winner: int, loser: int, lead: Form) -> bool:
+        if order := contest.registration:
+            return self.holds(lead + int(order.index(winner) < order.index(loser)))
+        return self.holds(lead) or (self.holds(lead + 1) and self.holds(lead.opposite))
