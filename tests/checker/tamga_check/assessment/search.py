@@ -4,7 +4,7 @@ from collections import defaultdict
 from dataclasses import replace
 
 from ..counting import Results
-from ..counting.forms import CANCELLED, ELECTORATE, LINE, Area, Form, Prover, add_votes, weigh
+from ..counting.forms import CANCELLED, ELECTORATE, LINE, Area, Form, Prover, add_votes
 from ..counting.lists import ClosedLists, Nation, Totals
 from ..hidden.context import UnitId
 from ..rules4.outcomes import Contest, Outcome
@@ -78,26 +78,25 @@ class World:
 
     def _choose(self, contest: Contest, regions: dict[int, Totals], keeps_bound: bool) -> Contest:
         area = self.prover.get_area(contest.number, 0)
-        votes = area.votes
+        selected = self.form.select(contest.number)
+        harms = self.prover.get_area(contest.number, self.region).list_harmful(selected)
+        changes = {harm.place.unit or harm.place: harm.change for harm in harms}
         missing = 0
         totals = dict.fromkeys(area.ranges, 0)
-        selected = self.form.select(contest.number)
         for place in area.places:
             weights = selected if self.region in (0, place.region) else {}
-            change = [] if place.is_exact or not weights else area.find_worst_change(place, weights)
-            is_harmful = weigh(weights, change) < 0
-            change = change if is_harmful else []
-            votes = add_votes([votes, change]) if change else votes
+            change = changes.get(place.unit or place, [])
             missing += place.readings[0].added if keeps_bound and not change else 0
             ends = {figure: ends[weights.get(figure, 0) < 0] for figure, ends in place.ranges.items()}
             for figure, end in ends.items():
                 totals[figure] += end
-                is_harmful |= bool(weights.get(figure)) and len(set(place.ranges[figure])) > 1
-            if place.unit and is_harmful:
+            is_wide = any(weights.get(figure) and least < most for figure, (least, most) in place.ranges.items())
+            if place.unit and (change or is_wide):
                 self.units.add(place.unit)
             if place.region:
                 counts = add_votes([place.readings[0].counts, change])
                 regions[place.region].add(contest, counts, ends.get(ELECTORATE, 0))
+        votes = add_votes([area.votes, *changes.values()])
         line, cancelled = totals[LINE], totals[CANCELLED]
         count = Count([max(count, 0) for count in votes], missing, 0, cancelled, cancelled, line, line, line)
         return replace_count(contest, count, totals[ELECTORATE])

@@ -1,7 +1,7 @@
 """Linear forms, and their least values over all worlds (assessment.md, "Worlds" and "Proofs")."""
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cache
 from itertools import zip_longest
@@ -87,25 +87,24 @@ class Reading(NamedTuple):
     # The ballots that may leave the opened total.
     withdrawn: int = 0
 
-    def find_worst(self, weights: dict[int, int], opened: Sequence[int], positions: int) -> list[int]:
-        """Returns the votes that weigh least. Ballots that leave the opened total are negative."""
-        votes = list(self.counts) or [0] * positions
-        order = sorted(range(positions), key=lambda index: -weights.get(index + 1, 0))
-        harmful = [index for index in order if weights.get(index + 1, 0) > 0]
+    def find_worst_moves(self, order: list[tuple[int, int]], opened: Sequence[int]) -> list[tuple[int, int]]:
+        """Returns the ballots that positions gain or lose. `order` has each position and its weight, heaviest first."""
+        moves = []
         removed = 0
-        for index in order:
-            most = max(self.removed, self.clipped) if index in harmful else self.clipped
-            taken = min(votes[index], max(most - removed, 0))
-            votes[index] -= taken
-            removed += taken
-        if weights.get(order[-1] + 1, 0) < 0:
-            votes[order[-1]] += self.added
-        for index in [index for index in harmful if opened and opened[index]][:1]:
-            votes[index] -= self.withdrawn
-        return votes
+        for position, weight in order if self.counts else []:
+            left = (max(self.removed, self.clipped) if weight > 0 else self.clipped) - removed
+            if left <= 0:
+                break
+            moves.append((position, -min(self.counts[position - 1], left)))
+            removed -= moves[-1][1]
+        if order[-1][1] < 0:
+            moves.append((order[-1][0], self.added))
+        if self.withdrawn and opened:
+            moves += [(one, -self.withdrawn) for one, weight in order if weight > 0 and opened[one - 1]][:1]
+        return moves
 
 
-@dataclass
+@dataclass(eq=False)
 class Place:
     """The first reading is the one in force. The remote total has no unit, and belongs to no region."""
 
@@ -117,6 +116,20 @@ class Place:
     @property
     def is_exact(self) -> bool:
         return self.readings == [Reading(self.readings[0].counts)]
+
+
+class Harm(NamedTuple):
+    """A reading of a place with particular ballots moved, and what that takes from a form."""
+
+    loss: int
+    place: Place
+    reading: Reading
+    moves: list[tuple[int, int]]
+
+    @property
+    def change(self) -> list[int]:
+        rows = [[0] * (position - 1) + [ballots] for position, ballots in self.moves]
+        return add_votes([self.reading.counts, [-count for count in self.place.readings[0].counts], *rows])
 
 
 class Area:
@@ -138,21 +151,28 @@ class Area:
     def is_exact(self) -> bool:
         return not self.doubtful and all(least == most for least, most in self.ranges.values())
 
-    def find_worst_change(self, place: Place, weights: dict[int, int]) -> list[int]:
-        candidates = (reading.find_worst(weights, self.opened, self.positions) for reading in place.readings)
-        worst = min(candidates, key=lambda votes: weigh(weights, votes))
-        return add_votes([worst, [-count for count in place.readings[0].counts]])
+    def list_harmful(self, weights: dict[int, int]) -> Iterator[Harm]:
+        """Yields the worst reading of each place that can lower the weighted votes."""
+        order = sorted(((one, weights.get(one, 0)) for one in range(1, self.positions + 1)), key=lambda pair: -pair[1])
+        for place in self.doubtful:
+            in_force = place.readings[0].counts
+            harms = []
+            for reading in place.readings:
+                moves = reading.find_worst_moves(order, self.opened)
+                loss = -sum(weights.get(position, 0) * ballots for position, ballots in moves)
+                if reading.counts != in_force:
+                    loss += weigh(weights, in_force) - weigh(weights, reading.counts)
+                harms.append(Harm(loss, place, reading, moves))
+            if (worst := max(harms, key=lambda harm: harm.loss)).loss > 0:
+                yield worst
 
-    def weigh_in_force(self, weights: dict[int, int]) -> int:
-        """The value of the votes in force, with the other figures at their worst."""
-        ends = (min(weights.get(figure, 0) * end for end in ends) for figure, ends in self.ranges.items())
+    def weigh_in_force(self, weights: dict[int, int], choose: Callable[[Iterable[int]], int]) -> int:
+        """The value of the votes in force, with each other figure at the chosen end of its range."""
+        ends = (choose(weights.get(figure, 0) * end for end in ends) for figure, ends in self.ranges.items())
         return weigh(weights, self.votes) + sum(ends)
 
-    def find_loss(self, weights: dict[int, int]) -> int:
-        return -sum(weigh(weights, self.find_worst_change(place, weights)) for place in self.doubtful)
-
     def bound_loss(self, weights: dict[int, int]) -> int:
-        """A quick upper bound of `find_loss`."""
+        """A quick upper bound of what all places together can take from the weighted votes."""
         return self.ballots_in_doubt * max((abs(weight) for key, weight in weights.items() if key > 0), default=0)
 
 
@@ -176,11 +196,14 @@ class Prover:
 
     def holds(self, form: Form, region: int = 0) -> bool:
         parts = [(self.get_area(number, region), form.select(number)) for number in form.constituencies]
-        value = form.constant + sum(area.weigh_in_force(weights) for area, weights in parts)
+        if form.constant + sum(area.weigh_in_force(weights, max) for area, weights in parts) <= 0:
+            # No outcome rests on a form that fails on the figures in force.
+            return False
+        value = form.constant + sum(area.weigh_in_force(weights, min) for area, weights in parts)
         if value > sum(area.bound_loss(weights) for area, weights in parts):
             return True
-        is_proven = value > sum(area.find_loss(weights) for area, weights in parts)
-        if not is_proven:
+        is_proven = value > sum(harm.loss for area, weights in parts for harm in area.list_harmful(weights))
+        if not is_proven and (form, region) not in self.failed:
             self.failed.append((form, region))
         return is_proven
 
