@@ -1,8 +1,9 @@
 //! Writes a seed's story as a properly signed ledger, so that another implementation can check it.
 
-use crate::generate::generate;
+use crate::generate::{generate, generate_publication};
 use crate::invariants::Watch;
 use crate::remedy::apply_remedy;
+use crate::scenario::Scenario;
 use crate::story::Move;
 use crate::world::World;
 use serde_json::{Value, json};
@@ -16,7 +17,16 @@ use tamga_test_election::{self as kit, audited::audited};
 /// A second round is left out.
 #[must_use]
 pub fn export_seed(rules: u32, seed: u64) -> Value {
-    let (scenario, moves) = generate(seed, rules);
+    export_story(rules, seed, generate(seed, rules))
+}
+
+/// Like [`export_seed`], for the seed's ledger of protocols.
+#[must_use]
+pub fn export_publication_seed(seed: u64) -> Value {
+    export_story(6, seed, generate_publication(seed))
+}
+
+fn export_story(rules: u32, seed: u64, (scenario, moves): (Scenario, Vec<Move>)) -> Value {
     let mut world = World::new(&scenario, rules, true);
     moves.iter().take_while(|step| **step != Move::SecondRound).for_each(|step| world.play(step));
     let mut snapshots = vec![snapshot(world.state())];

@@ -4,6 +4,9 @@
 //! some are followed up, as a recount order is by a protocol.
 
 mod complications;
+mod publication;
+
+pub(crate) use publication::generate_publication;
 
 use crate::boards::add_boards;
 use crate::random::Random;
@@ -27,6 +30,13 @@ pub(crate) fn generate(seed: u64, rules: u32) -> (Scenario, Vec<Move>) {
     let purges = [Misuse::Revoke(1), Misuse::Replace { station: 1, keys: 2 }];
     let purge = (has_second_round && scenario.party == Party::Commission).then(|| purges[random.index(2)].clone());
     let mut moves = generate_round(seed, random, &scenario, is_complicated);
+    if rules >= 6 {
+        add_late_admissions(seed, &scenario, &mut moves);
+    }
+    if Random::new(seed ^ u64::from_be_bytes(*b"routines")).chance(3) {
+        let evening = moves.iter().position(|step| *step == Move::WaitForEvening).unwrap();
+        moves.insert(evening, Move::FileRoutineRecords);
+    }
     if has_second_round {
         moves.extend(purge.map(|record| Move::Misuse { record, times: 1 }));
         moves.push(Move::SecondRound);
@@ -69,6 +79,29 @@ fn generate_round(seed: u64, mut random: Random, scenario: &Scenario, is_complic
     let mut moves = add_boards(seed, scenario, add_scans(seed, generator.moves));
     add_late_opening(seed, &mut moves);
     moves
+}
+
+/// Sometimes cuts a station off after its opening, so that its admissions and its closing report only arrive after the
+/// Voting seal. It has a random stream of its own, so the rest of a seed's story does not depend on it.
+fn add_late_admissions(seed: u64, scenario: &Scenario, moves: &mut Vec<Move>) {
+    let mut random = Random::new(seed ^ u64::from_be_bytes(*b"late...."));
+    if !random.chance(8) {
+        return;
+    }
+    let unit = UnitId { station: random.between(1, scenario.ordinary_stations.into()) as u32, unit: 1 };
+    for step in moves.iter_mut() {
+        if let Move::Vote(visit) = step
+            && visit.unit == unit
+        {
+            visit.route = Route::Paper;
+        }
+    }
+    let mut late = vec![Move::DeliverAdmissions(unit)];
+    late.extend(moves.extract_if(.., |step| matches!(step, Move::Close { unit: own, .. } if *own == unit)));
+    late.extend(random.chance(60).then_some(Move::ConfirmAdmissions(unit)));
+    let sealed = moves.iter().position(|step| *step == Move::EndVoting).unwrap() + 1;
+    let place = sealed + random.index(moves.len() - sealed + 1);
+    moves.splice(place..place, late);
 }
 
 /// Sometimes delivers a lost opening report after the unit's protocol. It has a random stream of its own, so the rest
@@ -139,7 +172,7 @@ impl Generator<'_> {
             if self.scenario.constituency_of(unit.station) != 0 {
                 for _ in 0..if unit.is_mobile() { 1 } else { 2 } {
                     let voters = if unit.is_mobile() { self.random.between(1, 5) } else { self.random.between(2, 5) };
-                    own.push(self.visit(unit, unit.station, voters, &tastes));
+                    own.push(Move::Vote(self.draw_visit(unit, unit.station, voters, &tastes)));
                 }
             }
             let groups = if self.scenario.is_large { [0, 5, 5] } else { [2, 6, 2] };
@@ -147,7 +180,7 @@ impl Generator<'_> {
                 let home = self.other_station(unit.station);
                 let voters =
                     self.random.between(1, if self.scenario.constituency_of(unit.station) == 0 { 6 } else { 3 });
-                own.push(self.visit(unit, home, voters, &tastes));
+                own.push(Move::Vote(self.draw_visit(unit, home, voters, &tastes)));
             }
             visits.push(own);
         }
@@ -170,13 +203,13 @@ impl Generator<'_> {
         self.random.chance(percent * self.trouble)
     }
 
-    fn visit(&mut self, unit: UnitId, home: u32, voters: u64, tastes: &[u64]) -> Move {
+    fn draw_visit(&mut self, unit: UnitId, home: u32, voters: u64, tastes: &[u64]) -> Visit {
         let mut ballots = Counts::default();
         (0..voters).for_each(|_| ballots[self.random.pick_weighted(tastes)] += 1);
         let route =
             [Route::Online, Route::Offline, Route::Paper][self.random.pick_weighted(&[90, 6, 4 * self.trouble])];
         let taken_away = u64::from(self.mishap(4));
-        Move::Vote(Visit { unit, home, ballots, taken_away, route, is_scanned: !self.mishap(4) })
+        Visit { unit, home, ballots, taken_away, route, is_scanned: !self.mishap(4) }
     }
 
     fn add_evening(&mut self) {

@@ -1,8 +1,8 @@
 //! The ways in which the invariants can fail, and the checks that run after every move.
 
-use crate::oracle::{Lawful, Paper, find_outcomes};
+use crate::oracle::{Law, Lawful, Paper, REMOTE, count_valid, find_outcomes};
 use crate::scenario::CELL_MIN;
-use crate::winners::{check_bound, check_winners};
+use crate::winners::{check_bound, check_settled, check_winners, excused_publication};
 use crate::world::{Plan, World};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -132,17 +132,23 @@ pub(crate) fn agrees(result: &CertainResult, lawful: &Lawful) -> bool {
         (Outcome::Annulled, _) => *lawful == Lawful::Annulled,
         (Outcome::Elected, _) => *lawful == Lawful::Elected(elected),
         (Outcome::SecondRound, _) => *lawful == Lawful::SecondRound(advancing),
+        (Outcome::Adopted, _) => Some(lawful) == result.winners().map(Lawful::Elected).as_ref(),
+        (Outcome::Allocated, _) => {
+            *lawful == Lawful::Allocated(result.allocation().unwrap().lists.iter().map(|list| list.seats).collect())
+        }
         _ if result.is_decided() => *lawful == Lawful::Failed,
         (_, Lawful::Elected(all)) => !result.second_round && elected.iter().all(|one| all.contains(one)),
         (_, Lawful::SecondRound(all)) => elected.is_empty() && advancing.iter().all(|one| all.contains(one)),
-        (_, Lawful::Annulled | Lawful::Failed) => elected.is_empty() && !result.second_round,
+        (_, Lawful::Annulled | Lawful::Failed | Lawful::Allocated(_)) => elected.is_empty() && !result.second_round,
     }
 }
 
 /// Returns the true paper of every unit for the constituency of `result`.
 pub(crate) fn true_papers(world: &World<'_>, result: &CertainResult) -> BTreeMap<UnitId, Paper> {
     let cell = result.constituency as usize - 1;
-    world.units.iter().map(|(unit, truth)| (*unit, truth.figures().paper(cell))).collect()
+    let remote = Paper { ballots: world.remote[cell].ballots, signatures: 0 };
+    let units = world.units.iter().map(|(unit, truth)| (*unit, truth.figures().paper(cell)));
+    units.chain(world.scenario.is_publication.then_some((REMOTE, remote))).collect()
 }
 
 /// Returns a lawful outcome of these ballots that contradicts `result`, if there is one.
@@ -151,7 +157,20 @@ pub(crate) fn find_contradiction(
     result: &CertainResult,
     papers: &BTreeMap<UnitId, Paper>,
 ) -> Option<Lawful> {
-    let outcomes = find_outcomes(world.scenario, &world.law(), result.constituency, papers);
+    find_contradiction_under(world, &world.law(), result, papers)
+}
+
+/// Like [`find_contradiction`], for acts other than those in force.
+pub(crate) fn find_contradiction_under(
+    world: &World<'_>,
+    law: &Law,
+    result: &CertainResult,
+    papers: &BTreeMap<UnitId, Paper>,
+) -> Option<Lawful> {
+    let other = 3 - result.constituency;
+    let elsewhere =
+        world.scenario.is_publication.then(|| count_valid(law, other, &excused_publication(world, law, other)));
+    let outcomes = find_outcomes(world.scenario, law, result.constituency, papers, elsewhere.unwrap_or_default());
     outcomes.into_iter().find(|lawful| !agrees(result, lawful))
 }
 
@@ -184,6 +203,10 @@ impl Watch {
             return;
         }
         self.check_claim_inputs(world);
+        check_settled(world).into_iter().for_each(|(symptom, detail)| world.violate(symptom, detail));
+        if world.scenario.is_publication {
+            return;
+        }
         let mut found: Vec<(Symptom, String)> = Vec::new();
         found.extend(check_copies(world));
         found.extend(check_scanners(world));

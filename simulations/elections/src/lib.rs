@@ -33,7 +33,7 @@ mod story;
 mod winners;
 mod world;
 
-pub use export::export_seed;
+pub use export::{export_publication_seed, export_seed};
 pub use invariants::{Symptom, Violation};
 pub use parallel::{export_parallel_seed, play_parallel_seed, shrink_parallel};
 pub use search::{Coverage, Failure, Rules, play_seed, remove_each_guard, remove_each_parallel_guard, shrink};

@@ -5,8 +5,8 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 use tamga_election_simulator::{
-    BUGS, Coverage, FULL_RUN_SEEDS, Rules, Symptom, export_parallel_seed, export_seed, find_bug, play_parallel_seed,
-    play_seed, remove_each_guard, shrink, shrink_parallel,
+    BUGS, Coverage, FULL_RUN_SEEDS, Rules, Symptom, export_parallel_seed, export_publication_seed, export_seed,
+    find_bug, play_parallel_seed, play_seed, remove_each_guard, shrink, shrink_parallel,
 };
 use tamga_ledger::irregularities::Guard;
 
@@ -41,7 +41,7 @@ struct Arguments {
     /// Turn each guard off in turn, and look for a failure
     #[arg(long, conflicts_with_all = ["rules", "without"])]
     guards: bool,
-    /// Print each seed's signed ledger and results as a line of JSON, for another implementation to check
+    /// Print each signed ledger and its results as a line of JSON, for another implementation to check
     #[arg(long, conflicts_with_all = ["without", "bugs", "guards"])]
     export: bool,
     /// Print the report as JSON
@@ -65,7 +65,12 @@ fn main() -> ExitCode {
         let seeds = (arguments.first..=u64::MAX).take(arguments.seeds as usize);
         let export =
             |seed| if arguments.parallel { export_parallel_seed(seed) } else { export_seed(arguments.rules, seed) };
-        seeds.for_each(|seed| println!("{}", export(seed)));
+        for seed in seeds {
+            println!("{}", export(seed));
+            if arguments.rules >= 6 && !arguments.parallel {
+                println!("{}", export_publication_seed(seed));
+            }
+        }
         true
     } else {
         report_seeds(&arguments)

@@ -1,9 +1,10 @@
 //! Computes the lawful outcome from paper ballots and decisions. It uses no code of the ledger, only its ids.
 
 pub(crate) mod excuses;
+mod lists;
 pub(crate) mod releases;
 
-use crate::scenario::{MajorityOf, Order, Scenario, WOMEN};
+use crate::scenario::{MajorityOf, Order, ROLL, Rule, Scenario, WOMEN};
 use crate::story::{AGAINST_ALL, Counts, Decision, INVALID, add};
 use itertools::Itertools as _;
 use std::cmp::Reverse;
@@ -18,8 +19,11 @@ pub(crate) struct Paper {
     pub(crate) signatures: u64,
 }
 
+/// Stands for a constituency's remote total among its units.
+pub(crate) const REMOTE: UnitId = UnitId { station: 0, unit: 1 };
+
 /// An act that the ledger accepted.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Act {
     /// `None` for an act that only vouches for ballots.
     pub(crate) decision: Option<Decision>,
@@ -28,6 +32,8 @@ pub(crate) struct Act {
     /// The index of the earlier act that this one cancels or suspends.
     pub(crate) sets_aside: Option<usize>,
     pub(crate) effective_ms: u64,
+    /// Whether several organisations have signed or endorsed it.
+    pub(crate) is_joint: bool,
 }
 
 /// Returns for each act whether it is in force at `time_ms`.
@@ -42,13 +48,27 @@ pub(crate) fn find_in_force(acts: &[Act], time_ms: u64) -> Vec<bool> {
 }
 
 /// The acts in force, by their index among all acts.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Law(BTreeMap<usize, Act>);
 
 impl Law {
     pub(crate) fn new(acts: &[Act], time_ms: u64) -> Self {
         let in_force = find_in_force(acts, time_ms);
         Self(acts.iter().copied().enumerate().filter(|(index, _)| in_force[*index]).collect())
+    }
+
+    /// Returns the laws that may yet prevail: with every act effective, and also without the cancellations and
+    /// suspensions by which one organisation overrules several.
+    pub(crate) fn list_prospects(acts: &[Act]) -> [Self; 2] {
+        let overrules = |act: &Act| !act.is_joint && act.sets_aside.is_some_and(|target| acts[target].is_joint);
+        let upheld = acts.iter().map(|act| Act { sets_aside: act.sets_aside.filter(|_| !overrules(act)), ..*act });
+        [Self::new(acts, u64::MAX), Self::new(&upheld.collect_vec(), u64::MAX)]
+    }
+
+    /// Returns whether several organisations have cancelled an act.
+    pub(crate) fn overturns(&self, index: usize) -> bool {
+        let cancels = |act: &&Act| act.sets_aside == Some(index) && matches!(act.decision, Some(Decision::Cancel(_)));
+        self.0.values().filter(cancels).any(|act| act.is_joint)
     }
 
     fn has(&self, decision: Decision) -> bool {
@@ -93,17 +113,32 @@ impl Law {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Lawful {
     Annulled,
+    /// The election has failed, or the proposal is rejected.
     Failed,
+    /// The winners, or the option that is adopted.
     Elected(Vec<u32>),
     SecondRound(Vec<u32>),
+    /// Each list's seats.
+    Allocated(Vec<u32>),
 }
 
-/// Returns a constituency's lawful outcome for each way in which ties could still be broken.
+/// Returns the valid votes that a constituency adds to a national threshold.
+pub(crate) fn count_valid(law: &Law, constituency: u32, papers: &BTreeMap<UnitId, Paper>) -> Counts {
+    if law.has(Decision::Annul(Scope::Constituency(constituency))) {
+        return Counts::default();
+    }
+    let counted = papers.iter().filter(|(unit, _)| !law.annuls(**unit));
+    lists::keep_valid(law, constituency, counted.map(|(_, paper)| paper.ballots).fold(Counts::default(), add))
+}
+
+/// Returns a constituency's lawful outcome for each way in which ties could still be broken. `elsewhere` has the
+/// other constituency's valid votes, which only a national threshold reads.
 pub(crate) fn find_outcomes(
     scenario: &Scenario,
     law: &Law,
     constituency: u32,
     papers: &BTreeMap<UnitId, Paper>,
+    elsewhere: Counts,
 ) -> Vec<Lawful> {
     if law.has(Decision::Annul(Scope::Constituency(constituency))) {
         return vec![Lawful::Annulled];
@@ -129,6 +164,20 @@ pub(crate) fn find_outcomes(
         return vec![Lawful::Failed];
     }
 
+    let order = scenario.filing_order.or_else(|| law.latest_lot(constituency));
+    let mut ranking: Vec<u32> = order.unwrap_or([1, 2, 3, 4, 5]).into_iter().filter(is_running).collect();
+    if scenario.rule == Some(Rule::Referendum) {
+        let has_turnout = 2 * all >= u64::from(ROLL * scenario.ordinary_stations);
+        let is_adopted = has_turnout && is_running(&1) && 2 * votes_of(1) > all - votes[INVALID] - struck;
+        return vec![if is_adopted { Lawful::Elected(vec![1]) } else { Lawful::Failed }];
+    }
+    if let Some(Rule::Lists(rule)) = scenario.rule {
+        let valid = lists::keep_valid(law, constituency, votes);
+        let draws = ranking.iter().copied().permutations(ranking.len());
+        let share = |draw: Vec<u32>| lists::share_seats(scenario, rule, &draw, valid, elsewhere);
+        return draws.take(if order.is_some() { 1 } else { usize::MAX }).map(share).map(Lawful::Allocated).collect();
+    }
+
     let base = scenario.majority.filter(|_| !scenario.is_second_round).map(|base| match base {
         MajorityOf::Signatures => signatures,
         MajorityOf::AllBallots => all,
@@ -136,10 +185,8 @@ pub(crate) fn find_outcomes(
     });
     let decide = |ranking: Vec<u32>| match base {
         Some(base) if 2 * lead <= base => Lawful::SecondRound(ranking.into_iter().take(2).sorted().collect()),
-        _ => Lawful::Elected(fill_seats(&ranking, scenario.mandates())),
+        _ => Lawful::Elected(fill_seats(scenario, &ranking)),
     };
-    let order = scenario.filing_order.or_else(|| law.latest_lot(constituency));
-    let mut ranking: Vec<u32> = order.unwrap_or([1, 2, 3, 4, 5]).into_iter().filter(is_running).collect();
     ranking.sort_by_key(|candidate| Reverse(votes_of(*candidate)));
     if order.is_some() || ranking.is_empty() {
         return vec![decide(ranking)];
@@ -150,11 +197,13 @@ pub(crate) fn find_outcomes(
 }
 
 /// Gives out the seats in order of rank. If there are several, one sex cannot take them all.
-fn fill_seats(ranking: &[u32], seats: usize) -> Vec<u32> {
+fn fill_seats(scenario: &Scenario, ranking: &[u32]) -> Vec<u32> {
+    let seats = scenario.mandates();
     let mut elected: Vec<u32> = Vec::new();
     for candidate in ranking {
         let same_sex = elected.iter().filter(|other| WOMEN.contains(other) == WOMEN.contains(candidate)).count();
-        if elected.len() < seats && (seats == 1 || same_sex + 1 < seats) {
+        let is_reserved = scenario.rule == Some(Rule::ReservedSeats) && !WOMEN.contains(candidate) && same_sex > 0;
+        if elected.len() < seats && (seats == 1 || same_sex + 1 < seats) && !is_reserved {
             elected.push(*candidate);
         }
     }

@@ -29,6 +29,39 @@ pub(crate) enum MajorityOf {
     ValidBallots,
 }
 
+/// A counting rule that the definition names.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Rule {
+    Plurality,
+    Majority,
+    /// Only one seat is open to men.
+    ReservedSeats,
+    /// Position 1 needs more than half of the valid ballots, and half of the electorate must vote.
+    Referendum,
+    Lists(ListRule),
+}
+
+/// Closed lists, with a threshold of a fifth of the valid ballots.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct ListRule {
+    /// Whether seats go by D'Hondt's method, instead of by largest remainder.
+    pub(crate) is_dhondt: bool,
+    /// Whether the threshold applies to both constituencies together.
+    pub(crate) is_national: bool,
+}
+
+impl Rule {
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Plurality => "plurality",
+            Self::Majority => "majority",
+            Self::ReservedSeats => "reserved-seats",
+            Self::Referendum => "referendum",
+            Self::Lists(_) => "closed-lists",
+        }
+    }
+}
+
 /// The one party that signs whatever its keys allow.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Party {
@@ -68,6 +101,9 @@ pub(crate) struct Scenario {
     pub(crate) without_roll: Option<u32>,
     /// A mobile box that enrols no computer, and that its station declares unused.
     pub(crate) spare_box: Option<UnitId>,
+    /// Whether this is a ledger of protocols, which has no rolls and no station keys.
+    pub(crate) is_publication: bool,
+    pub(crate) rule: Option<Rule>,
     pub(crate) party: Party,
 }
 
@@ -88,6 +124,8 @@ impl Scenario {
             is_second_round: false,
             without_roll: None,
             spare_box: None,
+            is_publication: false,
+            rule: None,
             party: Party::Nobody,
         };
         let station = random.between(1, ordinary_stations.into()) as u32;
@@ -101,6 +139,30 @@ impl Scenario {
             _ => Party::Board(UnitId { station, unit: 1 }),
         };
         scenario
+    }
+
+    pub(crate) fn generate_publication(random: &mut Random) -> Self {
+        let lists = Rule::Lists(ListRule { is_dhondt: random.chance(50), is_national: random.chance(50) });
+        let rules = [Rule::Plurality, Rule::Majority, Rule::ReservedSeats, Rule::Referendum, lists, lists, lists];
+        let rule = random.chance(85).then(|| random.pick(&rules));
+        let official = Self::generate(random);
+        let majority = match rule {
+            // A remote total has no signatures.
+            None => official.majority.map(|_| MajorityOf::AllBallots),
+            Some(Rule::Majority | Rule::Referendum) => Some(MajorityOf::ValidBallots),
+            Some(_) => None,
+        };
+        Self {
+            majority,
+            is_large: majority.is_none() && random.chance(60),
+            is_joined: false,
+            ordinary_stations: if majority.is_some() { 3 } else { 4 },
+            mobile_boxes: Vec::new(),
+            is_publication: true,
+            rule,
+            party: random.pick(&[Party::Nobody, Party::Commission, Party::Commission, Party::Observer]),
+            ..official
+        }
     }
 
     /// Sometimes enlarges the election, or gives it a unit that earlier rules versions do not protect.
@@ -156,7 +218,12 @@ impl Scenario {
     }
 
     pub(crate) const fn stations(&self) -> std::ops::RangeInclusive<u32> {
-        1..=self.ordinary_stations + if self.is_large { 4 } else { 1 }
+        let for_visitors = match (self.is_publication, self.is_large) {
+            (true, _) => 0,
+            (_, false) => 1,
+            (_, true) => 4,
+        };
+        1..=self.ordinary_stations + for_visitors
     }
 
     pub(crate) fn units(&self) -> Vec<UnitId> {
@@ -197,6 +264,12 @@ impl fmt::Display for Scenario {
         }
         let for_visitors = self.stations().end() - self.ordinary_stations;
         write!(f, ", at {} stations and {for_visitors} for visitors.", self.ordinary_stations)?;
+        if self.is_publication {
+            write!(f, " The ledger holds only protocols.")?;
+        }
+        if let Some(rule) = self.rule {
+            write!(f, " The counting rule is {rule:?}.")?;
+        }
         if let Some(station) = self.without_roll {
             write!(f, " Station {station} has no roll.")?;
         }

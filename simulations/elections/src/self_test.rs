@@ -2,6 +2,7 @@
 
 use crate::invariants::Symptom;
 use crate::search::{Coverage, Rules, play_seed};
+use tamga_ledger::record::RecordKind;
 
 /// The bugs that are planted in the rules and the tally, each with the newest rules version in which it does harm.
 pub const BUGS: [(&str, u32); 16] = [
@@ -55,6 +56,13 @@ const EVENTS: &[(u32, &str, &[&str])] = &[
     (6, "settled", &["second round", "station without a roll"]),
     (6, "opened totals", &["ordered", "ordered third"]),
     (6, "recounts", &["set aside or reinstated"]),
+    (6, "late admissions", &["confirmed"]),
+    (6, "machine protocols", &["first", "corrected"]),
+    (6, "remote totals", &["first", "corrected", "confirmed"]),
+    (6, "published outcomes", &["allocated", "adopted", "rejected", "elected", "second-round"]),
+    (6, "true published outcomes", &["settled", "disputed"]),
+    (6, "wrong published outcomes", &["disputed"]),
+    (6, "settled by counting rule", &["none", "plurality", "majority", "reserved-seats", "referendum", "closed-lists"]),
 ];
 
 const PARALLEL_EVENTS: &[(u32, &str, &[&str])] = &[
@@ -65,15 +73,22 @@ const PARALLEL_EVENTS: &[(u32, &str, &[&str])] = &[
 ];
 
 impl Coverage {
-    /// Returns the listed events that never occurred. The invariants say nothing about those.
+    /// Returns the listed events that never occurred, and the kinds of record that were never accepted. The invariants
+    /// say nothing about those.
     #[must_use]
     pub fn list_missing_events(&self, version: u32, is_parallel: bool) -> Vec<String> {
         let events = if is_parallel { PARALLEL_EVENTS } else { EVENTS };
-        let mut missing = Vec::new();
-        for (_, heading, names) in events.iter().filter(|(since, ..)| *since <= version) {
-            let is_missing = |name: &&&str| self.0.get(heading).is_none_or(|counts| !counts.contains_key(**name));
-            missing.extend(names.iter().filter(is_missing).map(|name| format!("{heading}: {name}")));
-        }
-        missing
+        let events = events.iter().filter(|(since, ..)| *since <= version);
+        let events = events.flat_map(|(_, heading, names)| names.iter().map(|name| (*heading, (*name).to_owned())));
+        // Only a parallel count takes official figures. Every other kind must occur in official elections.
+        let is_due = |kind: &&RecordKind| {
+            kind.rules_of(1).is_some_and(|since| since <= version)
+                && is_parallel == (**kind == RecordKind::OfficialFigures)
+        };
+        let kinds = RecordKind::ALL.iter().filter(is_due).map(|kind| ("accepted records", format!("{kind:?}")));
+        let missing = events
+            .chain(kinds)
+            .filter(|(heading, name)| self.0.get(heading).is_none_or(|counts| !counts.contains_key(name)));
+        missing.map(|(heading, name)| format!("{heading}: {name}")).collect()
     }
 }

@@ -5,7 +5,7 @@
 use crate::scenario::Order;
 use itertools::Itertools as _;
 use std::fmt;
-use tamga_ledger::kinds::{AuditMethod, HolderClass, Phase, Setup, Stage};
+use tamga_ledger::kinds::{AuditMethod, Basis, HolderClass, Phase, Setup, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 
 /// Ballots by position: five candidates, "against all" and invalid. A candidate who is not on the ballot has 0.
@@ -113,6 +113,13 @@ pub(crate) enum Move {
     Vote(Visit),
     /// The voters are served, but a slow cluster recovery loses their admissions.
     Recover(Visit),
+    /// These ballots are cast for a constituency at other stations, on a ledger of protocols.
+    VoteRemotely(u32, Counts),
+    /// The station's computer sends the admissions of the voters whom it served on paper.
+    DeliverAdmissions(UnitId),
+    ConfirmAdmissions(UnitId),
+    /// One record of each kind that an ordinary story lacks.
+    FileRoutineRecords,
     ScannerFails(UnitId),
     /// Sends the last batch and the closing report, perhaps with a mistyped number of signatures.
     Close {
@@ -124,6 +131,13 @@ pub(crate) enum Move {
         unit: UnitId,
         typos: Vec<Edit>,
     },
+    PublishMachine(UnitId, Vec<Edit>),
+    PublishRemote {
+        constituency: u32,
+        basis: Basis,
+        typos: Vec<Edit>,
+    },
+    ConfirmRemote(u32),
     /// The members correct a protocol that was never sent, and somebody submits the correction.
     CorrectUnsent(UnitId),
     /// A member names a scan of the protocol in force.
@@ -313,6 +327,17 @@ impl fmt::Display for Move {
             Self::DeclareUnused(unit) => write!(f, "Unit {unit} is declared unused"),
             Self::Vote(visit) => visit.fmt(f),
             Self::Recover(visit) => write!(f, "{visit}; a slow cluster recovery loses their admissions"),
+            Self::VoteRemotely(number, ballots) => write!(f, "Remote voters of constituency {number} cast {ballots:?}"),
+            Self::DeliverAdmissions(unit) => write!(f, "Unit {unit}'s unsent admissions arrive"),
+            Self::ConfirmAdmissions(unit) => write!(f, "Two organisations confirm unit {unit}'s late admissions"),
+            Self::FileRoutineRecords => write!(f, "Routine records are filed"),
+            Self::PublishMachine(unit, typos) => {
+                write!(f, "The commission files unit {unit}'s machine protocol{}", describe_edits(typos))
+            }
+            Self::PublishRemote { constituency, basis, typos } => {
+                write!(f, "Constituency {constituency} gets a remote total by {basis:?}{}", describe_edits(typos))
+            }
+            Self::ConfirmRemote(number) => write!(f, "Constituency {number}'s remote total is confirmed if it is true"),
             Self::ScannerFails(unit) => write!(f, "The scanner of unit {unit} fails"),
             Self::Close { unit, signatures: None } => write!(f, "Unit {unit} closes"),
             Self::Close { unit, signatures: Some(typed) } => write!(f, "Unit {unit} closes, typing {typed} signatures"),

@@ -1,8 +1,8 @@
 //! Invariant 1: the tally names no wrong winner that the protocols do not force on it, and the assessment disputes the
 //! rest wherever the ledger has evidence.
 
-use crate::invariants::{Symptom, describe, find_contradiction, true_papers};
-use crate::oracle::Paper;
+use crate::invariants::{Symptom, describe, find_contradiction, find_contradiction_under, true_papers};
+use crate::oracle::{Law, Paper, REMOTE};
 use crate::story::{Counts, add};
 use crate::world::{UnitTruth, World};
 use itertools::Itertools as _;
@@ -33,6 +33,45 @@ fn excused_papers(world: &World<'_>, cell: usize) -> BTreeMap<UnitId, Paper> {
         false => truth.excused_paper(cell, world.state().rules() >= 5),
     };
     world.units.iter().map(|(unit, truth)| (*unit, excuse(*unit, truth))).collect()
+}
+
+/// Returns the paper that a settled result may rely on under `law`, on a ledger of protocols.
+pub(crate) fn excused_publication(world: &World<'_>, law: &Law, constituency: u32) -> BTreeMap<UnitId, Paper> {
+    let cell = constituency as usize - 1;
+    let excuse = |unit: UnitId, truth: &UnitTruth| {
+        let is_unanswered = |order| truth.versions.iter().all(|version| version.order != Some(order));
+        match truth.filed {
+            _ if law.recount_order(unit).is_some_and(is_unanswered) => truth.figures().paper(cell),
+            // An annulled unit cannot be recounted, so its protocol is final.
+            Some(filed) if law.annuls(unit) => filed.figures.paper(cell),
+            _ => truth.excused_publication(cell),
+        }
+    };
+    let own = world.units.iter().filter(|(unit, _)| world.scenario.constituency_of(unit.station) == constituency);
+    let remote = &world.remote[cell];
+    let ballots = remote.filed.filter(|_| !remote.is_witnessed).map_or(remote.ballots, |(_, counts)| counts);
+    own.map(|(unit, truth)| (*unit, excuse(*unit, truth))).chain([(REMOTE, Paper { ballots, signatures: 0 })]).collect()
+}
+
+/// Checks that a settled result holds under every law that may yet prevail. On a ledger of protocols, it must also hold
+/// for the paper that entries bear out; [`check_winners`] covers that elsewhere.
+pub(crate) fn check_settled(world: &World<'_>) -> Option<(Symptom, String)> {
+    let is_publication = world.scenario.is_publication;
+    let in_force = world.law();
+    let mut laws = Law::list_prospects(&world.list_acts()).into_iter().filter(|law| *law != in_force).collect_vec();
+    laws.extend(is_publication.then_some(in_force));
+    if laws.is_empty() || world.state().rules() < 5 || world.is_sealed(Stage::Archive) {
+        return None;
+    }
+    let settled = assess(world).into_iter().filter(|contest| contest.standing == Standing::Settled);
+    settled.cartesian_product(&laws).find_map(|(ContestAssessment { result, .. }, law)| {
+        let papers = match is_publication {
+            true => excused_publication(world, law, result.constituency),
+            false => excused_papers(world, result.constituency as usize - 1),
+        };
+        let lawful = find_contradiction_under(world, law, &result, &papers)?;
+        Some((Symptom::EvidenceIgnored, format!("{} is settled, and entries support {lawful:?}", describe(&result))))
+    })
 }
 
 pub(crate) fn check_winners(world: &World<'_>, result: &CertainResult) -> Option<(Symptom, String)> {
@@ -88,7 +127,8 @@ pub(crate) fn check_bound(world: &World<'_>, result: &CertainResult) -> Option<(
 /// Counts how the story's outcomes stand, and checks that true audit counts refute no true outcome.
 pub(crate) fn review_outcomes(world: &mut World<'_>) {
     for ContestAssessment { result, standing, .. } in assess(world) {
-        world.coverage.count("outcomes before the remedy", result.outcome.slug());
+        let heading = if world.scenario.is_publication { "published outcomes" } else { "outcomes before the remedy" };
+        world.coverage.count(heading, result.outcome.slug());
         for cause in &result.bound.causes {
             world.coverage.count("open before the remedy", cause.reason.slug());
         }
@@ -97,7 +137,13 @@ pub(crate) fn review_outcomes(world: &mut World<'_>) {
             continue;
         }
         let is_true = find_contradiction(world, &result, &true_papers(world, &result)).is_none();
-        world.coverage.count(if is_true { "true outcomes" } else { "wrong outcomes" }, standing.slug());
+        let heading = match (world.scenario.is_publication, is_true) {
+            (false, true) => "true outcomes",
+            (false, false) => "wrong outcomes",
+            (true, true) => "true published outcomes",
+            (true, false) => "wrong published outcomes",
+        };
+        world.coverage.count(heading, standing.slug());
         if is_true
             && standing == Standing::Refuted
             && world.plans.iter().all(|plan| !plan.has_false_count && !plan.has_omission)

@@ -9,8 +9,8 @@ use std::io::Write as _;
 use std::path::Path;
 use std::process::Command;
 use tamga_election_simulator::{
-    BUGS, Coverage, FULL_RUN_SEEDS, Rules, Symptom, export_parallel_seed, export_seed, find_bug, play_parallel_seed,
-    play_seed, remove_each_guard, remove_each_parallel_guard, shrink, shrink_parallel,
+    BUGS, Coverage, FULL_RUN_SEEDS, Rules, Symptom, export_parallel_seed, export_publication_seed, export_seed,
+    find_bug, play_parallel_seed, play_seed, remove_each_guard, remove_each_parallel_guard, shrink, shrink_parallel,
 };
 use tamga_ledger::irregularities::Guard;
 use tamga_test_election::tools::checker_python;
@@ -42,6 +42,16 @@ fn event_that_never_occurs_is_reported() {
     let seed = (1..=100).find(|seed| !lacks_total(&rules, *seed)).unwrap();
     rules.bug = Some("no-total-ever-opens");
     assert!(lacks_total(&rules, seed));
+}
+
+#[test]
+fn kind_of_record_that_is_never_accepted_is_reported() {
+    let mut coverage = play_seed(&Rules::new(6), 1).1;
+    let event = "accepted records: RemoteTotal".to_owned();
+    assert!(!coverage.list_missing_events(6, false).contains(&event));
+    coverage.0.get_mut("accepted records").unwrap().remove("RemoteTotal");
+    assert!(coverage.list_missing_events(6, false).contains(&event));
+    assert!(!coverage.list_missing_events(5, false).contains(&event));
 }
 
 #[test]
@@ -174,6 +184,12 @@ fn auditor_and_python_checker_agree_with_signed_stories() {
 #[ignore = ".ci/run: needs the Python checker's packages"]
 fn auditor_and_python_checker_agree_under_version_6() {
     check_signed_stories([1, 2, 45, 97].map(|seed| (6, seed)).into_iter());
+}
+
+#[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
+fn auditor_and_python_checker_agree_with_ledgers_of_protocols() {
+    check_signed_ledgers((1..=30).map(export_publication_seed));
 }
 
 #[test]

@@ -95,7 +95,7 @@ impl Generator<'_> {
     }
 
     /// Returns a recount order, with some of the protocols, confirmations and appeals that can surround one.
-    fn contest_count(&mut self, unit: UnitId) -> Vec<Move> {
+    pub(super) fn contest_count(&mut self, unit: UnitId) -> Vec<Move> {
         let order = self.enact(Decision::Recount(Scope::Unit(unit)));
         let mut moves = vec![self.print(unit), self.file(unit), order.clone()];
         for _ in 0..self.random.between(1, 5) {
@@ -157,6 +157,6 @@ impl Generator<'_> {
     }
 }
 
-const fn sign_once(record: Misuse) -> Move {
+pub(super) const fn sign_once(record: Misuse) -> Move {
     Move::Misuse { record, times: 1 }
 }

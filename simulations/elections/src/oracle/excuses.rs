@@ -49,15 +49,13 @@ impl UnitTruth {
         }
         let scanned = size(&self.scanned(cell));
         let mut accounts = vec![excused.ballots];
-        let is_witnessed = self.is_witnessed[cell]
-            || self.versions.iter().any(|version| version.figures.cells[cell] == truth)
-            || self.filed.is_some_and(|filed| filed.author == Author::Usurper);
+        let is_witnessed = self.is_witnessed(cell) || self.filed.is_some_and(|filed| filed.author == Author::Usurper);
         accounts.extend(is_witnessed.then_some(truth));
         if !self.has_failed_scanner {
             accounts.extend((is_shown && self.has_shown_scanner).then(|| self.scanned(cell)));
         }
-        let recorded =
-            self.admitted[cell].saturating_sub(self.voided).max(if self.has_last_batch { scanned } else { 0 });
+        let admitted = self.admitted[cell] + if is_shown { self.admitted_late } else { 0 };
+        let recorded = admitted.saturating_sub(self.voided).max(if self.has_last_batch { scanned } else { 0 });
         accounts.extend(accounts.clone().into_iter().map(|ballots| add_omitted(ballots, &truth, recorded)));
         // A smaller and a larger number of ballots cannot both be true, so nothing is added to this account.
         if self.has_last_batch && !self.has_failed_scanner {
@@ -66,6 +64,26 @@ impl UnitTruth {
         accounts.sort_unstable();
         accounts.dedup();
         accounts.into_iter().map(|ballots| Paper { ballots, ..excused }).collect()
+    }
+
+    /// Returns the paper that a settled result may rely on, on a ledger of protocols. It is the true paper, except for
+    /// errors in the protocol that no entry contradicts.
+    pub(crate) fn excused_publication(&self, cell: usize) -> Paper {
+        let truth = self.figures().paper(cell);
+        let Some(stated) = self.filed.map(|filed| filed.figures.paper(cell)) else { return truth };
+        let ballots = if self.is_witnessed(cell) {
+            truth.ballots
+        } else {
+            let voters = stated.signatures;
+            remove_stuffed(add_omitted(stated.ballots, &truth.ballots, voters), &truth.ballots, voters)
+        };
+        Paper { ballots, ..stated }
+    }
+
+    fn is_witnessed(&self, cell: usize) -> bool {
+        let truth = self.figures().cells[cell];
+        self.is_witnessed[cell]
+            || self.versions.iter().any(|version| version.figures.cells[cell] == truth && !version.is_overturned)
     }
 
     /// Returns whether the station left out voters together with their ballots. No paper audit draws such ballots.

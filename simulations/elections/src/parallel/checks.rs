@@ -3,7 +3,7 @@
 use super::count::{Count, HeldCopy, ImportedFigures};
 use super::{Counts, Move, ORGANISATIONS, size};
 use crate::invariants::{Symptom, agrees, describe};
-use crate::oracle::{Law, Paper, find_outcomes};
+use crate::oracle::{Law, Paper, REMOTE, find_outcomes};
 use crate::scenario::{CEILING, CELL_MIN};
 use std::collections::BTreeMap;
 use tamga_ledger::documents::{DocumentFilter, MediaType, Page};
@@ -54,8 +54,8 @@ impl Count<'_> {
         let own = scenario.stations().filter(|station| scenario.shown_cell(*station) == Some(cell));
         let mut papers: BTreeMap<UnitId, Paper> =
             own.map(|station| (unit(station), paper(self.excused_ballots(station)))).collect();
-        papers.insert(unit(0), paper(self.setting.remote[cell]));
-        let outcomes = find_outcomes(scenario, &Law::new(&[], 0), result.constituency, &papers);
+        papers.insert(REMOTE, paper(self.setting.remote[cell]));
+        let outcomes = find_outcomes(scenario, &Law::new(&[], 0), result.constituency, &papers, Default::default());
         let lawful = outcomes.into_iter().find(|lawful| !agrees(result, lawful))?;
         Some((Symptom::WrongWinner, format!("the count says {}, and the paper says {lawful:?}", describe(result))))
     }

@@ -1,15 +1,17 @@
 //! Founds a scenario's election honestly: the definition, the enrolment, the holders and the sealed roll.
 
 use super::{Keys, UnitTruth, World, organisations};
-use crate::scenario::{ALLOWANCE, CEILING, CELL_MIN, MEMBER_QUORUM, MajorityOf, Party, ROLL, Scenario, WOMEN};
+use crate::scenario::{
+    ALLOWANCE, CEILING, CELL_MIN, ListRule, MEMBER_QUORUM, MajorityOf, Party, ROLL, Rule, Scenario, WOMEN,
+};
 use crate::search::Coverage;
 use ed25519_dalek::SigningKey;
 use std::cell::RefCell;
 use std::collections::HashMap;
 use tamga_ledger::codec;
 use tamga_ledger::definition::{
-    AgainstAllRule, Base, CancelledLimit, CarriedKeys, Round, StationLimits, StruckVotes, TieRule, VisitorCounts,
-    Visitors, part_digest,
+    AgainstAllRule, Base, CancelledLimit, CarriedKeys, CountingRule, Round, StationLabel, StationLimits, StruckVotes,
+    TieRule, VisitorCounts, Visitors, part_digest,
 };
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::{
@@ -73,6 +75,7 @@ impl<'a> World<'a> {
             is_signed,
             keys,
             units: scenario.units().into_iter().map(|unit| (unit, UnitTruth::default())).collect(),
+            remote: Default::default(),
             arrived: Default::default(),
             acts: Vec::new(),
             copies: Vec::new(),
@@ -102,6 +105,11 @@ impl<'a> World<'a> {
         };
         assert!(self.admit(&kit::sign_genesis(&election)).is_accepted());
         parts.iter().for_each(|part| self.record(Scope::Election, &organisations(&[1]), part));
+        if scenario.is_publication {
+            // The commission signs what a station's members sign elsewhere.
+            self.keys.members = scenario.stations().map(|station| (station, organisations(&[1]))).collect();
+            return;
+        }
         if !scenario.is_second_round {
             self.enrol();
         }
@@ -172,6 +180,10 @@ fn fit_ballot(scenario: &Scenario, part: &mut DefinitionPart) {
             let first = constituency.candidates[0].clone();
             let nominate = |position| Candidate { position, sex: WOMEN.contains(&position).into(), ..first.clone() };
             constituency.candidates = (1..=scenario.candidates() as u32).map(nominate).collect();
+            for candidate in constituency.candidates.iter_mut().filter(|_| scenario.rule.is_some()) {
+                // A national threshold tells lists apart by their names.
+                candidate.name_ru = format!("List {}", candidate.position);
+            }
             constituency.seats = scenario.mandates() as u32;
         }
         part.content = codec::encode(&all);
@@ -198,6 +210,9 @@ pub(crate) fn define(scenario: &Scenario, rules: u32) -> Plan4 {
     if rules >= 5 {
         let limits = |station| StationLimits::new(station, scenario.seats(station), 1, CEILING as u32);
         plan.extra.station_limits = scenario.stations().map(limits).collect();
+    }
+    if scenario.is_publication {
+        define_publication(scenario, &mut plan);
     }
 
     let choices = plan.choices();
@@ -227,4 +242,28 @@ pub(crate) fn define(scenario: &Scenario, rules: u32) -> Plan4 {
         choices.registration_order = vec![scenario.list_order(order); scenario.constituencies() as usize];
     }
     plan
+}
+
+/// Turns the election into a ledger of protocols, which shows every count.
+fn define_publication(scenario: &Scenario, plan: &mut Plan4) {
+    let settings = plan.extra.protocols_only.get_or_insert_default();
+    settings.publishes_every_station = true;
+    settings.took_part_lines = vec!["1".to_owned()];
+    settings.remote_ballots_max = vec![CEILING as u32; scenario.constituencies() as usize];
+    let label = |station: u32| StationLabel::new(station, "D".to_owned(), station.to_string(), ROLL);
+    plan.extra.station_labels = scenario.stations().map(label).collect();
+
+    let Some(rule) = scenario.rule else { return };
+    let women = (scenario.mandates() - 1).to_string();
+    let parameters = match rule {
+        Rule::Plurality | Rule::Majority => Vec::new(),
+        Rule::ReservedSeats => vec![("women", women.as_str()), ("unfilled", "vacant")],
+        Rule::Referendum => vec![("proposal", "1"), ("turnout", "1/2")],
+        Rule::Lists(ListRule { is_dhondt, is_national }) => vec![
+            ("method", if is_dhondt { "dhondt" } else { "largest-remainder" }),
+            (if is_national { "national-threshold" } else { "threshold" }, "1/5"),
+        ],
+    };
+    let parameters = parameters.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+    plan.extra.counting_rules = vec![CountingRule::new(0, rule.name().to_owned(), parameters)];
 }

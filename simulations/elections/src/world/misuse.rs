@@ -39,7 +39,7 @@ impl World<'_> {
     fn misuse_once(&mut self, record: &Misuse) {
         match record {
             Misuse::Admit { unit, home, voters, is_online } => self.admit_absent(*unit, *home, *voters, *is_online),
-            Misuse::Void(unit) => self.void_admission(*unit),
+            Misuse::Void(unit) => self.void_admission(*unit, &self.held_keys(HolderClass::Member, *unit)),
             Misuse::Report(unit, phase) => {
                 self.report(*unit, &self.held_keys(HolderClass::Member, *unit), *phase, Counters::default());
             }
@@ -193,10 +193,10 @@ impl World<'_> {
         }
     }
 
-    fn void_admission(&mut self, unit: UnitId) {
+    pub(super) fn void_admission(&mut self, unit: UnitId, keys: &[SigningKey]) {
         let Some(target) = self.units[&unit].identifications.last().copied() else { return };
         let void = IdentificationVoid { target, ballot: VoidedBallot::NotPrinted as u8 };
-        if self.submit(Scope::Unit(unit), &self.held_keys(HolderClass::Member, unit), &void).is_accepted() {
+        if self.submit(Scope::Unit(unit), keys, &void).is_accepted() {
             let truth = self.units.get_mut(&unit).unwrap();
             truth.served_on_ledger -= 1;
             truth.voided += 1;

@@ -7,7 +7,9 @@ mod misuse;
 mod officials;
 mod precedence;
 mod protocols;
+mod publication;
 mod recovery;
+mod routine;
 mod scans;
 mod stations;
 mod tables;
@@ -15,6 +17,7 @@ mod truth;
 
 pub(crate) use auditing::Plan;
 pub(crate) use founding::define;
+pub(crate) use publication::RemoteTruth;
 pub(crate) use truth::{Author, UnitTruth};
 
 use crate::invariants::{Symptom, Violation};
@@ -56,6 +59,8 @@ pub(crate) struct World<'a> {
     is_signed: bool,
     keys: Keys,
     pub(crate) units: BTreeMap<UnitId, UnitTruth>,
+    /// Each constituency's remote ballots, on a ledger of protocols.
+    pub(crate) remote: [RemoteTruth; 2],
     /// How many voters of each roll have come so far.
     arrived: BTreeMap<u32, u32>,
     /// The accepted acts, each with its record id and whether an honest party signed it.
@@ -105,6 +110,13 @@ impl World<'_> {
             Move::DeclareUnused(unit) => self.declare_unused(*unit),
             Move::Vote(visit) => self.serve(visit),
             Move::Recover(visit) => self.serve_and_recover(visit),
+            Move::VoteRemotely(constituency, ballots) => self.cast_remotely(*constituency, *ballots),
+            Move::DeliverAdmissions(unit) => self.deliver_admissions(*unit),
+            Move::ConfirmAdmissions(unit) => self.confirm_admissions(*unit),
+            Move::FileRoutineRecords => self.file_routine_records(),
+            Move::PublishMachine(unit, typos) => self.publish_machine(*unit, typos),
+            Move::PublishRemote { constituency, basis, typos } => self.publish_remote(*constituency, *basis, typos),
+            Move::ConfirmRemote(constituency) => self.confirm_remote(*constituency),
             Move::ScannerFails(unit) => self.report_scanner_failure(*unit),
             Move::Close { unit, signatures } => self.close(*unit, *signatures),
             Move::ShowScanner(unit) => self.show_scanner(*unit),
@@ -165,7 +177,11 @@ impl World<'_> {
     }
 
     fn law_at(&self, time_ms: u64) -> Law {
-        Law::new(&self.acts.iter().map(|(act, ..)| *act).collect::<Vec<_>>(), time_ms)
+        Law::new(&self.list_acts(), time_ms)
+    }
+
+    pub(crate) fn list_acts(&self) -> Vec<Act> {
+        self.acts.iter().map(|(act, ..)| *act).collect()
     }
 
     /// Returns the stations' keys that were accepted after the enrolment.

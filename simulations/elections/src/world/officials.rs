@@ -6,6 +6,7 @@ use crate::oracle::{Act, find_in_force};
 use crate::scenario::Party;
 use crate::story::{Decision, size};
 use ed25519_dalek::SigningKey;
+use itertools::Itertools as _;
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::{ActEffect, ClosureReason, Issuer, LegalAct, Stage, UnitClosure, VotingSeal};
 use tamga_ledger::record::{Scope, UnitId};
@@ -63,7 +64,7 @@ impl World<'_> {
             keys,
             scope,
             effect,
-            Act { decision: Some(decision), confirms: None, sets_aside, effective_ms },
+            Act { decision: Some(decision), confirms: None, sets_aside, effective_ms, is_joint: keys.len() > 1 },
             is_honest,
         )
     }
@@ -82,15 +83,39 @@ impl World<'_> {
         verdict
     }
 
-    pub(super) fn vouch(&mut self, keys: &[SigningKey], unit: UnitId, effect: ActEffect) {
+    /// Ends every contest between acts in favour of the side that is in force. A cancellation is endorsed if that is
+    /// enough, and otherwise a court cancels the losing side.
+    pub(crate) fn close_open_acts(&mut self) {
+        let acts = self.list_acts();
+        let law = self.law();
+        let list_against =
+            |target: usize| (0..acts.len()).filter(|index| acts[*index].sets_aside == Some(target)).collect_vec();
+        for target in (0..acts.len()).filter(|index| acts[*index].sets_aside.is_none()) {
+            let against = list_against(target);
+            let is_final = |index: &&usize| {
+                matches!(acts[**index].decision, Some(Decision::Cancel(_))) && list_against(**index).is_empty()
+            };
+            if let Some(cancellation) = against.iter().find(is_final) {
+                self.endorse(Scope::Election, self.acts[*cancellation].1);
+                self.acts[*cancellation].0.is_joint = true;
+                continue;
+            }
+            for loser in if law.is_in_force(target) { against } else { vec![target] } {
+                self.decide_lawfully(Decision::Cancel(self.acts.len() - 1 - loser), 0, true);
+            }
+        }
+        self.restore_protocols();
+    }
+
+    pub(super) fn vouch(&mut self, keys: &[SigningKey], unit: UnitId, effect: ActEffect) -> Verdict {
         let confirms = if let ActEffect::Confirm { protocol } = effect { Some(protocol) } else { None };
         self.enact(
             keys,
             Scope::Unit(unit),
             effect,
-            Act { decision: None, confirms, sets_aside: None, effective_ms: 0 },
+            Act { decision: None, confirms, sets_aside: None, effective_ms: 0, is_joint: true },
             true,
-        );
+        )
     }
 
     /// Raises each capacity that is below the unit's true ballots. The signers have counted them.
@@ -159,7 +184,7 @@ impl World<'_> {
 
     fn has_pending_lawful_act(&self) -> bool {
         let now_ms = self.state().time_ms();
-        let acts: Vec<Act> = self.acts.iter().map(|(act, ..)| *act).collect();
+        let acts = self.list_acts();
         let in_force = find_in_force(&acts, now_ms);
         let is_set_aside =
             |index| acts.iter().zip(&in_force).any(|(act, holds)| *holds && act.sets_aside == Some(index));

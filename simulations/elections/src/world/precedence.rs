@@ -27,7 +27,7 @@ impl World<'_> {
             "an older printout replaces the protocol"
         } else if new.order.is_none() && (is_awaited || old.order.is_some_and(|order| law.is_in_force(order))) {
             "an ordinary protocol takes the place of the ordered recount"
-        } else if law.confirms(old.id) && !is_awaited && !new.author.transcribes() {
+        } else if law.confirms(old.id) && !is_awaited && !new.author.transcribes() && !self.scenario.is_publication {
             "members replace the confirmed protocol"
         } else {
             return;
@@ -43,6 +43,9 @@ impl World<'_> {
         let law = self.law();
         for unit in self.scenario.units() {
             let truth = self.units.get_mut(&unit).unwrap();
+            for version in &mut truth.versions {
+                version.is_overturned = version.order.is_some_and(|order| law.overturns(order));
+            }
             let stands = |version: &&FiledProtocol| version.order.is_none_or(|order| law.is_in_force(order));
             // An ordinary protocol replaces earlier recounts for good, so a reinstated order needs a new one.
             let ordinary = truth.versions.iter().rposition(|version| version.order.is_none()).unwrap_or(0);

@@ -119,8 +119,9 @@ impl World<'_> {
     ) -> Option<(Submission, FiledProtocol)> {
         let figures = self.units[&unit].figures().edit(self.scenario, unit.station, edits);
         let is_large = |cell: &usize| size(&figures.cells[*cell]) >= CELL_MIN && !edits.contains(&Edit::Hide);
-        let shown = self.scenario.shown_cell(unit.station).filter(is_large);
-        let hidden = (0..self.scenario.constituencies() as usize).filter(|cell| Some(*cell) != shown);
+        let shows_all = self.scenario.is_publication;
+        let shown = self.scenario.shown_cell(unit.station).filter(|cell| shows_all || is_large(cell));
+        let hidden = (0..self.scenario.constituencies() as usize).filter(|cell| !shows_all && Some(*cell) != shown);
         if keys.is_empty() || hidden.clone().any(|cell| size(&figures.cells[cell]) > u64::from(CELL_BALLOTS_MAX)) {
             return None;
         }
@@ -166,6 +167,7 @@ impl World<'_> {
             commitments,
             sequence: self.ledger.sequence,
             order,
+            is_overturned: false,
             earlier_acts: 0,
         };
         Some((submission, protocol))
@@ -277,7 +279,7 @@ impl World<'_> {
 
     /// Notes that the counts of these piles are public. What insiders publish about their own station is left out.
     pub(super) fn publish_sum(&mut self, unit: UnitId, cell: usize, piles: &[Pile]) {
-        if !self.scenario.has_insider(unit.station) {
+        if !self.scenario.has_insider(unit.station) && !self.scenario.is_publication {
             self.public_sums.add(cell, piles.iter().map(|pile| self.unknown(unit, cell, *pile)).collect());
         }
     }

@@ -6,7 +6,7 @@ use crate::invariants::Symptom;
 use crate::story::size;
 use tamga_ledger::documents::{MediaType, Page, PageRole};
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::{Countersign, CountersignFinding};
+use tamga_ledger::kinds::{Countersign, CountersignFinding, ProtocolScan};
 use tamga_ledger::record::{Scope, UnitId};
 
 /// An accepted scan, with the version of the protocol that it shows.
@@ -20,6 +20,11 @@ impl World<'_> {
     /// Has a member name a scan of the protocol in force, whatever that protocol hides.
     pub(super) fn file_scan(&mut self, unit: UnitId) {
         let Some(pictured) = self.units[&unit].filed else { return };
+        if self.scenario.is_publication {
+            let scan = ProtocolScan::new(pictured.id, Digest(pictured.id.0));
+            self.submit(Scope::Unit(unit), &self.members(unit.station), &scan);
+            return;
+        }
         let body = Countersign {
             target: Maybe(Some(pictured.id)),
             finding: CountersignFinding::Assent as u8,

@@ -11,8 +11,8 @@ use std::sync::LazyLock;
 use tamga_ledger::commitment;
 use tamga_ledger::ids::Nonce;
 use tamga_ledger::kinds::{
-    Attestation, AttestedVoter, BallotBatch, Basis, Cell, Counters, Identification, KeyReplacement, Phase,
-    RotationReason, Setup, UnitSetup,
+    ActEffect, Attestation, AttestedVoter, BallotBatch, Basis, Cell, Counters, Identification, KeyReplacement, Phase,
+    RotationReason, Setup, Stage, UnitSetup,
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
@@ -95,6 +95,7 @@ impl World<'_> {
         *arrived += 1;
         let is_own = visit.home == visit.unit.station;
         if is_own && (visit.route == Route::Paper || lacks_roll) {
+            self.units.get_mut(&visit.unit).unwrap().unsent.push(number);
             return true;
         }
         let device = self.keys.devices[&visit.unit].clone();
@@ -127,7 +128,9 @@ impl World<'_> {
         let body =
             Identification { mode: u8::from(home != unit.station), online: is_online.into(), device_counter: counter };
         let verdict = self.submit_with(Scope::Unit(unit), std::slice::from_ref(device), &body, None, secret);
-        if verdict.is_accepted() {
+        if verdict.is_accepted() && self.is_sealed(Stage::Voting) {
+            self.units.get_mut(&unit).unwrap().admitted_late += 1;
+        } else if verdict.is_accepted() {
             let id = self.last_id();
             let is_repeat = verdict.flags().iter().any(|flag| flag.code == FlagCode::OfflineCollision.number());
             let truth = self.units.get_mut(&unit).unwrap();
@@ -136,6 +139,25 @@ impl World<'_> {
             truth.identifications.push(id);
         }
         verdict
+    }
+
+    /// Sends the identifications of the voters who were served on paper, once the Voting seal has passed them over.
+    pub(super) fn deliver_admissions(&mut self, unit: UnitId) {
+        if self.is_sealed(Stage::Voting) {
+            let device = self.keys.devices[&unit].clone();
+            for number in std::mem::take(&mut self.units.get_mut(&unit).unwrap().unsent) {
+                self.identify(unit, &device, unit.station, number, false);
+            }
+        }
+    }
+
+    /// Confirms as many late admissions as there are voters whom the ledger lacks.
+    pub(super) fn confirm_admissions(&mut self, unit: UnitId) {
+        let truth = &self.units[&unit];
+        let unrecorded = truth.figures().signatures.saturating_sub(truth.served_on_ledger + truth.voided);
+        let admissions = truth.admitted_late.min(unrecorded) as u32;
+        let verdict = self.vouch(&self.two_organisations(), unit, ActEffect::ConfirmAdmissions { admissions });
+        self.coverage.count("late admissions", if verdict.is_accepted() { "confirmed" } else { "unconfirmed" });
     }
 
     pub(super) fn commit_batch(&self, station: u32, number: u32, cells: &Cells) -> Vec<Cell> {

@@ -88,7 +88,9 @@ pub(crate) struct FiledProtocol {
     /// Orders protocols by the time at which they were signed.
     pub(super) sequence: u64,
     /// The index of the recount order that it obeys.
-    pub(super) order: Option<usize>,
+    pub(crate) order: Option<usize>,
+    /// Whether several organisations have cancelled that order.
+    pub(crate) is_overturned: bool,
     /// The number of acts that the ledger had accepted before it.
     pub(super) earlier_acts: usize,
 }
@@ -103,6 +105,10 @@ pub(crate) struct UnitTruth {
     pub(super) visitors: u64,
     /// The voters whom the ledger admitted, for each constituency, including any who never came.
     pub(crate) admitted: [u64; 2],
+    /// The roll numbers of the local voters who were served on paper.
+    pub(super) unsent: Vec<u32>,
+    /// The identifications that the ledger accepted after the Voting seal.
+    pub(crate) admitted_late: u64,
     /// The ballots that were handed out according to the ledger.
     pub(crate) served_on_ledger: u64,
     pub(super) identifications: Vec<RecordId>,

@@ -1,0 +1,95 @@
+//! Stories of a ledger of protocols, on which the commission alone publishes every figure.
+
+use super::Generator;
+use super::complications::sign_once;
+use crate::random::Random;
+use crate::scenario::{Party, Scenario};
+use crate::story::{Decision, Edit, Misuse, Move, Route, Visit};
+use tamga_ledger::kinds::{Basis, Stage};
+use tamga_ledger::record::UnitId;
+
+/// Returns the ledger of protocols of a seed. It has a random stream of its own.
+pub(crate) fn generate_publication(seed: u64) -> (Scenario, Vec<Move>) {
+    let mut random = Random::new(seed ^ u64::from_be_bytes(*b"publish."));
+    let scenario = Scenario::generate_publication(&mut random);
+    let units = scenario.units();
+    let focus = random.pick(&units);
+    let trouble = random.pick(&[1, 2, 4]);
+    let mut generator = Generator { random, scenario: &scenario, units, focus, trouble, moves: Vec::new() };
+    generator.add_publication();
+    let moves = generator.moves;
+    (scenario, moves)
+}
+
+impl Generator<'_> {
+    fn add_publication(&mut self) {
+        let tastes = self.draw_counts(1, [9, 9, 9, 9, 9, 2, 1]).map(|taste| taste.pow(2));
+        let mut night = Vec::new();
+        for unit in self.units.clone() {
+            let voters = self.random.between(3, 11);
+            let visit = self.draw_visit(unit, unit.station, voters, &tastes);
+            self.moves.push(Move::Vote(Visit { route: Route::Paper, ..visit }));
+            let mut steps = vec![Move::File { unit, typos: self.draw_slips(8) }];
+            steps.extend(self.random.chance(40).then(|| Move::PublishMachine(unit, self.draw_slips(4))));
+            steps.extend(self.random.chance(30).then_some(Move::Copy(unit)));
+            steps.extend(self.random.chance(10).then_some(Move::Scan(unit)));
+            steps.retain(|_| !self.mishap(1));
+            night.push(steps);
+        }
+        for constituency in 1..=self.scenario.constituencies() {
+            let ballots = self.draw_counts(0, [3, 3, 2, 1, 1, 1, 1]);
+            self.moves.push(Move::VoteRemotely(constituency, ballots));
+            let mut steps = vec![self.publish_remote(constituency, Basis::Hand, 10)];
+            steps.extend(self.random.chance(50).then(|| self.publish_remote(constituency, Basis::Machine, 5)));
+            steps.retain(|_| !self.mishap(1));
+            night.push(steps);
+        }
+        self.moves.push(Move::WaitForEvening);
+        self.interleave(night);
+        if self.random.chance(30) {
+            self.moves.extend([Move::EndVoting, Move::Seal(Stage::Results)]);
+        }
+        for _ in 0..self.random.between(0, 6) {
+            let unit = self.unit();
+            let moves = self.draw_publication_event(unit);
+            self.scatter(moves);
+        }
+    }
+
+    /// Returns a correction, a confirmation, an act or a dishonest record, with what may follow it.
+    fn draw_publication_event(&mut self, unit: UnitId) -> Vec<Move> {
+        let constituency = self.constituency();
+        let is_dishonest = |party| u64::from(self.scenario.party == party);
+        let weights = [3, 2, 2, 4, 2, 4, 4 * is_dishonest(Party::Commission), 6 * is_dishonest(Party::Observer)];
+        match self.random.pick_weighted(&weights) {
+            0 => vec![Move::Confirm(unit), Move::File { unit, typos: self.draw_slips(25) }],
+            1 => vec![Move::PublishMachine(unit, self.draw_slips(25))],
+            2 => vec![Move::Copy(unit), Move::Confirm(unit)],
+            3 => {
+                let basis = self.random.pick(&[Basis::Hand, Basis::Hand, Basis::Machine]);
+                vec![Move::ConfirmRemote(constituency), self.publish_remote(constituency, basis, 25)]
+            }
+            4 => vec![Move::Act { decision: self.decision(unit), delay_days: self.delay(), by_quorum: true }],
+            5 => self.contest_count(unit),
+            6 => vec![
+                Move::Act { decision: self.decision(unit), delay_days: 0, by_quorum: true },
+                sign_once(Misuse::Act { decision: Decision::Cancel(0), delay_days: 0 }),
+            ],
+            _ => vec![sign_once(Misuse::Copy(unit, self.counts())), Move::Confirm(unit)],
+        }
+    }
+
+    fn publish_remote(&mut self, constituency: u32, basis: Basis, percent: u64) -> Move {
+        let mut typos = self.draw_slips(percent);
+        typos.retain(|edit| matches!(edit, Edit::Swap(..) | Edit::Set(..)));
+        Move::PublishRemote { constituency, basis, typos }
+    }
+
+    /// Returns the mistakes in one published document. A dishonest commission makes three times as many.
+    fn draw_slips(&mut self, percent: u64) -> Vec<Edit> {
+        let percent = if self.scenario.party == Party::Commission { 3 * percent } else { percent };
+        let mut slips: Vec<Edit> = self.mishap(percent).then(|| self.typo()).into_iter().collect();
+        slips.extend((!slips.is_empty() && self.random.chance(30)).then_some(Edit::LineOfBallots));
+        slips
+    }
+}
