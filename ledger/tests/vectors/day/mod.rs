@@ -41,6 +41,7 @@ use tamga_ledger::kinds::{Body, Election};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Rejection, Submission, authenticate};
+use tamga_ledger::tally::counting::RuleCalculation;
 use tamga_ledger::tally::{certain_results, results_digest, tally};
 use tamga_ledger::tree::{LeafHashes, TreeHead};
 use tamga_ledger::trust::Trust;
@@ -191,9 +192,14 @@ impl Day {
         // From version 4 on, the Results seal carries another digest, which also covers the uncounted ballots.
         if self.founded.rules_version >= 4 {
             vectors["results_digest"] = results_digest(state, state.time_ms()).to_string().into();
-            // Doubts are a report about the frozen results, and not part of them.
+            // Doubts and open seats are a report about the frozen results, and not part of them.
             let mut results = certain_results(state);
-            results.iter_mut().for_each(|result| result.doubts.clear());
+            for result in &mut results {
+                result.doubts.clear();
+                if let Some(RuleCalculation::ClosedLists(allocation)) = &mut result.calculation {
+                    allocation.open_seats = None;
+                }
+            }
             vectors["certain_results"] = json!(results);
         }
         if self.founded.rules_version >= 6 {
