@@ -150,7 +150,7 @@ fn bound(scene: &Scene, result: &CertainResult) -> Markup {
                 div { dt { (label) } dd { strong { (scene.lang.number(ballots)) } } }
             }
         }
-        @if result.is_decided() && result.outcome != Outcome::TotalsOnly {
+        @if result.is_decided() && result.doubts.is_empty() && result.outcome != Outcome::TotalsOnly {
             @if only_needs_confirmation(result) { p { (scene.say("Unconfirmed figures cannot change this outcome:")) } }
             @else { p { (scene.say("Uncounted ballots cannot change this outcome:")) } }
         }

@@ -94,7 +94,7 @@ fn render_dispute(scene: &Scene, constituency: u32, dispute: &Dispute, units_max
             @for one in dispute.units.iter().take(units_max) {
                 li {
                     @if let Some(unit) = one.unit { (unit_number(scene, unit)) }
-                    @else { (wording.name_part(None)) }
+                    @else { (wording.name_place(one)) }
                     ". " (causes::reason(&scene.definition, one.reason, wording.language))
                     @let gains = wording.list_gains(constituency, &one.gains);
                     @if gains.is_empty() { " (" (wording.describe_stake(one.votes)) ")" } @else { ": " (gains) }

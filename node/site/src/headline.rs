@@ -15,7 +15,13 @@ use super::{Scene, candidate};
 
 /// States the outcome in one line, or returns `None` while there is nothing to state.
 pub(super) fn describe_outcome(scene: &Scene, races: &[Race<'_>]) -> Option<String> {
-    Some(scene.mark(&describe_by_protocols(scene, races)?, scene.supplement.worst_standing()))
+    let headline = describe_by_protocols(scene, races)?;
+    // Such a headline is true in any case, and names the disputed seats itself.
+    let chamber = tamga_labels::counting::national_seats(&scene.definition, &scene.supplement.certain);
+    if scene.ballot_kind() == BallotKind::Lists && chamber.is_some_and(|one| one.undisputed_leader().is_some()) {
+        return Some(headline);
+    }
+    Some(scene.mark(&headline, scene.supplement.worst_standing()))
 }
 
 fn describe_by_protocols(scene: &Scene, races: &[Race<'_>]) -> Option<String> {

@@ -349,12 +349,13 @@ pub(super) fn preliminary(scene: &Scene) -> Markup {
     let results = &scene.view().results;
     let recounts = scene.view().recounts();
     let lacks_remote = results.constituencies.iter().any(|row| !row.hand.remote_opened);
+    let is_undisputed = scene.supplement.certain.iter().all(|result| result.doubts.is_empty());
     html! {
         @if scene.is_counted() {
             p.note {
                 (scene.say("The hand count is complete. The election commission declares the official result."))
             }
-        } @else if scene.supplement.is_decided() && scene.ballot_kind() != BallotKind::Other {
+        } @else if scene.supplement.is_decided() && is_undisputed && scene.ballot_kind() != BallotKind::Other {
             p.note {
                 (scene.say(
                     "Some ballots are uncounted, but they cannot change the outcome. The election commission \

@@ -52,9 +52,10 @@ pub fn describe_outcome(
         let warning = language.say("UNPROVEN: these counts include a total of hidden ballots that no proof covers");
         lines.push(warning.to_owned());
     }
-    if result.is_decided() && only_needs_confirmation(result) {
+    let holds = result.is_decided() && result.doubts.is_empty();
+    if holds && only_needs_confirmation(result) {
         lines.push(language.say("Unconfirmed figures cannot change this outcome:").to_owned());
-    } else if result.is_decided() && result.outcome != Outcome::TotalsOnly && !result.bound.causes.is_empty() {
+    } else if holds && result.outcome != Outcome::TotalsOnly && !result.bound.causes.is_empty() {
         lines.push(language.say("Uncounted ballots cannot change this outcome:").to_owned());
     }
     for cause in &result.bound.causes {
