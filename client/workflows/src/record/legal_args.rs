@@ -181,6 +181,10 @@ pub enum ActKind {
         /// The record id of the protocol. Default: the hand protocol in force.
         #[arg(long, value_name = "RECORD")]
         protocol: Option<RecordId>,
+        /// Endorse this record instead, such as the cancellation of a court's act. With --constituency, the default is
+        /// its remote total.
+        #[arg(long, value_name = "RECORD", conflicts_with = "protocol")]
+        endorse: Option<RecordId>,
     },
     /// Order the holders to open a further sum of a constituency's late, annulled and corrected hidden ballots. A
     /// quorum of organisations signs (rules version 6).

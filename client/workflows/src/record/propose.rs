@@ -14,7 +14,7 @@ use crate::support::ledger::read_labels;
 use crate::support::output::Output;
 use crate::support::preview::{DraftOutlook, number_draft};
 use crate::support::signers::signer_names;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::Draft;
 use tamga_platform::disk::Disk;
@@ -86,4 +86,13 @@ pub(super) fn propose(
     let done = format!("→ {path}; {next} tamga {name} sign {path} --key record.key");
     output.print_verified(name, &content, || content.text(&done, language));
     Ok(())
+}
+
+/// Returns `act.cbor` for the first draft, `act-2.cbor` for the second, and so on.
+pub(super) fn numbered_path(first: &Path, number: u32) -> PathBuf {
+    if number == 1 {
+        return first.to_owned();
+    }
+    let name = first.file_name().unwrap_or_default().to_string_lossy();
+    first.with_file_name(format!("{}-{number}.cbor", name.strip_suffix(".cbor").unwrap_or(&name)))
 }

@@ -1,5 +1,6 @@
 //! Drafts legal acts and the steps of cases.
 
+use super::endorsement::{draft_endorsements, find_endorsed};
 use super::schedule::{resolve_extension, warn_of_early_counts};
 use crate::record::confirmation::prepare_confirmation;
 use crate::record::duplicates::ensure_new;
@@ -7,7 +8,7 @@ use crate::record::family::CommandFamily;
 use crate::record::legal_args::{ActCommonArgs, ActKind, CaseCategory, CaseDraftArgs, CaseStep};
 use crate::record::outcomes::claim_outcome;
 use crate::record::proposal::{Proposal, load_reservation_key, load_signing_keys};
-use crate::record::propose::{propose, write_draft};
+use crate::record::propose::{numbered_path, propose, write_draft};
 use crate::record::warning::print_warning;
 use crate::support::audit::require_audit;
 use crate::support::dates::warn_of_distant_date;
@@ -22,7 +23,6 @@ use crate::support::preview::number_drafts;
 use crate::support::signers::{commission_names, organisation_record_keys, require_second_signer, resolve_key};
 use crate::support::source::open_source;
 use crate::warnings::{late_recount_warning, restored_protocol_warning};
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::{Draft, TypedTime};
 use tamga_author::drafting::{act_effective_ms, acts_to_record};
@@ -83,7 +83,9 @@ fn build_effect(
             require_rules_4(opened)?;
             ActEffect::RaiseCapacity { constituency: *for_constituency, ballots: *ballots }
         }
-        ActKind::Confirm { protocol } => prepare_confirmation(*protocol, scope, &arguments.out, opened, disk, output)?,
+        ActKind::Confirm { protocol, .. } => {
+            prepare_confirmation(*protocol, scope, &arguments.out, opened, disk, output)?
+        }
     })
 }
 
@@ -112,6 +114,11 @@ pub(crate) fn draft_act(
     let commission: Vec<String> = commission_names(&opened);
     let by = if arguments.by.is_empty() { &commission } else { &arguments.by };
     let signers = organisation_record_keys(&opened, by)?;
+    if let ActKind::Confirm { protocol: None, endorse } = effect
+        && let Some(record) = find_endorsed(*endorse, arguments, &opened, output)?
+    {
+        return draft_endorsements(family, &opened, (record, &signers), arguments, disk, output);
+    }
     let needs_two =
         matches!(effect, ActKind::RaiseCapacity { .. } | ActKind::Confirm { .. } | ActKind::ConfirmAdmissions { .. });
     if needs_two {
@@ -219,15 +226,6 @@ fn propose_all(
         propose(family, opened, proposal, &numbered_path(&arguments.out, number), disk, output)?;
     }
     Ok(())
-}
-
-/// Returns `act.cbor` for the first draft, `act-2.cbor` for the second, and so on.
-fn numbered_path(first: &Path, number: u32) -> PathBuf {
-    if number == 1 {
-        return first.to_owned();
-    }
-    let name = first.file_name().unwrap_or_default().to_string_lossy();
-    first.with_file_name(format!("{}-{number}.cbor", name.strip_suffix(".cbor").unwrap_or(&name)))
 }
 
 pub(crate) fn draft_case(

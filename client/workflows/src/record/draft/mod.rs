@@ -3,6 +3,7 @@
 
 pub mod counts;
 pub mod day;
+mod endorsement;
 pub mod governance;
 pub mod holders;
 pub mod keys;

@@ -1,0 +1,75 @@
+//! Drafts the statements with which organisations vouch for a record that no legal act can confirm: a remote total, or
+//! the commission's cancellation of a court's act. A statement has one signer, so each organisation gets its own draft.
+
+use crate::record::family::CommandFamily;
+use crate::record::legal_args::ActCommonArgs;
+use crate::record::proposal::{Proposal, load_reservation_key, load_signing_keys};
+use crate::record::propose::{numbered_path, propose};
+use crate::record::warning::print_warning;
+use crate::support::audit::require_audit;
+use crate::support::error::{CliResult, Failure, library_error, usage_error};
+use crate::support::ledger::{record_builder, scope_from_args};
+use crate::support::output::Output;
+use std::sync::Arc;
+use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary};
+use tamga_ledger::assessment::assess;
+use tamga_ledger::ids::{Digest, Maybe, PublicKey, RecordId};
+use tamga_ledger::kinds::{Basis, ENDORSEMENT_TOPIC, Statement};
+use tamga_ledger::record::Scope;
+use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
+
+/// Returns the record to endorse: the `named` one, or else a constituency's remote total in force. Returns `None` if
+/// the confirmation is about a unit's protocol.
+pub(super) fn find_endorsed(
+    named: Option<RecordId>,
+    arguments: &ActCommonArgs,
+    opened: &VerifiedSource<'_>,
+    output: &Output,
+) -> Result<Option<RecordId>, Failure> {
+    let scope = scope_from_args(&arguments.about, Some(opened))?;
+    if named.is_none() && !matches!(scope, Scope::Constituency(_)) {
+        return Ok(None);
+    }
+    let (_, state) = require_audit("act", opened, output.language(), output)?;
+    let record = match (named, scope) {
+        (None, Scope::Constituency(number)) => {
+            let evidence = EvidenceSummary::new(&assess(&state));
+            let wording = EvidenceFormatter::new(state.definition(), output.language());
+            let lines = evidence.contest(number).map(|contest| wording.describe_contest(contest));
+            lines.iter().flatten().for_each(|line| print_warning(line, output));
+            state.remote_total(Basis::Hand, number).map(|total| total.id)
+        }
+        _ => named.filter(|id| state.leaf_of(id).is_some()),
+    };
+    let missing = || usage_error!("cli.nothing_to_endorse", "the ledger has no such record or remote total to confirm");
+    record.map(Some).ok_or_else(missing)
+}
+
+/// Writes one draft for each organisation. If their keys were given, also signs and submits them.
+pub(super) fn draft_endorsements(
+    family: CommandFamily,
+    opened: &VerifiedSource<'_>,
+    (record, organisations): (RecordId, &[PublicKey]),
+    arguments: &ActCommonArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let scope = scope_from_args(&arguments.about, Some(opened))?;
+    let text = format!("{} {}", arguments.number, arguments.date);
+    let statement = Statement { topic: ENDORSEMENT_TOPIC, subject: Maybe(Some(Digest(record.0))), text };
+    let numbering = &arguments.numbering;
+    let keys = load_signing_keys(numbering, disk, output)?;
+    let reserving = load_reservation_key(numbering, disk, output)?;
+    for (number, organisation) in (1..).zip(organisations) {
+        let draft = record_builder(opened).draft(scope, &[*organisation], &statement).map_err(library_error)?;
+        let own = keys.iter().find(|key| key.signer().public_key() == *organisation);
+        // Any other key fails to sign, with the usual error.
+        let signers = own.map_or(&keys[..], std::slice::from_ref);
+        let key = own.or(reserving.as_ref().filter(|key| key.signer().public_key() == *organisation));
+        let proposal =
+            Proposal { draft, soft: &[], labels: &[], sequence: numbering.sequence, key, signers, yes: numbering.yes };
+        propose(family, opened, proposal, &numbered_path(&arguments.out, number), disk, output)?;
+    }
+    Ok(())
+}
