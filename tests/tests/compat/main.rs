@@ -67,9 +67,9 @@ fn node_opens_and_continues_from_every_older_versions_folder() {
     assert!(versions >= 4, "{versions}");
 }
 
-/// The saved state and the on-disk index are caches, so a node that could not read them would silently rebuild them.
+/// The saved state and the on-disk index are caches. This state lacks the claims that the assessment reads.
 #[test]
-fn the_saved_state_and_index_of_79e1e5b_are_used_without_a_rebuild() {
+fn the_saved_state_and_index_of_79e1e5b_are_rebuilt() {
     let folder = folders().join("0.2.0-79e1e5b");
     let manifest = fs::read_to_string(folder.join("MANIFEST")).unwrap();
     assert!(manifest.contains(" state/shelf-") && manifest.contains(" raft/snapshot"), "{manifest}");
@@ -81,7 +81,7 @@ fn the_saved_state_and_index_of_79e1e5b_are_used_without_a_rebuild() {
         let alone = setup_of(&expected, unpacked.path(), &clock, 1).start().await.unwrap();
         assert_eq!(alone.core.trust().election().rules_version, 3);
         let replayed = alone.core.status().replayed_entries;
-        assert!(replayed < number(&expected, "size"), "all {replayed} entries were judged again");
+        assert!(replayed >= number(&expected, "size"), "only {replayed} entries were judged again");
         alone.core.shutdown().await;
     });
 }

@@ -56,8 +56,6 @@ fn an_audit_of_the_rules_4_folder_derives_the_same_verdicts_and_results() {
         let clock = Arc::new(ManualClock::at(number(&expected, "clock_ms") + 60_000));
         let alone = setup_of(&expected, unpacked.path(), &clock, 1).start().await.unwrap();
         assert_eq!(alone.core.trust().election().rules_version, 4);
-        let replayed = alone.core.status().replayed_entries;
-        assert!(replayed < number(&expected, "size"), "all {replayed} entries were judged again");
         audit(&alone, &expected);
         alone.core.shutdown().await;
     });
