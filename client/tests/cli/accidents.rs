@@ -55,12 +55,14 @@ fn run_in(folder: &Path, line: &str, genesis: &str) -> (i32, String) {
     (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
 }
 
-/// Damages each of `files` in turn, and returns the runs of `commands` that went wrong. Each command comes with a test
-/// of whether it reads a file, and so must not pass.
+/// A command line, and a test of whether it reads a file and so must not pass if that file is damaged.
+type ReadingCommand = (&'static str, fn(&str) -> bool);
+
+/// Damages each of `files` in turn, and returns the runs of `commands` that went wrong.
 fn find_wrong_exits(
     files: &BTreeMap<String, Vec<u8>>,
     is_target: impl Fn(&str) -> bool,
-    commands: &[(&str, fn(&str) -> bool)],
+    commands: &[ReadingCommand],
     genesis: &str,
     seed: u64,
 ) -> Vec<String> {
@@ -97,7 +99,7 @@ fn assert_no_command_accuses(seed: u64) {
         assert_eq!(run_in(folder.path(), line, &genesis).0, 0, "{line}");
     }
     let files = files_in(folder.path());
-    let of_copy: [(&str, fn(&str) -> bool); 7] = [
+    let of_copy: [ReadingCommand; 7] = [
         ("audit @/copy", |_| true),
         ("results @/copy", |_| true),
         ("mirror @/copy @/mirror", |_| true),
@@ -106,7 +108,7 @@ fn assert_no_command_accuses(seed: u64) {
         ("prove @/copy --leaf 9 --out @/new", |name| name == "copy/checkpoint" || name.contains("tile/0")),
         ("verify @/saved --ledger @/copy", |name| name == "copy/genesis" || name == "copy/history"),
     ];
-    let of_user: [(&str, fn(&str) -> bool); 5] = [
+    let of_user: [ReadingCommand; 5] = [
         ("checkpoint @/copy --since-file @/saved", |name| name == "saved"),
         ("verify @/saved --source @/copy", |name| name == "saved"),
         ("verify @/receipt", |name| name == "receipt"),
