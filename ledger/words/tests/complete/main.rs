@@ -138,6 +138,9 @@ fn a_fuzzy_or_incomplete_translation_counts_as_missing() -> TestResult {
 
 /// The files that may contain Cyrillic string literals, each with the reason.
 const LETTERS: &[(&str, &str)] = &[
+    ("client/author/src/table/candidates.rs", "column headings in input tables"),
+    ("client/author/src/table/doubts.rs", "words that mark a row's status in input tables"),
+    ("client/author/src/table/piles.rs", "labels in input tables"),
     ("client/workflows/src/support/confirm.rs", "answers that a person types"),
     ("client/author/src/election/checks.rs", "letters that reveal a wrong encoding"),
     ("client/author/src/election/file.rs", "titles that mark a rehearsal"),
