@@ -87,12 +87,12 @@ fn main() {
         ),
         registry_key: public_key(&key("registry")),
         duration: Duration::from_secs(setting("TAMGA_BENCH_SECONDS", 15)),
-        service_pid: instance.child.id(),
+        service_pid: instance.id().unwrap(),
     });
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(measure("paced", &load, Some(PACED_INTERVAL)));
     runtime.block_on(measure("saturated", &load, None));
-    let status = std::fs::read_to_string(format!("/proc/{}/status", instance.child.id())).unwrap();
+    let status = std::fs::read_to_string(format!("/proc/{}/status", instance.id().unwrap())).unwrap();
     let peak_kib = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
     println!("peak memory  {} MiB", peak_kib.trim_end_matches("kB").trim().parse::<u64>().unwrap() / 1_024);
 }

@@ -2,9 +2,9 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
+use crate::cards::program;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use tamga_client::election::import::copies;
 use tamga_ledger::definition::{VisitorCounts, Visitors};
 use tamga_ledger::kinds::Basis;
@@ -13,6 +13,7 @@ use tamga_tables::read::{Format, Table};
 use tamga_test_election::tools;
 use tamga_test_election::version_4::Plan4;
 use tamga_test_election::{NOON_MS, World, audited, copy, counted, sign_genesis, voter};
+use tamga_test_support::program::Program;
 use tempfile::TempDir;
 
 const GUIDE: &str = include_str!("../../docs/guides/analyse.md");
@@ -48,11 +49,8 @@ impl Folder {
 
     /// Runs `tamga`, checks its exit code and returns its standard output.
     fn run(&self, arguments: &str, code: i32) -> String {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_tamga"));
-        command.current_dir(self.0.path()).env("XDG_CACHE_HOME", self.path("cache")).args(["--lang", "en"]);
-        let output = command.args(arguments.split_whitespace()).output().unwrap();
-        assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
-        String::from_utf8(output.stdout).unwrap()
+        let program = program().in_folder(&self.0).env("XDG_CACHE_HOME", self.path("cache")).line("--lang en");
+        program.line(arguments).run_blocking().ended_with(code).out
     }
 
     /// Runs a command that must fail, and returns its error message.
@@ -385,8 +383,6 @@ fn the_reports_are_accessible_on_a_phone_and_on_a_desktop() {
         &format!("analyse ledger kg-2027 --genesis {genesis} --copies copies.csv --desk-limit 10 --out ledger"),
         0,
     );
-    let mut command = Command::new("node");
-    command.arg(root.join("tests/browser/analyse.mjs")).arg(chromium).arg(root.join("target/browser/analyse"));
-    let output = command.args([folder.path("table"), folder.path("ledger")]).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let script = Program::from_browser_script("analyse.mjs").args([chromium, root.join("target/browser/analyse")]);
+    script.args([folder.path("table"), folder.path("ledger")]).run_blocking().ended_with(0);
 }

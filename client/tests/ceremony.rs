@@ -6,6 +6,7 @@ use crate::cards;
 
 use cards::Desk;
 use serde_json::json;
+use tamga_test_support::snapshot;
 
 /// Writes an edited copy of the `example-small` definition to this desk.
 fn definition(desk: &Desk, from: &str, to: &str) {
@@ -41,36 +42,32 @@ const DECREE: &str = "A decision that exists in this example only.";
 
 #[test]
 fn genesis_is_drafted_from_the_definition_alone_and_signers_compare_the_two() {
+    let _snapshot = snapshot!();
     let desk = Desk::new();
     definition(&desk, "", "");
     for rules in ["1", "2", "3"] {
-        let drafted = desk.ceremony("draft", &["--election", "election", "--rules", rules]);
-        assert_eq!(drafted.code, 0, "{drafted:?}");
+        let drafted = desk.ceremony("draft", &["--election", "election", "--rules", rules]).ended_with(0);
         assert!(drafted.out.contains(&format!("rules version {rules}")), "{drafted:?}");
-        let shown = desk.ceremony("show", &["--election", "election/election.toml"]);
-        assert!(shown.code == 0 && shown.out.contains("no counts before 2026-05-17T18:00:00.000Z"), "{shown:?}");
+        let shown = desk.ceremony("show", &["--election", "election/election.toml"]).ended_with(0);
+        let embargo = shown.out.lines().rfind(|line| line.contains("2026-05-17T18:00:00.000Z"));
+        snapshot::add(&format!("The embargo under rules version {rules}"), embargo.unwrap());
     }
     // A reader whose definition differs from the drafter's sees the differences, even if the parts are identical.
-    for (from, to, values) in [
-        (
-            "embargo = 2026-05-18T00:00:00+06:00",
-            "embargo = 2026-05-18T10:00:00+06:00",
-            ["2026-05-17T18:00", "2026-05-18T04:00"],
-        ),
-        ("member_quorum = 2", "member_quorum = 3", ["is 2 here", "and 3 in"]),
-        ("\"12:00\", \"20:00\"", "\"14:00\", \"20:00\"", ["12:00 (2026-05-17T06:00", "14:00 (2026-05-17T08:00"]),
-        ("rehearsal.small.example", "rehearsal.other.example", ["rehearsal.small.example", "rehearsal.other.example"]),
-        ("date = \"2026-01-01\"", "date = \"2026-01-02\"", ["2026-01-01", "2026-01-02"]),
+    for (from, to) in [
+        ("embargo = 2026-05-18T00:00:00+06:00", "embargo = 2026-05-18T10:00:00+06:00"),
+        ("member_quorum = 2", "member_quorum = 3"),
+        ("\"12:00\", \"20:00\"", "\"14:00\", \"20:00\""),
+        ("rehearsal.small.example", "rehearsal.other.example"),
+        ("date = \"2026-01-01\"", "date = \"2026-01-02\""),
     ] {
         definition(&desk, from, to);
-        let shown = desk.ceremony("show", &["--election", "election"]);
-        assert!(shown.code == 1 && shown.out.contains("DO NOT SIGN"), "{to}: {shown:?}");
-        assert!(values.iter().all(|value| shown.out.contains(value)), "{to}: {shown:?}");
+        desk.ceremony("show", &["--election", "election"]).snapshot(1);
     }
 }
 
 #[test]
 fn ceremony_plan_that_contradicts_the_definition_is_rejected() {
+    let _snapshot = snapshot!();
     let desk = Desk::new();
     definition(&desk, "", "");
     desk.write("decree.txt", DECREE);
@@ -78,48 +75,41 @@ fn ceremony_plan_that_contradicts_the_definition_is_rejected() {
     let with_plan = |more: &[&str]| desk.ceremony("draft", &[&["--plan", "plan.toml"], more].concat());
     // An old plan that agrees with the definition still works, both with the definition and with only its parts.
     assert_eq!(with_plan(&["--election", "election"]).code, 0);
-    let parts = desk.tamga(&["election", "parts", "election", "--out", "parts"]);
-    assert_eq!(parts.code, 0, "{parts:?}");
+    desk.run("election parts election --out parts").ended_with(0);
     let parts: Vec<String> = (0..4).flat_map(|part| ["--part".to_owned(), format!("parts/part-{part}.cbor")]).collect();
     let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
     assert_eq!(with_plan(&parts).code, 0);
-    for (from, to, values) in [
+    for (from, to) in [
         // The example of the manual: November of the year before.
-        ("embargo_ms = 1779040800000", "embargo_ms = 1764500000000", ["2025-11-30T10:53", "2026-05-17T18:00"]),
-        ("member_quorum = 2", "member_quorum = 3", ["3", "2"]),
-        ("real = false", "real = true", ["true", "false"]),
-        ("number = \"example\"", "number = \"17\"", ["17", "example"]),
+        ("embargo_ms = 1779040800000", "embargo_ms = 1764500000000"),
+        ("member_quorum = 2", "member_quorum = 3"),
+        ("real = false", "real = true"),
+        ("number = \"example\"", "number = \"17\""),
     ] {
         desk.write("plan.toml", &PLAN.replacen(from, to, 1));
         for source in [&["--election", "election"][..], &parts] {
-            let refused = with_plan(source);
-            assert!(refused.code == 2 && refused.err.contains("in the election's definition"), "{to}: {refused:?}");
-            assert!(values.iter().all(|value| refused.err.contains(value)), "{to}: {refused:?}");
+            with_plan(source).snapshot(2);
         }
     }
     // If only the parts are available, they still show when the last station closes.
     std::fs::remove_file(desk.path("parts/definition.json")).unwrap();
     desk.write("plan.toml", &PLAN.replacen("1779040800000", "1764500000000", 1));
-    let refused = with_plan(&parts);
-    assert!(refused.code == 2 && refused.err.contains("station 4 closes at 2026-05-17T18:00"), "{refused:?}");
+    with_plan(&parts).snapshot(2);
     desk.write("plan.toml", PLAN);
     desk.write("decree.txt", " \n");
-    let refused = with_plan(&parts);
-    assert!(refused.code == 2 && refused.err.contains("digest of an empty file"), "{refused:?}");
+    with_plan(&parts).snapshot(2);
     // A plan only needs the values that no definition has.
     desk.write("plan.toml", "quorum = 3\n");
-    let drafted = with_plan(&["--election", "election"]);
-    assert!(drafted.out.contains("3 of 3 organisations publish together"), "{drafted:?}");
-    let refused = with_plan(&parts);
-    assert!(refused.code == 2 && refused.err.contains("--election"), "{refused:?}");
+    assert_eq!(with_plan(&["--election", "election", "--json"]).ended_with(0).json()["quorum"], 3);
+    with_plan(&parts).snapshot(2);
 }
 
 #[test]
 fn election_id_is_accepted_in_its_printed_and_read_aloud_forms() {
+    let _snapshot = snapshot!();
     let desk = Desk::new();
     definition(&desk, "", "");
-    let drafted = desk.ceremony("draft", &["--election", "election", "--json"]);
-    let read: serde_json::Value = serde_json::from_str(&drafted.out).unwrap();
+    let read = desk.ceremony("draft", &["--election", "election", "--json"]).json();
     let id = read["election_id"].as_str().unwrap();
     let aloud = read["read_aloud"].as_str().unwrap();
     assert_eq!(aloud.split(' ').count(), 16);
@@ -127,46 +117,35 @@ fn election_id_is_accepted_in_its_printed_and_read_aloud_forms() {
     for (place, typed) in [aloud.to_owned(), aloud.to_uppercase(), id.to_owned(), format!(" {id}\n")].iter().enumerate()
     {
         let out = format!("share-{place}.json");
-        let signed = desk.ceremony("sign", &["--election", "election", "--id", typed, "--key", &keys, "--out", &out]);
-        assert_eq!(signed.code, 0, "{typed:?}: {signed:?}");
+        desk.ceremony("sign", &["--election", "election", "--id", typed, "--key", &keys, "--out", &out]).ended_with(0);
     }
-    let other = desk.ceremony("sign", &["--election", "election", "--id", &aloud[5..], "--key", &keys, "--out", "no"]);
-    assert!(other.code == 2 && other.err.contains("64 hexadecimal digits"), "{other:?}");
-    assert_eq!(json!(id), read["election_id"]);
+    desk.ceremony("sign", &["--election", "election", "--id", &aloud[5..], "--key", &keys, "--out", "no"]).snapshot(2);
 }
 
 #[test]
 fn ceremony_folder_reports_its_stage_and_the_next_command() {
+    let _snapshot = snapshot!();
     let desk = Desk::new();
     let step = |due: &str, next: &str| {
-        let stands = desk.tamga(&["ceremony", "round", "--json"]);
-        let printed: serde_json::Value = serde_json::from_str(&stands.out).unwrap_or_else(|_| panic!("{stands:?}"));
-        assert_eq!((stands.code, &printed["stage"]), (0, &json!(due)), "{printed:#}");
+        let printed = desk.run("ceremony round --json").ended_with(0).json();
+        assert_eq!(printed["stage"], due, "{printed:#}");
         assert!(printed["next"].as_str().unwrap().starts_with(next), "{printed:#}");
         for (lang, word) in [("ky", "Эмки буйрук"), ("ru", "Следующая команда"), ("en", "Next command")]
         {
-            let output = desk.tamga(&["ceremony", "round", "--lang", lang]);
+            let output = desk.run(&format!("ceremony round --lang {lang}"));
             assert!(output.out.contains(word) && output.out.contains(printed["next"].as_str().unwrap()), "{output:?}");
         }
         printed
     };
-    let fine = |command: &[&str]| {
-        let ran = desk.tamga(command);
-        assert_eq!(ran.code, 0, "{ran:?}");
-        ran
-    };
+    let fine = |line: &str| desk.run(line).ended_with(0);
     step("definition", "tamga election copy example-small --day today --out round/election");
     // Files that macOS leaves in folders and on USB sticks are ignored.
     desk.write("round/election/.DS_Store", "\0\0\0\u{1}Bud1");
     for name in ["._a.card.json", "._cec.share.json"] {
         desk.write(&format!("round/{name}"), "\0\u{5}\u{16}\u{7}\0\u{2}\0\0Mac OS X");
     }
-    fine(&["election", "copy", "example-small", "--day", "2027-02-07", "--out", "round/election"]);
-    assert_eq!(
-        desk.tamga(&["election", "copy", "example-small", "--out", "round/election"]).code,
-        2,
-        "nothing is lost"
-    );
+    fine("election copy example-small --day 2027-02-07 --out round/election");
+    assert_eq!(desk.run("election copy example-small --out round/election").code, 2, "nothing is lost");
     step("cards", "tamga ceremony card");
     // Sorted by name, the commission would come second.
     for (name, file) in [("cec", "z"), ("university", "b"), ("observers", "a")] {
@@ -174,27 +153,26 @@ fn ceremony_folder_reports_its_stage_and_the_next_command() {
             .unwrap();
     }
     std::fs::copy(desk.path("round/z.card.json"), desk.path("round/z (1).card.json")).unwrap();
-    let twice = desk.tamga(&["ceremony", "draft", "round"]);
-    assert!(twice.code == 2 && twice.err.contains("z (1).card.json and round/z.card.json are both cards"), "{twice:?}");
+    desk.run("ceremony draft round").snapshot(2);
     std::fs::remove_file(desk.path("round/z (1).card.json")).unwrap();
     assert_eq!(step("draft", "tamga ceremony draft round")["organisations"], json!(cards::ORGANISATIONS));
-    fine(&["ceremony", "draft", "round"]);
+    fine("ceremony draft round");
     let drafted = step("signatures", "tamga ceremony sign round");
     let id = drafted["election_id"].as_str().unwrap();
     let keys = cards::ORGANISATIONS.map(|name| desk.keys(name));
-    fine(&["ceremony", "sign", "round", "--id", id, "--key", &keys[1]]);
+    fine(&format!("ceremony sign round --id {id} --key {}", keys[1]));
     assert_eq!(step("signatures", "tamga ceremony sign")["missing"], json!(["cec", "observers"]));
     // Repeating the command with the same files gives the same draft, so the signature stays valid.
-    fine(&["ceremony", "draft", "round"]);
+    fine("ceremony draft round");
     let again = step("signatures", "tamga ceremony sign");
     assert_eq!((&again["election_id"], &again["missing"]), (&json!(id), &json!(["cec", "observers"])));
     // A signature over an earlier draft does not count.
-    fine(&["ceremony", "draft", "round", "--rules", "1"]);
+    fine("ceremony draft round --rules 1");
     let drafted = step("signatures", "tamga ceremony sign");
     assert_eq!(drafted["missing"], json!(cards::ORGANISATIONS));
     let id = drafted["election_id"].as_str().unwrap();
-    let signed = fine(&["ceremony", "sign", "round", "--id", id, "--key", &keys[0], &keys[1], &keys[2]]);
-    assert!(signed.out.contains("everyone has signed: round/genesis.cbor"), "{signed:?}");
+    let signed = fine(&format!("ceremony sign round --id {id} --key {}", keys.join(" ")));
+    snapshot::add("The last signature", signed.out.lines().find(|line| line.contains("genesis.cbor")).unwrap());
     step("founded", "tamga-node join round/genesis.cbor");
-    fine(&["ceremony", "check", "round/genesis.cbor", "--id", id]);
+    fine(&format!("ceremony check round/genesis.cbor --id {id}"));
 }

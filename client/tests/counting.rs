@@ -5,7 +5,7 @@
 use crate::cards;
 use crate::common;
 
-use cards::{Desk, Ran};
+use cards::Desk;
 use common::{World, seed, unit};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
@@ -18,6 +18,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::BallotBatch;
 use tamga_platform::entropy::OsEntropy;
+use tamga_test_support::snapshot;
 
 static KNOWN: LazyLock<Definition> = LazyLock::new(|| World::newest().state.definition().as_ref().clone());
 const ELECTION: ElectionId = ElectionId([5; 32]);
@@ -91,48 +92,39 @@ fn committed_batch_cannot_be_committed_again_with_different_counts() {
     assert_eq!(seeded.unwrap_err(), PartError::Changed { batches: 1, constituency: 1 }, "another seed");
 }
 
-/// Runs a command about holders, and asserts its exit code.
-fn run_expecting(desk: &Desk, code: i32, command: &[&str]) -> Ran {
-    let ran = desk.tamga(&[&["holders"], command].concat());
-    assert_eq!(ran.code, code, "{ran:?}");
-    ran
-}
-
 /// A desk with three holders, their keys and their list.
 fn with_holders() -> (Desk, [String; 3], HolderList) {
     let desk = Desk::new();
     let keys = cards::ORGANISATIONS.map(|name| desk.keys(name));
     for (name, key) in cards::ORGANISATIONS.iter().zip(&keys) {
-        run_expecting(&desk, 0, &["card", "--name", name, "--key", key, "--out", &format!("{name}.holder")]);
+        desk.run(&format!("holders card --name {name} --key {key} --out {name}.holder")).ended_with(0);
     }
-    run_expecting(&desk, 0, &["drill", "cec.holder", "university.holder", "observers.holder", "--out", "holders.json"]);
-    let holders = serde_json::from_slice(&std::fs::read(desk.path("holders.json")).unwrap()).unwrap();
+    desk.run("holders drill cec.holder university.holder observers.holder --out holders.json").ended_with(0);
+    let holders = serde_json::from_slice(&desk.read("holders.json")).unwrap();
     (desk, keys, holders)
 }
 
 /// Thousands of units encrypt their parts. One damaged on a USB stick is made again, without holding up the others.
 #[test]
 fn damaged_part_does_not_block_decrypting_the_others() {
-    let (desk, keys, holders) = with_holders();
-    let run = |code: i32, command: &[&str]| run_expecting(&desk, code, command).out;
+    let _snapshot = snapshot!();
+    let (desk, [first, second, _], holders) = with_holders();
     let (part, _) = next(None, "1,1,2,0,0,0,0\n", 1, true).unwrap();
     let sealed = serde_json::to_string(&SealedPart::seal(&part, &holders, &OsEntropy).unwrap()).unwrap();
     desk.write("damaged.sealed", &sealed[..sealed.len() / 2]);
     desk.write("whole.sealed", &sealed);
-    let sealed = ["damaged.sealed", "whole.sealed"];
-    let output = run(1, &[&["unlock"], &sealed[..], &["--key", &keys[0], "--out", "first.unlock"]].concat());
-    assert!(output.contains("! damaged.sealed: ") && output.contains("1 of 2 can be decrypted"), "{output}");
-    let output = run(1, &[&["open"], &sealed[..], &["--with", "first.unlock", "--key", &keys[1]]].concat());
-    assert!(output.contains("! damaged.sealed: ") && output.contains("1 of 2 can be decrypted"), "{output}");
+    desk.run(&format!("holders unlock damaged.sealed whole.sealed --key {first} --out first.unlock")).snapshot(1);
+    desk.run(&format!("holders open damaged.sealed whole.sealed --with first.unlock --key {second}")).snapshot(1);
     // If nothing can be decrypted, nothing is written.
-    run(2, &["unlock", "damaged.sealed", "--key", &keys[0], "--out", "none.unlock"]);
+    desk.run(&format!("holders unlock damaged.sealed --key {first} --out none.unlock")).ended_with(2);
     assert!(!desk.path("none.unlock").exists());
 }
 
 /// A unit that was closed by mistake continued and encrypted its part again. Neither part replaces the other.
 #[test]
 fn two_parts_of_one_unit_are_both_kept() {
-    let (desk, keys, holders) = with_holders();
+    let _snapshot = snapshot!();
+    let (desk, [first, second, _], holders) = with_holders();
     let counts = "1,1,2,0,0,0,0\n2,1,0,1,0,0,0\n";
     let [(closed, _), (open, _)] = [true, false].map(|last| next(None, counts, 1, last).unwrap());
     let parts = [closed, next(Some(&open), counts, 2, true).unwrap().0];
@@ -140,16 +132,14 @@ fn two_parts_of_one_unit_are_both_kept() {
         let sealed = SealedPart::seal(part, &holders, &OsEntropy).unwrap();
         desk.write(name, &serde_json::to_string(&sealed).unwrap());
     }
-    let sealed = ["first.sealed", "second.sealed"];
-    run_expecting(&desk, 0, &[&["unlock"], &sealed[..], &["--key", &keys[0], "--out", "first.unlock"]].concat());
-    let open = [&["open"], &sealed[..], &["--with", "first.unlock", "--key", &keys[1], "--out", "parts"]].concat();
+    desk.run(&format!("holders unlock first.sealed second.sealed --key {first} --out first.unlock")).ended_with(0);
+    let open = format!("holders open first.sealed second.sealed --with first.unlock --key {second} --out parts");
     for _ in 0..2 {
-        let output = run_expecting(&desk, 0, &open).err;
-        assert!(output.contains("1-1.2.part: this folder has another part of unit 1/1"), "{output}");
+        desk.run(&open).snapshot(0);
         assert_eq!(std::fs::read_dir(desk.path("parts")).unwrap().count(), 2);
     }
     for (name, part) in ["parts/1-1.part", "parts/1-1.2.part"].iter().zip(&parts) {
-        assert_eq!(Part::from_json(&std::fs::read(desk.path(name)).unwrap()).unwrap(), *part);
+        assert_eq!(Part::from_json(&desk.read(name)).unwrap(), *part);
     }
 }
 

@@ -5,7 +5,6 @@
 use crate::cards::{Desk, Ran};
 use serde_json::{Value, json};
 use std::path::Path;
-use std::process::Command;
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
 use tamga_ledger::kinds::{
     self, ActEffect, AuditCount, AuditPlan, AuditSeed, Basis, CaseState, Issuer, Protocol, ProtocolBasis,
@@ -18,6 +17,7 @@ use tamga_test_election::counted::opening;
 use tamga_test_election::tools;
 use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
 use tamga_test_election::{World, sign_genesis, unit, voter};
+use tamga_test_support::program::Program;
 
 /// A counted presidential election with three stations, whose scanners read every ballot as a vote for candidate 1.
 struct Case {
@@ -80,12 +80,9 @@ impl Case {
 
     /// Runs a command that succeeds, with its pins in the desk's own folder, and returns its output.
     fn output_with_pins(&self, arguments: &[&str]) -> String {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_tamga"));
-        command.args(arguments).current_dir(self.desk.path(""));
-        let output = command.envs(["XDG_CONFIG_HOME", "HOME", "APPDATA"].map(|name| (name, self.desk.path("home"))));
-        let output = output.output().unwrap();
-        assert!(output.status.success(), "{output:?}");
-        String::from_utf8(output.stdout).unwrap()
+        let home = self.desk.path("home");
+        let program = self.desk.program("").env("XDG_CONFIG_HOME", &home).env("HOME", &home).env("APPDATA", &home);
+        program.args(arguments).run_blocking().ended_with(0).out
     }
 
     /// Saves the ledger as `copy`, and a bundle about this subject as `bundle`.
@@ -363,6 +360,5 @@ fn each_summary_fits_one_sheet_of_paper_and_a_phone() {
     case.output("verify bundle --ledger copy --lang ky --html report.html");
     let out = scripts.join("../../target/browser");
     let arguments = [scripts.join("court-report.mjs"), chromium, case.desk.path("report.html"), out];
-    let output = Command::new("node").args(arguments).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    Program::new("node").args(arguments).run_blocking().ended_with(0);
 }

@@ -2,25 +2,20 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
+use crate::cards::program;
 use serde_json::{Value, json};
 use std::path::Path;
-use std::process::{Command, Output};
 use tamga_client::election::{DefinitionSource, ElectionFile, shipped_elections};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Station};
 use tamga_tables::write::{Table, workbook};
+use tamga_test_support::snapshot;
 use tamga_words::Language;
 
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/data/elections/");
 
-fn tamga(arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_tamga")).args(arguments).output().unwrap()
-}
-
 fn json_of(arguments: &[&str]) -> (i32, Value) {
-    let output = tamga(&[&["--json", "election"], arguments].concat());
-    let text = String::from_utf8(output.stdout).unwrap();
-    (output.status.code().unwrap(), serde_json::from_str(&text).unwrap_or_else(|_| panic!("{text:?}")))
+    program().line("--json election").args(arguments).run_blocking().code_and_json()
 }
 
 #[test]
@@ -63,7 +58,7 @@ fn every_shipped_election_is_valid_and_marked_as_a_rehearsal() {
         assert_eq!(json_of(&["copy", shipped.code, "--out", copy.to_str().unwrap()]).0, 0);
         let (code, same) = json_of(&["check", copy.to_str().unwrap()]);
         assert_eq!((code, same), (0, answer));
-        let text = String::from_utf8(tamga(&["election", "show", shipped.code]).stdout).unwrap();
+        let text = program().args(["election", "show", shipped.code]).run_blocking().out;
         assert!(text.starts_with("REHEARSAL") && text.contains("-rehearsal version 1"), "{text}");
     }
 }
@@ -98,78 +93,59 @@ fn place(text: &str, part: &str) -> String {
     format!("e:{}:{column}", before.lines().count().max(1) + usize::from(before.ends_with('\n')))
 }
 
-/// Replaces `from` with `to`, and asserts where the error is reported and in which words.
+/// Replaces `from` with `to`, and asserts where the error is reported. Its wording goes into the snapshot.
 #[track_caller]
-fn assert_problem(from: &str, to: &str, at: &str, words: &str) {
+fn assert_problem(from: &str, to: &str, at: &str) {
     let text = small().replacen(from, to, 1);
     assert_ne!(text, small(), "{from}");
     let problems = ElectionFile::read(&Single(text.clone()), "e").unwrap_err();
     let place = place(&text, at);
-    let found = problems.list.iter().any(|one| {
-        let one = one.to_string();
-        one.starts_with(&format!("{place}:")) && one.contains(words)
-    });
-    assert!(found, "{place}: {words}\n{problems}");
+    let errors = problems.list.iter().map(ToString::to_string);
+    let found: Vec<String> =
+        errors.filter_map(|error| Some(error.strip_prefix(&format!("{place}: "))?.to_owned())).collect();
+    assert!(!found.is_empty(), "{place}\n{problems}");
+    snapshot::add(&format!("{from:?} becomes {to:?}"), found.join("\n"));
 }
 
 #[test]
 fn rehearsal_cannot_be_mistaken_for_a_real_election() {
-    assert_problem("rehearsal = true", "rehearsal = false", "\"rehearsal.small.example\"", "origin of a rehearsal");
-    assert_problem("rehearsal = true", "rehearsal = false", "title =", "a real election must not begin with");
-    assert_problem("\"rehearsal.small", "\"small", "\"small.example\"", "origin of a rehearsal");
-    assert_problem("Учения: малый", "Малый", "title =", "must begin with \"Учения:\"");
-    assert_problem("rehearsal = true\n", "", "# The", "rehearsal is missing");
+    let _snapshot = snapshot!();
+    assert_problem("rehearsal = true", "rehearsal = false", "\"rehearsal.small.example\"");
+    assert_problem("rehearsal = true", "rehearsal = false", "title =");
+    assert_problem("\"rehearsal.small", "\"small", "\"small.example\"");
+    assert_problem("Учения: малый", "Малый", "title =");
+    assert_problem("rehearsal = true\n", "", "# The");
 }
 
 #[test]
 fn definition_errors_are_reported_with_their_location() {
-    assert_problem("seats = 2", "seats = 9", "9", "9 seats for 3 candidates");
-    assert_problem("seats = 2", "seats = \"2\"", "\"2\"", "whole number");
-    assert_problem("position = 2", "position = 3", "3, name", "where 2 was expected");
-    assert_problem("sex = \"man\"", "sex = \"m\"", "\"m\"", "allowed values: \"man\", \"woman\"");
-    assert_problem(
-        "number = 2\nseats",
-        "number = 3\nseats",
-        "[[constituency]]\nnumber = 3",
-        "constituency 2 is missing",
-    );
-    assert_problem("numbers = \"1-2\"", "numbers = \"1-3\"", "[[stations]]\nnumber = 3", "station 3 is listed twice");
-    assert_problem(
-        "constituency = 1\n",
-        "constituency = 7\n",
-        "[[stations]]\nnumber = 3",
-        "constituency 7 of station 3 does not exist",
-    );
-    assert_problem("constituencies = \"1-2\"", "constituencies = \"2-1\"", "\"2-1\"", "is reversed");
-    assert_problem(
-        "kind = \"abroad\"",
-        "kind = \"abroad\"\nconstituency = 1",
-        "1\ntitle = \"Бер",
-        "no constituency of their own",
-    );
+    let _snapshot = snapshot!();
+    assert_problem("seats = 2", "seats = 9", "9");
+    assert_problem("seats = 2", "seats = \"2\"", "\"2\"");
+    assert_problem("position = 2", "position = 3", "3, name");
+    assert_problem("sex = \"man\"", "sex = \"m\"", "\"m\"");
+    assert_problem("number = 2\nseats", "number = 3\nseats", "[[constituency]]\nnumber = 3");
+    assert_problem("numbers = \"1-2\"", "numbers = \"1-3\"", "[[stations]]\nnumber = 3");
+    assert_problem("constituency = 1\n", "constituency = 7\n", "[[stations]]\nnumber = 3");
+    assert_problem("constituencies = \"1-2\"", "constituencies = \"2-1\"", "\"2-1\"");
+    assert_problem("kind = \"abroad\"", "kind = \"abroad\"\nconstituency = 1", "1\ntitle = \"Бер");
     assert_problem(
         "embargo = 2026-05-18T00:00:00+06:00",
         "embargo = 2026-05-17T23:00:00+06:00",
         "[[stations]]\nnumber = 4",
-        "after the embargo",
     );
-    assert_problem("day = 2026-05-17", "day = \"2026-05-17\"", "\"2026-05-17\"", "a date like");
-    assert_problem("\"12:00\", \"20:00\"", "\"20:00\", \"12:00\"", "\"12:00\"", "is not later than");
-    assert_problem("member_quorum = 2", "member_quorum = 0", "0\nsame", "it must be from 1 to 32");
-    assert_problem("same_sex_max = 1", "same_sex_max = 3", "3\nballot", "no constituency has more than 2 seats");
-    assert_problem("retention_months", "retention_month", "retention_month", "not recognised here");
-    assert_problem("\"kg-2025-rehearsal\"", "\"form.toml\"", "\"form.toml\"", "form.toml is not here");
-    assert_problem("title = \"УИК № {number}\"", "title = \"УИК\"", "\"УИК\"", "need {number}");
-    assert_problem("opens = \"08:00\"", "opens = \"8 o'clock\"", "\"8 o'clock\"", "time of day");
-    assert_problem(
-        "status = \"withdrawn\"",
-        "status = \"withdrawn\", position = 4",
-        "4 }",
-        "only registered candidates",
-    );
-    assert_problem("title = { ky = \"№ 1", "tilte = { ky = \"№ 1", "tilte", "not recognised here");
-    assert_problem("mobile_units = 1", "mobile_units = 1.5", "1.5", "whole number");
-    assert_problem("[decree]", "[decree", "\nnumber = \"ex", "");
+    assert_problem("day = 2026-05-17", "day = \"2026-05-17\"", "\"2026-05-17\"");
+    assert_problem("\"12:00\", \"20:00\"", "\"20:00\", \"12:00\"", "\"12:00\"");
+    assert_problem("member_quorum = 2", "member_quorum = 0", "0\nsame");
+    assert_problem("same_sex_max = 1", "same_sex_max = 3", "3\nballot");
+    assert_problem("retention_months", "retention_month", "retention_month");
+    assert_problem("\"kg-2025-rehearsal\"", "\"form.toml\"", "\"form.toml\"");
+    assert_problem("title = \"УИК № {number}\"", "title = \"УИК\"", "\"УИК\"");
+    assert_problem("opens = \"08:00\"", "opens = \"8 o'clock\"", "\"8 o'clock\"");
+    assert_problem("status = \"withdrawn\"", "status = \"withdrawn\", position = 4", "4 }");
+    assert_problem("title = { ky = \"№ 1", "tilte = { ky = \"№ 1", "tilte");
+    assert_problem("mobile_units = 1", "mobile_units = 1.5", "1.5");
+    assert_problem("[decree]", "[decree", "\nnumber = \"ex");
     // If a file is not valid TOML, only that error is reported.
     let quoted = small().replacen("opens = \"08:00\"", "opens = “08:00”", 1);
     let problems = ElectionFile::read(&Single(quoted.clone()), "e").unwrap_err();
@@ -231,7 +207,7 @@ fn candidates_and_stations_are_imported_from_tables() {
         ["constituencies", "candidates", "not_on_ballot"].map(|key| taken["candidates"][key].as_u64().unwrap());
     assert_eq!((counted, &taken["candidates"]["totals"]), ([2, 4, 1], &json!([8])));
     assert_eq!(taken["candidates"]["from_above"], json!([4, 5, 7]));
-    let shown = String::from_utf8(tamga(&["election", "show", &election]).stdout).unwrap();
+    let shown = program().args(["election", "show", &election]).run_blocking().out;
     for due in [
         "  1 m  Үлгүев Көчүрмө\n",
         "Сыноов Байкоо (withdrawn)",
@@ -303,7 +279,7 @@ fn stations_that_inherit_the_constituency_of_the_row_above_are_reported() {
     std::fs::write(&table, merged).unwrap();
     let (code, taken) = json_of(&["import", &election, "--stations", &table]);
     assert_eq!((code, &taken["stations"]["from_above"]), (0, &json!([3, 4, 7])), "{taken:#}");
-    let shown = String::from_utf8(tamga(&["election", "import", &election, "--stations", &table]).stdout).unwrap();
+    let shown = program().args(["election", "import", &election, "--stations", &table]).run_blocking().out;
     assert!(shown.contains("rows 3-4, 7 have nothing in the column “Округ”, so the value above was used"), "{shown}");
     // If two rows have the same value, no cells were merged, so the empty ones were forgotten.
     std::fs::write(&table, "УИК,Округ\n1,1\n2,1\n3,\n4,2\n").unwrap();

@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
-use crate::common::pages::{Browser, http, serve, signatures};
+use crate::common::pages::{Browser, field_value, serve, signatures};
 use crate::common::{CLOSES_MS, OPENS_MS, ROLL, Setting, World, key, unit};
 use std::net::TcpListener;
 use std::ops::Deref;
@@ -15,6 +15,8 @@ use tamga_ledger::definition::Definition;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::OsEntropy;
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::snapshot;
 use tempfile::TempDir;
 
 const OPTIONS: DeviceOptions = DeviceOptions {
@@ -93,20 +95,22 @@ const FIGURES: &str = "&also=2&f0-0=4&f0-1=4&f0-2=4&f0-3=1&f0-4=2&f1-0=1&f1-1=1&
 
 #[tokio::test]
 async fn form_input_is_preserved_when_signing_fails() {
+    let _snapshot = snapshot!();
     let evening = StationBrowser::start().await;
     let page = evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
-    assert!(page.contains("Opening: signed and saved"), "{page}");
+    snapshot_element(&page, "role=status");
     // The chair is away, and one figure is not a number.
     let figures = "printed_own=x&printed_other=0&spoiled=0&slips=0&signatures=0&scanned=0&different=yes";
     let page = evening.post(DAY, &format!("phase=6&{figures}&signs1=yes&signs2=yes&passphrase1=&passphrase2=")).await;
-    assert!(page.contains("is not a number"), "{page}");
+    snapshot_element(&page, "id=printed_own-6-error");
     let form = page.split(r#"name="phase" value="6""#).nth(1).unwrap().split("</form>").next().unwrap();
     let ticked = ["signs0", "signs1", "signs2", "different"].map(|name| is_ticked(form, name));
     assert_eq!(ticked, [false, true, true, true], "{form}");
 
     // Nothing tells this machine that the unit has closed, and a figure is missing.
     let page = evening.post(PROTOCOL, "step=type&closed=yes&by=secretary&f0-0=17&f0-1=").await;
-    assert!(page.contains("Enter a number.") && page.contains(r#"value="17""#), "{page}");
+    snapshot_element(&page, "id=f0-1-error");
+    assert!(page.contains(r#"value="17""#), "{page}");
     assert!(page.contains(r#"name="closed" value="yes""#), "{page}");
     // Ballots for constituency 2 turn up, and one more figure was typed in the meantime.
     let page = evening.post(PROTOCOL, "step=show&closed=yes&also=2&by=secretary&f0-0=17&f0-1=16").await;
@@ -124,6 +128,7 @@ async fn form_input_is_preserved_when_signing_fails() {
 
 #[tokio::test]
 async fn typed_protocol_is_not_lost_when_a_member_has_gone_home() {
+    let _snapshot = snapshot!();
     let evening = StationBrowser::start().await;
     for member in ["chair", "secretary"] {
         evening.post(PROTOCOL, &format!("step=type&by={member}{FIGURES}")).await;
@@ -131,7 +136,7 @@ async fn typed_protocol_is_not_lost_when_a_member_has_gone_home() {
     let page = evening.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes&signs2=yes").await;
     assert!(page.contains("Passphrase for member"), "{page}");
     let page = evening.post(PROTOCOL, "step=signers").await;
-    assert!(page.contains("Both members typed the same figures"), "{page}");
+    snapshot_element(&page, "role=status");
     let page = evening.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes").await;
     assert!(page.contains("Passphrase for chair") && !page.contains("Passphrase for member"), "{page}");
 
@@ -140,7 +145,8 @@ async fn typed_protocol_is_not_lost_when_a_member_has_gone_home() {
     for member in signatures(&page) {
         signed = evening.post(PROTOCOL, &member).await;
     }
-    assert!(signed.contains("It will be sent automatically") && signed.contains("If a figure is wrong"), "{signed}");
+    snapshot_element(&signed, "role=status");
+    assert!(signed.contains("If a figure is wrong"), "{signed}");
     let paper = evening.get("/en/protocol/print").await;
     assert!(
         paper.contains("https://ledger.example/p/") && paper.contains("before the protocol was in the ledger"),
@@ -150,6 +156,7 @@ async fn typed_protocol_is_not_lost_when_a_member_has_gone_home() {
 
 #[tokio::test]
 async fn signing_is_refused_if_the_figures_changed_since_the_page_was_opened() {
+    let _snapshot = snapshot!();
     let evening = StationBrowser::start().await;
     let draft = async |figures: &str| {
         for member in ["chair", "secretary"] {
@@ -163,15 +170,17 @@ async fn signing_is_refused_if_the_figures_changed_since_the_page_was_opened() {
     evening.post(PROTOCOL, "step=again").await;
     draft(&FIGURES.replace("f1-0=1&f1-1=1", "f1-0=2&f1-1=0")).await;
     let page = evening.post(PROTOCOL, &signatures(&page)[0]).await;
-    assert!(page.contains("has changed since this page was opened") && !page.contains("has signed"), "{page}");
+    snapshot_element(&page, "role=alert");
+    assert!(!page.contains("has signed"), "{page}");
     assert!(page.contains("1. K1</td><td class=\"n\">2</td>"), "{page}");
     let page = evening.post(PROTOCOL, &signatures(&page)[0]).await;
-    assert!(page.contains("chair has signed"), "{page}");
+    snapshot_element(&page, "class=signed");
 }
 
 #[tokio::test]
 async fn unit_closed_too_early_can_resume_only_while_online() {
     const ZEROS: &str = "printed_own=0&printed_other=0&spoiled=0&slips=0&signatures=0&scanned=0";
+    let _snapshot = snapshot!();
     let evening = StationBrowser::start().await;
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     let page = evening.get(DAY).await;
@@ -182,11 +191,12 @@ async fn unit_closed_too_early_can_resume_only_while_online() {
         "{page}"
     );
     let page = evening.identify("10000000000001").await;
-    assert!(page.contains("The polls are closed") && page.contains("Voting here has ended."), "{page}");
+    snapshot_element(&page, "class=answer no");
 
     // If the report were spooled, it would reach the ledger too late, and the second closing would be refused with it.
     let page = evening.post(DAY, &format!("phase=3&seals={SIGNED}")).await;
-    assert!(page.contains("Not possible offline") && !page.contains("Close the polls"), "{page}");
+    snapshot_element(&page, "role=alert");
+    assert!(!page.contains("Close the polls"), "{page}");
 
     evening.clock.set(CLOSES_MS);
     assert!(!evening.get(DAY).await.contains("can resume voting until closing time"));
@@ -195,6 +205,7 @@ async fn unit_closed_too_early_can_resume_only_while_online() {
 #[tokio::test]
 async fn connection_restored_report_is_offered_only_when_the_ledger_would_accept_it() {
     const BUTTON: &str = "<button>Connection restored</button>";
+    let _snapshot = snapshot!();
     let evening = StationBrowser::start().await;
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     let page = evening.post(DAY, &format!("phase=4{SIGNED}")).await;
@@ -203,25 +214,27 @@ async fn connection_restored_report_is_offered_only_when_the_ledger_would_accept
     assert!(page.contains("suspended") && !page.contains(BUTTON), "{page}");
     // A page from before the interruption.
     let page = evening.post(DAY, &format!("phase=5{SIGNED}")).await;
-    assert!(page.contains("Nothing was signed.") && !page.contains("<td>Connection restored</td>"), "{page}");
+    snapshot_element(&page, "role=alert");
+    assert!(!page.contains("<td>Connection restored</td>"), "{page}");
     let page = evening.post(DAY, &format!("phase=3&seals=P1{SIGNED}")).await;
     assert!(page.contains(BUTTON), "{page}");
 }
 
 #[tokio::test]
 async fn members_confirm_that_a_ballot_was_handed_out_before_a_power_cut() {
+    let _snapshot = snapshot!();
     let evening = StationBrowser::start().await;
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     evening.post(DAY, &format!("phase=4{SIGNED}")).await;
     let page = evening.identify("10000000000001").await;
-    assert!(page.contains("Ballot of constituency 1"), "{page}");
+    snapshot_element(&page, "class=answer good");
     let page = evening.get(DAY).await;
     assert!(page.contains("Was the ballot handed out?"), "{page}");
-    let identification = page.split(r#"name="identification" value=""#).nth(1).unwrap().split('"').next().unwrap();
+    let identification = field_value(&page, "identification");
     evening.post("/en/day/ballot", &format!("identification={identification}")).await;
     assert!(!evening.get(DAY).await.contains("Was the ballot handed out?"));
     let page = evening.identify("10000000000001").await;
-    assert!(page.contains("and received a ballot"), "{page}");
+    snapshot_element(&page, "class=answer no");
     // A list that was printed in the morning does not know who came at noon.
     let list = evening.get("/en/paper/voters").await;
     assert!(list.contains("Айгүл") && list.contains("no signature on any list"), "{list}");
@@ -230,18 +243,20 @@ async fn members_confirm_that_a_ballot_was_handed_out_before_a_power_cut() {
 #[tokio::test]
 async fn stale_page_after_a_restart_explains_in_each_language_what_to_open() {
     let evening = StationBrowser::start().await;
-    let (head, page) = http(&evening.host, "GET /ru/day", &format!("Host: {}\r\n", evening.host), "").await;
-    assert!(head.starts_with("HTTP/1.1 403"), "{head}");
+    let answer = evening.client.request("GET", "/ru/day", &[], &[]).await;
+    let page = answer.text();
+    assert_eq!(answer.status, 403);
     assert!(page.contains("при каждом запуске") && page.contains("each time the program starts"), "{page}");
 }
 
 #[tokio::test]
 async fn a_button_that_is_pressed_twice_counts_once() {
+    let _snapshot = snapshot!();
     let evening = StationBrowser::start().await;
     let opening = format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}");
     evening.post(DAY, &opening).await;
     let page = evening.post(DAY, &opening).await;
-    assert!(page.contains("This has already been reported."), "{page}");
+    snapshot_element(&page, "role=alert");
     assert_eq!(page.matches("<td>Opening</td>").count(), 1, "{page}");
 
     // Nor does the second member see what the first one has typed.
@@ -254,6 +269,7 @@ async fn a_button_that_is_pressed_twice_counts_once() {
 #[tokio::test]
 async fn extra_key_press_or_jammed_printer_does_not_deny_a_voter_their_ballot() {
     const BUTTON: &str = "The ballot was not handed out";
+    let _snapshot = snapshot!();
     let evening = StationBrowser::start().await;
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     evening.post(DAY, &format!("phase=4{SIGNED}")).await;
@@ -264,17 +280,19 @@ async fn extra_key_press_or_jammed_printer_does_not_deny_a_voter_their_ballot() 
     assert!(page.contains("Ballot of constituency 1: handed out.") && page.contains(BUTTON), "{page}");
     evening.post("/en/kept", "").await;
     let page = evening.identify(first).await;
-    assert!(page.contains("and has not received a ballot yet."), "{page}");
+    snapshot_element(&page, "class=answer good");
 
     evening.clock.advance(5 * 60_000);
     let page = evening.identify(first).await;
-    assert!(page.contains("and received a ballot") && page.contains(BUTTON), "{page}");
+    snapshot_element(&page, "class=answer no");
+    assert!(page.contains(BUTTON), "{page}");
     evening.post("/en/kept", "").await;
     let page = evening.identify(first).await;
-    assert!(page.contains("and has not received a ballot yet."), "{page}");
+    snapshot_element(&page, "class=answer good");
 
     // The next voter's arrival makes it final.
     evening.identify(second).await;
     let page = evening.identify(first).await;
-    assert!(page.contains("and received a ballot") && !page.contains(BUTTON), "{page}");
+    snapshot_element(&page, "class=answer no");
+    assert!(!page.contains(BUTTON), "{page}");
 }

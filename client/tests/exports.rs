@@ -8,7 +8,6 @@ use common::mirror::StoreSource;
 use common::{EMBARGO_MS, ORGANISATIONS, World, form, key, protocol, unit};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::process::Command;
 use tamga_client::report::{Stamp, nist_report, no_formula, result_tables, tables};
 use tamga_client::source::download;
 use tamga_client::verify::{ActSubject, ActView, ResultsView, results};
@@ -254,8 +253,7 @@ fn exports_name_no_winner_during_a_recount() {
     let copy = folder.path().to_str().unwrap();
     let genesis = world.scribe.election().to_string();
     let asked = ["results", copy, "--genesis", &genesis, "--constituency", "1"];
-    let printed = Command::new(env!("CARGO_BIN_EXE_tamga")).args(asked).output().unwrap();
-    let printed = String::from_utf8(printed.stdout).unwrap();
+    let printed = crate::cards::program().args(asked).run_blocking().out;
     assert!(
         printed.contains("a recount is under way in 1/1, so no winners can be named yet") && !printed.contains("* "),
         "{printed}"

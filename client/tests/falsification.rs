@@ -7,8 +7,6 @@
 use crate::common::pages::Browser;
 use crate::doubts::{SavedLedger, assert_says};
 use serde_json::{Value, json};
-use std::io::{BufRead as _, BufReader};
-use std::process::{Child, Command, Stdio};
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, Basis, Protocol};
 use tamga_ledger::record::Scope;
@@ -20,6 +18,7 @@ use tamga_test_election::counted::opening;
 use tamga_test_election::doubts::{confirm, file_copy};
 use tamga_test_election::version_4::{Plan4, protocol_4};
 use tamga_test_election::{EMBARGO_MS, World, sign_genesis, title, unit, voter};
+use tamga_test_support::pages::PageClient;
 
 /// Words that no output may contain on an honest day.
 const ALARMS: [&str; 7] =
@@ -118,31 +117,15 @@ fn audit(world: &mut World, paper: impl Fn(u32) -> [u64; 5]) {
     }
 }
 
-/// A console that stops when it is dropped.
-struct RunningConsole(Child);
-
-impl Drop for RunningConsole {
-    fn drop(&mut self) {
-        drop(self.0.kill().and_then(|()| self.0.wait()));
-    }
-}
-
 /// Reads the console's overview, its printed result and a station's page.
-fn read_console(ledger: &SavedLedger, station: u32) -> [String; 3] {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_tamga"));
-    command.args(["commission", "copy", "--genesis", &ledger.genesis, "--folder", "console", "--no-browser"]);
-    let mut console = RunningConsole(command.current_dir(ledger.desk.path("")).stdout(Stdio::piped()).spawn().unwrap());
-    let mut lines = BufReader::new(console.0.stdout.take().unwrap()).lines().map(Result::unwrap);
-    let address = lines.find(|line| line.starts_with("http://")).unwrap();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let token = address.rsplit('=').next().unwrap();
-    let browser = runtime.block_on(Browser::open_with_token(address.split('/').nth(2).unwrap(), token));
-    let read = |path: &str| runtime.block_on(browser.get(&format!("/en/{path}")));
+#[tokio::main(flavor = "current_thread")]
+async fn read_console(ledger: &SavedLedger, station: u32) -> [String; 3] {
+    let line = format!("--json commission copy --genesis {} --folder console --no-browser", ledger.genesis);
+    let console = ledger.desk.program(&line).serve().await;
+    let browser = Browser { client: PageClient::open(console.announced("address")).await };
     // On a busy machine, the console prints its address before its first audit has finished.
-    for _ in (0..600).take_while(|_| !read("overview").contains("id=\"attention\"")) {
-        std::thread::sleep(std::time::Duration::from_millis(100));
-    }
-    ["overview", "result", &format!("stations/{station}")].map(read)
+    let overview = browser.client.wait_for_page("/en/overview", "id=\"attention\"").await;
+    [overview, browser.get("/en/result").await, browser.get(&format!("/en/stations/{station}")).await]
 }
 
 fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {

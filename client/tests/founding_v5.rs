@@ -14,6 +14,7 @@ use tamga_ledger::kinds::{ActEffect, HolderClass, Issuer, KeyRegistration, Kind}
 use tamga_ledger::record::Scope;
 use tamga_test_election::version_4::{Plan4, legal_act, member_kinds, members, replacement};
 use tamga_test_election::{World, id, key, unit};
+use tamga_test_support::snapshot;
 
 const SMALL: &str = "example-president-small-v5";
 
@@ -113,18 +114,19 @@ fn a_file_without_limits_is_still_founded_under_version_5() {
 
 #[test]
 fn each_wrong_limit_gives_one_error_on_its_line() {
+    let _snapshot = snapshot!();
     let text = shipped_text(SMALL);
-    for (from, to, words) in [
-        ("seats = 5", "seats = 2", "member_quorum is 3"),
-        ("seats = 5", "seats = 64", "1 to 63"),
-        ("desks = 1", "desks = 0", "1 to 64"),
-        ("voters_max = 3000", "voters_max = \"many\"", "whole number"),
+    for (from, to) in [
+        ("seats = 5", "seats = 2"),
+        ("seats = 5", "seats = 64"),
+        ("desks = 1", "desks = 0"),
+        ("voters_max = 3000", "voters_max = \"many\""),
     ] {
-        assert_one_error(&text, from, to, to, words);
+        assert_one_error(&text, from, to, to);
     }
-    assert_one_error(&text, "number = 5001\n", "number = 5001\nseats = 2\n", "seats = 2", "could never sign");
-    assert_one_error(&text, "version = 5", "version = 4", "seats = 5", "seats needs version = 5");
-    assert_one_error(&real(&text), "seats = 5", "#", "[rules]", "rules.seats is missing");
+    assert_one_error(&text, "number = 5001\n", "number = 5001\nseats = 2\n", "seats = 2");
+    assert_one_error(&text, "version = 5", "version = 4", "seats = 5");
+    assert_one_error(&real(&text), "seats = 5", "#", "[rules]");
 }
 
 /// Returns the election file of a real parallel count, with two stations and a sample.
@@ -147,10 +149,11 @@ fn parallel_count_is_read_from_its_file_and_founders_are_told_that_it_is_unoffic
 
 #[test]
 fn each_wrong_setting_of_a_parallel_count_is_named() {
+    let _snapshot = snapshot!();
     let text = parallel_text();
-    assert_one_error(&text, "\"unofficial.", "\"", "origin = ", "exactly if the file has [parallel]");
-    assert_one_error(&text, "sample_size = 2", "sample_size = 1", "sample_size = 1", "2 to 50000");
-    assert_one_error(&text, "sample_size = 2", "#", "[parallel]", "sample_size is missing");
+    assert_one_error(&text, "\"unofficial.", "\"", "origin = ");
+    assert_one_error(&text, "sample_size = 2", "sample_size = 1", "sample_size = 1");
+    assert_one_error(&text, "sample_size = 2", "#", "[parallel]");
     let problems = [
         ("# no box", "mobile_units = 1 #", "no mobile boxes"),
         ("voters_max = 3000", "#", "voters_max is missing"),

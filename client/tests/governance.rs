@@ -3,18 +3,16 @@
 #![allow(clippy::unwrap_used, reason = "a test")]
 
 use crate::cards;
-use crate::common::{self, mirror};
+use crate::common;
 use crate::monitor::decide;
 
 use cards::{Desk, Ran};
 use common::{ORGANISATIONS, Setting, World};
-use mirror::StoreSource;
 use sha2::{Digest as _, Sha256};
-use std::process::Command;
-use tamga_client::source::download;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Governance;
-use tamga_platform::disk::OsDisk;
+use tamga_test_support::program::{Program, repository_path};
+use tamga_test_support::snapshot;
 
 /// A desk with a copy of a finished election in the folder `copy`.
 struct GovernanceDesk {
@@ -29,15 +27,13 @@ impl GovernanceDesk {
 
     fn from_world(world: &World) -> Self {
         let desk = Desk::new();
-        let source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
-        download(&source, &world.trust, &OsDisk, &desk.path("copy"), |_, _| {}).unwrap();
+        world.save_copy(&desk.path("copy"));
         Self { desk, id: world.scribe.election().to_string() }
     }
 
-    fn draft(&self, change: &[&str]) -> Ran {
-        let by: Vec<&str> = ORGANISATIONS.iter().flat_map(|name| ["--by", name]).collect();
-        let place = ["governance", "draft", "copy", "--genesis", &self.id, "--out", "decision.cbor"];
-        self.desk.tamga(&[&place[..], &by, change].concat())
+    fn draft(&self, change: &str) -> Ran {
+        let by = "--by cec --by university --by observers";
+        self.desk.run(&format!("governance draft copy --genesis {} --out decision.cbor {by} {change}", self.id))
     }
 }
 
@@ -45,33 +41,31 @@ impl GovernanceDesk {
 fn a_decision_that_the_rules_refuse_is_not_drafted() {
     let workstation = GovernanceDesk::new(1);
     for (change, code) in [
-        (&["role", "--node", "1", "--role", "voter"][..], "node-role-unchanged"),
-        (&["role", "--node", "9", "--role", "voter"], "node-unknown"),
-        (&["remove", "--node", "9", "--reason", "lost"], "node-unknown"),
+        ("role --node 1 --role voter", "node-role-unchanged"),
+        ("role --node 9 --role voter", "node-unknown"),
+        ("remove --node 9 --reason lost", "node-unknown"),
     ] {
         let refused = workstation.draft(change);
         assert!(refused.code == 2 && refused.err.contains(code), "{change:?}: {refused:?}");
         assert!(!workstation.desk.path("decision.cbor").exists(), "nothing is there to be signed");
     }
-    let drafted = workstation.draft(&["role", "--node", "1", "--role", "learner"]);
+    let drafted = workstation.draft("role --node 1 --role learner");
     assert!(drafted.code == 0 && workstation.desk.path("decision.cbor").exists(), "{drafted:?}");
 }
 
 #[test]
 fn organisations_approve_the_release_that_nodes_should_run() {
+    let _snapshot = snapshot!();
     let workstation = GovernanceDesk::new(2);
     workstation.desk.write("tamga-node", "a program");
     let known = "ab".repeat(32);
-    let drafted = workstation.draft(&["release", "2.0.0", "--program", "tamga-node", "--digest", &known]);
+    let drafted = workstation.draft(&format!("release 2.0.0 --program tamga-node --digest {known}")).ended_with(0);
     // printf 'a program' | sha256sum
     let own = "d69ea8cda2433733c1ce02de65da8f48e6a3dbba6bb18876a2062908e54ef7cb";
-    assert!(drafted.code == 0 && drafted.out.contains("release 2.0.0"), "{drafted:?}");
-    assert!(drafted.out.contains(own) && drafted.out.contains(&known), "{drafted:?}");
-    let refused = workstation.draft(&["release", "two words", "--digest", &known]);
-    assert!(refused.code == 2 && refused.err.contains("content-invalid"), "{refused:?}");
-    assert!(refused.err.contains("Check this field: version."), "{refused:?}");
-    let refused = GovernanceDesk::new(1).draft(&["release", "2.0.0", "--digest", &known]);
-    assert!(refused.code == 2 && refused.err.contains("founded under rules version 1"), "{refused:?}");
+    assert!(["2.0.0", own, &known].iter().all(|part| drafted.out.contains(part)), "{drafted:?}");
+    let refused = workstation.draft(&format!("release 'two words' --digest {known}")).snapshot(2);
+    assert!(refused.err.contains("content-invalid"), "{refused:?}");
+    GovernanceDesk::new(1).draft(&format!("release 2.0.0 --digest {known}")).snapshot(2);
 }
 
 /// Returns a copy of a ledger that approves one node, with the decision's leaf and the node's digest.
@@ -86,10 +80,9 @@ fn approve_release() -> (GovernanceDesk, u64, Digest) {
 #[test]
 fn an_audit_lists_the_approved_release() {
     let (GovernanceDesk { desk, id }, leaf, approved) = approve_release();
-    let audit = desk.tamga(&["--json", "audit", "copy", "--genesis", &id]);
-    let report: serde_json::Value = serde_json::from_str(&audit.out).unwrap();
+    let report = desk.run(&format!("--json audit copy --genesis {id}")).json();
     let expected = serde_json::json!([{ "leaf": leaf, "version": "2.0.0", "digests": [approved.to_string()] }]);
-    assert_eq!(report["releases"], expected, "{audit:?}");
+    assert_eq!(report["releases"], expected, "{report:#}");
 }
 
 #[test]
@@ -103,13 +96,8 @@ fn a_rebuilt_node_is_compared_with_the_approved_release() {
         [("the approved node", &id, 0), ("another node", &id, 1), ("the approved node", &other_election, 2)]
     {
         desk.write("rebuilt/tamga-node", node);
-        let compared = Command::new("python3")
-            .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../packaging/rebuild.py"))
-            .args(["--no-build", "--out", "rebuilt", "--ledger", "copy", "--genesis", genesis])
-            .current_dir(desk.path("."))
-            .output()
-            .unwrap();
-        assert_eq!(compared.status.code(), Some(code), "{compared:?}");
+        let script = Program::new("python3").arg(repository_path("packaging/rebuild.py")).in_folder(desk.path("."));
+        script.line("--no-build --out rebuilt --ledger copy --genesis").arg(genesis).run_blocking().ended_with(code);
     }
 }
 
@@ -117,22 +105,18 @@ fn a_rebuilt_node_is_compared_with_the_approved_release() {
 #[test]
 fn each_draft_has_signatures_and_a_record_of_its_own() {
     let workstation = GovernanceDesk::new(1);
-    let fine = |command: &[&str]| {
-        let ran = workstation.desk.tamga(&[&["record"], command].concat());
-        assert_eq!(ran.code, 0, "{ran:?}");
-    };
+    let fine = |line: &str| drop(workstation.desk.run(line).ended_with(0));
     let keys = ORGANISATIONS.map(|name| workstation.desk.keys(name));
     let drafts = [("1.open", "1"), ("1.close", "2"), ("plain.cbor", "3")];
     for (draft, node) in drafts {
-        let drafted = workstation.draft(&["role", "--node", node, "--role", "learner"]);
-        assert_eq!(drafted.code, 0, "{drafted:?}");
+        workstation.draft(&format!("role --node {node} --role learner")).ended_with(0);
         std::fs::rename(workstation.desk.path("decision.cbor"), workstation.desk.path(draft)).unwrap();
-        keys.iter().for_each(|key| fine(&["sign", draft, "--key", key]));
+        keys.iter().for_each(|key| fine(&format!("record sign {draft} --key {key}")));
     }
     for (draft, _) in drafts {
-        fine(&["merge", draft]);
+        fine(&format!("record merge {draft}"));
     }
     for record in ["1.open.record", "1.close.record", "plain.record"] {
-        fine(&["show", record]);
+        fine(&format!("record show {record}"));
     }
 }

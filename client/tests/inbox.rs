@@ -2,11 +2,11 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+use crate::cards::program;
 use serde_json::{Value, json};
 use std::fs;
-use std::path::Path;
-use std::process::Command;
 use tamga_test_election::tools;
+use tamga_test_support::program::{Program, repository_path};
 use tempfile::TempDir;
 
 const CREATE: &str = "inbox create inbox --stations stations.csv --candidates candidates.csv --day 2027-01-24";
@@ -22,11 +22,7 @@ fn write_tables(candidates: &str, stations: &str) -> TempDir {
 
 /// Runs `tamga`, checks its exit code, and returns its JSON output.
 fn run(folder: &TempDir, line: &str, code: i32) -> Value {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_tamga"));
-    let output = command.current_dir(folder.path()).arg("--json").args(line.split(' ')).output().unwrap();
-    let text = String::from_utf8_lossy(&output.stdout);
-    assert_eq!(output.status.code(), Some(code), "{line}: {text}{}", String::from_utf8_lossy(&output.stderr));
-    serde_json::from_str(&text).unwrap()
+    program().in_folder(folder).arg("--json").line(line).run_blocking().ended_with(code).json()
 }
 
 #[test]
@@ -112,14 +108,9 @@ fn inbox_is_not_served_beyond_this_machine_without_a_matching_certificate_and_ke
 #[ignore = ".ci/release stories: needs Chromium and the npm packages"]
 fn typists_settle_a_dispute_and_move_a_copy_in_a_browser_while_the_coordinator_watches() {
     let folder = write_tables("ФИО;Пол\nАсанов;м\nБекова;ж\n", "УИК;Область\n1001;Чуйская\n1002;Ошская\n1003;Ошская\n");
-    let client = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let output = Command::new("node")
-        .arg(client.join("../tests/browser/inbox-staff.mjs"))
-        .arg(env!("CARGO_BIN_EXE_tamga"))
-        .args([tools::chromium(), folder.path().to_owned(), client.join("../target/browser")])
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let script =
+        Program::from_browser_script("inbox-staff.mjs").arg(env!("CARGO_BIN_EXE_tamga")).arg(tools::chromium());
+    script.arg(folder.path()).arg(repository_path("target/browser")).run_blocking().ended_with(0);
 }
 
 #[test]
@@ -127,10 +118,9 @@ fn inbox_for_a_mistyped_past_day_is_created_with_a_warning() {
     let folder = write_tables("ФИО;Пол\nАсанов;м\nБекова;ж\n", "УИК\n1001\n1002\n");
     let create = |name: &str, year: &str| {
         let line = CREATE.replace("2027", year).replace("create inbox", &format!("create {name} --lang en"));
-        let output = Command::new(env!("CARGO_BIN_EXE_tamga")).current_dir(&folder).args(line.split(' ')).output();
-        let output = output.unwrap();
-        assert!(String::from_utf8_lossy(&output.stdout).contains(&format!("closes at {year}-01-24 20:00")));
-        String::from_utf8_lossy(&output.stderr).contains("this election is over")
+        let output = program().in_folder(&folder).line(&line).run_blocking();
+        assert!(output.out.contains(&format!("closes at {year}-01-24 20:00")));
+        output.err.contains("this election is over")
     };
     assert!(create("past", "2021"));
     assert!(!create("future", "2099"));

@@ -2,19 +2,17 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
-use std::process::Command;
+use crate::cards::Desk;
 
 #[test]
 fn each_key_holder_gets_a_request_file_whatever_the_folder_name() {
-    let desk = tempfile::tempdir().unwrap();
+    let desk = Desk::new();
     let genesis = "ab".repeat(32);
     let holders = ["1.chair", "1.secretary", "member/"];
-    let new = ["key", "new", "--clear", "--class", "member", "--station", "1", "--genesis", &genesis, "--out"];
-    let made =
-        Command::new(env!("CARGO_BIN_EXE_tamga")).args(new).args(holders).current_dir(desk.path()).output().unwrap();
-    assert!(made.status.success(), "{made:?}");
+    let new = format!("key new --clear --class member --station 1 --genesis {genesis} --out {}", holders.join(" "));
+    let made = desk.run(&new).ended_with(0);
     for holder in holders {
         let request = format!("{}.request", holder.trim_end_matches('/'));
-        assert!(desk.path().join(&request).is_file(), "{request} is missing: {made:?}");
+        assert!(desk.path(&request).is_file(), "{request} is missing: {made:?}");
     }
 }

@@ -4,11 +4,11 @@
 
 use crate::common::{self, mirror};
 
+use crate::cards::program;
 use common::{ORGANISATIONS, World};
 use ed25519_dalek::SigningKey;
 use mirror::StoreSource;
 use std::path::Path;
-use std::process::{Command, Output};
 use std::sync::Arc;
 use tamga_client::author::{RecordBuilder, record_in_words};
 use tamga_client::evidence::Language;
@@ -18,14 +18,10 @@ use tamga_ledger::record::UnitId;
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 
-fn tamga(arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_tamga")).args(arguments).output().unwrap()
-}
-
 /// Runs the program, and returns its output and exit code.
 fn run_for_text(arguments: &[&str]) -> (String, Option<i32>) {
-    let output = tamga(arguments);
-    (String::from_utf8([output.stdout, output.stderr].concat()).unwrap(), output.status.code())
+    let output = program().args(arguments).run_blocking();
+    (output.text(), Some(output.code))
 }
 
 fn data(path: &str) -> String {
@@ -239,11 +235,7 @@ fn input_errors_are_translated_but_json_errors_stay_in_english() {
 
 #[test]
 fn language_can_be_set_by_an_environment_variable() {
-    let run = |arguments: &[&str]| {
-        let mut tamga = Command::new(env!("CARGO_BIN_EXE_tamga"));
-        let output = tamga.env("TAMGA_LANG", "ky").args(arguments).output().unwrap();
-        String::from_utf8(output.stdout).unwrap()
-    };
+    let run = |arguments: &[&str]| program().env("TAMGA_LANG", "ky").args(arguments).run_blocking().out;
     assert!(run(&["election", "show", "example-small"]).starts_with("МАШЫГУУ"));
     assert!(run(&["--lang", "ru", "election", "show", "example-small"]).starts_with("ТРЕНИРОВКА"));
 }

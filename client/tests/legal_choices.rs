@@ -2,7 +2,8 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
-use crate::cards::{Desk, Ran};
+use crate::cards::Desk;
+pub(crate) use crate::cards::assert_prints;
 use crate::common::mirror::StoreSource;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -18,6 +19,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::OsDisk;
 use tamga_test_election::version_4::{Plan4, protocol_4};
 use tamga_test_election::{self as kit, World};
+use tamga_test_support::snapshot;
 
 const SMALL: &str = "example-president-small";
 
@@ -43,14 +45,16 @@ pub(crate) fn read_folder(desk: &Desk, folder: &str) -> ElectionPlan {
     ElectionPlan::read(&files, &name).unwrap_or_else(|problems| panic!("{problems}"))
 }
 
-/// Replaces `from` with `to`, and expects exactly one error with these words, on the first line that contains `at`.
+/// Replaces `from` with `to`, and expects exactly one error, on the first line that contains `at`. Its wording goes
+/// into the snapshot.
 #[track_caller]
-pub(crate) fn assert_one_error(text: &str, from: &str, to: &str, at: &str, words: &str) {
+pub(crate) fn assert_one_error(text: &str, from: &str, to: &str, at: &str) {
     assert!(text.contains(from), "{from}");
     let text = text.replacen(from, to, 1);
     let problems = ElectionPlan::read(&MainFile(text.clone()), "e").unwrap_err();
     let line = text[..text.find(at).unwrap()].matches('\n').count() + 1;
-    assert!(matches!(&problems.list[..], [one] if one.line == line && one.what.contains(words)), "{line}: {problems}");
+    assert!(matches!(&problems.list[..], [one] if one.line == line), "{line}: {problems}");
+    snapshot::add(&format!("{from:?} becomes {to:?}"), &problems.list[0].what);
 }
 
 #[test]
@@ -92,46 +96,35 @@ fn the_reference_page_gives_the_source_of_every_choice() {
 
 #[test]
 fn each_mistake_gives_one_error_on_its_line() {
+    let _snapshot = snapshot!();
     let text = shipped_text(SMALL);
     let on_own_line = [
-        ("version = 4", "version = 7", "must be from 3 to 6"),
-        ("visitors = \"everybody\"", "visitors = \"all\"", "\"other-constituencies\""),
-        ("majority_base = \"line 4\"", "majority_base = \"line 44\"", "does not have line 44"),
-        ("majority_base = \"line 4\"", "majority_base = \"signatures\"", "a line such as"),
-        ("turnout_base = \"line 4\"", "turnout_base = \"line 8\"", "hidden in small units"),
-        ("turnout_base = \"line 4\"", "turnout_base = \"roll\"", "identified-voters"),
-        ("share_base = \"line 4\"", "share_base = \"valid-ballots\"", "must equal majority_base"),
-        ("\"1/3\"", "\"3/1\"", "fraction"),
-        ("\"20 days\"", "\"3 weeks\"", "366 days"),
-        ("\"man\", registration = 1", "\"man\",  registration = 2", "position 1 also has"),
-        ("\"woman\", registration = 3", "\"woman\"", "every candidate needs"),
-        ("territory = 5", "territory = 6", "territory 6 does not exist"),
-        ("tile = [0, 1]", "tile = [0, 300]", "a column and a row"),
-        ("\nscanner = false", "\nscanner = \"no\"", "true or false"),
+        ("version = 4", "version = 7"),
+        ("visitors = \"everybody\"", "visitors = \"all\""),
+        ("majority_base = \"line 4\"", "majority_base = \"line 44\""),
+        ("majority_base = \"line 4\"", "majority_base = \"signatures\""),
+        ("turnout_base = \"line 4\"", "turnout_base = \"line 8\""),
+        ("turnout_base = \"line 4\"", "turnout_base = \"roll\""),
+        ("share_base = \"line 4\"", "share_base = \"valid-ballots\""),
+        ("\"1/3\"", "\"3/1\""),
+        ("\"20 days\"", "\"3 weeks\""),
+        ("\"man\", registration = 1", "\"man\",  registration = 2"),
+        ("\"woman\", registration = 3", "\"woman\""),
+        ("territory = 5", "territory = 6"),
+        ("tile = [0, 1]", "tile = [0, 300]"),
+        ("\nscanner = false", "\nscanner = \"no\""),
     ];
-    for (from, to, words) in on_own_line {
-        assert_one_error(&text, from, to, to.trim_start_matches('\n'), words);
+    for (from, to) in on_own_line {
+        assert_one_error(&text, from, to, to.trim_start_matches('\n'));
     }
-    assert_one_error(&text, "version = 4\n", "", "[law]", "needs version = 4");
-    assert_one_error(&text, "territory = 5\n", "", "[[stations]]\nnumber = 1002", "need territory = N");
-    assert_one_error(&text, "territory = 5", "territory = 4", "[[territory]]\nnumber = 5", "no station belongs");
-    assert_one_error(
-        &text,
-        "number = 5\nregion = 1",
-        "number = 5\nregion = 4",
-        "[[territory]]\nnumber = 5",
-        "not a region",
-    );
-    assert_one_error(&text, "tile = [0, 1]", "tile = [1, 0]", "[[territory]]\nnumber = 2", "already taken");
-    assert_one_error(&real(&text), "ties = \"earlier-registration\"\n", "", "[law]", "law.ties is missing");
+    assert_one_error(&text, "version = 4\n", "", "[law]");
+    assert_one_error(&text, "territory = 5\n", "", "[[stations]]\nnumber = 1002");
+    assert_one_error(&text, "territory = 5", "territory = 4", "[[territory]]\nnumber = 5");
+    assert_one_error(&text, "number = 5\nregion = 1", "number = 5\nregion = 4", "[[territory]]\nnumber = 5");
+    assert_one_error(&text, "tile = [0, 1]", "tile = [1, 0]", "[[territory]]\nnumber = 2");
+    assert_one_error(&real(&text), "ties = \"earlier-registration\"\n", "", "[law]");
     let joined = "visitor_counts = \"joined\"";
-    assert_one_error(&shipped_text("example-small-v4"), "visitor_counts = \"hidden\"", joined, joined, "single");
-}
-
-#[track_caller]
-pub(crate) fn assert_prints(ran: &Ran, code: i32, words: &[&str]) {
-    let has = |words: &&str| ran.out.contains(*words) || ran.err.contains(*words);
-    assert!(ran.code == code && words.iter().all(has), "{}\n{}", ran.out, ran.err);
+    assert_one_error(&shipped_text("example-small-v4"), "visitor_counts = \"hidden\"", joined, joined);
 }
 
 #[test]

@@ -164,12 +164,13 @@ fn streamed_tables_equal_the_exported_ones_before_the_count() {
 #[test]
 fn mirror_command_adds_the_allocators_missing_settings_and_keeps_its_process() {
     use std::io::Read as _;
-    use std::process::{Command, Stdio};
+    use std::process::Stdio;
 
     let days = days();
     let place = TestMirror::new(days.election);
     place.update(&days.moments[0]).unwrap();
-    let mut mirror = Command::new(env!("CARGO_BIN_EXE_tamga"))
+    let mut mirror = crate::cards::program()
+        .command()
         .args(["--json", "mirror", "mirror", "second", "--every", "60", "--genesis", &days.election.to_string()])
         .current_dir(place.root.path())
         .env_clear()

@@ -2,25 +2,19 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
+use crate::cards::program;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::path::Path;
-use std::process::{Command, Output};
 use tamga_client::election::{FormFile, shipped_form};
 use tamga_client::protocols::{CheckError, CheckReport, Mapping, TableFinding, Unlikely, check};
 use tamga_tables::read::{Column, Format, ImportPlan, Table};
 
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/data/");
 
-fn tamga(arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_tamga")).args(arguments).output().unwrap()
-}
-
 fn run(mapping: &str, table: &str, more: &[&str]) -> (i32, Value) {
     let arguments = ["--json", "protocols", "check", "--form", "ru-20fz-12", "--mapping", mapping, table];
-    let output = tamga(&[&arguments, more].concat());
-    let text = String::from_utf8(output.stdout).unwrap();
-    (output.status.code().unwrap(), serde_json::from_str(&text).unwrap_or_else(|_| panic!("{text:?}")))
+    program().args(arguments).args(more).run_blocking().code_and_json()
 }
 
 fn form() -> FormFile {
@@ -397,8 +391,7 @@ fn a_large_table_agrees_with_an_oracle() {
 #[test]
 fn draft_mapping_is_usable_once_its_gaps_are_filled() {
     let table = format!("{DATA}samples/protocols-windows1251.csv");
-    let output = tamga(&["protocols", "draft", "--form", "ru-20fz-12", &table]);
-    let text = String::from_utf8(output.stdout).unwrap();
+    let text = program().line("protocols draft --form ru-20fz-12").arg(&table).run_blocking().out;
     assert!(text.contains("encoding = \"windows-1251\"") && text.contains("12  Канд. Асанов"), "{text}");
     let mut number = 2;
     let filled = text.lines().fold(String::new(), |filled, line| {
@@ -409,7 +402,7 @@ fn draft_mapping_is_usable_once_its_gaps_are_filled() {
         filled + &line + "\n"
     });
     Mapping::parse("draft", &filled, &form().form).unwrap();
-    let codes = String::from_utf8(tamga(&["protocols", "form"]).stdout).unwrap();
+    let codes = program().line("protocols form").run_blocking().out;
     assert!(codes.lines().any(|code| code == "ru-20fz-12"));
     assert!(Path::new(DATA).join("forms/ru-20fz-12.toml").exists());
 }

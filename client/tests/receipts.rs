@@ -11,7 +11,6 @@ use common::{ORGANISATIONS, World};
 use mirror::StoreSource;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::OnceLock;
 use tamga_client::source::download;
 use tamga_client::verify::{NoReceipt, ProofBundle, ProofFile, TransitChange, read_proof};
@@ -73,14 +72,7 @@ impl Proofs {
 }
 
 fn tamga(arguments: &[&str], election: &str) -> (i32, Value) {
-    let output = Command::new(env!("CARGO_BIN_EXE_tamga"))
-        .args(["--json"])
-        .args(arguments)
-        .args(["--genesis", election])
-        .output()
-        .unwrap();
-    let text = String::from_utf8(output.stdout).unwrap();
-    (output.status.code().unwrap(), serde_json::from_str(&text).unwrap_or_else(|_| panic!("{arguments:?}: {text:?}")))
+    crate::cards::program().arg("--json").args(arguments).args(["--genesis", election]).run_blocking().code_and_json()
 }
 
 fn verify(path: &Path) -> (i32, Value) {

@@ -124,10 +124,9 @@ fn voters_are_found_by_number_and_rolls_are_sorted() {
 
 mod import {
     use super::*;
+    use crate::cards::Desk;
     use std::collections::BTreeSet;
-    use std::io::Write as _;
     use std::os::unix::fs::PermissionsExt as _;
-    use std::process::{Command, Output, Stdio};
     use tamga_client::registry::{ImportedRoll, ImportedRollError, RollColumns};
 
     const TABLE: &[u8] = b"pin,station\n10000000000003,2\n10000000000001,1\n10000000000002,1\n";
@@ -228,68 +227,40 @@ mod import {
         assert!(error.to_string().contains("line 2: station 2 has no roll"), "{error}");
     }
 
-    fn tamga(arguments: &[&str], input: &str) -> Output {
-        let mut child = Command::new(env!("CARGO_BIN_EXE_tamga"))
-            .args(arguments)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()
-            .unwrap();
-        // A command that does not read its input may be gone already.
-        let _ = child.stdin.take().unwrap().write_all(input.as_bytes());
-        child.wait_with_output().unwrap()
-    }
-
     #[test]
     fn the_tool_imports_whole_files_or_nothing() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = |name: &str| folder.path().join(name).display().to_string();
-        let write = |name: &str, bytes: &[u8]| std::fs::write(folder.path().join(name), bytes).unwrap();
-        write("registry", "11".repeat(32).as_bytes());
-        write("commission", format!("{}\n", "22".repeat(32)).as_bytes());
-        write("voters.csv", TABLE);
-        write("faulty.csv", &[TABLE, b"10000000000001,2\n"].concat());
-        let genesis = "33".repeat(32);
-        let registry = path("registry");
-        let commission = path("commission");
-        let out = path("roll");
-        let keys = ["--genesis", &genesis, "--registry-key", &registry, "--commission-key", &commission];
-        let import = |table: &str| {
-            let more = ["--definition", "example-small", "--out", &out];
-            tamga(&[&["--json", "roll", "import", &path(table)], &keys[..], &more].concat(), "")
-        };
-        let faulty = import("faulty.csv");
-        let text = String::from_utf8(faulty.stdout).unwrap();
-        assert_eq!(faulty.status.code(), Some(1), "{text}");
+        let desk = Desk::new();
+        let table = str::from_utf8(TABLE).unwrap();
+        desk.write("registry", &"11".repeat(32));
+        desk.write("commission", &format!("{}\n", "22".repeat(32)));
+        desk.write("voters.csv", table);
+        desk.write("faulty.csv", &format!("{table}10000000000001,2\n"));
+        let keys = format!("--genesis {} --registry-key registry --commission-key commission", "33".repeat(32));
+        let import =
+            |table| desk.run(&format!("--json roll import {table} {keys} --definition example-small --out roll"));
+        let text = import("faulty.csv").ended_with(1).out;
         assert!(
             text.contains("\"line\": 5") && text.contains("the same voter as in line 3") && !text.contains("100000000")
         );
-        assert!(!folder.path().join("roll").exists() && !folder.path().join("roll.new").exists());
-        let good = import("voters.csv");
-        let text = String::from_utf8(good.stdout).unwrap();
-        assert_eq!(good.status.code(), Some(0), "{text}");
+        assert!(!desk.path("roll").exists() && !desk.path("roll.new").exists());
+        let text = import("voters.csv").ended_with(0).out;
         assert!(text.contains("\"voters\": 3") && text.contains("\"1\": 2") && text.contains("\"last_line\": 4"));
-        let find = |number: &str| {
-            let output = tamga(&[&["roll", "find", &out], &keys[..]].concat(), number);
-            (output.status.code(), String::from_utf8(output.stdout).unwrap())
-        };
-        assert_eq!(find("10000000000002\n"), (Some(0), "on the roll of station 1\n".to_owned()));
+        let find = |number| desk.program(&format!("roll find roll {keys}")).input(number).run_blocking();
+        assert_eq!(find("10000000000002\n").ended_with(0).out, "on the roll of station 1\n");
         for grouped in ["1 0000 0000 00002\n", "1-0000-0000-00002\r\n"] {
-            assert_eq!(find(grouped).0, Some(0), "{grouped:?} is taken by the import, too");
+            assert_eq!(find(grouped).code, 0, "{grouped:?} is taken by the import, too");
         }
-        assert_eq!(find("10000000000008\n"), (Some(1), "not on any roll\n".to_owned()));
-        assert_eq!(find("nonsense\n").0, Some(2));
+        assert_eq!(find("10000000000008\n").ended_with(1).out, "not on any roll\n");
+        find("nonsense\n").ended_with(2);
         // Anyone with both keys can find out whether and where each voter has voted.
         for (mode, printed) in [(0o644, true), (0o600, false)] {
-            for key in [&registry, &commission] {
-                std::fs::set_permissions(key, std::fs::Permissions::from_mode(mode)).unwrap();
+            for key in ["registry", "commission"] {
+                std::fs::set_permissions(desk.path(key), std::fs::Permissions::from_mode(mode)).unwrap();
             }
-            let message = String::from_utf8(import("voters.csv").stderr).unwrap();
+            let message = import("voters.csv").err;
             assert_eq!(message.matches("chmod 600").count(), if printed { 2 } else { 0 }, "{message}");
         }
-        let same = ["--genesis", &genesis, "--registry-key", &registry, "--commission-key", &registry];
-        assert_eq!(tamga(&[&["roll", "find", &out], &same[..]].concat(), "").status.code(), Some(2));
-        assert_eq!(tamga(&["roll", "show", &path("voters.csv")], "").status.code(), Some(2));
+        desk.run(&format!("roll find roll {}", keys.replace("key commission", "key registry"))).ended_with(2);
+        desk.run("roll show voters.csv").ended_with(2);
     }
 }

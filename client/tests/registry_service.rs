@@ -11,11 +11,10 @@ mod library;
 mod token;
 
 use crate::common::{ROLL, World, key, unit};
-use installation::{Installation, Instance};
+use installation::Installation;
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Read as _;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tamga_client::author::{Grant, RollChange};
 use tamga_client::registry::{CommissionKey, RegistryError, RegistryKey, TagKeys};
 use tamga_client::station::connection::RegistryFailover;
@@ -26,6 +25,9 @@ use tamga_ledger::kinds::{AmendmentBasis, HolderClass, RotationReason};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_platform::disk::OsDisk;
+use tamga_test_support::http;
+use tamga_test_support::program::{Process, Program};
+use tamga_test_support::wait::until_blocking;
 
 const VOTER: &str = "10000000000001";
 const NEW_VOTER: &str = "10000000000009";
@@ -70,16 +72,17 @@ fn amend(world: &mut World, station: u32, removed: &[&str], added: &[&str]) -> b
     drafts.into_iter().all(|draft| world.submit(draft.sign(&[&registry]).unwrap()).is_accepted())
 }
 
-#[track_caller]
-fn wait_for(instance: &Instance, path: &str, text: &str) {
-    let started = Instant::now();
-    while !instance.get(path).contains(text) {
-        assert!(started.elapsed() < Duration::from_secs(60), "no {text:?} in {}", instance.get(path));
-        std::thread::sleep(Duration::from_millis(20));
-    }
+/// Requests a path on an instance's admin port.
+fn ask_admin(instance: &Process, path: &str) -> http::Answer {
+    http::get_blocking(instance.announced("admin").parse().unwrap(), path)
 }
 
-fn publish_and_wait(installation: &Installation, instance: &Instance) {
+#[track_caller]
+fn wait_for(instance: &Process, path: &str, text: &str) {
+    until_blocking(text, || ask_admin(instance, path).text().contains(text));
+}
+
+fn publish_and_wait(installation: &Installation, instance: &Process) {
     installation.publish();
     wait_for(instance, "/metrics", &format!("tamga_registry_ledger_size {}\n", installation.world.leaves.len()));
 }
@@ -90,7 +93,7 @@ async fn a_running_registry_follows_devices_revocations_and_amendments() {
     installation.publish();
     let mut instance = installation.serve("tls", "");
     assert!(instance.printed["devices"] == 4 && instance.printed["voters"] == 10, "{}", instance.printed);
-    assert!(instance.get("/readyz").starts_with("HTTP/1.1 200"));
+    assert_eq!(ask_admin(&instance, "/readyz").status, 200);
     let first = installation.client(&instance, Some("device 1"));
     let spare = installation.client(&instance, Some("spare"));
     let attested = ask(&first, 1, "device 1", VOTER).await.unwrap().unwrap();
@@ -119,27 +122,28 @@ async fn a_running_registry_follows_devices_revocations_and_amendments() {
         assert_eq!(home_station(ask(&spare, 1, "spare", number).await), station, "{number}");
     }
     // The outdated file still starts, because the amendments explain every difference.
-    assert_eq!(installation.serve("tls", "").printed["registry"].as_str().unwrap().split('#').nth(1), pin(&instance));
+    let mut restarted = installation.serve("tls", "");
+    assert_eq!(pin(&restarted), pin(&instance));
+    restarted.kill();
 
     revoke(&mut installation.world, "registry");
     publish_and_wait(&installation, &instance);
     assert!(matches!(ask(&spare, 1, "spare", VOTER).await, Err(RegistryError::Unavailable(_))));
-    assert!(instance.get("/readyz").ends_with("key-invalid\n"));
+    assert!(ask_admin(&instance, "/readyz").text().ends_with("key-invalid\n"));
 
-    let mut printed = instance.get("/metrics");
+    let mut printed = ask_admin(&instance, "/metrics").text().to_owned();
     for count in [r#""attested"} 4"#, r#""not_listed"} 2"#, r#""refused"} 5"#, r#""revoked"} 1"#, "_voters 10\n"] {
         assert!(printed.contains(count), "{count}: {printed}");
     }
-    instance.child.kill().unwrap();
-    instance.child.stdout.take().unwrap().read_to_string(&mut printed).unwrap();
-    printed += &std::fs::read_to_string(installation.path("log")).unwrap();
+    instance.kill();
+    printed.extend([instance.wait(), restarted.wait()].map(|output| output.text()));
     for secret in [VOTER, NEW_VOTER, &hex::encode(attested.voter.tag.0)] {
         assert!(!printed.contains(secret), "{printed}");
     }
     assert!(tamga_keys::is_encrypted(&std::fs::read_to_string(installation.path("tls/tls.pem")).unwrap()));
 }
 
-fn pin(instance: &Instance) -> Option<&str> {
+fn pin(instance: &Process) -> Option<&str> {
     instance.printed["registry"].as_str()?.split('#').nth(1)
 }
 
@@ -148,7 +152,7 @@ async fn a_station_keeps_working_while_one_of_two_instances_stops() {
     let installation = Installation::new(ROLL);
     installation.publish();
     let mut instances = ["a", "b"].map(|folder| installation.serve(folder, ""));
-    let client = |instance: &Instance| Arc::new(installation.client(instance, Some("device 1"))) as Arc<dyn Attestor>;
+    let client = |instance: &Process| Arc::new(installation.client(instance, Some("device 1"))) as Arc<dyn Attestor>;
     let station = RegistryFailover::new(instances.iter().map(client).collect());
     let mut nonces = BTreeSet::new();
     for _ in 0..3 {
@@ -157,23 +161,22 @@ async fn a_station_keeps_working_while_one_of_two_instances_stops() {
 
     // An open connection keeps the instance running, but it takes no new ones.
     wait_for_connections(&instances[0], 0).await;
-    let open = std::net::TcpStream::connect(instances[0].printed["address"].as_str().unwrap()).unwrap();
+    let open = std::net::TcpStream::connect(instances[0].announced("address")).unwrap();
     wait_for_connections(&instances[0], 1).await;
-    let terminate = format!("kill -TERM {}", instances[0].child.id());
-    assert!(std::process::Command::new("sh").args(["-c", &terminate]).status().unwrap().success());
+    Program::new("sh").arg("-c").arg(format!("kill -TERM {}", instances[0].id().unwrap())).check().await;
     wait_for(&instances[0], "/readyz", "stopping");
     for _ in 0..3 {
         assert!(nonces.insert(ask(&station, 1, "device 1", VOTER).await.unwrap().unwrap().attestation.nonce));
     }
     drop(open);
-    assert_eq!(instances[0].child.wait().unwrap().code(), Some(0));
-    assert!(instances[1].get("/metrics").contains(r#""attested"} 3"#));
+    assert_eq!(instances[0].wait().code, 0);
+    assert!(ask_admin(&instances[1], "/metrics").text().contains(r#""attested"} 3"#));
 
     drop(instances);
     assert!(matches!(ask(&station, 1, "device 1", VOTER).await, Err(RegistryError::Unavailable(_))));
 }
 
-async fn wait_for_connections(instance: &Instance, count: u32) {
+async fn wait_for_connections(instance: &Process, count: u32) {
     // The client closes its connections on this thread, so let it run first.
     tokio::time::sleep(Duration::from_millis(100)).await;
     wait_for(instance, "/metrics", &format!("tamga_registry_connections {count}\n"));

@@ -12,7 +12,6 @@
 //! | measuring programs | [`program`] | signals, reports, exit codes |
 
 pub mod attack;
-mod compat;
 #[doc(hidden)]
 pub mod dry;
 pub mod phones;

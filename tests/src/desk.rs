@@ -1,11 +1,12 @@
 //! Runs a commission's command-line workflows against running nodes.
 
-use crate::Rehearsal;
-use crate::program::{ProgramOutput, run, tamga};
-use serde_json::Value;
-use std::path::PathBuf;
+#![allow(clippy::missing_panics_doc, reason = "a command that fails unexpectedly fails the test")]
 
-/// A commission's workstation, from which the programs are run.
+use crate::Rehearsal;
+use crate::program::{Program, ProgramOutput, WITHIN, tamga};
+use serde_json::Value;
+
+/// A commission's workstation. Its commands run in the rehearsal's folder.
 #[derive(Debug)]
 pub struct Desk<'a> {
     /// The rehearsal election and the running cluster that this workstation uses.
@@ -14,16 +15,20 @@ pub struct Desk<'a> {
     pub url: String,
     /// The pinned genesis digest.
     pub genesis: String,
+    /// The arguments that name the ledger: `URL --genesis DIGEST`.
+    pub ledger: String,
+    /// The option that sends records to node 1.
+    pub node: String,
 }
 
-/// A person with their own key.
+/// A person or an organisation that signs records.
 #[derive(Debug)]
 pub struct Person {
-    /// The folder that holds the key.
-    pub folder: PathBuf,
-    /// The public key.
+    /// The path of the `record.key`.
+    pub key: String,
+    /// The value of `--by`: the public key, or an organisation's name.
     pub public: String,
-    /// The key's id.
+    /// The key's id, which is empty for an organisation.
     pub id: String,
 }
 
@@ -32,130 +37,120 @@ impl<'a> Desk<'a> {
     #[must_use]
     pub fn new(rehearsal: &'a Rehearsal) -> Self {
         let url = format!("http://{}", rehearsal.public(1));
-        Self { rehearsal, url, genesis: rehearsal.world.trust.election_id().to_string() }
+        let genesis = rehearsal.world.trust.election_id().to_string();
+        let ledger = format!("{url} --genesis {genesis}");
+        Self { rehearsal, url, genesis, ledger, node: format!("--node 1={}", rehearsal.public(1)) }
     }
 
     /// Returns the path of a file in the rehearsal's folder.
-    ///
-    /// # Panics
-    /// If the path is not UTF-8.
     #[must_use]
     pub fn path(&self, name: &str) -> String {
         self.rehearsal.folder().join(name).to_str().unwrap().to_owned()
     }
 
-    /// Runs `tamga --json`.
-    ///
-    /// # Panics
-    /// If the program cannot be run.
+    /// Writes a file in the rehearsal's folder.
+    pub fn write(&self, name: &str, contents: impl AsRef<[u8]>) {
+        std::fs::write(self.path(name), contents).unwrap();
+    }
+
+    /// Prepares `tamga` with this command line.
+    pub fn program(&self, line: &str) -> Program {
+        Program::new(tamga()).in_folder(self.rehearsal.folder()).within(WITHIN).line(line)
+    }
+
+    /// Runs `tamga --json` with this command line.
+    pub async fn run(&self, line: &str) -> ProgramOutput {
+        self.program("--json").line(line).run().await
+    }
+
+    /// Runs `tamga --json` with these arguments.
     pub async fn tamga(&self, arguments: &[&str]) -> ProgramOutput {
-        run(tamga(), &[&["--json"], arguments].concat()).await
+        self.program("--json").args(arguments).run().await
+    }
+
+    /// Runs a command that takes the ledger as its last argument.
+    pub async fn query(&self, line: &str) -> ProgramOutput {
+        self.run(&format!("{line} {}", self.ledger)).await
     }
 
     /// Creates a key for a person.
-    ///
-    /// # Panics
-    /// If the command fails.
     pub async fn person(&self, name: &str) -> Person {
-        let folder = self.path(&format!("people/{name}"));
-        let made = self.tamga(&["key", "new", "--clear", "--out", &folder]).await.ended_with(0).json();
+        self.create_key(&self.path(&format!("people/{name}")), "").await
+    }
+
+    /// Runs `tamga key new` with further options.
+    pub async fn create_key(&self, folder: &str, options: &str) -> Person {
+        let made = self.run(&format!("key new --clear {options} --out {folder}")).await.ended_with(0).json();
         let text = |field: &str| made[field].as_str().unwrap().to_owned();
-        Person { folder: folder.into(), public: text("public_key"), id: text("key") }
+        Person { key: format!("{folder}/record.key"), public: text("public_key"), id: text("key") }
+    }
+
+    /// Returns a founding organisation as a signer. The commission is the first.
+    #[must_use]
+    pub fn organisation(&self, number: u32) -> Person {
+        let key = self.path(&format!("organisations/org-{number}/record.key"));
+        Person { key, public: format!("org-{number}"), id: String::new() }
     }
 
     /// Signs a draft with each key and merges the signatures, by running `tamga FAMILY sign` and `tamga FAMILY merge`.
     /// `family` is a command group such as `day`.
-    ///
-    /// # Panics
-    /// If a command fails.
-    pub async fn sign_and_merge(&self, family: &str, draft: &str, keys: &[String], record: &str) {
-        let mut shares = Vec::new();
-        for (number, key) in keys.iter().enumerate() {
-            let share = self.path(&format!("share-{number}.json"));
-            let said = self.tamga(&[family, "sign", draft, "--key", key, "--out", &share, "--lang", "ky"]).await;
-            said.ended_with(0);
-            shares.push(share);
+    pub async fn sign_and_merge(&self, family: &str, draft: &str, by: &[&Person], record: &str) {
+        let mut shares = String::new();
+        for (number, Person { key, .. }) in by.iter().enumerate() {
+            let sign = format!("{family} sign {draft} --key {key} --out share-{number}.json --lang ky");
+            self.run(&sign).await.ended_with(0);
+            shares += &format!(" share-{number}.json");
         }
-        let shares: Vec<&str> = shares.iter().map(String::as_str).collect();
-        self.tamga(&[&[family, "merge", draft], &shares[..], &["--out", record]].concat()).await.ended_with(0);
+        self.run(&format!("{family} merge {draft} {shares} --out {record}")).await.ended_with(0);
     }
 
     /// Signs a draft with each key, merges the signatures, and submits the record. Returns the JSON output of `submit`.
-    ///
-    /// # Panics
-    /// If signing or merging fails, or `submit` prints no JSON.
-    pub async fn sign_and_submit(&self, draft: &str, keys: &[String]) -> Value {
-        let record = self.path("day.record");
-        self.sign_and_merge("day", draft, keys, &record).await;
-        let node = format!("1={}", self.rehearsal.public(1));
-        let submit = ["day", "submit", &record, &self.url, "--genesis", &self.genesis, "--node", &node];
-        self.tamga(&submit).await.json()
+    pub async fn sign_and_submit(&self, draft: &str, by: &[&Person]) -> Value {
+        self.sign_and_merge("day", draft, by, "day.record").await;
+        self.run(&format!("day submit day.record {} {}", self.ledger, self.node)).await.json()
     }
 
-    /// Registers people's keys. Each person comes with a key class and further arguments for the request.
-    ///
-    /// # Panics
-    /// If a command fails, or the record is not accepted.
-    pub async fn register(&self, people: &[(&Person, &str, &[&str])]) {
-        let mut requests = Vec::new();
-        for (number, (person, class, about)) in people.iter().enumerate() {
-            let key = person.key();
-            let out = self.path(&format!("request-{number}.cbor"));
-            let ask = ["key", "request", "--key", &key, "--genesis", &self.genesis, "--class", class, "--out", &out];
-            self.tamga(&[&ask[..], about].concat()).await.ended_with(0);
-            requests.push(out);
+    /// Asks for a person's key to be registered. `class` may be followed by further options.
+    pub async fn request_key(&self, person: &Person, class: &str, out: &str) -> ProgramOutput {
+        self.run(&format!("key request --key {} --genesis {} --class {class} --out {out}", person.key, self.genesis))
+            .await
+    }
+
+    /// Registers people's keys, each with its class as in [`request_key`](Self::request_key).
+    pub async fn register(&self, people: &[(&Person, &str)]) {
+        let mut requests = String::new();
+        for (number, (person, class)) in people.iter().enumerate() {
+            self.request_key(person, class, &format!("request-{number}.cbor")).await.ended_with(0);
+            requests += &format!(" request-{number}.cbor");
         }
-        let draft = self.path("keys.cbor");
-        let requests: Vec<&str> = requests.iter().map(String::as_str).collect();
-        let place = ["key", "draft", "--genesis", &self.genesis, "--out", &draft, &self.url];
-        let is_joint = self.rehearsal.world.plan.rules >= 4;
-        let by: &[&str] = if is_joint { &["--by", "org-1", "--by", "org-2"] } else { &[] };
-        self.tamga(&[&place[..], &requests[..], by].concat()).await.ended_with(0);
-        let keys = ["org-1", "org-2"].map(|name| self.path(&format!("organisations/{name}/record.key")));
-        let judged = self.sign_and_submit(&draft, if is_joint { &keys[..] } else { &keys[..1] }).await;
+        let signers = [&self.organisation(1), &self.organisation(2)];
+        let (by, signers) = if self.rehearsal.world.plan.rules >= 4 {
+            (name_signers(&signers), &signers[..])
+        } else {
+            (String::new(), &signers[..1])
+        };
+        self.run(&format!("key draft --out keys.cbor {} {requests} {by}", self.ledger)).await.ended_with(0);
+        let judged = self.sign_and_submit("keys.cbor", signers).await;
         assert_eq!(judged["verdict"], "accepted", "{judged:#}");
     }
 
-    /// Runs `tamga day draft`, which writes `day.cbor`.
-    ///
-    /// # Panics
-    /// If the program cannot be run.
-    pub async fn draft(&self, by: &[&Person], more: &[&str], what: &[&str]) -> ProgramOutput {
-        let draft = self.path("day.cbor");
-        let mut arguments = vec!["day", "draft", &self.url, "--genesis", &self.genesis, "--out", &draft];
-        by.iter().for_each(|person| arguments.extend(["--by", &person.public]));
-        self.tamga(&[&arguments[..], more, what].concat()).await
+    /// Runs `tamga day draft`, which writes `day.cbor`. `place` has the options that precede the record's kind.
+    pub async fn draft(&self, by: &[&Person], place: &str, what: &str) -> ProgramOutput {
+        self.run(&format!("day draft {} --out day.cbor {} {place} {what}", self.ledger, name_signers(by))).await
     }
 
     /// Drafts, signs and submits a record, checks its verdict, and returns its id.
-    ///
-    /// # Panics
-    /// If a command fails, or the verdict differs.
-    pub async fn record(&self, by: &[&Person], more: &[&str], what: &[&str], verdict: &str) -> String {
-        let drafted = self.draft(by, more, what).await.ended_with(0).json();
+    pub async fn record(&self, by: &[&Person], place: &str, what: &str, verdict: &str) -> String {
+        let drafted = self.draft(by, place, what).await.ended_with(0).json();
         assert!(!drafted["says"].as_str().unwrap().is_empty());
-        let keys: Vec<String> = by.iter().map(|person| person.key()).collect();
-        let judged = self.sign_and_submit(&self.path("day.cbor"), &keys).await;
-        assert_eq!(judged["verdict"], verdict, "{what:?}: {judged:#}");
+        let judged = self.sign_and_submit("day.cbor", by).await;
+        assert_eq!(judged["verdict"], verdict, "{what}: {judged:#}");
         judged["record"].as_str().unwrap().to_owned()
-    }
-
-    /// Runs a command that reads the ledger.
-    ///
-    /// # Panics
-    /// If the program cannot be run.
-    pub async fn query(&self, command: &[&str]) -> ProgramOutput {
-        self.tamga(&[command, &[&self.url, "--genesis", &self.genesis]].concat()).await
     }
 }
 
-impl Person {
-    /// Returns the path of the person's `record.key`.
-    ///
-    /// # Panics
-    /// If the path is not UTF-8.
-    #[must_use]
-    pub fn key(&self) -> String {
-        self.folder.join("record.key").to_str().unwrap().to_owned()
-    }
+/// Returns the `--by` options for these signers.
+#[must_use]
+pub fn name_signers(by: &[&Person]) -> String {
+    by.iter().map(|person| format!("--by {}", person.public)).collect::<Vec<_>>().join(" ")
 }

@@ -23,7 +23,7 @@
 //! | [`day`] | a small election day that leaves a wide range of records in the ledger |
 //! | [`desk`] | a commission's workflows on the command line |
 //! | [`http`] | a minimal HTTP client, which shows what a third-party client would see |
-//! | [`program`] | runs `tamga` as a process |
+//! | [`program`] | builds and runs `tamga` and the other programs |
 //! | [`page`] | runs the commands on a page of the manual, as a reader would paste them |
 //! | [`aftermath`] | the checks at the end of a test |
 //! | [`faults`] | network, disk, system call and process faults; clients whose history is checked |
@@ -70,14 +70,13 @@ pub mod desk;
 pub mod drill;
 pub mod faults;
 pub mod holders;
-pub mod http;
 pub mod load;
 pub mod page;
 pub mod program;
 pub mod rehearsal;
 pub mod station;
-pub mod wait;
 pub mod world;
 
 pub use rehearsal::Rehearsal;
+pub use tamga_test_support::{http, wait};
 pub use world::{Plan, Voter, World};

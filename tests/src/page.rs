@@ -16,11 +16,11 @@
 //! A command that does not do what the page says fails the test with page, line and output.
 
 use crate::http;
-use crate::program::{ProgramOutput, tamga, tamga_node};
+use crate::program::{ProgramOutput, repository_path, tamga, tamga_node};
 use crate::wait::GENEROUS;
 use rustix::process::{Pid, Signal, kill_process};
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
+use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 use tamga_node::config::Config;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
@@ -207,7 +207,7 @@ impl Reader {
     pub fn copy_from_repository(&self, path: &str) {
         let to = self.desk().join(path);
         std::fs::create_dir_all(to.parent().unwrap()).unwrap();
-        let copied = std::process::Command::new("cp").arg("-r").arg(repository().join(path)).arg(to).status().unwrap();
+        let copied = std::process::Command::new("cp").arg("-r").arg(repository_path(path)).arg(to).status().unwrap();
         assert!(copied.success(), "{path} cannot be copied");
     }
 
@@ -253,7 +253,7 @@ impl Reader {
     /// If the section has no commands.
     #[must_use]
     pub fn steps(&self, page: &str, heading: &str) -> Vec<Step> {
-        let steps = steps(page, &std::fs::read_to_string(repository().join(page)).unwrap(), heading);
+        let steps = steps(page, &std::fs::read_to_string(repository_path(page)).unwrap(), heading);
         assert!(!steps.is_empty(), "{page} has no command below {heading:?}");
         steps
     }
@@ -266,9 +266,23 @@ impl Reader {
     pub async fn follow(&mut self, page: &str, heading: &str) -> Vec<ProgramOutput> {
         let mut done = Vec::new();
         for step in &self.steps(page, heading) {
-            done.push(self.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}")));
+            done.push(self.follow_step(step).await);
         }
         done
+    }
+
+    /// Like [`run_step`](Self::run_step), but fails the test if the command does not do what the page says.
+    ///
+    /// # Panics
+    /// With the page, line and output.
+    pub async fn follow_step(&mut self, step: &Step) -> ProgramOutput {
+        self.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}"))
+    }
+
+    /// Runs a command that is on no page, and expects this exit code.
+    pub async fn run(&mut self, code: i32, command: &str) -> ProgramOutput {
+        self.follow_step(&Step { place: "the test".to_owned(), command: command.to_owned(), code, prints: Vec::new() })
+            .await
     }
 
     /// Runs one command. A command that starts a node is reported with exit code 0.
@@ -287,7 +301,7 @@ impl Reader {
         let words = shlex::split(&command).unwrap_or_default();
         if words.len() > 1 && words[0] == "tamga-node" && words[1] == "run" {
             self.start(step, command.split(" #").next().unwrap_or_default().trim_end_matches([' ', '&']), &words);
-            return Ok(ProgramOutput { code: 0, out: String::new(), err: String::new() });
+            return Ok(ProgramOutput::new(&command, ExitStatus::default(), String::new(), String::new()));
         }
         self.nodes_are_ready().await?;
         let fault = |what: &str| format!("{}: {command}\n{what}", step.place);
@@ -298,12 +312,8 @@ impl Reader {
             timeout(WITHIN, self.shell(SHELL, &command).stdout(Stdio::piped()).stderr(Stdio::piped()).output());
         let output = output.await.map_err(|_| fault("does not end"))?.unwrap();
         let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
-        let ran = ProgramOutput {
-            code: output.status.code().unwrap_or(-1),
-            out: text(output.stdout),
-            err: text(output.stderr),
-        };
-        let printed = format!("{}{}", ran.out, ran.err);
+        let ran = ProgramOutput::new(&command, output.status, text(output.stdout), text(output.stderr));
+        let printed = ran.text();
         if ran.code != step.code {
             return Err(fault(&format!("ended with {}, not {}:\n{printed}", ran.code, step.code)));
         }
@@ -351,7 +361,7 @@ impl Reader {
             let out = String::from_utf8_lossy(&std::fs::read(&log).unwrap()).into_owned();
             if out.ends_with('\n') && first_missing_line(expected, &out).is_none() {
                 self.services.push(process);
-                return Ok(ProgramOutput { code: 0, out, err: String::new() });
+                return Ok(ProgramOutput::new(command, ExitStatus::default(), out, String::new()));
             }
             let ended = process.try_wait().unwrap();
             if ended.is_some() || began.elapsed() > GENEROUS {
@@ -443,10 +453,6 @@ impl Node {
         let checkpoint = http::get(addresses.public, "/checkpoint").await.map_err(|error| error.to_string())?;
         Ok(if checkpoint.status == 503 { 503 } else { 200 })
     }
-}
-
-fn repository() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
 /// Replaces each whole-word occurrence of `word` in `text` with `value`.

@@ -1,18 +1,17 @@
-//! Runs `tamga` and the other programs as processes, and captures their exit code and output.
+//! Builds the programs under test, and runs them.
 
 use sha2::{Digest as _, Sha256};
 use std::path::PathBuf;
-use std::process::Stdio;
 use std::sync::OnceLock;
 use std::time::Duration;
 use tamga_ledger::ids::Digest;
 use tamga_simulations::cluster;
-use tokio::io::AsyncWriteExt as _;
-use tokio::process::Command;
-use tokio::time::timeout;
+use tamga_test_election::tools::chromium;
+
+pub use tamga_test_support::program::{Process, Program, ProgramOutput, repository_path};
 
 /// The time limit for one command.
-const WITHIN: Duration = Duration::from_secs(60);
+pub const WITHIN: Duration = Duration::from_secs(60);
 /// The name of this package. It is passed to cargo when building the binaries, so that cargo enables the same features
 /// as for `cargo test --workspace`.
 const ASKER: &str = env!("CARGO_PKG_NAME");
@@ -63,60 +62,19 @@ pub fn device_example(name: &str) -> PathBuf {
     cluster::program(ASKER, "tamga-device", &format!("examples/{name}")).unwrap()
 }
 
-/// The result of running a program.
-#[derive(Debug)]
-pub struct ProgramOutput {
-    /// The program's exit code.
-    pub code: i32,
-    /// Standard output.
-    pub out: String,
-    /// Standard error.
-    pub err: String,
-}
-
-impl ProgramOutput {
-    /// Parses standard output as one JSON value.
-    ///
-    /// # Panics
-    /// If the output is not JSON.
-    #[must_use]
-    pub fn json(&self) -> serde_json::Value {
-        serde_json::from_str(&self.out).unwrap_or_else(|error| panic!("{error}: {self:?}"))
-    }
-
-    /// Asserts that the program exited with `code`, and returns `self` for further checks.
-    ///
-    /// # Panics
-    /// If the exit code differs.
-    pub fn ended_with(self, code: i32) -> Self {
-        assert_eq!(self.code, code, "{self:?}");
-        self
-    }
-}
-
 /// Runs a program until it exits.
 ///
 /// # Panics
 /// If it cannot be started, or does not exit in time.
 pub async fn run(binary: PathBuf, arguments: &[&str]) -> ProgramOutput {
-    run_with(binary, arguments, "").await
+    Program::new(binary).args(arguments).within(WITHIN).run().await
 }
 
-/// Like [`run`], but writes `input` to the program's standard input.
+/// Runs a script of `tests/browser` that starts the programs itself. Its screenshots go to `target/SCREENSHOTS`.
 ///
 /// # Panics
-/// If it cannot be started, or does not exit in time.
-pub async fn run_with(binary: PathBuf, arguments: &[&str], input: &str) -> ProgramOutput {
-    let mut command = Command::new(binary);
-    command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
-    let mut child = command.spawn().unwrap();
-    // A program that does not read its input may already have exited.
-    let _ = child.stdin.take().unwrap().write_all(input.as_bytes()).await;
-    let output = timeout(WITHIN, child.wait_with_output()).await;
-    let output = output.unwrap_or_else(|_| panic!("{arguments:?} does not end")).unwrap();
-    ProgramOutput {
-        code: output.status.code().unwrap_or(-1),
-        out: String::from_utf8(output.stdout).unwrap(),
-        err: String::from_utf8(output.stderr).unwrap(),
-    }
+/// If the script fails.
+pub async fn play_in_browser(script: &str, screenshots: &str) {
+    let paths = [tamga(), tamga_node(), chromium(), repository_path("target").join(screenshots)];
+    Program::from_browser_script(script).args(paths).check().await;
 }

@@ -1,6 +1,5 @@
 //! Follows late couriers, transcriptions and court orders from the organisations' consoles to the public site.
 
-use crate::page_client::{PageClient, start_service};
 use ed25519_dalek::SigningKey;
 use serde_json::{Value, json};
 use tamga_client::author::{Grant, IdentificationFacts};
@@ -14,11 +13,12 @@ use tamga_ledger::sign::public_key;
 use tamga_platform::entropy::OsEntropy;
 use tamga_simulations::definition::form;
 use tamga_simulations::keys::AuthorKeys;
+use tamga_test_support::pages::{PageClient, find_value};
+use tamga_tests::program::{Process, Program, tamga};
 use tamga_tests::station::{ClosingRecords, Sums};
 use tamga_tests::wait::until;
 use tamga_tests::world::{CONSTITUENCIES, POSITIONS, constituency_of, unit};
-use tamga_tests::{Plan, Rehearsal, Voter, http, program};
-use tokio::process::{Child, Command};
+use tamga_tests::{Plan, Rehearsal, Voter, http};
 
 const CONSTITUENCY: &str = "/en/constituencies/1";
 const STILL_IN_TOTAL: &str = "Ballots of annulled stations that are still in the total";
@@ -26,7 +26,7 @@ const CONSISTENT: &str = "(consistent with the ledger)";
 
 /// An election whose closing time has passed. Each organisation has a console, and the commission's comes first.
 struct ClosedElection {
-    services: Vec<Child>,
+    services: Vec<Process>,
     consoles: Vec<PageClient>,
     site: PageClient,
     rehearsal: Rehearsal,
@@ -49,25 +49,20 @@ impl ClosedElection {
         format!("http://{}", self.rehearsal.public(1))
     }
 
-    fn build_command(&self, line: &str) -> Command {
-        let folder = self.rehearsal.folder();
-        let genesis = self.rehearsal.world.trust.election_id().to_string();
-        let mut command = Command::new(program::tamga());
-        command.args(line.split(' ')).arg(self.url()).args(["--genesis", &genesis, "--lang", "en"]);
-        command.current_dir(folder).env("XDG_CONFIG_HOME", folder).env("XDG_CACHE_HOME", folder);
-        command
+    fn build_command(&self, line: &str) -> Program {
+        let ledger = format!("{} --genesis {} --lang en", self.url(), self.rehearsal.world.trust.election_id());
+        Program::new(tamga()).at_home(self.rehearsal.folder()).line(line).line(&ledger)
     }
 
     async fn run(&self, line: &str) -> String {
-        let output = self.build_command(line).output().await.unwrap();
-        assert!(output.status.success(), "{line}: {output:?}");
-        String::from_utf8(output.stdout).unwrap()
+        self.build_command(line).run().await.ended_with(0).out
     }
 
     async fn serve(&mut self, line: &str) -> PageClient {
-        let (child, announcement) = start_service(self.build_command(&format!("--json {line} --no-browser"))).await;
-        self.services.push(child);
-        PageClient::open(announcement["address"].as_str().unwrap()).await
+        let service = self.build_command(&format!("--json {line} --no-browser")).serve().await;
+        let pages = PageClient::open(service.announced("address")).await;
+        self.services.push(service);
+        pages
     }
 
     /// Has the first consoles sign the item that the commission has `drafted`. Returns what the last signer read.
@@ -178,7 +173,7 @@ fn find_item(drafted: &http::Answer) -> &str {
 
 /// Returns the rest of the attribute that starts with `prefix`.
 fn read_attribute<'a>(page: &'a str, prefix: &str) -> &'a str {
-    page.split_once(prefix).unwrap_or_else(|| panic!("{prefix}: {page}")).1.split('"').next().unwrap()
+    find_value(page, prefix).unwrap_or_else(|| panic!("{prefix}: {page}"))
 }
 
 #[track_caller]

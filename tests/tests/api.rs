@@ -273,16 +273,12 @@ async fn schemathesis_finds_no_answer_that_the_document_does_not_describe() {
     lists_have_come_up_to(rehearsal.public(1), agreed).await;
     let document = format!("http://{}/api/openapi.json", rehearsal.public(1));
     // A fixed seed keeps CI reproducible. Streams never end, so they are excluded.
-    let ran = tokio::process::Command::new(&tool)
+    tamga_tests::program::Program::new(&tool)
         .args(["run", &document, "--phases", "coverage,fuzzing", "--max-examples", "20", "--seed", "1", "--no-color"])
         .args(["--exclude-path", "/api/v1/events", "--request-timeout", "60", "--checks", CHECKS])
-        .current_dir(rehearsal.folder())
-        .kill_on_drop(true)
-        .output()
-        .await
-        .unwrap();
-    let said = String::from_utf8_lossy(&ran.stdout);
-    assert!(ran.status.success(), "{said}{}", String::from_utf8_lossy(&ran.stderr));
+        .in_folder(rehearsal.folder())
+        .check()
+        .await;
 }
 
 async fn the_definition_is_there(address: SocketAddr, rehearsal: &Rehearsal) {

@@ -8,20 +8,16 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use serde_json::{Map, Value, json};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use tamga_ledger::court::CourtBundle;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_test_election::tools;
-use tamga_tests::program::{run, tamga, tamga_node};
+use tamga_tests::program::{Program, play_in_browser, repository_path, run, tamga};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter, day, http};
-
-fn folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("browser")
-}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs Chromium and the npm packages"]
@@ -96,14 +92,8 @@ async fn site_can_be_read_and_verified_in_a_browser() {
         }
         return;
     }
-    let out = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/browser");
-    let mut ran = std::pin::pin!(
-        tokio::process::Command::new("node")
-            .arg(folder().join("run.mjs"))
-            .args([&plan_file, &out])
-            .kill_on_drop(true)
-            .output()
-    );
+    let script = Program::from_browser_script("run.mjs").arg(&plan_file).arg(repository_path("target/browser"));
+    let mut ran = std::pin::pin!(script.check());
     // The browser's last test leaves a page open and waits for a new protocol.
     let entry = tamga_ledger::receipt::Receipt::from_bytes(&receipt).unwrap().entry;
     let correct = async {
@@ -112,17 +102,13 @@ async fn site_can_be_read_and_verified_in_a_browser() {
         }
         rehearsal.judged(&rehearsal.world.corrected(1, &entry)).await
     };
-    let ran = tokio::select! {
-        ran = &mut ran => ran,
+    tokio::select! {
+        () = &mut ran => {}
         judged = correct => {
             assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
-            ran.await
+            ran.await;
         }
-    };
-    let ran = ran.unwrap();
-    let said = String::from_utf8_lossy(&ran.stdout);
-    assert!(ran.status.success(), "{said}{}", String::from_utf8_lossy(&ran.stderr));
-    println!("{said}");
+    }
     let mut seen = plan;
     seen["since"] = http::found(rehearsal.public(1), "/api/v1/changes").await.json()["moments"][0]["size"].clone();
     annul(&rehearsal).await;
@@ -138,18 +124,11 @@ impl Pictures<'_> {
     async fn taken(&self, stage: &str, plan: &Value) {
         let file = self.folder.join(format!("{stage}.json"));
         std::fs::write(&file, plan.to_string()).unwrap();
-        let out = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/browser");
-        let ran = tokio::process::Command::new("node")
-            .arg(folder().join("pictures.mjs"))
-            .args([&file, &out])
+        Program::from_browser_script("pictures.mjs")
+            .args([file, repository_path("target/browser")])
             .arg(stage)
-            .kill_on_drop(true)
-            .output()
-            .await
-            .unwrap();
-        let said = String::from_utf8_lossy(&ran.stdout);
-        assert!(ran.status.success(), "{said}{}", String::from_utf8_lossy(&ran.stderr));
-        println!("{said}");
+            .check()
+            .await;
     }
 }
 
@@ -175,13 +154,7 @@ async fn annul(rehearsal: &Rehearsal) {
 #[tokio::test]
 #[ignore = ".ci/run: needs Chromium and the npm packages"]
 async fn station_day_works_by_keyboard_while_each_component_fails_once() {
-    let chromium = tools::chromium();
-    let out = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/browser");
-    let mut command = tokio::process::Command::new("node");
-    command.arg(folder().join("station.mjs")).args([tamga(), tamga_node(), chromium, out]).kill_on_drop(true);
-    let ran = command.output().await.unwrap();
-    let said = String::from_utf8_lossy(&ran.stdout);
-    assert!(ran.status.success(), "{said}{}", String::from_utf8_lossy(&ran.stderr));
+    play_in_browser("station.mjs", "browser").await;
 }
 
 /// Writes court bundles with `tamga bundle`, and invalid ones that must be rejected, to the rehearsal's folder.

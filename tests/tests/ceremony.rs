@@ -11,11 +11,10 @@ use std::time::Duration;
 use tamga_ledger::kinds::Body as _;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
 use tamga_platform::port::ReservedPort;
-use tamga_tests::page::{Reader, Step};
-use tamga_tests::program::{ProgramOutput, run, run_with, tamga, tamga_node};
-use tamga_tests::wait::GENEROUS;
+use tamga_tests::page::Reader;
+use tamga_tests::program::{Process, Program, ProgramOutput, run, tamga, tamga_node};
+use tamga_tests::wait::{GENEROUS, until};
 use tamga_tests::{Plan, World, http};
-use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep};
 
 const PLAN: &str = r#"
@@ -262,7 +261,7 @@ async fn somebody_deceives(all: &[Organisation], parts: usize, id: &str) {
 }
 
 async fn the_cluster_starts(all: &[Organisation], id: &str) {
-    let mut running: Vec<(Child, PathBuf)> = Vec::new();
+    let mut running: Vec<(Process, PathBuf)> = Vec::new();
     for one in all {
         // Every organisation checks the record with its own program, and its own keys in it.
         let genesis = one.desk("genesis.cbor");
@@ -277,17 +276,16 @@ async fn the_cluster_starts(all: &[Organisation], id: &str) {
         one.node(&["check-genesis", "--config", &file, "--id", id]).await.ended_with(0);
         let text = std::fs::read_to_string(&file).unwrap();
         assert!(text.contains("# secret: these files stay on this machine"), "comments are gone: {text}");
-        let mut command = Command::new(tamga_node());
-        command.args(["run", "--config", &file, "--passphrase-file", &one.passphrase]).kill_on_drop(true);
-        command.stdin(std::process::Stdio::null()).stderr(one.log());
-        running.push((command.spawn().unwrap(), PathBuf::from(one.secret("node/data")).join(ADDRESSES_FILE)));
+        let node = Program::new(tamga_node()).args(["run", "--config", &file, "--passphrase-file", &one.passphrase]);
+        let addresses = PathBuf::from(one.secret("node/data")).join(ADDRESSES_FILE);
+        running.push((node.spawn_with(|command| command.stderr(one.log())), addresses));
     }
     // All of them serve a checkpoint that a quorum has published and that verifies against the id read aloud.
     for (one, (child, file)) in all.iter().zip(&mut running) {
         let logged = || std::fs::read_to_string(one.secret("node/log")).unwrap();
         let began = Instant::now();
         loop {
-            assert!(child.try_wait().unwrap().is_none(), "node {} ended by itself:\n{}", one.id, logged());
+            assert!(!child.has_ended(), "node {} ended by itself:\n{}", one.id, logged());
             assert!(began.elapsed() < GENEROUS, "node {} shows no checkpoint:\n{}", one.id, logged());
             if let Ok(text) = std::fs::read(&*file)
                 && let Ok(addresses) = serde_json::from_slice::<Addresses>(&text)
@@ -302,9 +300,6 @@ async fn the_cluster_starts(all: &[Organisation], id: &str) {
         }
     }
     the_doctor_comes(&all[0], &mut running).await;
-    for (child, _) in &mut running {
-        child.kill().await.unwrap();
-    }
 }
 
 /// Checks the metric names with Prometheus's own tool, which also loads the alerts and runs their tests.
@@ -316,7 +311,7 @@ async fn promtool_accepts_the_metrics_and_the_alert_rules() {
     let metrics = answer.text();
     assert!(metrics.contains("tamga_published_size"), "{metrics}");
     let promtool = PathBuf::from("promtool");
-    let checked = run_with(promtool.clone(), &["check", "metrics"], metrics).await;
+    let checked = Program::new(&promtool).line("check metrics").input(metrics).run().await;
     // Metric names from earlier versions are kept.
     let kept = ["tamga_clock_off_ms", "tamga_clock_skew_ms"];
     let faults: Vec<&str> =
@@ -336,34 +331,29 @@ fn check(report: &serde_json::Value, name: &str) -> (String, String) {
 /// Waits until a node has every organisation's signature on its newest checkpoint.
 async fn wait_for_all_cosigners(addresses_file: &Path) {
     let addresses: Addresses = serde_json::from_slice(&std::fs::read(addresses_file).unwrap()).unwrap();
-    let began = Instant::now();
-    loop {
-        let answer = http::get(addresses.admin, "/status").await.unwrap();
-        let status: serde_json::Value = serde_json::from_str(answer.text()).unwrap();
-        if status["missing_cosigners"].as_array().unwrap().is_empty() {
-            return;
-        }
-        assert!(began.elapsed() < GENEROUS, "a cosignature never arrived: {status:#}");
-        sleep(Duration::from_millis(200)).await;
-    }
+    until("every cosignature", async || {
+        let status = http::get(addresses.admin, "/status").await.unwrap().json();
+        if status["missing_cosigners"].as_array().unwrap().is_empty() { Ok(()) } else { Err(status) }
+    })
+    .await;
 }
 
 /// Runs `doctor` with all nodes up, with a peer down, and with the operator's own node stopped.
-async fn the_doctor_comes(one: &Organisation, running: &mut [(Child, PathBuf)]) {
+async fn the_doctor_comes(one: &Organisation, running: &mut [(Process, PathBuf)]) {
     let file = one.secret("node/node.toml");
     // A health check must not need the passphrase.
     let doctor = async |more: &[&str]| run(tamga_node(), &[&["doctor", "--config", &file][..], more].concat()).await;
     let until = async |code: i32, name: &str, state: &str| {
-        let began = Instant::now();
-        loop {
+        until(name, async || {
             let ran = doctor(&["--json"]).await;
-            let found = check(&ran.json(), name);
-            if ran.code == code && found.0 == state {
-                return found.1;
+            let (found, check) = check(&ran.json(), name);
+            if ran.code == code && found == state {
+                return Ok(check);
             }
-            assert!(began.elapsed() < GENEROUS, "{name} is not {state}: {ran:?}");
             sleep(Duration::from_millis(200)).await;
-        }
+            Err(ran)
+        })
+        .await
     };
     // The doctor allows a missing cosignature a grace period, so one healthy report does not mean that all have signed.
     wait_for_all_cosigners(&running[0].1).await;
@@ -382,11 +372,7 @@ async fn the_doctor_comes(one: &Organisation, running: &mut [(Child, PathBuf)]) 
     doctor(&["--bundle", &bundle]).await.ended_with(0);
     // The manual's commands, in the node's folder.
     let mut reader = Reader::new();
-    let folder = format!("cd '{}'", one.secret("node"));
-    reader
-        .run_step(&Step { place: "the test".to_owned(), command: folder, code: 0, prints: Vec::new() })
-        .await
-        .unwrap();
+    reader.run(0, &format!("cd '{}'", one.secret("node"))).await;
     reader.follow("docs/guides/operations.md", "The doctor").await;
     let text = std::fs::read_to_string(&bundle).unwrap();
     for part in ["\"published_size\"", "tamga_published_size", "keys_dir = ", "node started", "the last line"] {
@@ -399,10 +385,10 @@ async fn the_doctor_comes(one: &Organisation, running: &mut [(Child, PathBuf)]) 
         assert!(key.lines().skip(1).filter(|line| !line.starts_with('-')).all(|line| !text.contains(line)));
     }
 
-    running[4].0.kill().await.unwrap();
+    running[4].0.kill();
     let silent = until(1, "peers", "to-do").await;
     assert!(silent.contains("node 5 (org-5)"), "{silent}");
-    running[0].0.kill().await.unwrap();
+    running[0].0.kill();
     let stopped = doctor(&["--json"]).await.ended_with(1).json();
     assert_eq!(stopped["running"], false);
     assert!(check(&stopped, "process").1.contains("tamga-node run"), "{stopped:#}");

@@ -18,7 +18,7 @@ use tamga_node::provision::{self, GeneratedNode};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::OsDisk;
 use tamga_tests::copy::{Copy, Sha256, root};
-use tamga_tests::desk::Desk;
+use tamga_tests::desk::{Desk, name_signers};
 use tamga_tests::page::Reader;
 use tamga_tests::program::{ProgramOutput, run, tamga, tamga_node};
 use tamga_tests::rehearsal::judged;
@@ -30,19 +30,16 @@ const LEFT: [u32; 2] = [1, 2];
 const LOST: [u32; 3] = [3, 4, 5];
 /// The nodes that replace the lost ones, in the same organisations.
 const NEW: [u32; 3] = [6, 7, 8];
-const SIGNERS: [&str; 4] = ["org-1", "org-2", "org-3", "org-4"];
 
 /// Writes the decision to continue with `voters`, signed by four organisations, to a file.
 async fn decided(desk: &Desk<'_>, name: &str, voters: &[&str]) -> (String, serde_json::Value) {
-    let draft = desk.path(&format!("{name}.cbor"));
     let record = desk.path(&format!("{name}.record"));
-    let by: Vec<&str> = SIGNERS.iter().flat_map(|name| ["--by", *name]).collect();
-    let voters: Vec<&str> = voters.iter().flat_map(|id| ["--voter", *id]).collect();
-    let place = ["governance", "draft", &desk.url, "--genesis", &desk.genesis];
-    let what = [&place[..], &by, &["--out", &draft, "cluster-epoch"], &voters].concat();
-    let drafted = desk.tamga(&what).await.ended_with(0).json();
-    let keys = SIGNERS.map(|organisation| desk.path(&format!("organisations/{organisation}/record.key")));
-    desk.sign_and_merge("governance", &draft, &keys, &record).await;
+    let signers = [1, 2, 3, 4].map(|number| desk.organisation(number));
+    let by = name_signers(&signers.each_ref());
+    let what = format!("cluster-epoch --voter {}", voters.join(" --voter "));
+    let drafted =
+        desk.run(&format!("governance draft {} {by} --out {name}.cbor {what}", desk.ledger)).await.ended_with(0).json();
+    desk.sign_and_merge("governance", &format!("{name}.cbor"), &signers.each_ref(), &record).await;
     (record, drafted)
 }
 
@@ -161,7 +158,7 @@ async fn cluster_that_lost_its_majority_recovers_from_the_published_ledger() {
         // Repeat the recovery with the manual's commands. Nothing is done twice.
         reader.substitute("node.toml", &config_file(&rehearsal, node));
         for step in steps.iter().filter(|step| step.command.starts_with("tamga-node")) {
-            reader.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}"));
+            reader.follow_step(step).await;
         }
         lay_out_standby(&rehearsal, node);
     }

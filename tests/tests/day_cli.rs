@@ -15,7 +15,7 @@ use tamga_node::proto::GetDocumentRequest;
 use tamga_node::proto::reading_client::ReadingClient;
 use tamga_tests::desk::{Desk, Person};
 use tamga_tests::page::Reader;
-use tamga_tests::program::{ProgramOutput, run, tamga};
+use tamga_tests::program::ProgramOutput;
 use tamga_tests::station::Sums;
 use tamga_tests::wait::until;
 use tamga_tests::world::{CONSTITUENCIES, Voter};
@@ -31,15 +31,8 @@ async fn commission_runs_a_whole_election_day_from_the_command_line() {
     let c = desk.person("member").await;
     let keeper = desk.person("keeper").await;
     let observer = desk.person("observer").await;
-    let station: &[&str] = &["--station", "1"];
-    desk.register(&[
-        (&a, "member", station),
-        (&b, "member", station),
-        (&c, "member", station),
-        (&keeper, "custodian", &[]),
-        (&observer, "observer", &[]),
-    ])
-    .await;
+    let member = "member --station 1";
+    desk.register(&[(&a, member), (&b, member), (&c, member), (&keeper, "custodian"), (&observer, "observer")]).await;
 
     equipment(&desk, &keeper, &a).await;
     everybody_sees_the_equipment(&desk).await;
@@ -47,30 +40,28 @@ async fn commission_runs_a_whole_election_day_from_the_command_line() {
     papers(&desk, &[&a, &b, &c], &observer).await;
 }
 
-const UNIT: [&str; 4] = ["--station", "1", "--unit", "1"];
+const UNIT: &str = "--station 1 --unit 1";
 
 /// Tracks a scanner from storage to the unit, where it is then lost.
 async fn equipment(desk: &Desk<'_>, keeper: &Person, chair: &Person) {
-    let piece = |event: &'static str| ["custody", event, "--serial", "АСУ-2", "--item", "scanner"];
-    let both = [keeper, chair];
-    let at = |event, more: &[&'static str]| [&piece(event)[..], more].concat();
-    desk.record(&both, &UNIT, &at("enter", &["--store", "склад 1"]), "accepted").await;
-    desk.record(&both, &UNIT, &at("seal", &["--seal", "P-1"]), "accepted").await;
-    let hand = [&piece("hand-over")[..], &["--seal", "P-1", "--from", &keeper.id, "--to", &chair.id]].concat();
-    desk.record(&both, &UNIT, &hand, "accepted").await;
-    let wrong = at("unseal", &["--seal", "P-9"]);
-    desk.record(&both, &UNIT, &wrong, "accepted with flags seals-differ").await;
-    desk.record(&both, &UNIT, &at("check", &["--holds", "all"]), "accepted").await;
-    desk.record(&both, &UNIT, &at("deploy", &[]), "accepted").await;
+    for (event, verdict) in [
+        ("enter --store 'склад 1'", "accepted"),
+        ("seal --seal P-1", "accepted"),
+        (&format!("hand-over --seal P-1 --from {} --to {}", keeper.id, chair.id), "accepted"),
+        ("unseal --seal P-9", "accepted with flags seals-differ"),
+        ("check --holds all", "accepted"),
+        ("deploy", "accepted"),
+    ] {
+        desk.record(&[keeper, chair], UNIT, &format!("custody {event} --serial АСУ-2 --item scanner"), verdict).await;
+    }
 
-    let known = desk.query(&["custody"]).await.ended_with(0).json();
+    let known = desk.query("custody").await.ended_with(0).json();
     assert_eq!((&known["counts"]["deployed"], &known["unused"]), (&json!(1), &json!(["АСУ-2"])), "{known:#}");
-    let history = desk.query(&["custody", "--serial", "АСУ-2", "--lang", "ru"]).await.ended_with(0).json();
+    let history = desk.query("custody --serial АСУ-2 --lang ru").await.ended_with(0).json();
     let events: Vec<_> = history["events"].as_array().unwrap().iter().map(|one| one["event"].clone()).collect();
     assert_eq!(json!(events), json!(["enter", "seal", "hand-over", "unseal", "check", "deploy"]));
-    desk.query(&["custody", "--serial", "nobody"]).await.ended_with(1);
-    let words = ["custody", "--lang", "ru", &desk.url, "--genesis", &desk.genesis];
-    let words = run(tamga(), &words).await.ended_with(0).out;
+    desk.query("custody --serial nobody").await.ended_with(1);
+    let words = desk.program(&format!("custody --lang ru {}", desk.ledger)).run().await.ended_with(0).out;
     assert!(words.contains("АСУ: в работе, пункт 1/1"), "{words}");
 }
 
@@ -128,68 +119,44 @@ async fn everybody_sees_the_equipment(desk: &Desk<'_>) {
 }
 
 async fn phases(desk: &Desk<'_>, members: &[&Person; 3]) {
-    let say = async |what: &[&str], verdict: &str| desk.record(members, &UNIT, what, verdict).await;
-    let closure = desk.draft(members, &UNIT, &["close-unit", "--reason", "members"]).await.ended_with(2).json();
-    assert!(closure["error"].as_str().unwrap().contains("version 1 of the rules"), "{closure:#}");
-    say(&["suspend", "--seal", "S-1"], "accepted").await;
-    say(&["suspend"], "refused: phase-invalid").await;
-    say(&["resume", "--seal", "S-2"], "accepted with flags seals-differ").await;
-    say(&["box-out", "--seal", "B-1"], "accepted").await;
-    say(&["box-in", "--seal", "B-1"], "accepted").await;
-    say(&["replace", "АСУ-1", "АСУ-2"], "accepted with flags equipment-unknown").await;
-    say(&["offline-start"], "accepted").await;
-    say(&["offline-end"], "accepted").await;
+    let say = async |what: &str, verdict: &str| desk.record(members, UNIT, what, verdict).await;
+    desk.draft(members, UNIT, "close-unit --reason members").await.failed_with("version 1 of the rules");
+    say("suspend --seal S-1", "accepted").await;
+    say("suspend", "refused: phase-invalid").await;
+    say("resume --seal S-2", "accepted with flags seals-differ").await;
+    say("box-out --seal B-1", "accepted").await;
+    say("box-in --seal B-1", "accepted").await;
+    say("replace АСУ-1 АСУ-2", "accepted with flags equipment-unknown").await;
+    say("offline-start", "accepted").await;
+    say("offline-end", "accepted").await;
     let (admitted, _) = desk.rehearsal.admit(1, Voter { home: 1, number: 0 }).await;
     let id = admitted.signed.id().to_string();
-    desk.record(&members[..2], &UNIT, &["void", &id], "accepted").await;
-    say(&["balance", "--list-total", "50", "--identified-local", "1", "--signatures", "1"], "accepted").await;
-    let close = ["close", "--list-total", "50", "--identified-local", "1", "--signatures", "1", "--printed-own", "1"];
-    say(&close, "accepted with flags balance-broken").await;
+    desk.record(&members[..2], UNIT, &format!("void {id}"), "accepted").await;
+    say("balance --list-total 50 --identified-local 1 --signatures 1", "accepted").await;
+    say(
+        "close --list-total 50 --identified-local 1 --signatures 1 --printed-own 1",
+        "accepted with flags balance-broken",
+    )
+    .await;
+}
+
+/// Returns the options for a protocol's lines.
+fn format_lines(figures: [u32; 10]) -> String {
+    (1..).zip(figures).map(|(code, figure)| format!("--line {code}={figure}")).collect::<Vec<_>>().join(" ")
 }
 
 /// Records a protocol, its correction, an observer's copy and a summary table.
 async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
-    let seed = desk.path("unit.seed");
-    std::fs::write(&seed, "07".repeat(32)).unwrap();
-    let lines = |voters: &'static str, valid: &'static str| {
-        let line = |code: &'static str, figure: &str| ["--line".to_owned(), format!("{code}={figure}")];
-        let figures = [
-            ("1", "50"),
-            ("2", voters),
-            ("3", "0"),
-            ("4", voters),
-            ("5", "0"),
-            ("6", "0"),
-            ("7", "5"),
-            ("8", "0"),
-            ("9", "0"),
-            ("10", valid),
-        ];
-        figures.iter().flat_map(|(code, figure)| line(code, figure)).collect::<Vec<_>>()
-    };
-    let protocol = |figures: &[String], more: &[&str]| {
-        let head = ["protocol", "--form", "kg-2025-rehearsal", "--counts", "3,1,1,0,0", "--seed", &seed];
-        let figures = figures.iter().map(String::as_str);
-        head.into_iter().chain(figures).chain(more.iter().copied()).map(str::to_owned).collect::<Vec<_>>()
-    };
-    let args = |all: &[String]| {
-        all.iter().map(String::as_str).collect::<Vec<_>>().iter().map(|one| (*one).to_owned()).collect::<Vec<String>>()
-    };
-
-    let broken = args(&protocol(&lines("5", "4"), &[]));
-    let broken: Vec<&str> = broken.iter().map(String::as_str).collect();
-    let refused = desk.draft(members, &UNIT, &broken).await.ended_with(2).json();
-    assert!(refused["error"].as_str().unwrap().contains("5 against 4"), "the device insists: {refused:#}");
-
-    let first = protocol(&lines("5", "5"), &[]);
-    let first: Vec<&str> = first.iter().map(String::as_str).collect();
-    let id = desk.record(members, &UNIT, &first, "accepted with flags papers-differ").await;
-    let second = protocol(&lines("6", "5"), &["--explanation", "2"]);
-    let second: Vec<&str> = second.iter().map(String::as_str).collect();
-    let corrects = [&UNIT[..], &["--supersedes", &id]].concat();
+    desk.write("unit.seed", "07".repeat(32));
+    let lines = |voters, valid| format_lines([50, voters, 0, voters, 0, 0, 5, 0, 0, valid]);
+    let protocol = |lines| format!("protocol --form kg-2025-rehearsal --counts 3,1,1,0,0 --seed unit.seed {lines}");
+    desk.draft(members, UNIT, &protocol(lines(5, 4))).await.failed_with("5 against 4");
+    let id = desk.record(members, UNIT, &protocol(lines(5, 5)), "accepted with flags papers-differ").await;
+    let second = protocol(lines(6, 5)) + " --explanation 2";
+    let corrects = format!("{UNIT} --supersedes {id}");
     let id = desk.record(members, &corrects, &second, "accepted with flags papers-differ correction").await;
 
-    let unit = desk.query(&["unit", "--station", "1"]).await.ended_with(0).json();
+    let unit = desk.query("unit --station 1").await.ended_with(0).json();
     let changes = &unit["report"]["protocols"][1]["changes"];
     assert_eq!(
         *changes,
@@ -200,18 +167,11 @@ async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
     );
     assert_eq!(unit["report"]["protocols"][1]["explanation"], 2);
 
-    let copy = ["countersign", "copy", "--target", &id, "--line", "2=5", "--counts", "3,1,1,0,0"];
-    desk.record(&[observer], &UNIT, &copy, "accepted with flags copy-differs").await;
-    let table = lines("6", "5");
-    let table = ["table", "--form", "kg-2025-rehearsal", "--source-record", &id]
-        .into_iter()
-        .chain(table.iter().map(String::as_str));
-    let table: Vec<&str> = table.collect();
-    let commission =
-        Person { folder: desk.path("organisations/org-1").into(), public: "org-1".to_owned(), id: String::new() };
-    let district = ["--constituency", "1"];
-    desk.record(&[&commission], &district, &table, "accepted with flags summary-incomplete").await;
-    let tables = desk.query(&["tables"]).await.ended_with(0).json();
+    let copy = format!("countersign copy --target {id} --line 2=5 --counts 3,1,1,0,0");
+    desk.record(&[observer], UNIT, &copy, "accepted with flags copy-differs").await;
+    let table = format!("table --form kg-2025-rehearsal --source-record {id} {}", lines(6, 5));
+    desk.record(&[&desk.organisation(1)], "--constituency 1", &table, "accepted with flags summary-incomplete").await;
+    let tables = desk.query("tables").await.ended_with(0).json();
     assert_eq!(tables["tables"][0]["check"]["lines"], json!([]), "{tables:#}");
 }
 
@@ -226,17 +186,15 @@ async fn scanner_counts_are_committed_and_opened_from_the_command_line() {
     let mut scanners = Vec::new();
     for station in 1..=5_u32 {
         scanners.push(desk.person(&format!("scanner-{station}")).await);
-        desk.tamga(&["day", "seed", "--out", &desk.path(&format!("{station}.seed"))]).await.ended_with(0);
+        desk.run(&format!("day seed --out {station}.seed")).await.ended_with(0);
     }
-    desk.tamga(&["day", "seed", "--out", &desk.path("1.seed")]).await.ended_with(2);
+    desk.run("day seed --out 1.seed").await.ended_with(2);
     let a = desk.person("chair").await;
     let b = desk.person("secretary").await;
     let c = desk.person("member").await;
-    let places: Vec<String> = (1..=5).map(|station| station.to_string()).collect();
-    let units: Vec<[&str; 4]> = places.iter().map(|place| ["--station", place, "--unit", "1"]).collect();
-    let mut people: Vec<(&Person, &str, &[&str])> =
-        scanners.iter().zip(&units).map(|(person, unit)| (person, "scanner", &unit[..])).collect();
-    people.extend([&a, &b, &c].map(|member| (member, "member", &["--station", "1"][..])));
+    let classes = [1, 2, 3, 4, 5].map(|station| format!("scanner --station {station} --unit 1"));
+    let mut people: Vec<(&Person, &str)> = scanners.iter().zip(classes.iter().map(String::as_str)).collect();
+    people.extend([&a, &b, &c].map(|member| (member, "member --station 1")));
     desk.register(&people).await;
     opened(&desk, &[&a, &b, &c]).await;
     for station in 2..=5 {
@@ -251,45 +209,38 @@ async fn scanner_counts_are_committed_and_opened_from_the_command_line() {
     }
 
     first_unit(&desk, &scanners[0], &[&a, &b, &c]).await;
-    let commission =
-        Person { folder: desk.path("organisations/org-1").into(), public: "org-1".to_owned(), id: String::new() };
-    let parts: Vec<String> = (1..=5).map(|station| desk.path(&format!("{station}.part"))).collect();
-    let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
-    let first = [&["total", "--basis", "machine"], &parts[..1]].concat();
-    let early = desk.draft(&[&commission], &["--constituency", "1"], &first).await.ended_with(2).json();
-    assert!(early["error"].as_str().unwrap().contains("Waiting for units 2/1, 3/1, 4/1, 5/1."), "{early:#}");
+    let commission = desk.organisation(1);
+    let total = async |constituency: u32, parts: &str| {
+        desk.draft(&[&commission], &format!("--constituency {constituency}"), &format!("total --basis machine {parts}"))
+            .await
+    };
+    total(1, "1.part").await.failed_with("Waiting for units 2/1, 3/1, 4/1, 5/1.");
     for (station, counts) in [(2, "1,1,0,1,0,0,0\n"), (3, "# nobody came\n"), (4, ""), (5, "1;1;1;0;0;1;0\n")] {
-        std::fs::write(desk.path(&format!("{station}.counts")), counts).unwrap();
-        let batch = batch(&desk, station, 1, true);
-        let batch: Vec<&str> = batch.iter().map(String::as_str).collect();
-        desk.record(&[&scanners[station - 1]], &units[station - 1], &batch, "accepted").await;
+        desk.write(&format!("{station}.counts"), counts);
+        let unit = format!("--station {station} --unit 1");
+        desk.record(&[&scanners[station - 1]], &unit, &batch(station, "1 --last"), "accepted").await;
     }
 
-    let lacking = [&["total", "--basis", "machine"], &parts[..4]].concat();
-    let lacking = desk.draft(&[&commission], &["--constituency", "1"], &lacking).await.ended_with(2).json();
-    assert!(lacking["error"].as_str().unwrap().contains("missing: 5/1"), "{lacking:#}");
-    let mut reader = parts_go_through_the_holders(&desk, &parts).await;
-    let parts: Vec<String> =
-        (1..=5).map(|station| format!("{}/parts/{station}-1.part", reader.desk().display())).collect();
-    let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
-    let all = [&["total", "--basis", "machine"], &parts[..]].concat();
-    let small = desk.draft(&[&commission], &["--constituency", "2"], &all).await.ended_with(2).json();
-    assert!(small["error"].as_str().unwrap().contains("small-cell"), "one paper would be shown: {small:#}");
+    total(1, "1.part 2.part 3.part 4.part").await.failed_with("missing: 5/1");
+    let mut reader = parts_go_through_the_holders(&desk).await;
+    let all = [1, 2, 3, 4, 5].map(|station| format!("{}/parts/{station}-1.part", reader.desk().display())).join(" ");
+    // One ballot would be shown.
+    total(2, &all).await.failed_with("small-cell");
     reader.substitute("parts/1.part parts/2.part parts/3.part kg-2025", &format!("parts/*.part {}", desk.url));
     reader.substitute("--constituency 7", &format!("--constituency 1 --genesis {}", desk.genesis));
     reader.follow("docs/guides/older-versions.md", "Open the totals of remote ballots").await;
-    desk.record(&[&commission], &["--constituency", "1"], &all, "accepted").await;
-    by_hand(&desk, &commission, &units).await;
+    desk.record(&[&commission], "--constituency 1", &format!("total --basis machine {all}"), "accepted").await;
+    by_hand(&desk, &commission).await;
 
-    let audit = desk.query(&["audit"]).await.ended_with(0).json();
+    let audit = desk.query("audit").await.ended_with(0).json();
     assert_eq!(audit["audit"]["findings"], json!([]), "{audit:#}");
-    let results = desk.query(&["results"]).await.ended_with(0).json();
+    let results = desk.query("results").await.ended_with(0).json();
     let machine = &results["results"]["tally"]["constituencies"][0]["machine"];
     // The ballots above: [2,0,0,0,0] + [0,1,0,0,1] at station 1, and [0,1,0,0,0] + [1,0,0,1,0] at stations 2 and 5.
     assert_eq!((&machine["counts"], &machine["remote_counts"]), (&json!([3, 2, 0, 1, 1]), &json!([1, 1, 0, 1, 0])));
     let hand = &results["results"]["tally"]["constituencies"][0]["hand"];
     assert_eq!((&hand["counts"], &hand["remote_counts"]), (&machine["counts"], &machine["remote_counts"]), "{hand:#}");
-    let unit = desk.query(&["unit", "--station", "1"]).await.ended_with(0).json();
+    let unit = desk.query("unit --station 1").await.ended_with(0).json();
     assert_eq!(unit["report"]["papers"], 5, "{unit:#}");
     stages_sealed(&desk).await;
 
@@ -300,21 +251,16 @@ async fn scanner_counts_are_committed_and_opened_from_the_command_line() {
 }
 
 /// Drafts a stage seal and returns the program's output.
-async fn seal(desk: &Desk<'_>, stage: &str, more: &[&str]) -> ProgramOutput {
-    let key = desk.path("organisations/org-1/record.key");
-    let out = desk.path("seal.cbor");
-    let draft = ["record", "draft", "seal", stage, &desk.url, "--genesis", &desk.genesis, "--out", &out];
-    desk.tamga(&[&draft[..], &["--reserve-with", &key], more].concat()).await
+async fn seal(desk: &Desk<'_>, stage: &str) -> ProgramOutput {
+    let key = desk.organisation(1).key;
+    desk.run(&format!("record draft seal {stage} {} --out seal.cbor --reserve-with {key}", desk.ledger)).await
 }
 
 /// Signs and submits the seal in one step, since its only key is available. This needs confirmation.
 async fn seal_submitted(desk: &Desk<'_>, verdict: &str) {
-    let key = desk.path("organisations/org-1/record.key");
-    let draft = desk.path("seal.cbor");
-    let submit = ["record", "submit", &draft, &desk.url, "--genesis", &desk.genesis, "--key", &key];
-    let asked = desk.tamga(&submit).await.ended_with(2).json();
-    assert!(asked["error"].as_str().unwrap().contains("give --yes"), "{asked:#}");
-    let judged = desk.tamga(&[&submit[..], &["--yes"]].concat()).await.ended_with(0).json();
+    let submit = format!("record submit seal.cbor {} --key {}", desk.ledger, desk.organisation(1).key);
+    desk.run(&submit).await.failed_with("give --yes");
+    let judged = desk.run(&format!("{submit} --yes")).await.ended_with(0).json();
     assert_eq!(judged["verdict"], verdict, "{judged:#}");
 }
 
@@ -328,49 +274,46 @@ async fn roll_sealed(desk: &Desk<'_>) {
     }
     // A station without a roll would lose its voters permanently, so this needs confirmation.
     let lacking = until("the rolls to be published", async || {
-        let said = seal(desk, "roll", &[]).await;
+        let said = seal(desk, "roll").await;
         if said.err.contains("without a roll, whose voters could not vote: 4") { Ok(said) } else { Err(said) }
     });
     lacking.await.ended_with(2);
     let judged = desk.rehearsal.accepted(&last).await;
     desk.rehearsal.published(1, judged.leaf.get() + 1).await;
-    let drafted = seal(desk, "roll", &[]).await.ended_with(0).json();
+    let drafted = seal(desk, "roll").await.ended_with(0).json();
     assert_eq!(drafted["expected"], "accepted", "{drafted:#}");
     seal_submitted(desk, "accepted").await;
-    let again = seal(desk, "roll", &[]).await.ended_with(2).json();
-    assert!(again["error"].as_str().unwrap().contains("is there already"), "{again:#}");
+    seal(desk, "roll").await.failed_with("is there already");
 }
 
 /// Seals the voting, the results and the archive. Each command first reports what is still missing.
 async fn stages_sealed(desk: &Desk<'_>) {
     let world = &desk.rehearsal.world;
-    let early = seal(desk, "results", &[]).await.ended_with(2).json();
-    assert!(early["error"].as_str().unwrap().contains("the seal of the voting comes first"), "{early:#}");
+    seal(desk, "results").await.failed_with("the seal of the voting comes first");
     let sums = Sums::new(CONSTITUENCIES);
     for station in 1..=5 {
-        let open = seal(desk, "voting", &[]).await.ended_with(2).json();
         let units = (station..=5).map(|station| format!("{station}/1")).collect::<Vec<_>>().join(", ");
-        assert!(open["error"].as_str().unwrap().contains(&format!("not closed: {units}")), "{open:#}");
+        seal(desk, "voting").await.failed_with(&format!("not closed: {units}"));
         let judged = desk.rehearsal.accepted(&world.close(station, &sums).report).await;
         desk.rehearsal.published(1, judged.leaf.get() + 1).await;
     }
-    let drafted = seal(desk, "voting", &[]).await.ended_with(0).json();
+    let drafted = seal(desk, "voting").await.ended_with(0).json();
     assert_eq!(drafted["expected"], "accepted", "the node has told the root over admitted voters: {drafted:#}");
     seal_submitted(desk, "accepted").await;
 
     // Constituency 2 has a single remote ballot, so its total may never be opened.
-    let lacking = seal(desk, "results", &[]).await.ended_with(2);
+    let lacking = seal(desk, "results").await.ended_with(2);
     assert!(lacking.err.contains("remote ballots have not been opened: 2"), "{lacking:?}");
-    seal(desk, "results", &["--yes"]).await.ended_with(0);
+    seal(desk, "results --yes").await.ended_with(0);
     seal_submitted(desk, "accepted").await;
-    seal(desk, "archive", &[]).await.ended_with(0);
+    seal(desk, "archive").await.ended_with(0);
     seal_submitted(desk, "accepted").await;
-    assert_eq!(desk.query(&["results"]).await.ended_with(0).json()["results"]["sealed"], true);
+    assert_eq!(desk.query("results").await.ended_with(0).json()["results"]["sealed"], true);
 }
 
 /// Follows docs/guides/older-versions.md: runs a drill, checks and encrypts each unit's part, and has two holders
 /// decrypt them.
-async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader {
+async fn parts_go_through_the_holders(desk: &Desk<'_>) -> Reader {
     let page = "docs/guides/older-versions.md";
     let mut reader = Reader::new();
     reader.substitute("DIGEST", &desk.genesis);
@@ -378,26 +321,22 @@ async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader
     let file = |name: &str| reader.desk().join(name).to_str().unwrap().to_owned();
     let mut people = Vec::new();
     for name in ["asanov", "bekova", "samatov"] {
-        let folder = file(name);
-        let new = ["key", "new", "--clear", "--class", "custodian", "--genesis", &desk.genesis, "--out", &folder];
-        let made = desk.tamga(&new).await.ended_with(0).json();
-        let text = |field: &str| made[field].as_str().unwrap().to_owned();
-        people.push(Person { public: text("public_key"), id: text("key"), folder: folder.into() });
+        people.push(desk.create_key(&file(name), &format!("--class custodian --genesis {}", desk.genesis)).await);
     }
-    let custodians: Vec<(&Person, &str, &[&str])> = people.iter().map(|one| (one, "custodian", &[][..])).collect();
+    let custodians: Vec<_> = people.iter().map(|one| (one, "custodian")).collect();
     desk.register(&custodians).await;
     std::fs::create_dir(file("sealed")).unwrap();
     let unit = file("unit.part");
     reader.follow(page, "The drill").await;
-    let inventory = desk.query(&["custody"]).await.ended_with(0).json();
+    let inventory = desk.query("custody").await.ended_with(0).json();
     assert_eq!(inventory["pieces"][0]["missing"], json!([]), "the ledger shows who has answered: {inventory:#}");
-    for (station, part) in (1..).zip(parts) {
-        std::fs::copy(part, &unit).unwrap();
+    for station in 1..=5 {
+        std::fs::copy(desk.path(&format!("{station}.part")), &unit).unwrap();
         reader.substitute("1-1.sealed", &format!("sealed/{station}-1.sealed"));
         reader.follow(page, "A unit encrypts its part").await;
     }
     // A part that does not match the ledger's commitments is detected at the station.
-    let other = std::fs::read_to_string(parts[0]).unwrap().replace("\"station\": 1", "\"station\": 5");
+    let other = std::fs::read_to_string(desk.path("1.part")).unwrap().replace("\"station\": 1", "\"station\": 5");
     std::fs::write(&unit, other).unwrap();
     let mut seal = reader.steps(page, "A unit encrypts its part").remove(0);
     seal.code = 2;
@@ -410,119 +349,88 @@ async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader
 }
 
 /// Records the hand counts of the same ballots, transcribed by the commission, and opens their nationwide sum.
-async fn by_hand(desk: &Desk<'_>, commission: &Person, units: &[[&str; 4]]) {
-    let scan = desk.path("scan");
-    std::fs::write(&scan, "a photograph").unwrap();
-    // Each station's roll size, local ballots, remote ballots and votes.
-    let stations: [(u32, u32, u32, &[&str]); 5] = [
-        (50, 4, 1, &["--counts", "2,1,0,0,1", "--remote", "2=0,1,0,0,0"]),
-        (50, 1, 0, &["--remote", "1=0,1,0,0,0"]),
-        (50, 0, 0, &[]),
-        (50, 0, 0, &[]),
-        (0, 0, 2, &["--remote", "1=1,0,0,1,0"]),
-    ];
-    let mut parts = Vec::new();
-    for (place, (list, own, other, papers)) in stations.into_iter().enumerate() {
-        let (invalid, valid) = if place == 0 { (1, 3) } else { (0, 0) };
-        let figures = [list, own, other, own, other, 0, own, other, invalid, valid];
-        let lines = (1..).zip(figures).flat_map(|(code, figure)| ["--line".to_owned(), format!("{code}={figure}")]);
-        let seed = desk.path(&format!("{}.seed", place + 1));
-        let part = desk.path(&format!("{}.hand", place + 1));
-        let head = ["protocol", "--form", "kg-2025-rehearsal", "--basis", "transcribed", "--scan", &scan];
-        let files = ["--seed", &seed, "--part", &part];
-        let all = [&head[..], &files, papers].concat();
-        let all: Vec<String> = all.into_iter().map(str::to_owned).chain(lines).collect();
-        let all: Vec<&str> = all.iter().map(String::as_str).collect();
-        desk.record(&[commission], &units[place], &all, "accepted with flags transcribed").await;
-        parts.push(part);
+async fn by_hand(desk: &Desk<'_>, commission: &Person) {
+    desk.write("scan", "a photograph");
+    // Each station's number, roll size, local ballots, remote ballots and votes.
+    for (station, list, own, other, votes) in [
+        (1, 50, 4, 1, "--counts 2,1,0,0,1 --remote 2=0,1,0,0,0"),
+        (2, 50, 1, 0, "--remote 1=0,1,0,0,0"),
+        (3, 50, 0, 0, ""),
+        (4, 50, 0, 0, ""),
+        (5, 0, 0, 2, "--remote 1=1,0,0,1,0"),
+    ] {
+        let (invalid, valid) = if station == 1 { (1, 3) } else { (0, 0) };
+        let lines = format_lines([list, own, other, own, other, 0, own, other, invalid, valid]);
+        let files = format!("--scan scan --seed {station}.seed --part {station}.hand");
+        let protocol = format!("protocol --form kg-2025-rehearsal --basis transcribed {files} {votes} {lines}");
+        let unit = format!("--station {station} --unit 1");
+        desk.record(&[commission], &unit, &protocol, "accepted with flags transcribed").await;
     }
-    let total = ["total", "--basis", "hand"].into_iter().chain(parts.iter().map(String::as_str)).collect::<Vec<_>>();
-    desk.record(&[commission], &["--constituency", "1"], &total, "accepted").await;
-    let mixed = ["total", "--basis", "machine", &parts[0]];
-    let mixed = desk.draft(&[commission], &["--constituency", "1"], &mixed).await.ended_with(2).json();
-    assert!(mixed["error"].as_str().unwrap().contains("opening-exists"), "{mixed:#}");
+    let total = "total --basis hand 1.hand 2.hand 3.hand 4.hand 5.hand";
+    desk.record(&[commission], "--constituency 1", total, "accepted").await;
+    desk.draft(&[commission], "--constituency 1", "total --basis machine 1.hand").await.failed_with("opening-exists");
 }
 
 /// Opens station 1 with its members' roles, equipment, seals, roll size and zero counts.
 async fn opened(desk: &Desk<'_>, members: &[&Person; 3]) {
-    let role = |name: &str, key: &str| ["--role".to_owned(), format!("{name}={key}")];
     let [a, b, c] = members;
-    let roles = [role("chair", &a.public), role("secretary", &b.id), role("member", &c.id)].concat();
-    let zero = ["open", "--list-total", "50", "--seal", "S-1", "--equipment", "АСУ-1"];
-    let with = |roles: &[String]| [UNIT.map(str::to_owned).to_vec(), roles.to_vec()].concat();
-    for (wrong, why) in [
-        (role("chair", &b.id), "a unit has one chair"),
-        (role("secretary", &a.id), "is named twice"),
-        (role("driver", &c.id), "is no role, but chair, secretary, member"),
-        (role("chair", "nobody"), "neither a public key nor the id of one"),
+    let zero = "open --list-total 50 --seal S-1 --equipment АСУ-1";
+    for (role, key, why) in [
+        ("chair", b.id.as_str(), "a unit has one chair"),
+        ("secretary", &a.id, "is named twice"),
+        ("driver", &c.id, "is no role, but chair, secretary, member"),
+        ("chair", "nobody", "neither a public key nor the id of one"),
     ] {
-        let more = with(&[role("chair", &a.id), wrong].concat());
-        let more: Vec<&str> = more.iter().map(String::as_str).collect();
-        let refused = desk.draft(members, &more, &zero).await.ended_with(2);
-        assert!(refused.out.contains(why) || refused.err.contains(why), "{why}: {refused:?}");
+        let roles = format!("{UNIT} --role chair={} --role {role}={key}", a.id);
+        let refused = desk.draft(members, &roles, zero).await.ended_with(2);
+        assert!(refused.text().contains(why), "{why}: {refused:?}");
     }
-    let more = with(&roles);
-    let more: Vec<&str> = more.iter().map(String::as_str).collect();
-    let void = desk.draft(members, &more, &["countersign", "not-posted"]).await.ended_with(2).json();
-    assert!(void["error"].as_str().unwrap().contains("only a phase"), "{void:#}");
-    let russian = [&more[..], &["--lang", "ru"]].concat();
-    let said = desk.draft(members, &russian, &zero).await.ended_with(0).json();
+    let roles = format!("{UNIT} --role chair={} --role secretary={} --role member={}", a.public, b.id, c.id);
+    desk.draft(members, &roles, "countersign not-posted").await.failed_with("only a phase");
+    let said = desk.draft(members, &format!("{roles} --lang ru"), zero).await.ended_with(0).json();
     let said = said["says"].as_str().unwrap();
     for line in ["открытие, нулевой отчёт", "в списке: 50", "пломбы: S-1", &format!("председатель: {}", a.id)]
     {
         assert!(said.contains(line), "{said}");
     }
-    desk.record(members, &more, &zero, "accepted").await;
-    let unit = desk.query(&["unit", "--station", "1"]).await.ended_with(0).json();
+    desk.record(members, &roles, zero, "accepted").await;
+    let unit = desk.query("unit --station 1").await.ended_with(0).json();
     let present = json!([{ "key": a.id, "role": 1 }, { "key": b.id, "role": 2 }, { "key": c.id, "role": 3 }]);
     assert_eq!(unit["report"]["phases"][0]["roles"], present, "{unit:#}");
     assert_eq!(unit["report"]["status"], "open");
 }
 
-/// Returns the command line for a batch of a station's only unit.
-fn batch(desk: &Desk<'_>, station: usize, number: u32, last: bool) -> Vec<String> {
-    let file = |what: &str| desk.path(&format!("{station}.{what}"));
-    let number = number.to_string();
-    let mut all: Vec<String> = ["batch", "--number", &number].map(str::to_owned).into();
-    for what in ["counts", "seed", "part"] {
-        all.extend([format!("--{what}"), file(what)]);
-    }
-    all.extend(last.then(|| "--last".to_owned()));
-    all
+/// Returns the command line for a batch of a station's only unit. `number` may be followed by `--last`.
+fn batch(station: usize, number: &str) -> String {
+    format!("batch --number {number} --counts {station}.counts --seed {station}.seed --part {station}.part")
 }
 
 /// Runs station 1: two batches, an invalid file, a change that the scanner did not make, and the opening.
 async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
-    let counts = |text: &str| std::fs::write(desk.path("1.counts"), text).unwrap();
-    let one = batch(desk, 1, 1, false);
-    let two = batch(desk, 1, 2, true);
-    let one: Vec<&str> = one.iter().map(String::as_str).collect();
-    let two: Vec<&str> = two.iter().map(String::as_str).collect();
+    let counts = |text: &str| desk.write("1.counts", text);
+    let one = batch(1, "1");
+    let two = batch(1, "2 --last");
     counts("# window 1\n1,1,2,1,0\n1,9,0,0,0,0,0\n1,1,two,0,0,0,0\n");
-    let faults = desk.draft(&[scanner], &UNIT, &one).await.ended_with(2).json();
+    let faults = desk.draft(&[scanner], UNIT, &one).await.ended_with(2).json();
     let faults = faults["error"].as_str().unwrap();
     for fault in ["line 2: 3 counts", "line 3: the election has no constituency 9", "line 4: \"two\""] {
         assert!(faults.contains(fault), "{faults}");
     }
     counts("1,1,2,0,0,0,0\n1,2,0,1,0,0,0\n");
-    desk.draft(&[scanner], &UNIT, &two).await.ended_with(2);
-    desk.record(&[scanner], &UNIT, &one, "accepted").await;
-    let again = desk.draft(&[scanner], &UNIT, &one).await.ended_with(2).json();
-    assert!(again["error"].as_str().unwrap().contains("batch 1 of this unit is in the ledger already"), "{again:#}");
+    desk.draft(&[scanner], UNIT, &two).await.ended_with(2);
+    desk.record(&[scanner], UNIT, &one, "accepted").await;
+    desk.draft(&[scanner], UNIT, &one).await.failed_with("batch 1 of this unit is in the ledger already");
     let mode = std::os::unix::fs::PermissionsExt::mode(&std::fs::metadata(desk.path("1.part")).unwrap().permissions());
     assert_eq!(mode & 0o777, 0o600, "what opens cells is its owner's");
 
     counts("1,1,1,1,0,0,0\n1,2,0,1,0,0,0\n2,1,0,1,0,0,1\n");
-    let changed = desk.draft(&[scanner], &UNIT, &two).await.ended_with(2).json();
-    assert!(changed["error"].as_str().unwrap().contains("constituency 1 differs"), "{changed:#}");
+    desk.draft(&[scanner], UNIT, &two).await.failed_with("constituency 1 differs");
     counts("1,1,2,0,0,0,0\n1,2,0,1,0,0,0\n2,1,0,1,0,0,1\n");
-    let opening = ["opening", "--part", &desk.path("1.part")];
-    let early = desk.draft(members, &UNIT, &opening).await.ended_with(2).json();
-    assert!(early["error"].as_str().unwrap().contains("with the last one"), "{early:#}");
-    desk.record(&[scanner], &UNIT, &two, "accepted").await;
-    desk.record(members, &UNIT, &opening, "accepted").await;
-    let again = desk.draft(members, &UNIT, &opening).await.ended_with(2).json();
-    assert!(again["error"].as_str().unwrap().contains("opening-exists"), "{again:#}");
+    let opening = "opening --part 1.part";
+    desk.draft(members, UNIT, opening).await.failed_with("with the last one");
+    desk.record(&[scanner], UNIT, &two, "accepted").await;
+    desk.record(members, UNIT, opening, "accepted").await;
+    desk.draft(members, UNIT, opening).await.failed_with("opening-exists");
 }
 
 /// Several people draft for the commission at different nodes before anything is published, then sign and submit in
@@ -531,24 +439,20 @@ async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
 async fn concurrent_drafts_for_one_author_at_different_nodes_get_distinct_numbers() {
     let rehearsal = Rehearsal::ready(Plan::with_nodes(3)).await;
     let desk = Desk::new(&rehearsal);
-    let commission = desk.path("organisations/org-1/record.key");
-    let mut requests = Vec::new();
+    let commission = desk.organisation(1);
     for number in 0..8 {
         let person = desk.person(&format!("observer-{number}")).await;
-        let out = desk.path(&format!("{number}.request"));
-        let ask = ["key", "request", "--key", &person.key(), "--genesis", &desk.genesis, "--class", "observer"];
-        desk.tamga(&[&ask[..], &["--out", &out]].concat()).await.ended_with(0);
-        requests.push(out);
+        desk.request_key(&person, "observer", &format!("{number}.request")).await.ended_with(0);
     }
-    let draft = async |number: usize, more: &[&str]| {
-        let url = format!("http://{}", rehearsal.public(1 + number as u32 % 3));
+    let draft = async |number: u32, options: &str| {
+        let ledger = format!("http://{} --genesis {}", rehearsal.public(1 + number % 3), desk.genesis);
         let out = desk.path(&format!("{number}.cbor"));
-        let place = ["key", "draft", &url, &requests[number], "--genesis", &desk.genesis, "--out", &out];
-        let drafted = desk.tamga(&[&place[..], more].concat()).await.ended_with(0).json();
+        let drafted =
+            desk.run(&format!("key draft {ledger} {number}.request --out {out} {options}")).await.ended_with(0).json();
         assert_eq!(drafted["expected"], "accepted", "{drafted:#}");
         (drafted["sequence"].as_u64().unwrap(), drafted["signers"][0].as_str().unwrap().to_owned(), out)
     };
-    let drafts = join_all((0..6).map(|number| draft(number, &[]))).await;
+    let drafts = join_all((0..6).map(|number| draft(number, ""))).await;
     let numbers: BTreeSet<u64> = drafts.iter().map(|(number, ..)| *number).collect();
     assert_eq!(numbers.len(), drafts.len(), "{drafts:?}");
 
@@ -569,12 +473,12 @@ async fn concurrent_drafts_for_one_author_at_different_nodes_get_distinct_number
     assert!(answer["refusal"]["text"].as_str().unwrap().ends_with("Check this field: grants."), "{answer:#}");
 
     let highest = *numbers.last().unwrap();
-    let signed = draft(6, &["--reserve-with", &commission]).await;
+    let signed = draft(6, &format!("--reserve-with {}", commission.key)).await;
     assert!(signed.0 > highest + 64, "out of the reserve that no stranger reaches: {signed:?}");
-    let unsigned = draft(7, &[]).await;
+    let unsigned = draft(7, "").await;
     assert!(unsigned.0 < signed.0, "{unsigned:?}");
     for (number, _, out) in [&[signed][..], &drafts[..]].concat().iter().rev() {
-        let judged = desk.sign_and_submit(out, std::slice::from_ref(&commission)).await;
+        let judged = desk.sign_and_submit(out, &[&commission]).await;
         assert_eq!(judged["verdict"], "accepted", "number {number}: {judged:#}");
     }
 }
@@ -587,26 +491,18 @@ async fn bad_key_is_reported_before_anybody_signs() {
     let desk = Desk::new(&rehearsal);
     let good = desk.person("good").await;
     let known = desk.person("known").await;
-    desk.register(&[(&known, "observer", &[])]).await;
-    let request = async |person: &Person, genesis: &str, class: &str, name: &str| {
-        let out = desk.path(name);
-        let ask = ["key", "request", "--key", &person.key(), "--genesis", genesis, "--class", class, "--out", &out];
-        let asked = desk.tamga(&[&ask[..], &["--station", "1"]].concat()).await;
-        (asked.ended_with(if class == "device" { 2 } else { 0 }), out)
-    };
-    let (placeless, _) = request(&good, &desk.genesis, "device", "device.request").await;
+    desk.register(&[(&known, "observer")]).await;
+    let placeless = desk.request_key(&good, "device --station 1", "device.request").await.ended_with(2);
     assert!(placeless.out.contains("--unit"), "a machine stands in one unit");
-    let (_, sound) = request(&good, &desk.genesis, "member", "sound.request").await;
-    let (_, foreign) = request(&good, &"ab".repeat(32), "member", "foreign.request").await;
-    let (_, twice) = request(&known, &desk.genesis, "observer", "twice.request").await;
-    let out = desk.path("bad.cbor");
-    for (bad, why) in [(foreign, "for another election"), (twice, "registered")] {
-        let draft = ["key", "draft", &desk.url, &sound, &bad, "--genesis", &desk.genesis, "--out", &out];
-        let refused =
-            desk.tamga(&[&draft[..], &["--by", "org-1", "--by", "org-2"]].concat()).await.ended_with(2).json();
-        let error = refused["error"].as_str().unwrap();
-        assert!(error.contains(&bad) && error.contains(why) && !error.contains(&sound), "{error}");
-        assert!(!std::path::Path::new(&out).exists());
+    desk.request_key(&good, "member --station 1", "sound.request").await.ended_with(0);
+    desk.request_key(&known, "observer --station 1", "twice.request").await.ended_with(0);
+    let elsewhere = Desk { genesis: "ab".repeat(32), ..Desk::new(&rehearsal) };
+    elsewhere.request_key(&good, "member --station 1", "foreign.request").await.ended_with(0);
+    for (bad, why) in [("foreign.request", "for another election"), ("twice.request", "registered")] {
+        let draft = format!("key draft {} sound.request {bad} --out bad.cbor --by org-1 --by org-2", desk.ledger);
+        let refused = desk.run(&draft).await.failed_with(why).failed_with(bad);
+        assert!(!refused.out.contains("sound.request"), "{refused:?}");
+        assert!(!rehearsal.folder().join("bad.cbor").exists());
     }
 }
 
@@ -673,6 +569,6 @@ async fn commission_runs_election_day_with_the_commands_in_the_manual() {
     }
     let shown = reader.follow(OLDER, "Seal the results").await;
     assert!(shown[0].out.contains("waiting for units 3/1, 4/1, 5/1"), "what is missing is named: {}", shown[0].out);
-    let audit = Desk::new(&rehearsal).query(&["audit"]).await.ended_with(0).json();
+    let audit = Desk::new(&rehearsal).query("audit").await.ended_with(0).json();
     assert_eq!(audit["audit"]["findings"], json!([]), "{audit:#}");
 }

@@ -6,7 +6,7 @@ use serde_json::json;
 use tamga_tests::desk::{Desk, Person};
 use tamga_tests::http;
 use tamga_tests::page::Reader;
-use tamga_tests::program::{ProgramOutput, run_with, tamga};
+use tamga_tests::program::ProgramOutput;
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal};
 
@@ -33,18 +33,13 @@ async fn definition(desk: &Desk<'_>, reader: &mut Reader) {
         std::fs::write(&path, &record.signed.parse().unwrap().body).unwrap();
         parts.push(path);
     }
-    let key = desk.path("organisations/org-1/record.key");
-    let submit = async |parts: &[String], records: &str| {
-        let node = format!("1={}", desk.rehearsal.public(1));
-        let records = desk.path(records);
-        let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
-        let place = ["election", "submit", &desk.url, "--genesis", &desk.genesis, "--node", &node];
-        desk.tamga(&[&place[..], &["--key", &key, "--records", &records], &parts].concat()).await
+    let key = desk.organisation(1).key;
+    let submit = async |parts: &str, records: &str| {
+        desk.run(&format!("election submit {} {} --key {key} --records {records} {parts}", desk.ledger, desk.node))
+            .await
     };
-    let other = desk.path("other");
-    desk.tamga(&["election", "parts", "example-small", "--out", &other]).await.ended_with(0);
-    let refused = submit(&[format!("{other}/part-0.cbor")], "other.records").await.ended_with(2).json();
-    assert!(refused["error"].as_str().unwrap().contains("Rehearsal: a small example"), "{refused:#}");
+    desk.run("election parts example-small --out other").await.ended_with(0);
+    submit("other/part-0.cbor", "other.records").await.failed_with("Rehearsal: a small example");
     reader.follow(PAGE, "Start from a built-in definition").await;
     let own = reader.desk().join("organisation");
     std::fs::create_dir(&own).unwrap();
@@ -55,7 +50,7 @@ async fn definition(desk: &Desk<'_>, reader: &mut Reader) {
     // Resubmit the same records, as after an interruption. Nothing is recorded twice.
     let applied = desk.rehearsal.applied(1).await;
     let records = reader.desk().join("definition.records");
-    let again = submit(&parts, records.to_str().unwrap()).await.ended_with(0).json();
+    let again = submit(&parts.join(" "), records.to_str().unwrap()).await.ended_with(0).json();
     assert_eq!((&again["records"], &again["accepted"]), (&json!(parts.len()), &json!(parts.len())), "{again:#}");
     assert_eq!(desk.rehearsal.applied(1).await, applied);
 }
@@ -65,38 +60,35 @@ fn number(one: u32) -> String {
     format!("2{one:013}")
 }
 
+const TAG_KEYS: &str = "--registry-key registry.hex --commission-key commission.hex";
+
+/// Returns a table of voters and their stations.
+fn table(voters: &[(u32, u32)]) -> String {
+    let rows: String = voters.iter().map(|(one, station)| format!("{},{station}\n", number(*one))).collect();
+    format!("pin,station\n{rows}")
+}
+
+async fn import(desk: &Desk<'_>, out: &str, voters: &[(u32, u32)]) {
+    desk.write("voters.csv", table(voters));
+    desk.run(&format!("roll import voters.csv --out {out} --genesis {} {TAG_KEYS}", desk.genesis)).await.ended_with(0);
+}
+
 /// Runs the commands in docs/guides/voter-roll.md.
 async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
     const PAGE: &str = "docs/guides/voter-roll.md";
     let registry = desk.person("registry").await;
-    desk.register(&[(&registry, "registry", &[])]).await;
-    for (name, byte) in [("registry.hex", "5a"), ("commission.hex", "c3")] {
-        std::fs::write(desk.path(name), byte.repeat(32)).unwrap();
-    }
-    let own = desk.path("registry.hex");
-    let commission = desk.path("commission.hex");
-    let keys = ["--genesis", &desk.genesis, "--registry-key", &own, "--commission-key", &commission];
-    let import = async |name: &str, voters: &[(u32, u32)]| {
-        let rows: String = voters.iter().map(|(one, station)| format!("{},{station}\n", number(*one))).collect();
-        let table = desk.path(&format!("{name}.csv"));
-        let out = desk.path(name);
-        std::fs::write(&table, format!("pin,station\n{rows}")).unwrap();
-        desk.tamga(&[&["roll", "import", &table, "--out", &out][..], &keys].concat()).await.ended_with(0);
-        out
-    };
-    let key = registry.key();
-    let node = format!("1={}", desk.rehearsal.public(1));
+    desk.register(&[(&registry, "registry")]).await;
+    desk.write("registry.hex", "5a".repeat(32));
+    desk.write("commission.hex", "c3".repeat(32));
     let submit = async |roll: &str, records: &str| {
-        let records = desk.path(records);
-        let place = [roll, &desk.url, "--genesis", &desk.genesis, "--node", &node];
-        desk.tamga(&[&["roll", "submit"][..], &place, &["--key", &key, "--records", &records]].concat()).await
+        desk.run(&format!(
+            "roll submit {roll} {} {} --key {} --records {records}",
+            desk.ledger, desk.node, registry.key
+        ))
+        .await
     };
     let voters: Vec<(u32, u32)> = (0..40).map(|one| (one, 1 + one % 2)).collect();
     let file = |name: &str| reader.desk().join(name).to_str().unwrap().to_owned();
-    let table = |voters: &[(u32, u32)]| {
-        let rows: String = voters.iter().map(|(one, station)| format!("{},{station}\n", number(*one))).collect();
-        format!("pin,station\n{rows}")
-    };
     std::fs::write(file("voters.csv"), table(&voters)).unwrap();
     std::fs::write(file("register.csv"), table(&voters).replace("pin,station", "ПИН,Участок №")).unwrap();
     std::fs::write(file("corrected.csv"), table(&voters[1..])).unwrap();
@@ -106,25 +98,24 @@ async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
         std::fs::copy(desk.path(name), file(name)).unwrap();
     }
     std::fs::create_dir(file("registry")).unwrap();
-    std::fs::copy(registry.key(), file("registry/record.key")).unwrap();
+    std::fs::copy(&registry.key, file("registry/record.key")).unwrap();
     let roll = file("roll.tamga");
     let records = file("roll.records");
     reader.substitute("HOST:PORT", &desk.rehearsal.public(1).to_string());
     reader.substitute("election.toml", "election/election.toml");
     reader.follow(PAGE, "Import").await;
-    let foreign = import("foreign.tamga", &[(1, 77)]).await;
-    let refused = submit(&foreign, "foreign.records").await.ended_with(2).json();
-    assert!(refused["error"].as_str().unwrap().contains("station 77"), "{refused:#}");
+    import(desk, "foreign.tamga", &[(1, 77)]).await;
+    submit("foreign.tamga", "foreign.records").await.failed_with("station 77");
     reader.follow(PAGE, "Submit the roll").await;
     let done = submit(&roll, &records).await.ended_with(0).json();
     assert_eq!((&done["accepted"], &done["flagged"]), (&done["records"], &json!(0)), "{done:#}");
-    assert_eq!(submit(&foreign, &records).await.code, 2, "the kept records are others");
+    assert_eq!(submit("foreign.tamga", &records).await.code, 2, "the kept records are others");
     desk.rehearsal.published(1, desk.rehearsal.applied(1).await).await;
     reader.follow(PAGE, "Amendments").await;
     reader.follow(PAGE, "Look up a voter").await;
 
-    listed(desk, &registry, &keys, &roll).await;
-    amendments(desk, &registry, &voters, &import).await;
+    listed(desk, &registry, &roll).await;
+    amendments(desk, &registry, &voters).await;
 
     // The commission's own program has used these numbers.
     let commission = desk.rehearsal.world.trust.election().organisations[0].record_key;
@@ -134,73 +125,61 @@ async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
     desk.rehearsal.accepted(&desk.rehearsal.world.roll_seal(&sealed.checkpoint().head())).await;
     // `roll amend` reads what is published.
     desk.rehearsal.published(1, desk.rehearsal.applied(1).await).await;
-    let late = import("late.tamga", &[(99, 1)]).await;
-    let closed = submit(&late, "late.records").await.ended_with(1).json();
+    import(desk, "late.tamga", &[(99, 1)]).await;
+    let closed = submit("late.tamga", "late.records").await.ended_with(1).json();
     assert!(closed["stopped"]["verdict"].as_str().unwrap().contains("stage-closed"), "{closed:#}");
-    let refused = amend(desk, &registry, &late, "late").await.ended_with(1);
+    let refused = amend(desk, &registry, "late.tamga", "late").await.ended_with(1);
     assert!(refused.err.contains("tamga record draft act"), "what can still be done is said: {refused:?}");
     let ghost = refused.json();
     assert!(ghost["stopped"]["verdict"].as_str().unwrap().contains("stage-closed"), "no ghost voters: {ghost:#}");
 }
 
 /// An operator looks up a voter's station. The node answers the registry and nobody else.
-async fn listed(desk: &Desk<'_>, registry: &Person, keys: &[&str], roll: &str) {
-    let node = format!("1={}", desk.rehearsal.public(1));
-    let ask = async |voter: u32, at: &[&str], key: &str, lang: &str| {
-        let place = ["--json", "roll", "listed", &desk.url, "--node", &node, "--key", key, "--lang", lang];
-        run_with(tamga(), &[&place[..], keys, at].concat(), &format!("{}\n", number(voter))).await
+async fn listed(desk: &Desk<'_>, registry: &Person, roll: &str) {
+    let ask = async |voter: u32, by: &Person, options: &str| {
+        let line = format!("roll listed {} {} --key {} {TAG_KEYS} {options}", desk.ledger, desk.node, by.key);
+        desk.program(&line).input(&format!("{}\n", number(voter))).run().await
     };
-    let key = registry.key();
-    let found = ask(3, &["--roll", roll], &key, "en").await.ended_with(0).json();
+    let found = ask(3, registry, &format!("--json --roll {roll} --lang en")).await.ended_with(0).json();
     assert_eq!(
         (&found["listed"], &found["station"], &found["admitted"]),
         (&json!(true), &json!(2), &json!(null)),
         "{found:#}"
     );
     assert_eq!(found["node"], 1);
-    let elsewhere = ask(3, &["--station", "1"], &key, "ru").await.ended_with(1).json();
+    let elsewhere = ask(3, registry, "--json --station 1 --lang ru").await.ended_with(1).json();
     assert_eq!((&elsewhere["listed"], &elsewhere["size"].is_u64()), (&json!(false), &true), "{elsewhere:#}");
-    let nowhere = ask(99, &["--roll", roll], &key, "ky").await.ended_with(1).json();
+    let nowhere = ask(99, registry, &format!("--json --roll {roll} --lang ky")).await.ended_with(1).json();
     assert_eq!((&nowhere["station"], &nowhere["node"]), (&json!(null), &json!(null)), "{nowhere:#}");
     let stranger = desk.person("stranger").await;
-    let refused = ask(3, &["--roll", roll], &stranger.key(), "en").await.ended_with(2);
+    let refused = ask(3, &stranger, &format!("--json --roll {roll} --lang en")).await.ended_with(2);
     assert!(refused.out.contains("not registered"), "{refused:?}");
     for (lang, words) in
         [("ky", "тизмесинде бар: 2"), ("ru", "есть в списке участка: 2"), ("en", "is on the roll of station: 2")]
     {
-        let place = ["roll", "listed", &desk.url, "--node", &node, "--key", &key, "--lang", lang, "--roll", roll];
-        let said = run_with(tamga(), &[&place[..], keys].concat(), &number(3)).await.ended_with(0).out;
+        let said = ask(3, registry, &format!("--roll {roll} --lang {lang}")).await.ended_with(0).out;
         assert!(said.contains(words) && !said.contains(&number(3)), "{said}");
     }
 }
 
 async fn amend(desk: &Desk<'_>, registry: &Person, roll: &str, name: &str) -> ProgramOutput {
-    let key = registry.key();
-    let node = format!("1={}", desk.rehearsal.public(1));
-    let records = desk.path(&format!("{name}.amendments"));
-    let place = ["roll", "amend", roll, &desk.url, "--genesis", &desk.genesis, "--node", &node];
-    desk.tamga(&[&place[..], &["--key", &key, "--records", &records, "--basis", "moved"]].concat()).await
+    let options = format!("--key {} --records {name}.amendments --basis moved", registry.key);
+    desk.run(&format!("roll amend {roll} {} {} {options}", desk.ledger, desk.node)).await
 }
 
 /// One voter moves, one is removed and one is added. The ledger then matches the corrected table.
-async fn amendments(
-    desk: &Desk<'_>,
-    registry: &Person,
-    voters: &[(u32, u32)],
-    import: &impl AsyncFn(&str, &[(u32, u32)]) -> String,
-) {
+async fn amendments(desk: &Desk<'_>, registry: &Person, voters: &[(u32, u32)]) {
     let mut corrected: Vec<(u32, u32)> = voters.iter().copied().filter(|(one, _)| *one != 5).collect();
     corrected.push((77, 1));
     corrected[0].1 = 2;
-    let corrected = import("corrected.tamga", &corrected).await;
-    let done = amend(desk, registry, &corrected, "first").await.ended_with(0).json();
+    import(desk, "corrected.tamga", &corrected).await;
+    let done = amend(desk, registry, "corrected.tamga", "first").await.ended_with(0).json();
     // Station 1 loses the mover, station 2 the one struck off; then station 1 gains one and station 2 the mover.
     assert_eq!((&done["records"], &done["accepted"]), (&json!(4), &json!(4)), "{done:#}");
     // A filtered table with only three voters removes nobody until the operator confirms the number of removals.
-    let few = import("few.tamga", &voters[1..4]).await;
-    let asked = amend(desk, registry, &few, "few").await.ended_with(2).json();
-    assert!(asked["error"].as_str().unwrap().contains("--strikes 37"), "{asked:#}");
-    let again = amend(desk, registry, &corrected, "second").await.ended_with(0).json();
+    import(desk, "few.tamga", &voters[1..4]).await;
+    amend(desk, registry, "few.tamga", "few").await.failed_with("--strikes 37");
+    let again = amend(desk, registry, "corrected.tamga", "second").await.ended_with(0).json();
     assert_eq!(again["records"], 0, "nothing is left to amend: {again:#}");
     let place = desk.rehearsal.public(1);
     // The lists are updated after the checkpoint.
@@ -213,5 +192,5 @@ async fn amendments(
     let entry = http::found(place, &format!("/api/v1/entries/{leaf}")).await.text().to_owned();
     assert!(entry.contains("moved") && !entry.contains(&number(0)), "{entry}");
     // An auditor derives every verdict again.
-    desk.query(&["audit"]).await.ended_with(0);
+    desk.query("audit").await.ended_with(0);
 }

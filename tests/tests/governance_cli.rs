@@ -4,82 +4,52 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 use serde_json::Value;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use tamga_node::provision::GeneratedNode;
 use tamga_platform::disk::OsDisk;
+use tamga_tests::desk::Desk;
 use tamga_tests::page::Reader;
-use tamga_tests::program::{ProgramOutput, run, tamga, tamga_node};
+use tamga_tests::program::{ProgramOutput, run, tamga_node};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter};
 
 const NEW: u32 = 6;
 const OLD: u32 = 5;
 /// Four of five are the policy's quorum; the organisation of the node that joins has to be among them.
-const SIGNERS: [&str; 4] = ["org-2", "org-1", "org-3", "org-5"];
+const SIGNERS: [u32; 4] = [2, 1, 3, 5];
 
-/// The organisations' working folder. In reality each would have its own machine.
-struct Desk {
-    folder: PathBuf,
-    url: String,
-    genesis: String,
+/// Drafts a decision for these organisations. `what` is the end of the command line.
+async fn draft(desk: &Desk<'_>, by: &[u32], out: &str, what: &str) -> ProgramOutput {
+    let by: Vec<String> = by.iter().map(|number| format!("--by org-{number}")).collect();
+    desk.run(&format!("governance draft {} {} --out {out} {what}", desk.ledger, by.join(" "))).await
 }
 
-impl Desk {
-    fn path(&self, name: &str) -> String {
-        self.folder.join(name).to_str().unwrap().to_owned()
-    }
+async fn sign(desk: &Desk<'_>, draft: &str, organisation: u32) -> ProgramOutput {
+    let key = desk.organisation(organisation).key;
+    desk.run(&format!("governance sign {draft} --key {key} --out org-{organisation}.json")).await
+}
 
-    fn record_key(&self, organisation: &str) -> String {
-        self.path(&format!("organisations/{organisation}/record.key"))
-    }
+async fn submit(desk: &Desk<'_>) -> ProgramOutput {
+    let nodes = format!("{} --node 2={}", desk.node, desk.rehearsal.public(2));
+    desk.run(&format!("governance submit decision.record {} {nodes}", desk.ledger)).await
+}
 
-    async fn governance(&self, arguments: &[&str]) -> ProgramOutput {
-        run(tamga(), &[&["--json", "governance"], arguments].concat()).await
-    }
+/// Drafts, signs and submits a decision as these organisations, and returns the output of `submit`.
+async fn decide(desk: &Desk<'_>, by: &[u32], what: &str) -> ProgramOutput {
+    let drafted = draft(desk, by, "decision.cbor", what).await.ended_with(0).json();
+    sign_and_submit(desk, by, "decision.cbor", &drafted).await
+}
 
-    /// `what` is the end of the command line: the decision.
-    async fn draft(&self, by: &[&str], out: &str, what: &[&str]) -> ProgramOutput {
-        let by: Vec<&str> = by.iter().flat_map(|name| ["--by", name]).collect();
-        let place = ["draft", &self.url, "--genesis", &self.genesis];
-        self.governance(&[&place, &by[..], &["--out", out], what].concat()).await
+async fn sign_and_submit(desk: &Desk<'_>, by: &[u32], draft: &str, drafted: &Value) -> ProgramOutput {
+    let mut shares = String::new();
+    for organisation in by {
+        // Every signer sees the same decision.
+        let signed = sign(desk, draft, *organisation).await.ended_with(0).json();
+        assert_eq!((&signed["decision"], &signed["record"]), (&drafted["decision"], &drafted["record"]));
+        shares += &format!(" org-{organisation}.json");
     }
-
-    async fn sign(&self, draft: &str, organisation: &str) -> (ProgramOutput, String) {
-        let key = self.record_key(organisation);
-        let out = self.path(&format!("{organisation}.json"));
-        (self.governance(&["sign", draft, "--key", &key, "--out", &out]).await, out)
-    }
-
-    async fn submit(&self, record: &str, rehearsal: &Rehearsal) -> ProgramOutput {
-        let node = |id: u32| format!("{id}={}", rehearsal.public(id));
-        let first = node(1);
-        let second = node(2);
-        let place = ["submit", record, &self.url, "--genesis", &self.genesis];
-        self.governance(&[&place[..], &["--node", &first, "--node", &second]].concat()).await
-    }
-
-    /// Drafts, signs and submits a decision as these organisations, and returns the output of `submit`.
-    async fn decided(&self, rehearsal: &Rehearsal, by: &[&str], what: &[&str]) -> ProgramOutput {
-        let draft = self.path("decision.cbor");
-        let drafted = self.draft(by, &draft, what).await.ended_with(0).json();
-        self.signed(rehearsal, by, &draft, &drafted).await
-    }
-
-    /// Signs, merges and submits a draft.
-    async fn signed(&self, rehearsal: &Rehearsal, by: &[&str], draft: &str, drafted: &Value) -> ProgramOutput {
-        let record = self.path("decision.record");
-        let mut shares = Vec::new();
-        for organisation in by {
-            let (signed, share) = self.sign(draft, organisation).await;
-            // Every signer sees the same decision.
-            let signed = signed.ended_with(0).json();
-            assert_eq!((&signed["decision"], &signed["record"]), (&drafted["decision"], &drafted["record"]));
-            shares.push(share);
-        }
-        let shares: Vec<&str> = shares.iter().map(String::as_str).collect();
-        self.governance(&[&["merge", draft], &shares[..], &["--out", &record]].concat()).await.ended_with(0);
-        self.submit(&record, rehearsal).await
-    }
+    desk.run(&format!("governance merge {draft} {shares} --out decision.record")).await.ended_with(0);
+    submit(desk).await
 }
 
 async fn is(rehearsal: &Rehearsal, node: u32, what: Option<&str>) {
@@ -93,8 +63,8 @@ async fn is(rehearsal: &Rehearsal, node: u32, what: Option<&str>) {
 }
 
 /// Generates the new node's keys, with the organisation's standby key as cosigner, and the file to hand round.
-async fn keys(desk: &Desk, rehearsal: &Rehearsal) -> (GeneratedNode, String) {
-    let node = rehearsal.successor(NEW, OLD);
+async fn keys(desk: &Desk<'_>) -> (GeneratedNode, String) {
+    let node = desk.rehearsal.successor(NEW, OLD);
     let folder = desk.path("new-keys");
     node.write(&OsDisk, Path::new(&folder)).unwrap();
     let public = Path::new(&folder).join("public.json");
@@ -111,57 +81,49 @@ async fn five_organisations_replace_a_node_from_the_command_line() {
     // An old ledger, whose organisations cannot name programs.
     let mut rehearsal = Rehearsal::open(Plan { rules: 1, ..Plan::with_nodes(5) }).await;
     rehearsal.keep_addresses();
-    let desk = Desk {
-        folder: rehearsal.folder().to_owned(),
-        url: format!("http://{}", rehearsal.public(1)),
-        genesis: rehearsal.world.trust.election_id().to_string(),
-    };
-    let (node, public) = keys(&desk, &rehearsal).await;
+    let desk = Desk::new(&rehearsal);
+    let (node, public) = keys(&desk).await;
 
     // An impossible decision is reported before anyone signs.
-    let draft = desk.path("refused.cbor");
-    let share = desk.path("org-4.json");
-    let add = ["add", "--organisation", "org-5", "--role", "learner", "--keys", &public];
-    let few = desk.draft(&SIGNERS[..3], &draft, &add).await.ended_with(2);
+    let add = format!("add --organisation org-5 --role learner --keys {public}");
+    let few = draft(&desk, &SIGNERS[..3], "refused.cbor", &add).await.ended_with(2);
     assert!(few.out.contains("name more with --by"), "{few:?}");
-    let unknown = desk.draft(&["org-1", "org-9"], &draft, &add).await.ended_with(2);
-    assert!(unknown.out.contains("org-9"), "{unknown:?}");
-    desk.draft(&SIGNERS, &draft, &add).await.ended_with(0);
-    let (stranger, _) = desk.sign(&draft, "org-4").await;
-    assert!(stranger.ended_with(2).out.contains("not one of the record's signers") && !Path::new(&share).exists());
-    let (_, alone) = desk.sign(&draft, "org-1").await;
-    let record = desk.path("refused.record");
-    let incomplete = desk.governance(&["merge", &draft, &alone, "--out", &record]).await.ended_with(2);
-    assert!(!Path::new(&record).exists(), "{incomplete:?}");
+    draft(&desk, &[1, 9], "refused.cbor", &add).await.failed_with("org-9");
+    draft(&desk, &SIGNERS, "refused.cbor", &add).await.ended_with(0);
+    let stranger = sign(&desk, "refused.cbor", 4).await.ended_with(2);
+    assert!(
+        stranger.out.contains("not one of the record's signers") && !rehearsal.folder().join("org-4.json").exists()
+    );
+    sign(&desk, "refused.cbor", 1).await;
+    desk.run("governance merge refused.cbor org-1.json --out refused.record").await.ended_with(2);
+    assert!(!rehearsal.folder().join("refused.record").exists());
 
     // The new node is added, and then promoted.
     rehearsal.join(&node);
-    let added = desk.decided(&rehearsal, &SIGNERS, &add).await.ended_with(0).json();
+    let added = decide(&Desk::new(&rehearsal), &SIGNERS, &add).await.ended_with(0).json();
     assert_eq!(added["accepted"], true, "{added:#}");
     is(&rehearsal, NEW, Some("learner")).await;
     rehearsal.serves(NEW).await;
     // Resubmitting the record adds nothing and gets the same answer.
-    let again = desk.submit(&desk.path("decision.record"), &rehearsal).await.ended_with(0).json();
+    let again = submit(&Desk::new(&rehearsal)).await.ended_with(0).json();
     assert_eq!(again["leaf"], added["leaf"]);
-    let id = NEW.to_string();
     // Another author, whose number nobody has to remember either.
-    let others = ["org-4", "org-1", "org-2", "org-3"];
-    desk.decided(&rehearsal, &others, &["role", "--node", &id, "--role", "voter"]).await.ended_with(0);
+    let others = [4, 1, 2, 3];
+    decide(&Desk::new(&rehearsal), &others, &format!("role --node {NEW} --role voter")).await.ended_with(0);
     is(&rehearsal, NEW, Some("voter")).await;
 
     // The old node is removed.
     assert!(rehearsal.node_mut(OLD).end_in_order().await.is_some_and(|status| status.success()));
-    let old = OLD.to_string();
-    let remove = ["remove", "--node", &old, "--reason", "replaced"];
-    let ahead = desk.path("ahead.cbor");
-    let drafted = desk.draft(&SIGNERS, &ahead, &remove).await.ended_with(0).json();
-    desk.decided(&rehearsal, &others, &remove).await.ended_with(0);
+    let desk = Desk::new(&rehearsal);
+    let remove = format!("remove --node {OLD} --reason replaced");
+    let drafted = draft(&desk, &SIGNERS, "ahead.cbor", &remove).await.ended_with(0).json();
+    decide(&desk, &others, &remove).await.ended_with(0);
     is(&rehearsal, OLD, None).await;
     // A repeated decision is reported before anyone signs. One drafted earlier is recorded as rejected, and the command
     // says so.
-    let late = desk.draft(&SIGNERS, &draft, &remove).await.ended_with(2);
+    let late = draft(&desk, &SIGNERS, "refused.cbor", &remove).await.ended_with(2);
     assert!(late.out.contains("node-unknown"), "{late:?}");
-    let twice = desk.signed(&rehearsal, &SIGNERS, &ahead, &drafted).await.ended_with(1).json();
+    let twice = sign_and_submit(&desk, &SIGNERS, "ahead.cbor", &drafted).await.ended_with(1).json();
     assert_eq!((&twice["accepted"], &twice["outcome"]), (&false.into(), &"refuted".into()), "{twice:#}");
 
     // Its organisation cosigns through the new node.
@@ -177,7 +139,7 @@ async fn five_organisations_replace_a_node_from_the_command_line() {
 }
 
 /// Runs the commands in docs/guides/operations.md, which add one more node and draft the other kinds of decision.
-async fn the_manual_leads_organisations_to_the_same(desk: &Desk, rehearsal: &Rehearsal) {
+async fn the_manual_leads_organisations_to_the_same(desk: &Desk<'_>, rehearsal: &Rehearsal) {
     const PAGE: &str = "docs/guides/operations.md";
     const NAMES: [(&str, &str); 4] =
         [("cec", "org-1"), ("university", "org-2"), ("observers-1", "org-3"), ("observers-2", "org-4")];
@@ -214,9 +176,12 @@ async fn the_manual_leads_organisations_to_the_same(desk: &Desk, rehearsal: &Reh
                 let mut own = step.clone();
                 if signs {
                     let file = format!("{word}.json");
-                    own.command = own.command.replace("record.key", &desk.record_key(name)).replace("cec.json", &file);
+                    own.command = own
+                        .command
+                        .replace("record.key", &desk.path(&format!("organisations/{name}/record.key")))
+                        .replace("cec.json", &file);
                 }
-                reader.run_step(&own).await.unwrap_or_else(|fault| panic!("{fault}"));
+                reader.follow_step(&own).await;
             }
             if step.command.starts_with("tamga-node init") {
                 std::fs::copy(&public[0], &public[1]).unwrap();

@@ -28,20 +28,6 @@ const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 /// How long the polls stay open, in addition to the rest of the current minute.
 const VOTING_MS: u64 = 2 * MINUTE_MS;
 
-async fn run_step(reader: &mut Reader, step: &Step) -> ProgramOutput {
-    reader.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}"))
-}
-
-/// Runs a command that is on no page, and expects this exit code.
-async fn expect(reader: &mut Reader, code: i32, command: &str) -> ProgramOutput {
-    run_step(reader, &Step { place: "the test".to_owned(), command: command.to_owned(), code, prints: Vec::new() })
-        .await
-}
-
-async fn run(reader: &mut Reader, command: &str) -> ProgramOutput {
-    expect(reader, 0, command).await
-}
-
 async fn sleep_until(time_ms: u64) {
     tokio::time::sleep(Duration::from_millis(time_ms.saturating_sub(SystemClock.now_ms()))).await;
 }
@@ -58,12 +44,13 @@ async fn choose_closing_ms() -> u64 {
 /// Adds a fourth organisation to the rehearsal, because a quorum of three organisations always includes the commission.
 /// Its node never runs.
 async fn add_court(reader: &mut Reader) {
-    run(
-        reader,
-        "tamga-node init court --node 4 --organisation court --address 127.0.0.1:7004 --plaintext \
+    reader
+        .run(
+            0,
+            "tamga-node init court --node 4 --organisation court --address 127.0.0.1:7004 --plaintext \
          --organisation-keys court/organisation && cp court/court.card.json founding/",
-    )
-    .await;
+        )
+        .await;
     for name in ORGANISATIONS {
         let path = reader.desk().join(name).join("node.toml");
         let text = std::fs::read_to_string(&path).unwrap();
@@ -95,7 +82,7 @@ async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
         if step.command.starts_with("tamga ceremony sign") {
             step.command.push_str(" court/organisation/record.key");
         }
-        let printed = run_step(reader, &step).await.out;
+        let printed = reader.follow_step(&step).await.out;
         if step.command.starts_with("tamga-node init") {
             add_court(reader).await;
             ORGANISATIONS.iter().for_each(|name| reader.substitute_in_file(&format!("{name}/node.toml")));
@@ -109,7 +96,8 @@ async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
             break;
         }
     }
-    run(reader, "tamga trust add kg-2025 DIGEST http://127.0.0.1:8001 http://127.0.0.1:8002 http://127.0.0.1:8003")
+    reader
+        .run(0, "tamga trust add kg-2025 DIGEST http://127.0.0.1:8001 http://127.0.0.1:8002 http://127.0.0.1:8003")
         .await;
     for (name, folder) in ["commission", "university", "observers"].into_iter().zip(ORGANISATIONS) {
         reader.substitute(&format!("{name}/record.key"), &format!("{folder}/organisation/record.key"));
@@ -121,8 +109,8 @@ async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
 /// Registers all keys and submits the roll. Station 3 gets its keys from its territorial commission.
 async fn enrol(reader: &mut Reader) {
     reader.follow(DAY, "Keys need a second organisation").await;
-    run(reader, "tamga key new --clear --class registry --out registry").await;
-    let alone = expect(reader, 2, "tamga record draft keys kg-2025 registry.request --out keys.cbor").await;
+    reader.run(0, "tamga key new --clear --class registry --out registry").await;
+    let alone = reader.run(2, "tamga record draft keys kg-2025 registry.request --out keys.cbor").await;
     assert!(alone.err.contains("a second organisation must sign"), "{alone:?}");
     for command in [
         "tamga record draft keys kg-2025 registry.request --by cec --by observers --out keys.cbor \
@@ -141,7 +129,7 @@ async fn enrol(reader: &mut Reader) {
          --commission-key commission.hex --out roll.tamga",
         "tamga roll submit roll.tamga kg-2025 --key registry/record.key --records roll.records",
     ] {
-        run(reader, command).await;
+        reader.run(0, command).await;
     }
     reader.follow(DAY, "Units without a scanner").await;
 }
@@ -149,12 +137,12 @@ async fn enrol(reader: &mut Reader) {
 /// Names and tests the holders, which the Roll seal waits for.
 async fn appoint_holders(reader: &mut Reader) {
     const SEAL: &str = "tamga record draft seal roll kg-2025 --yes --out roll.cbor --submit-with commission/record.key";
-    assert!(expect(reader, 2, SEAL).await.err.contains("the Roll seal needs holders"));
+    assert!(reader.run(2, SEAL).await.err.contains("the Roll seal needs holders"));
     reader.follow(HOLDERS, "Each holder creates keys").await;
     reader.follow(HOLDERS, "The organisations name the holders").await;
-    assert!(expect(reader, 2, SEAL).await.err.contains("must first run tamga holders test"));
+    assert!(reader.run(2, SEAL).await.err.contains("must first run tamga holders test"));
     reader.follow(HOLDERS, "The key test").await;
-    run(reader, SEAL).await;
+    reader.run(0, SEAL).await;
 }
 
 /// Runs `tamga record draft WHAT` for a unit, signed and submitted by the members of its station.
@@ -162,18 +150,19 @@ async fn by_members(reader: &mut Reader, (station, unit): (u32, u32), what: &str
     let [chair, secretary] =
         ["chair", "secretary"].map(|role| if station == 1 { role.to_owned() } else { format!("{role}{station}") });
     let signers = format!("--by {chair} --by {secretary} --submit-with {chair}/record.key {secretary}/record.key");
-    run(
-        reader,
-        &format!("tamga record draft {what} kg-2025 --station {station} --unit {unit} --out unit.cbor {signers}"),
-    )
-    .await
+    reader
+        .run(
+            0,
+            &format!("tamga record draft {what} kg-2025 --station {station} --unit {unit} --out unit.cbor {signers}"),
+        )
+        .await
 }
 
 /// Runs `tamga record draft WHAT`, signed and submitted by the three organisations other than the commission.
 async fn by_quorum(reader: &mut Reader, code: i32, what: &str) -> ProgramOutput {
     let signers = "--by university --by observers --by court \
                    --submit-with university/record.key observers/record.key court/organisation/record.key";
-    expect(reader, code, &format!("tamga record draft {what} kg-2025 --out quorum.cbor {signers}")).await
+    reader.run(code, &format!("tamga record draft {what} kg-2025 --out quorum.cbor {signers}")).await
 }
 
 /// Has the quorum record something in place of the commission, and checks that the ledger flags it.
@@ -184,7 +173,7 @@ async fn replace_commission(reader: &mut Reader, what: &str) {
 
 /// Writes the drafts that dishonest software at station 1 would: a valid proof with an invalid share for holder 2.
 async fn write_dishonest_proof(reader: &mut Reader, election: ElectionId) -> String {
-    run(reader, "tamga download kg-2025 copy").await;
+    reader.run(0, "tamga download kg-2025 copy").await;
     let source = DirectorySource::new(Arc::new(OsDisk), &reader.desk().join("copy"));
     let state = audit(&VerifiedSource::open(&source, &election).unwrap(), |_, _| {}).unwrap().state;
     let unit = UnitId { station: 1, unit: 1 };
@@ -216,49 +205,49 @@ async fn count(reader: &mut Reader, closes_ms: u64) {
     let mut steps = reader.steps(DAY, "A protocol and its proofs");
     let submit = steps.pop().unwrap();
     for step in &steps {
-        run_step(reader, step).await;
+        reader.follow_step(step).await;
     }
     // A slow machine may have used up the voting hours by now.
     if SystemClock.now_ms() + 25_000 < closes_ms {
-        let held = run_step(reader, &Step { code: 2, ..submit.clone() }).await.out;
+        let held = reader.follow_step(&Step { code: 2, ..submit.clone() }).await.out;
         assert!(held.contains("protocol: not sent yet") && held.contains("notice, entry"), "{held}");
         let early = by_quorum(reader, 2, "seal voting --yes").await;
         assert!(early.err.contains("seal without the commission"), "{early:?}");
     }
-    let early = expect(reader, 2, "tamga holders release kg-2025 --folder bekova").await;
+    let early = reader.run(2, "tamga holders release kg-2025 --folder bekova").await;
     assert!(early.out.contains("voting is not sealed yet"), "{early:?}");
 
     sleep_until(closes_ms + 2_000).await;
     replace_commission(reader, "close-unit --reason connection --station 3 --unit 1").await;
     replace_commission(reader, "seal voting --yes").await;
     for _ in 0..2 {
-        assert!(run_step(reader, &submit).await.out.contains("proof, entry"), "a second run changes nothing");
+        assert!(reader.follow_step(&submit).await.out.contains("proof, entry"), "a second run changes nothing");
     }
     for station in [4, 5] {
         by_members(reader, (station, 1), "protocol --lines 0,0,1,0,1,0,0,1,0,0 --remote 2=0,1,0,0").await;
     }
-    let unconfirmed = expect(reader, 2, "tamga holders release kg-2025 --folder bekova").await;
+    let unconfirmed = reader.run(2, "tamga holders release kg-2025 --folder bekova").await;
     assert!(unconfirmed.err.contains("protocol missing or blocked: 3/1"), "{unconfirmed:?}");
     by_members(reader, (3, 1), "protocol --lines 1,2,2,2,2,0,2,2,0,2 --counts 0,2,0,0,0 --remote 2=1,0,0,1").await;
 
     let table =
         "Station,L1,L2,L3,L4,L5,L6,L7,L8,L9,L10,Candidate 1,Candidate 2,Against all\n2,1,1,0,1,0,0,1,0,0,1,1,0,0\n";
     std::fs::write(reader.desk().join("protocols.csv"), table).unwrap();
-    run(reader, "mkdir scans && echo scan > scans/2-1.pdf && echo act > act.pdf").await;
+    reader.run(0, "mkdir scans && echo scan > scans/2-1.pdf && echo act > act.pdf").await;
     reader.follow(DAY, "Transcribed protocols").await;
 }
 
 /// Has the cheated holder complain while it tries to open the totals.
 async fn complain(reader: &mut Reader, record: &str) {
     const RELEASE: &str = "tamga holders release kg-2025 --folder bekova --timeout 0";
-    let unconfirmed = expect(reader, 2, RELEASE).await;
+    let unconfirmed = reader.run(2, RELEASE).await;
     assert!(unconfirmed.out.contains("no valid share from these units: 1/1"), "{unconfirmed:?}");
-    let confirmed = expect(reader, 2, &format!("{RELEASE} --yes")).await;
+    let confirmed = reader.run(2, &format!("{RELEASE} --yes")).await;
     assert!(confirmed.err.contains(record) && !confirmed.out.contains("INVALID"), "{confirmed:?}");
 
     reader.substitute("RECORD", record);
     let by_hand = reader.steps(HOLDERS, "An invalid share").pop().unwrap();
-    let repeated = run_step(reader, &Step { code: 2, ..by_hand }).await;
+    let repeated = reader.follow_step(&Step { code: 2, ..by_hand }).await;
     assert!(repeated.err.contains("complaint-exists"), "{repeated:?}");
 }
 
@@ -274,24 +263,24 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     count(reader, closes_ms).await;
 
     let dishonest = write_dishonest_proof(reader, election).await;
-    run(reader, "tamga record submit dishonest.cbor kg-2025 --key chair/record.key --key secretary/record.key").await;
-    let fault = expect(reader, 1, "tamga holders verify kg-2025 --folder bekova").await.out;
+    reader.run(0, "tamga record submit dishonest.cbor kg-2025 --key chair/record.key --key secretary/record.key").await;
+    let fault = reader.run(1, "tamga holders verify kg-2025 --folder bekova").await.out;
     assert!(fault.contains(&format!("Unit 1/1 sent an INVALID share in record {dishonest}")), "{fault}");
     complain(reader, &dishonest).await;
-    assert!(run(reader, "tamga unit kg-2025 --station 1 --unit 1").await.out.contains("needs a new proof"));
+    assert!(reader.run(0, "tamga unit kg-2025 --station 1 --unit 1").await.out.contains("needs a new proof"));
     reader.follow(DAY, "A new proof").await;
     reader.follow(HOLDERS, "Each holder checks its shares").await;
 
-    let old = expect(reader, 2, "tamga record draft total 1.part kg-2025 --constituency 2 --basis hand --out x").await;
+    let old = reader.run(2, "tamga record draft total 1.part kg-2025 --constituency 2 --basis hand --out x").await;
     assert!(old.err.contains("tamga holders release"), "{old:?}");
-    let alone = expect(reader, 2, "tamga holders release kg-2025 --folder samatov --timeout 0").await;
+    let alone = reader.run(2, "tamga holders release kg-2025 --folder samatov --timeout 0").await;
     assert!(alone.out.contains("waiting for the other holders"), "{alone:?}");
     let mut steps = reader.steps(HOLDERS, "The holders open the totals");
     steps[0].command = format!("{} & {} && wait $!", steps[0].command.replace("bekova", "samatov"), steps[0].command);
     for step in &steps {
-        run_step(reader, step).await;
+        reader.follow_step(step).await;
     }
-    let status = run(reader, "tamga holders status kg-2025 --json").await.json();
+    let status = reader.run(0, "tamga holders status kg-2025 --json").await.json();
     assert_eq!(status["totals"][0]["counts"], serde_json::json!([3, 3, 0, 1]), "{status:#}");
 
     reader.follow(DAY, "Raising a capacity").await;
@@ -299,15 +288,15 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     assert!(confirmed.contains("the signed voter list") && confirmed.contains("\n  | "), "{confirmed}");
     let tables = reader.follow(DAY, "Territorial tables").await.pop().unwrap().out;
     assert!(tables.contains("territory 4, constituency 1") && !tables.contains("DOES NOT MATCH"), "{tables}");
-    let too_early = expect(reader, 2, "tamga holders destroy kg-2025 --folder bekova --yes").await;
+    let too_early = reader.run(2, "tamga holders destroy kg-2025 --folder bekova --yes").await;
     assert!(too_early.err.contains("Archive seal"), "{too_early:?}");
     replace_commission(reader, "seal results --yes").await;
     replace_commission(reader, "seal archive --yes").await;
     let by_commission = reader.steps(DAY, "The last two seals").pop().unwrap();
-    let too_late = run_step(reader, &Step { code: 2, ..by_commission }).await;
+    let too_late = reader.follow_step(&Step { code: 2, ..by_commission }).await;
     assert!(too_late.err.contains("the Archive seal is already recorded"), "{too_late:?}");
     reader.follow(HOLDERS, "After the election").await;
     assert!(!reader.desk().join("bekova/share.key").exists());
-    run(reader, "tamga audit kg-2025").await;
+    reader.run(0, "tamga audit kg-2025").await;
     reader.stop_nodes().await;
 }

@@ -11,7 +11,7 @@ use tamga_platform::clock::{Clock as _, ManualClock, SystemClock};
 use tamga_platform::port::ReservedPort;
 use tamga_platform::practice::{CLOCK_VARIABLE, write_clock_offset};
 use tamga_tests::http::{found, get};
-use tamga_tests::page::{Reader, Step};
+use tamga_tests::page::Reader;
 use tamga_tests::wait::until;
 
 const ORGANISATIONS: [&str; 3] = ["cec", "university", "observers"];
@@ -46,8 +46,7 @@ impl Rehearsal {
 
     /// Runs a command that must end with `code`, and returns its output.
     async fn print(&mut self, command: &str, code: i32) -> String {
-        let step = Step { place: file!().to_owned(), command: command.to_owned(), code, prints: Vec::new() };
-        self.reader.run_step(&step).await.unwrap_or_else(|fault| panic!("{fault}")).out
+        self.reader.run(code, command).await.out
     }
 
     /// Runs a command that must end with `code`, and returns its output if that is JSON.

@@ -1,13 +1,6 @@
 //! Founds an election with the manual's commands. Each organisation has its own folder, and no node is started.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
-use tamga_tests::page::{Reader, Step};
-
-/// Wraps a command that is not on any page as a step.
-fn extra_step(command: String) -> Step {
-    Step { place: "the test".to_owned(), command, code: 0, prints: Vec::new() }
-}
+use tamga_tests::page::Reader;
 
 /// Three organisations, each in a folder of its own, from their keys to nodes that know each other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -19,42 +12,39 @@ async fn organisations_found_an_election_by_following_the_ceremony_guide() {
     reader.set("XDG_CONFIG_HOME", &desk);
     reader.set("TAMGA_PASSPHRASE", "six words that nobody else knows");
     let definition = "tamga election copy example-small-v6 --day today --out founding/election";
-    reader.run_step(&extra_step(definition.to_owned())).await.unwrap();
+    reader.run(0, definition).await;
     for (id, name) in ALL {
         reader.substitute("--node 3", &format!("--node {id}"));
         reader.substitute("node-3", &format!("node-{id}"));
         reader.substitute("observers", name);
-        reader.run_step(&extra_step(format!("mkdir -p '{desk}/{name}' && cd '{desk}/{name}'"))).await.unwrap();
+        reader.run(0, &format!("mkdir -p '{desk}/{name}' && cd '{desk}/{name}'")).await;
         reader.follow(PAGE, "1. Keys and cards (each organisation)").await;
         // The card is handed to all others.
         let handed = "mv founding/*.json ../founding && rmdir founding && ln -s ../founding founding";
-        reader.run_step(&extra_step(handed.to_owned())).await.unwrap();
+        reader.run(0, handed).await;
     }
     let drafted = reader.follow(PAGE, "2. The draft (the commission)").await.remove(0).out;
     let id = drafted.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
     reader.substitute("DIGEST", id.unwrap_or_else(|| panic!("{drafted}")));
     for (_, name) in ALL {
-        reader.run_step(&extra_step(format!("cd '{desk}/{name}'"))).await.unwrap();
+        reader.run(0, &format!("cd '{desk}/{name}'")).await;
         reader.follow(PAGE, "3. Reading and signing (each organisation, offline)").await;
     }
     for step in reader.steps(PAGE, "4. The genesis record") {
         if !step.command.starts_with("tamga-node run") {
-            reader.run_step(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
+            reader.follow_step(&step).await;
         }
     }
     // The operator's page has the same steps, in the node's own folder.
     const OPERATIONS: &str = "docs/guides/operations.md";
     let node = format!("'{desk}/observers/node'");
-    reader
-        .run_step(&extra_step(format!("cp '{desk}'/founding/{{genesis.cbor,*.json}} {node} && mkdir new && cd new")))
-        .await
-        .unwrap();
+    reader.run(0, &format!("cp '{desk}'/founding/{{genesis.cbor,*.json}} {node} && mkdir new && cd new")).await;
     for step in reader.steps(OPERATIONS, "Set up a node") {
         if step.command.starts_with("tamga-node join") {
-            reader.run_step(&extra_step(format!("cd {node}"))).await.unwrap();
+            reader.run(0, &format!("cd {node}")).await;
         }
         if step.command.starts_with("tamga-node init") || step.command.starts_with("tamga-node join") {
-            reader.run_step(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
+            reader.follow_step(&step).await;
         }
     }
 }
@@ -65,11 +55,11 @@ async fn a_table_gets_a_mapping_and_is_checked() {
     let mut reader = Reader::new();
     reader.copy_from_repository("client/data");
     reader.set("EDITOR", "cp client/data/mappings/sample-utf8.toml");
-    reader.run_step(&extra_step("cp client/data/samples/protocols-utf8.csv table.csv".to_owned())).await.unwrap();
+    reader.run(0, "cp client/data/samples/protocols-utf8.csv table.csv").await;
     let steps = reader.steps("docs/guides/check-protocols.md", "Checking tables of protocols");
     for mut step in steps.into_iter().take_while(|step| !step.command.starts_with("cd ")) {
         // The sample contains errors.
         step.code = i32::from(step.command.contains("protocols check"));
-        reader.run_step(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
+        reader.follow_step(&step).await;
     }
 }

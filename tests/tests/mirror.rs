@@ -153,15 +153,10 @@ async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_no
         let relay =
             Relay::before(story.node(3), Box::new(move |number, _, body| (number < asked).then_some(body))).await;
         let genesis = story.rehearsal.world.trust.election_id().to_string();
-        let mut update = Command::new(tamga())
-            .args(["mirror", &relay.url(), story.mirror.to_str().unwrap(), "--genesis", &genesis])
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .kill_on_drop(true)
-            .spawn()
-            .unwrap();
+        let mirror = ["mirror", &relay.url(), story.mirror.to_str().unwrap(), "--genesis", &genesis];
+        let mut update = tamga_tests::program::Program::new(tamga()).args(mirror).spawn();
         relay.stalled.notified().await;
-        update.kill().await.unwrap();
+        update.kill();
         assert_eq!(story.files(), before, "killed at request {asked}");
     }
     assert_eq!(story.audited().await, size(&grown));

@@ -4,39 +4,24 @@
 use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;
-use std::process::Stdio;
 
-use serde_json::Value;
 use tamga_platform::port::ReservedPort;
-use tamga_tests::program::tamga;
+use tamga_tests::program::{Process, Program, WITHIN, tamga};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, http};
-use tokio::process::{Child, Command};
 
 const ENROLMENT: &str = "enrolment serve --folder enrolment";
 const CONSOLE: &str = "commission --folder console --no-browser";
 
-/// Starts a program in `folder`, with its messages in the file `log` and its standard output in `log.out`.
-fn spawn(folder: &Path, program: &Path, arguments: &str, log: &str) -> Child {
-    let mut command = Command::new(program);
-    command.args(arguments.split_whitespace()).current_dir(folder).env("TAMGA_LANG", "en").kill_on_drop(true);
-    command.stdin(Stdio::null()).stderr(fs::File::create(folder.join(log)).unwrap());
-    command.stdout(fs::File::create(folder.join(log).with_extension("out")).unwrap()).spawn().unwrap()
-}
-
 /// Starts a service on the rehearsal's ledger, and returns it with the address of its admin port.
-async fn serve(rehearsal: &Rehearsal, folder: &Path, command: &str, log: &str) -> (Child, SocketAddr) {
+async fn serve(rehearsal: &Rehearsal, folder: &Path, command: &str) -> (Process, SocketAddr) {
     let genesis = rehearsal.world.trust.election_id();
     let node = rehearsal.public(1);
     let arguments = format!("{command} http://{node} --genesis {genesis} --node 1={node} --admin 127.0.0.1:0 --json");
-    let child = spawn(folder, &tamga(), &arguments, log);
-    let printed: Value = until(command, async || {
-        let printed = fs::read(folder.join(log).with_extension("out")).unwrap();
-        serde_json::from_slice(&printed).map_err(|_| fs::read_to_string(folder.join(log)))
-    })
-    .await;
-    assert_eq!(printed["outcome"], "serving", "{printed}");
-    (child, printed["admin"].as_str().unwrap().parse().unwrap())
+    let service =
+        Program::new(tamga()).line(&arguments).in_folder(folder).env("TAMGA_LANG", "en").within(WITHIN).serve().await;
+    let admin = service.announced("admin").parse().unwrap();
+    (service, admin)
 }
 
 async fn wait_for_text(address: SocketAddr, path: &str, text: &str) {
@@ -58,8 +43,8 @@ async fn services_start_with_damaged_files_and_report_on_their_admin_ports() {
     for (command, file, readiness) in services {
         fs::create_dir_all(folder.join(file).parent().unwrap()).unwrap();
         fs::write(folder.join(file), "{").unwrap();
-        let (_service, admin) = serve(&rehearsal, folder, command, "log").await;
-        let log = fs::read_to_string(folder.join("log")).unwrap();
+        let (service, admin) = serve(&rehearsal, folder, command).await;
+        let log = service.err();
         assert!(log.contains(&format!("Warning: {file} is damaged")), "{log}");
         assert_eq!(http::get(admin, "/healthz").await.unwrap().status, 200);
         wait_for_text(admin, "/readyz", readiness).await;
@@ -93,7 +78,7 @@ async fn install_prometheus(folder: &Path, addresses: &[(&str, SocketAddr)]) {
     let page = fs::read_to_string(repository.join("docs/guides/runbook.md")).unwrap().replace("\\\n", "");
     let arguments = page.lines().find_map(|line| line.strip_prefix("openssl ")).unwrap();
     let arguments = arguments.replace("DNS:node-1.example", "IP:127.0.0.1");
-    assert!(spawn(folder, "openssl".as_ref(), &arguments, "log").wait().await.unwrap().success());
+    Program::new("openssl").args(arguments.split_whitespace()).in_folder(folder).check().await;
 }
 
 /// Waits until a Prometheus query has a result.
@@ -108,8 +93,8 @@ async fn a_central_prometheus_sees_every_service_over_mutual_tls_and_notices_a_s
     let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let scratch = tempfile::tempdir().unwrap();
     let folder = scratch.path();
-    let (_enrolment, enrolment) = serve(&rehearsal, folder, ENROLMENT, "enrolment.log").await;
-    let (_console, console) = serve(&rehearsal, folder, CONSOLE, "console.log").await;
+    let (_enrolment, enrolment) = serve(&rehearsal, folder, ENROLMENT).await;
+    let (_console, console) = serve(&rehearsal, folder, CONSOLE).await;
     let node = rehearsal.node(1).admin_address();
     let ports = ReservedPort::several(3).unwrap();
     let [machine, central, unused] = [0, 1, 2].map(|index| ports[index].address());
@@ -132,7 +117,7 @@ async fn a_central_prometheus_sees_every_service_over_mutual_tls_and_notices_a_s
     let start = |name: &str, address: SocketAddr, options: &str| {
         let arguments =
             format!("--config.file={name}.yml --storage.tsdb.path=data --web.listen-address={address} {options}");
-        spawn(&folder.join(name), "prometheus".as_ref(), &arguments, "log")
+        Program::new("prometheus").line(&arguments).in_folder(folder.join(name)).spawn()
     };
     let mut machine_process = start("machine", machine, "--web.config.file=web.yml");
     let _central_process = start("central", central, "");
@@ -145,10 +130,9 @@ async fn a_central_prometheus_sees_every_service_over_mutual_tls_and_notices_a_s
     wait_for_series(central, &firing("TamgaRegistryNotReady", unused)).await;
 
     // A client without the central certificate gets no answer.
-    let request = format!("s_client -connect {machine} -tls1_2");
-    assert!(!spawn(folder, "openssl".as_ref(), &request, "stranger").wait().await.unwrap().success());
-    assert!(fs::read_to_string(folder.join("stranger")).unwrap().contains("alert"));
+    let stranger = Program::new("openssl").line(&format!("s_client -connect {machine} -tls1_2")).run().await;
+    assert!(stranger.code != 0 && stranger.err.contains("alert"), "{stranger:?}");
 
-    machine_process.kill().await.unwrap();
+    machine_process.kill();
     wait_for_series(central, &firing("TamgaMachineSilent", machine)).await;
 }

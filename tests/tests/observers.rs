@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use tamga_test_election::tools;
 use tamga_tests::page::{Reader, Step};
-use tamga_tests::program::ProgramOutput;
+use tamga_tests::program::{Program, repository_path};
 use tamga_tests::wait::until;
 
 const STATIONS: &str = "УИК;Область\n1001;Бишкек\n1002;Бишкек\n1003;Ош\n1004;Ош\n";
@@ -33,22 +33,10 @@ fn guide_has_at_most_ten_commands_and_the_same_ones_in_each_language() {
     assert_eq!(read("observers.ky.md"), commands);
 }
 
-async fn run(reader: &mut Reader, step: &Step) -> ProgramOutput {
-    reader.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}"))
-}
-
-/// Runs a command that is not the coalition's, and returns what it prints.
-async fn check(reader: &mut Reader, command: &str) -> String {
-    run(reader, &Step { place: file!().to_owned(), command: command.to_owned(), code: 0, prints: Vec::new() }).await.out
-}
-
 async fn browse(part: &str, place: &str) {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut command = tokio::process::Command::new("node");
-    command.arg(folder.join("browser/observers.mjs")).args([tools::chromium(), folder.join("../target/browser")]);
-    let ran = command.args([part, place]).kill_on_drop(true).output().await.unwrap();
-    let printed = String::from_utf8_lossy(&ran.stdout);
-    assert!(ran.status.success(), "{printed}{}", String::from_utf8_lossy(&ran.stderr));
+    let script =
+        Program::from_browser_script("observers.mjs").args([tools::chromium(), repository_path("target/browser")]);
+    script.args([part, place]).check().await;
 }
 
 fn list_files(path: &Path) -> Vec<PathBuf> {
@@ -95,26 +83,26 @@ async fn coalition_publishes_a_falsified_figure_beside_a_volunteers_photograph()
     fs::write(desk.join("candidates.csv"), CANDIDATES).unwrap();
 
     start.prints = vec!["The inbox is running".to_owned()];
-    let started = run(&mut reader, &start).await.out;
+    let started = reader.follow_step(&start).await.out;
     let link = started.split_whitespace().find(|word| word.starts_with("http") && word.contains('#')).unwrap();
-    run(&mut reader, &sample).await;
-    run(&mut reader, &init).await;
+    reader.follow_step(&sample).await;
+    reader.follow_step(&init).await;
     let config = fs::read_to_string(desk.join("node/node.toml")).unwrap();
     fs::write(desk.join("node/node.toml"), config.replace("127.0.0.1:9000", "127.0.0.1:0")).unwrap();
-    let founded = run(&mut reader, &found).await.out;
+    let founded = reader.follow_step(&found).await.out;
     assert!(founded.starts_with("AN UNOFFICIAL COUNT") && !founded.contains("WARNING"), "{founded}");
     let id = founded.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
     reader.substitute("DIGEST", id.unwrap_or_else(|| panic!("{founded}")));
-    run(&mut reader, &node).await;
-    run(&mut reader, &connect).await;
+    reader.follow_step(&node).await;
+    reader.follow_step(&connect).await;
     fs::remove_dir_all(desk.join("keys")).unwrap();
 
     browse("night", link).await;
     fs::write(desk.join("official.csv"), OFFICIAL).unwrap();
-    let imported = run(&mut reader, &official).await.out;
+    let imported = reader.follow_step(&official).await.out;
     assert!(imported.contains("earlier version: 1001\n"), "{imported}");
     // The mirror starts late, because it would take the processor from the browser.
-    run(&mut reader, &mirror).await;
+    reader.follow_step(&mirror).await;
     until("the mirror to publish the difference", async || {
         let page = fs::read_to_string(desk.join("site/en/differences/index.html")).unwrap_or_default();
         if page.contains("station-1001") { Ok(()) } else { Err(page) }
@@ -123,15 +111,15 @@ async fn coalition_publishes_a_falsified_figure_beside_a_volunteers_photograph()
     browse("site", desk.join("site").to_str().unwrap()).await;
 
     // The fourth photograph was taken down with its copy.
-    let audit = check(&mut reader, "tamga --json audit site --genesis DIGEST").await;
-    let documents = serde_json::from_str::<serde_json::Value>(&audit).unwrap()["documents"].clone();
+    let audit = reader.run(0, "tamga --json audit site --genesis DIGEST").await;
+    let documents = audit.json()["documents"].clone();
     assert_eq!([&documents["intact"], &documents["missing"]], [&3.into(), &serde_json::json!([])], "{documents}");
-    check(&mut reader, "tamga bundle site --genesis DIGEST --station 1001 --out 1001.tamga").await;
-    check(&mut reader, "tamga verify 1001.tamga --genesis DIGEST --html 1001.html").await;
+    reader.run(0, "tamga bundle site --genesis DIGEST --station 1001 --out 1001.tamga").await;
+    reader.run(0, "tamga verify 1001.tamga --genesis DIGEST --html 1001.html").await;
     let report = fs::read_to_string(desk.join("1001.html")).unwrap();
     assert!(["data:image/jpeg;base64,", "nofficial", "411", "211"].iter().all(|text| report.contains(text)));
 
-    run(&mut reader, &erase).await;
+    reader.follow_step(&erase).await;
     reader.stop_nodes().await;
     for published in ["site", "node", "1001.tamga", "1001.html", "inbox"] {
         assert_nothing_private(&desk.join(published));

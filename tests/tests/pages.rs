@@ -87,7 +87,7 @@ async fn newcomer_founds_a_rehearsal_by_following_the_guide() {
     let drafted = steps.iter().position(|step| step.command.starts_with("tamga ceremony draft")).unwrap();
     let mut printed = String::new();
     for step in &steps[..=drafted] {
-        printed = reader.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}")).out;
+        printed = reader.follow_step(step).await.out;
         if step.command.contains("tamga-node init") {
             // Its ports are fixed, and another test may use them now.
             ["cec", "university", "observers"]
@@ -99,7 +99,7 @@ async fn newcomer_founds_a_rehearsal_by_following_the_guide() {
     let id = printed.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
     reader.substitute("DIGEST", &id.unwrap_or_else(|| panic!("{printed}")).to_uppercase());
     for step in &steps[drafted + 1..] {
-        printed = reader.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}")).out;
+        printed = reader.follow_step(step).await.out;
     }
     assert!(printed.contains("accepted"), "{printed}");
     reader.stop_nodes().await;

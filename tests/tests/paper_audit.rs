@@ -3,14 +3,13 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
-use std::path::Path;
 use std::sync::OnceLock;
 use std::time::Duration;
 use tamga_simulations::arguments::{Arguments, ElectionKind, Options};
 use tamga_simulations::console::Console;
 use tamga_simulations::election_day::run_election;
 use tamga_test_election::tools;
-use tamga_tests::program::tamga;
+use tamga_tests::program::{Program, repository_path, tamga};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/release: slow; needs Chromium and the npm packages"]
@@ -26,7 +25,6 @@ async fn boards_with_their_own_keys_correct_a_miscount_and_confirm_the_outcome()
 
 /// Runs a small presidential election up to its paper audit, and then the script `story`.
 async fn play_story(rules: u32, story: &str) {
-    let browser = Path::new(env!("CARGO_MANIFEST_DIR")).join("browser");
     let chromium = tools::chromium();
     let tamga = tamga();
     let folder = tempfile::tempdir().unwrap();
@@ -43,13 +41,12 @@ async fn play_story(rules: u32, story: &str) {
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
         assert_eq!(verdict.get(), Some(&true));
-        let mut command = tokio::process::Command::new("node");
-        command.arg(browser.join(story)).arg(tamga).arg(folder.path().join("round-1")).arg(chromium);
-        command.arg(browser.join("../../target/browser")).kill_on_drop(true).status().await.unwrap()
+        let paths = [tamga, folder.path().join("round-1"), chromium, repository_path("target/browser")];
+        Program::from_browser_script(story).args(paths).check().await;
     };
     let console = Console::default();
     tokio::select! {
         ended = Box::pin(run_election(&options, &console, &verdict)) => panic!("the election ended: {ended:?}"),
-        status = script => assert!(status.success()),
+        () = script => {}
     }
 }

@@ -3,40 +3,28 @@
 
 use std::net::TcpListener;
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 use tamga_test_election::tools;
+use tamga_test_support::snapshot;
 use tamga_tests::page::Reader;
-use tamga_tests::program::{device_example, tamga, tamga_node};
+use tamga_tests::program::{Program, ProgramOutput, device_example, repository_path, tamga, tamga_node};
 use tokio::time::{sleep, timeout};
 
-/// Runs a command in `folder`, and returns whether it succeeded and what it printed.
-fn run(folder: &Path, is_practice: bool, line: &str) -> (bool, String) {
-    let mut words = line.split(' ');
-    let mut command = Command::new(if words.next() == Some("tamga") { tamga() } else { tamga_node() });
-    command.args(words).current_dir(folder).env("XDG_CONFIG_HOME", folder).env("TAMGA_LANG", "en");
-    command.envs(is_practice.then(|| ("TAMGA_PRACTICE", folder.join("clock"))));
-    let output = command.output().unwrap();
-    (output.status.success(), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned())
-}
-
-#[track_caller]
-fn expect_success((has_succeeded, printed): (bool, String)) -> String {
-    assert!(has_succeeded, "{printed}");
-    printed
-}
-
-#[track_caller]
-fn expect_refusal((has_succeeded, printed): (bool, String), reason: &str) {
-    assert!(!has_succeeded && printed.contains(reason), "{printed}");
+/// Runs a command in `folder`, as part of a practice election or outside it.
+fn run(folder: &Path, is_practice: bool, line: &str) -> ProgramOutput {
+    let (name, line) = line.split_once(' ').unwrap();
+    let program = Program::new(if name == "tamga" { tamga() } else { tamga_node() }).line(line).at_home(folder);
+    let program = program.env("TAMGA_LANG", "en");
+    if is_practice { program.env("TAMGA_PRACTICE", folder.join("clock")) } else { program }.run_blocking()
 }
 
 #[test]
 fn practice_keys_cannot_found_a_real_election_in_either_mode() {
+    let _snapshot = snapshot!();
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
-    expect_success(run(folder, true, "tamga-node init --rehearsal"));
-    expect_success(run(folder, false, "tamga election copy example-small --day today --out founding/election"));
+    run(folder, true, "tamga-node init --rehearsal").ended_with(0);
+    run(folder, false, "tamga election copy example-small --day today --out founding/election").ended_with(0);
     let file = folder.join("founding/election/election.toml");
     let mut definition = std::fs::read_to_string(&file).unwrap().replace("rehearsal = true", "rehearsal = false");
     for mark in ["rehearsal.", "Rehearsal: ", "Учения: ", "Машыгуу: "] {
@@ -44,48 +32,50 @@ fn practice_keys_cannot_found_a_real_election_in_either_mode() {
     }
     std::fs::write(&file, definition).unwrap();
 
-    let cannot_found = "cannot found a real election";
-    expect_refusal(run(folder, true, "tamga ceremony draft founding"), cannot_found);
-    let draft = expect_success(run(folder, false, "tamga --json ceremony draft founding"));
-    let draft: serde_json::Value = serde_json::Deserializer::from_str(&draft).into_iter().next().unwrap().unwrap();
+    run(folder, true, "tamga ceremony draft founding").snapshot(2);
+    let draft = run(folder, false, "tamga --json ceremony draft founding").ended_with(0);
+    let draft = draft.json();
     assert_eq!(draft["real"], true);
     let id = draft["election_id"].as_str().unwrap();
     let sign = format!("tamga ceremony sign founding --id {id} --key cec/organisation/record.key");
-    expect_refusal(run(folder, true, &sign), cannot_found);
-    expect_refusal(run(folder, false, &sign), "is a key of a practice election");
+    run(folder, true, &sign).snapshot(1);
+    run(folder, false, &sign).snapshot(2);
 }
 
 #[test]
 fn a_real_key_is_refused_in_practice_mode() {
+    let _snapshot = snapshot!();
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
-    expect_success(run(folder, false, "tamga key new --clear --out real"));
+    run(folder, false, "tamga key new --clear --out real").ended_with(0);
     let genesis = "0".repeat(64);
     let request = format!("tamga key request --key real/record.key --genesis {genesis} --class registry --out request");
-    expect_refusal(run(folder, true, &request), "is not a practice key");
-    expect_success(run(folder, false, &request));
+    run(folder, true, &request).snapshot(2);
+    run(folder, false, &request).ended_with(0);
 }
 
 #[test]
 fn a_folder_with_other_files_is_refused_and_left_untouched() {
+    let _snapshot = snapshot!();
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
     // The command looks for the node's program first.
     let _ = tamga_node();
     std::fs::create_dir_all(folder.join("work/keys")).unwrap();
-    expect_refusal(run(folder, false, "tamga practice --folder work --no-browser"), "holds other files");
+    run(folder, false, "tamga practice --folder work --no-browser").snapshot(2);
     assert_eq!(std::fs::read_dir(folder.join("work")).unwrap().count(), 1);
 }
 
 #[test]
 fn presidential_folder_of_an_earlier_release_is_kept_when_the_parliament_is_asked_for() {
+    let _snapshot = snapshot!();
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
     let _ = tamga_node();
     let saved = r#"{"rounds":[],"is_second_round":false,"phase":"open","taken":[],"troubles":[],"clock_ms":0}"#;
     std::fs::write(folder.join("practice.json"), saved).unwrap();
     let line = "tamga practice --election parliament --folder . --no-browser";
-    expect_refusal(run(folder, false, line), "holds the other practice election");
+    run(folder, false, line).snapshot(2);
     assert_eq!(std::fs::read_to_string(folder.join("practice.json")).unwrap(), saved);
 }
 
@@ -100,10 +90,10 @@ fn local_ledger_is_read_without_the_proxy_from_the_environment() {
         let sender = sender.clone();
         std::thread::spawn(move || socket.accept().map(|_| sender.send(name)));
     }
-    let mut command = Command::new(tamga());
+    let mut command = Program::new(tamga()).at_home(&folder).command();
     command.args(["audit", &ledger_url, "--genesis", &"0".repeat(64)]);
     command.env("ALL_PROXY", proxy_url).env_remove("NO_PROXY").env_remove("no_proxy");
-    command.env("XDG_CONFIG_HOME", folder.path()).env("XDG_CACHE_HOME", folder.path()).output().unwrap();
+    command.output().unwrap();
     assert_eq!(contacted.try_recv(), Ok("ledger"));
 }
 
@@ -150,17 +140,11 @@ async fn newcomer_checks_a_proof_audits_and_submits_by_following_the_page() {
 
 /// Runs one of the browser stories that start a practice election.
 async fn play(story: &str) {
-    let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
     let folder = tempfile::tempdir().unwrap();
     // `tamga practice` runs the node's program from its own folder.
     let _ = tamga_node();
-    let mut command = tokio::process::Command::new("node");
-    command.arg(tests.join("browser").join(story)).kill_on_drop(true);
-    command.args([tamga(), folder.path().to_owned(), tools::chromium(), tests.join("../target/browser")]);
-    let ran = command.output().await.unwrap();
-    let printed = String::from_utf8_lossy(&ran.stdout);
-    assert!(ran.status.success(), "{printed}{}", String::from_utf8_lossy(&ran.stderr));
-    println!("{printed}");
+    let paths = [tamga(), folder.path().to_owned(), tools::chromium(), repository_path("target/browser")];
+    Program::from_browser_script(story).args(paths).check().await;
 }
 
 #[tokio::test]

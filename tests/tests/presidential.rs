@@ -75,7 +75,7 @@ struct Guide {
 impl Guide {
     async fn run_step(&mut self, step: &Step) -> ProgramOutput {
         self.covered.insert(step.place.clone());
-        self.reader.run_step(step).await.unwrap_or_else(|fault| panic!("{fault}"))
+        self.reader.follow_step(step).await
     }
 
     /// Runs the commands below a heading, and returns the last one's output.

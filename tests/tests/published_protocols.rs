@@ -6,12 +6,9 @@ mod real;
 mod recount;
 mod tables;
 
-use crate::page_client::start_service;
 use serde_json::{Value, json};
-use std::process::Stdio;
 use tamga_tests::page::Reader;
-use tamga_tests::program::{ProgramOutput, tamga, tamga_node};
-use tokio::process::{Child, Command};
+use tamga_tests::program::{Process, Program, tamga, tamga_node};
 
 const GUIDE: &str = "docs/guides/publish-protocols.md";
 const SAMPLE: &str = include_str!("../../client/data/samples/results.csv");
@@ -20,7 +17,7 @@ const KEY: &str = "demo/rehearsal/cec/organisation/record.key";
 /// A commission's computer, with its own working folder and pinned elections.
 struct Computer {
     /// Killing a rehearsal stops its nodes too.
-    services: Vec<Child>,
+    services: Vec<Process>,
     reader: Reader,
 }
 
@@ -48,18 +45,13 @@ impl Computer {
         std::fs::read_to_string(self.reader.desk().join(name)).unwrap()
     }
 
-    fn command(&self, line: &str) -> Command {
-        let folder = self.reader.desk();
-        let mut command = Command::new(tamga());
-        command.arg("--json").args(shlex::split(line).unwrap()).current_dir(&folder);
-        command.env("XDG_CONFIG_HOME", &folder).env("XDG_CACHE_HOME", &folder);
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).kill_on_drop(true);
-        command
+    fn command(&self, line: &str) -> Program {
+        Program::new(tamga()).at_home(self.reader.desk()).arg("--json").line(line)
     }
 
     /// Runs a command of `tamga` that must exit with `code`, and returns its JSON.
     async fn run(&self, code: i32, line: &str) -> Value {
-        run_to_end(self.command(line)).await.ended_with(code).json()
+        self.command(line).run().await.ended_with(code).json()
     }
 
     async fn publish(&self, code: i32, table: &str, options: &str) -> Value {
@@ -69,9 +61,8 @@ impl Computer {
 
     /// Starts a service, and returns the JSON with which it announces itself.
     async fn serve(&mut self, line: &str) -> Value {
-        let (child, announcement) = start_service(self.command(line)).await;
-        self.services.push(child);
-        announcement
+        self.services.push(self.command(line).serve().await);
+        self.services.last().unwrap().printed.clone()
     }
 
     /// Defines the rehearsal `demo` from a table, and starts it without publishing anything.
@@ -89,12 +80,6 @@ impl Computer {
     async fn read_size(&self) -> u64 {
         self.run(0, "results demo").await["size"].as_u64().unwrap()
     }
-}
-
-async fn run_to_end(mut command: Command) -> ProgramOutput {
-    let output = command.output().await.unwrap();
-    let [out, err] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
-    ProgramOutput { code: output.status.code().unwrap(), out, err }
 }
 
 /// Returns one field of each item of a JSON list.
@@ -174,10 +159,8 @@ async fn real_election_is_defined_without_votes_and_reviewed_by_its_founders() {
     let names = ["cec", "one", "two", "three"];
     for (name, node) in names.iter().zip(1..) {
         let options = format!("--organisation {name} --address 127.0.0.1:700{node} --organisation-keys {name}/own");
-        let mut init = Command::new(tamga_node());
-        init.args(format!("init {name} --node {node} --plaintext {options}").split(' '))
-            .current_dir(computer.reader.desk());
-        run_to_end(init).await.ended_with(0);
+        let init = Program::new(tamga_node()).line(&format!("init {name} --node {node} --plaintext {options}"));
+        init.in_folder(computer.reader.desk()).run().await.ended_with(0);
         computer.write(&format!("founding/{name}.card.json"), &computer.read(&format!("{name}/{name}.card.json")));
     }
     let review = computer.run(0, "ceremony draft founding").await["lines"].to_string();

@@ -4,18 +4,15 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 use serde_json::Value;
-use std::path::Path;
-use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_ledger::note::{SignedNote, VerifierKey};
 use tamga_node::config::CoreTuning;
 use tamga_tests::faults::ground::FaultyGround;
 use tamga_tests::faults::signals::{pause, resume};
-use tamga_tests::program::{run, tamga};
+use tamga_tests::program::{Process, Program, run, tamga};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter, http};
-use tokio::process::Command;
 use tokio::time::{Instant, sleep_until};
 
 /// The maximum clock skew in this test. The default of one minute would make the test wait that long.
@@ -53,23 +50,14 @@ async fn last_record_is_published_after_a_pause_without_further_records() {
     let url = format!("http://{}", rehearsal.public(awake[0]));
     let node = format!("{}={}", awake[0], rehearsal.public(awake[0]));
     let arguments = ["day", "submit", record.to_str().unwrap(), &url, "--genesis", &id, "--node", &node];
-    let out = rehearsal.folder().join("out");
-    let err = rehearsal.folder().join("err");
-    let file = |path: &Path| Stdio::from(std::fs::File::create(path).unwrap());
-    let mut submitting = Command::new(tamga());
-    submitting.args(arguments).stdout(file(&out)).stderr(file(&err)).kill_on_drop(true);
-    let mut submitting = submitting.spawn().unwrap();
-    let said = async |path: &Path, what: &str| {
-        until(what, async || {
-            let text = std::fs::read_to_string(path).unwrap();
-            if text.contains(what) { Ok(()) } else { Err(text) }
-        })
-        .await;
+    let mut submitting = Program::new(tamga()).args(arguments).spawn();
+    let said = async |read: fn(&Process) -> String, what: &str| {
+        until(what, async || if read(&submitting).contains(what) { Ok(()) } else { Err(read(&submitting)) }).await;
     };
     // The command prints the verdict at once, and then whose signature it is waiting for.
-    said(&out, "accepted").await;
-    said(&err, &format!("waiting for the signature of: {organisation}")).await;
-    assert!(!std::fs::read_to_string(&out).unwrap().contains("published"));
+    said(Process::out, "accepted").await;
+    said(Process::err, &format!("waiting for the signature of: {organisation}")).await;
+    assert!(!submitting.out().contains("published"));
     for node in &awake {
         let missing = rehearsal.status(*node).await.unwrap()["missing_cosigners"].clone();
         assert_eq!((missing[0]["organisation"].as_str(), &missing[1]), (Some(organisation.as_str()), &Value::Null));
@@ -88,8 +76,8 @@ async fn last_record_is_published_after_a_pause_without_further_records() {
     resume(&rehearsal, paused);
     let published = rehearsal.agreed(rehearsal.ids()).await;
     assert_eq!(published.checkpoint().size.get(), size, "nothing was added");
-    assert!(submitting.wait().await.unwrap().success());
-    said(&out, &format!("published: the checkpoint of size {size} covers it")).await;
+    let submitted = submitting.wait().ended_with(0);
+    assert!(submitted.out.contains(&format!("published: the checkpoint of size {size} covers it")), "{submitted:?}");
     until("nobody to be missing", async || {
         let missing = rehearsal.status(awake[0]).await?["missing_cosigners"].clone();
         if missing == Value::Array(Vec::new()) { Ok(()) } else { Err(missing.to_string()) }
@@ -146,7 +134,6 @@ async fn any_single_log_key_verifies_the_checkpoint_of_any_node() {
     std::fs::write(&note, http::get(rehearsal.public(2), "/checkpoint").await.unwrap().body).unwrap();
     let program = tamga_test_election::tools::go_checker(rehearsal.folder());
     let vkeys: Vec<String> = keys.iter().map(ToString::to_string).collect();
-    let ran = Command::new(program).arg("checkpoint").args([&note, &policy]).args(vkeys).output().await.unwrap();
-    let said = String::from_utf8_lossy(&[ran.stdout, ran.stderr].concat()).into_owned();
-    assert!(ran.status.success() && said.contains("4 comparisons, 0 wrong"), "{said}");
+    let ran = Program::new(program).arg("checkpoint").args([&note, &policy]).args(vkeys).run().await.ended_with(0);
+    assert!(ran.text().contains("4 comparisons, 0 wrong"), "{ran:?}");
 }

@@ -169,7 +169,7 @@ async fn each_kind_of_corruption_is_repaired_from_the_running_nodes() {
             assert!(done["quarantine"].is_string(), "{what}: the damaged file is kept: {done:#}");
         }
         for step in std::mem::take(&mut page) {
-            reader.run_step(&step).await.unwrap_or_else(|fault| panic!("{fault}"));
+            reader.follow_step(&step).await;
         }
         assert!(repair(&rehearsal, VICTIM, &[]).await.ended_with(0).out.contains("nothing is damaged"), "{what}");
         rejoins(&mut rehearsal, &mut voter).await;

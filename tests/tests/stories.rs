@@ -43,7 +43,6 @@ mod observers;
 mod office;
 mod one_voter;
 mod outage_drill;
-mod page_client;
 mod pages;
 mod paper_audit;
 mod paper_protocols;

@@ -20,10 +20,10 @@ mod town;
 mod version_4;
 mod version_5;
 
-use crate::common::pages::{Browser, http, serve, signatures};
+use crate::common::pages::{Browser, serve, signatures};
 use crate::common::{EMBARGO_MS, ORGANISATIONS, ROLL, genesis_plan, key, unit};
 use crate::node::NodeBehaviour;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::author::{GenesisDraft, close_phase, open_phase, phase, replace_phase};
@@ -39,7 +39,10 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::clock::{Clock, ManualClock};
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::{OsEntropy, SeededEntropy};
-use tokio::io::AsyncWriteExt as _;
+use tamga_test_support::pages::FORM;
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::program::{Program, repository_path};
+use tamga_test_support::snapshot;
 use town::{OWN, Town, ask, report, tag_keys};
 
 #[tokio::test]
@@ -159,55 +162,50 @@ fn rehearsal_registry_refuses_a_real_election() {
     assert!(matches!(RegistryServer::new(&trust, registry, vec![], &own), Err(ServerError::RealElection)));
 }
 
+const OPENING: &str = "phase=1&list_total=4&seals=A1+A2&equipment=&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+
 async fn pages(desk: Desk) -> (String, tempfile::TempDir) {
     serve(desk, &["chair", "secretary"]).await
 }
 
 #[tokio::test]
 async fn station_pages_reject_requests_from_other_browsers_and_origins() {
+    let _snapshot = snapshot!();
     let town = Town::new().await;
     let (host, _folder) = pages(town.desk()).await;
-    let named = format!("Host: {host}\r\n");
-    let (head, _) = http(&host, "GET /en", &named, "").await;
-    assert!(head.starts_with("HTTP/1.1 403"), "{head}");
-    let (head, _) = http(&host, "GET /?start=browser", "Host: 127.0.0.2\r\n", "").await;
-    assert!(head.starts_with("HTTP/1.1 421"), "{head}");
-    let (head, _) = http(&host, "GET /?start=browser", &named, "").await;
-    let cookie = head.lines().find_map(|line| line.strip_prefix("set-cookie: ")).unwrap();
-    let cookie = format!("{named}Cookie: {}\r\n", cookie.split(';').next().unwrap());
-    let form = "Content-Type: application/x-www-form-urlencoded\r\n";
-    let (head, _) = http(&host, "POST /en", &format!("{cookie}{form}"), "number=10000000000001").await;
-    assert!(head.starts_with("HTTP/1.1 403"), "no origin: {head}");
-    let (head, _) = http(&host, "GET /", &format!("{cookie}Accept-Language: de, ru-RU;q=0.9, en;q=0.8\r\n"), "").await;
-    assert!(head.contains("location: /ru"), "{head}");
-    let own = format!("{cookie}{form}Origin: http://{host}\r\n");
-
-    let opening = "phase=1&list_total=4&seals=A1+A2&equipment=&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
-    http(&host, "POST /en/day", &own, opening).await;
-    let (_, day) = http(&host, "GET /en/day", &cookie, "").await;
-    assert!(day.contains("Opening: recorded."), "{day}");
-
     let browser = Browser::open(&host).await;
+    let client = &browser.client;
+    assert_eq!(client.request("GET", "/en", &[], &[]).await.status, 403);
+    assert_eq!(client.request("GET", "/?start=browser", &[("Host", "127.0.0.2")], &[]).await.status, 421);
+    let cookie = ("Cookie", client.cookie.as_str());
+    let without_origin =
+        client.request("POST", "/en", &[cookie, ("Content-Type", FORM)], b"number=10000000000001").await;
+    assert_eq!(without_origin.status, 403);
+    let start = client.request("GET", "/", &[cookie, ("Accept-Language", "de, ru-RU;q=0.9, en;q=0.8")], &[]).await;
+    assert!(start.header("location").unwrap().starts_with("/ru"), "{start:?}");
+
+    client.post("/en/day", OPENING).await;
+    let day = browser.get("/en/day").await;
+    snapshot_element(&day, "role=status");
+
     browser.identify("1000+0000+0000+01").await;
     for (language, words) in [("en", "Ballot of constituency 1"), ("ru", "Бюллетень"), ("ky", "бюллетен")]
     {
-        let (_, page) = http(&host, &format!("GET /{language}"), &cookie, "").await;
+        let page = browser.get(&format!("/{language}")).await;
         assert!(page.contains(words), "{page}");
         assert!(!page.contains("10000000000001"));
     }
     assert_eq!(town.admitted(), 1);
     // Pressing Enter on its own confirms that the voter has the ballot.
-    http(&host, "POST /en", &own, "number=").await;
+    client.post("/en", "number=").await;
     browser.identify("10000000000001").await;
-    let (_, page) = http(&host, "GET /en", &cookie, "").await;
-    assert!(page.contains("and received a ballot"), "{page}");
+    let page = browser.get("/en").await;
+    snapshot_element(&page, "class=answer no");
 
     // A third-party device needs its own token, which a page in a browser cannot obtain.
-    let json = format!("{named}Content-Type: application/json\r\n");
-    let body = r#"{"personal_number":"10000000000002","method":"fingerprint"}"#;
-    let (head, _) =
-        http(&host, "POST /device/v1/identify", &format!("{json}Authorization: Bearer browser\r\n"), body).await;
-    assert!(head.starts_with("HTTP/1.1 403"), "{head}");
+    let headers = [("Content-Type", "application/json"), ("Authorization", "Bearer browser")];
+    let body = br#"{"personal_number":"10000000000002","method":"fingerprint"}"#;
+    assert_eq!(client.request("POST", "/device/v1/identify", &headers, body).await.status, 403);
     assert_eq!(town.admitted(), 1);
 }
 
@@ -216,21 +214,10 @@ async fn station_pages_reject_requests_from_other_browsers_and_origins() {
 async fn the_python_example_identifies_voters_through_the_device_api() {
     let town = Town::new().await;
     let (host, _folder) = pages(town.desk()).await;
-    let named = format!("Host: {host}\r\n");
-    let (head, _) = http(&host, "GET /?start=browser", &named, "").await;
-    let cookie = head.lines().find_map(|line| line.strip_prefix("set-cookie: ")).unwrap();
-    let cookie = cookie.split(';').next().unwrap();
-    let form = "Content-Type: application/x-www-form-urlencoded";
-    let headers = format!("{named}Cookie: {cookie}\r\n{form}\r\nOrigin: http://{host}\r\n");
-    let opening = "phase=1&list_total=4&seals=A1+A2&equipment=&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
-    http(&host, "POST /en/day", &headers, opening).await;
-    let example = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../device/examples/identify.py"));
-    let mut python = tokio::process::Command::new("python3");
-    python.arg(example).arg(format!("http://{host}/device/v1")).env("STATION_TOKEN", "device");
-    python.stdin(std::process::Stdio::piped()).stdout(std::process::Stdio::piped());
-    let mut python = python.spawn().unwrap();
-    python.stdin.take().unwrap().write_all(b"10000000000002\n10000000000002\n99999999999999\n").await.unwrap();
-    let output = String::from_utf8(python.wait_with_output().await.unwrap().stdout).unwrap();
+    Browser::open(&host).await.post("/en/day", OPENING).await;
+    let example = Program::new("python3").arg(repository_path("client/device/examples/identify.py"));
+    let example = example.arg(format!("http://{host}/device/v1")).env("STATION_TOKEN", "device");
+    let output = example.input("10000000000002\n10000000000002\n99999999999999\n").run().await.out;
     let due = "print: ballot of constituency 1\nno ballot: had-ballot\nno ballot: not-listed\n";
     assert_eq!(output, due);
     assert_eq!(town.admitted(), 1);
@@ -306,19 +293,22 @@ async fn computer_with_a_slow_clock_submits_its_protocol_by_the_nodes_time() {
 #[tokio::test]
 async fn computer_with_a_fast_clock_warns_about_it_and_about_closing_early() {
     const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+    let _snapshot = snapshot!();
     let town = Town::new().await;
     town.clock.advance(6 * 3_600_000);
     let (host, _folder) = pages(town.desk()).await;
     let browser = Browser::open(&host).await;
     let page = browser.post("/en/day", &format!("phase=1&list_total=4&seals=&equipment={SIGNED}")).await;
-    assert!(page.contains("Opening: recorded.") && page.contains("This computer's clock is wrong"), "{page}");
+    snapshot_element(&page, "role=status");
+    assert!(page.contains("This computer's clock is wrong"), "{page}");
     let figures = "printed_own=0&printed_other=0&spoiled=0&slips=0&signatures=0&scanned=0";
     let page = browser.post("/en/day", &format!("phase=7&{figures}{SIGNED}")).await;
-    assert!(page.contains("An earlier closing is flagged in public."), "{page}");
+    snapshot_element(&page, "id=early-7-error");
 }
 
 #[tokio::test]
 async fn abandoned_correction_keeps_the_part_that_opens_the_recorded_protocol() {
+    let _snapshot = snapshot!();
     let town = Town::new().await;
     let desk = closed(&town).await;
     let after = EMBARGO_MS + 60_000;
@@ -351,7 +341,8 @@ async fn abandoned_correction_keeps_the_part_that_opens_the_recorded_protocol() 
     assert_eq!(opens(), Ok(1));
     // The correction was a mistake. Reprinting the recorded protocol needs no typing.
     let page = browser.post(PROTOCOL, "step=keep").await;
-    assert!(page.contains("The protocol is in the ledger") && page.contains("Print the protocol"), "{page}");
+    snapshot_element(&page, "id=print");
+    assert!(page.contains("The protocol is in the ledger"), "{page}");
     assert!(town.disk.read(Path::new("/station/unit.hand.next"), 1 << 20).is_err(), "it opens nothing that stays");
     browser.post(PROTOCOL, "step=correct&reason=2").await;
 
@@ -369,6 +360,7 @@ async fn abandoned_correction_keeps_the_part_that_opens_the_recorded_protocol() 
 #[tokio::test]
 async fn protocol_is_entered_twice_reconciled_signed_by_each_member_and_printed() {
     const PAGE: &str = "/en/protocol";
+    let _snapshot = snapshot!();
     let town = Town::new().await;
     let (host, _folder) = pages(closed(&town).await).await;
     let browser = Browser::open(&host).await;
@@ -389,24 +381,25 @@ async fn protocol_is_entered_twice_reconciled_signed_by_each_member_and_printed(
     let page = browser.post(PAGE, &format!("step=type&by=chair{}{votes}", lines(7, 2))).await;
     assert!(page.contains("chair has typed") && !page.contains(r#"value="7""#), "the second does not see it: {page}");
     let page = browser.post(PAGE, &format!("step=type&by=chair{}{votes}", lines(4, 2))).await;
-    assert!(page.contains("A different member must type"), "{page}");
+    snapshot_element(&page, "role=alert");
     let page = browser.post(PAGE, &format!("step=type&by=secretary{}{votes}", lines(4, 2))).await;
-    assert!(page.contains("different figures") && page.contains("chair: 7") && page.contains("secretary: 4"), "{page}");
+    snapshot_element(&page, "role=alert");
+    assert!(page.contains("chair: 7") && page.contains("secretary: 4"), "{page}");
     // Both members typed the same figures, but a relation fails, so the page does not offer signing.
     let page = browser.post(PAGE, "step=settle&f0-2=5").await;
-    assert!(page.contains("they do not add up"), "{page}");
+    snapshot_element(&page, "role=alert");
     let page = browser.post(PAGE, "step=settle&f0-2=4&f0-1=4").await;
-    assert!(page.contains("Both members typed the same figures. Check them"), "{page}");
+    snapshot_element(&page, "role=status");
 
     let page = browser.post(PAGE, "step=draft&seals=S1+S2&signs0=yes").await;
-    assert!(page.contains("At least 2 members must sign."), "{page}");
+    snapshot_element(&page, "class=error");
     let page = browser.post(PAGE, "step=draft&seals=S1+S2&signs0=yes&signs1=yes").await;
     let members = signatures(&page);
     assert_eq!(members.len(), 2, "{page}");
     browser.post(PAGE, &members[0]).await;
     assert!(browser.get("/en/protocol/print").await.is_empty(), "nothing to print before everybody has signed");
     let page = browser.post(PAGE, &members[1]).await;
-    assert!(page.contains("It will be sent automatically once counts may be published"), "{page}");
+    snapshot_element(&page, "role=status");
     assert!(page.contains("1 not sent yet"), "{page}");
 
     // The embargo ends.
@@ -459,6 +452,7 @@ async fn protocol_is_entered_twice_reconciled_signed_by_each_member_and_printed(
 async fn day_pages_handle_a_mobile_box_the_balance_paper_lists_and_a_replaced_computer() {
     const DAY: &str = "/en/day";
     const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+    let _snapshot = snapshot!();
     let town = Town::new().await;
     let (host, _folder) = pages(town.desk()).await;
     let browser = Browser::open(&host).await;
@@ -467,30 +461,30 @@ async fn day_pages_handle_a_mobile_box_the_balance_paper_lists_and_a_replaced_co
     browser.post("/en", "number=").await;
 
     let page = browser.post(DAY, &format!("phase=8&seals=B1,+B2{SIGNED}")).await;
-    assert!(page.contains("Mobile box taken out: recorded."), "{page}");
+    snapshot_element(&page, "role=status");
     // A typing mistake does not count as a different seal.
     let page = browser.post(DAY, &format!("phase=9&seals=B1{SIGNED}")).await;
-    assert!(page.contains("Previously reported: B1, B2."), "{page}");
+    snapshot_element(&page, "id=seals-9-error");
     let page = browser.post(DAY, &format!("phase=9&seals=B2+B1{SIGNED}")).await;
-    assert!(page.contains("Mobile box returned: recorded."), "{page}");
+    snapshot_element(&page, "role=status");
     browser.post(DAY, &format!("phase=8&seals=B1+B2{SIGNED}")).await;
     let page = browser.post(DAY, &format!("phase=9&seals=B1&different=yes{SIGNED}")).await;
-    assert!(page.contains("Mobile box returned: recorded with a flag"), "{page}");
+    snapshot_element(&page, "role=alert");
     let page = browser.post(DAY, &format!("phase=2&seals=P1{SIGNED}")).await;
     assert!(page.contains("· suspended") && page.contains("Resume voting"), "{page}");
     browser.post(DAY, &format!("phase=3&seals=P1{SIGNED}")).await;
     let page = browser.post(DAY, &format!("phase=10&old=KEG1&new=KEG-2{SIGNED}")).await;
-    assert!(page.contains("Previously reported: KEG-1."), "{page}");
+    snapshot_element(&page, "id=old-10-error");
     let page = browser.post(DAY, &format!("phase=10&old=KEG-1&new=KEG-2{SIGNED}")).await;
-    assert!(page.contains("Replacement: recorded."), "{page}");
+    snapshot_element(&page, "role=status");
 
     let figures = "printed_own=1&printed_other=0&spoiled=0&signatures=1&scanned=1";
     let page = browser.post(DAY, &format!("phase=6&slips=0&{figures}{SIGNED}")).await;
-    assert!(page.contains("Slips kept: 0; voters admitted: 1."), "{page}");
+    snapshot_element(&page, "id=slips-6-error");
     let page = browser.post(DAY, &format!("phase=6&slips=1&{figures}{SIGNED}")).await;
-    assert!(page.contains("Balance: recorded."), "{page}");
+    snapshot_element(&page, "role=status");
     let page = browser.post(DAY, &format!("phase=7&slips=1&{figures}{SIGNED}")).await;
-    assert!(page.contains("An earlier closing is flagged in public."), "{page}");
+    snapshot_element(&page, "id=early-7-error");
 
     let list = browser.get("/en/paper/voters").await;
     let [first, second] = ["Айгүл", "Бакыт"].map(|name| list.split(name).nth(1).unwrap());
@@ -505,7 +499,8 @@ async fn day_pages_handle_a_mobile_box_the_balance_paper_lists_and_a_replaced_co
     let (host, _folder) = pages(town.another_desk()).await;
     let browser = Browser::open(&host).await;
     let page = browser.post(DAY, &format!("phase=10&list_total=4&own=1&other=0&old=KEG-2&new=KEG-3{SIGNED}")).await;
-    assert!(page.contains("Replacement: recorded.") && page.contains("Close the polls"), "{page}");
+    snapshot_element(&page, "role=status");
+    assert!(page.contains("Close the polls"), "{page}");
     assert!(page.contains("Voters admitted from this station</td><td class=\"n\">1</td>"), "{page}");
 }
 
@@ -538,6 +533,7 @@ async fn voter_admitted_just_before_a_computer_failure_is_checked_against_the_pa
 async fn wrong_voter_count_from_a_failed_computer_can_be_corrected() {
     const DAY: &str = "/en/day";
     const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+    let _snapshot = snapshot!();
     let town = Town::new().await;
     let (host, _folder) = pages(town.desk()).await;
     let browser = Browser::open(&host).await;
@@ -549,18 +545,19 @@ async fn wrong_voter_count_from_a_failed_computer_can_be_corrected() {
     browser.post(DAY, &format!("phase=10&list_total=4&own=11&other=0&old=KEG-1&new=KEG-2{SIGNED}")).await;
     let closing = "phase=7&early=yes&printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=0";
     let page = browser.post(DAY, &format!("{closing}{SIGNED}")).await;
-    assert!(page.contains("voters admitted: 11."), "{page}");
+    snapshot_element(&page, "id=printed_own-7-error");
     let page = browser.post("/en/day/admitted", "own=1&other=").await;
-    assert!(page.contains(r#"id="other-10-error">Enter a number."#), "{page}");
+    snapshot_element(&page, "id=other-10-error");
     browser.post("/en/day/admitted", "own=1&other=0").await;
     let page = browser.post(DAY, &format!("{closing}{SIGNED}")).await;
-    assert!(page.contains("Closing: recorded."), "{page}");
+    snapshot_element(&page, "role=status");
 }
 
 #[tokio::test]
 async fn voter_who_leaves_without_a_ballot_does_not_get_the_unit_flagged() {
     const DAY: &str = "/en/day";
     const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+    let _snapshot = snapshot!();
     let town = Town::new().await;
     let (host, _folder) = pages(town.desk()).await;
     let browser = Browser::open(&host).await;
@@ -573,16 +570,16 @@ async fn voter_who_leaves_without_a_ballot_does_not_get_the_unit_flagged() {
     }
     let balance = "phase=6&printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=0";
     let page = browser.post(DAY, &format!("{balance}{SIGNED}")).await;
-    assert!(page.contains("Balance: recorded."), "{page}");
+    snapshot_element(&page, "role=status");
 
     // The closing form names both voters. Before it is signed, one of them comes back for the ballot.
     let left = page.split(r#"name="left" value=""#).nth(1).unwrap().split('"').next().unwrap().replace(' ', "+");
     let page = browser.identify("10000000000002").await;
-    assert!(page.contains("has not received a ballot yet."), "{page}");
+    snapshot_element(&page, "class=answer good");
     browser.post("/en", "number=").await;
     let figures = "printed_own=2&printed_other=0&spoiled=0&slips=2&signatures=2&scanned=0";
     let page = browser.post(DAY, &format!("phase=7&early=yes&left={left}&{figures}{SIGNED}")).await;
-    assert!(page.contains("Closing: recorded."), "{page}");
+    snapshot_element(&page, "role=status");
     assert!(page.contains("Voters who left without a ballot</td><td class=\"n\">1</td>"), "{page}");
     assert_eq!(town.world.lock().unwrap().state.unit(unit(1)).unwrap().voided.len(), 1);
 }

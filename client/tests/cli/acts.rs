@@ -1,14 +1,12 @@
 //! An act or a complaint that is given twice.
 
 use crate::cards::{Desk, Ran};
-use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, World, key};
+use crate::common::{World, key};
 use serde_json::Value;
 use tamga_client::author::Draft;
-use tamga_client::source::download;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::record::UnitId;
-use tamga_platform::disk::OsDisk;
+use tamga_test_support::snapshot;
 
 const ANNUL: &str = "act annul --station 2 --number 12/3 --date 2025-12-05 --issuer central --document act.pdf";
 const COURT: &str = "--number S-1 --date 2025-12-09 --issuer supreme --document act.pdf";
@@ -36,11 +34,9 @@ impl Commission {
     fn run(&self, command: &str) -> Ran {
         let copy = format!("copy-{}", self.world.leaves.len());
         if !self.desk.path(&copy).exists() {
-            let source = StoreSource::new(&self.world, self.world.checkpoint(&ORGANISATIONS));
-            download(&source, &self.world.trust, &OsDisk, &self.desk.path(&copy), |_, _| {}).unwrap();
+            self.world.save_copy(&self.desk.path(&copy));
         }
-        let command = format!("{command} {copy} --genesis {}", self.world.scribe.election());
-        self.desk.tamga(&command.split(' ').collect::<Vec<_>>())
+        self.desk.run(&format!("{command} {copy} --genesis {}", self.world.scribe.election()))
     }
 
     fn draft(&self, what: &str, out: &str) -> Ran {
@@ -49,7 +45,7 @@ impl Commission {
 
     /// Signs a draft and adds it to the ledger.
     fn submit(&mut self, file: &str) -> RecordId {
-        let draft = Draft::from_bytes(&std::fs::read(self.desk.path(file)).unwrap()).unwrap();
+        let draft = Draft::from_bytes(&self.desk.read(file)).unwrap();
         let id = draft.id();
         let verdict = self.world.submit(draft.sign(&[&key("cec/record")]).unwrap());
         assert!(verdict.is_accepted(), "{verdict}");
@@ -57,8 +53,7 @@ impl Commission {
     }
 
     fn record(&mut self, what: &str) -> RecordId {
-        let drafted = self.draft(what, "draft.cbor");
-        assert_eq!(drafted.code, 0, "{drafted:?}");
+        self.draft(what, "draft.cbor").ended_with(0);
         self.submit("draft.cbor")
     }
 
@@ -67,26 +62,27 @@ impl Commission {
     }
 
     fn survivors(&self) -> Value {
-        serde_json::from_str::<Value>(&self.run("--json results").out).unwrap()["surviving_copies"].take()
+        self.run("--json results").json()["surviving_copies"].take()
     }
 }
 
 #[test]
 fn an_act_or_a_complaint_is_not_drafted_or_submitted_twice() {
+    let _snapshot = snapshot!();
     let mut commission = Commission::new();
     let submit = format!("record submit --yes --key {}", commission.desk.keys("cec"));
-    for (what, words) in [(ANNUL, "act 12/3 is already in the ledger"), (COMPLAINT, "this case is already filed")] {
+    for what in [ANNUL, COMPLAINT] {
         // Two clerks draft the same record before either of them submits it.
         assert_eq!(commission.draft(what, "second.cbor").code, 0);
         let first = commission.record(what).to_string();
         for stopped in [commission.draft(what, "third.cbor"), commission.run(&format!("{submit} second.cbor"))] {
-            assert!(stopped.code == 2 && stopped.err.contains(words) && stopped.err.contains(&first), "{stopped:?}");
+            assert!(stopped.snapshot(2).err.contains(&first));
         }
         assert!(!commission.desk.path("third.cbor").exists());
         // These pass the check, and fail only because a copy of the ledger cannot take records.
         for passing in ["draft.cbor", "second.cbor --allow-duplicate"] {
             let ran = commission.run(&format!("{submit} {passing}"));
-            assert!(ran.err.contains("--node") && !ran.err.contains(words), "{ran:?}");
+            assert!(ran.err.contains("--node") && !ran.err.contains(&first), "{ran:?}");
         }
         // One decision may concern several stations.
         commission.record(&what.replace("--station 2", "--station 3"));
@@ -97,11 +93,14 @@ fn an_act_or_a_complaint_is_not_drafted_or_submitted_twice() {
 
 #[test]
 fn a_cancellation_reaches_every_copy_of_an_act() {
+    let _snapshot = snapshot!();
     let mut commission = Commission::new();
     let first = commission.record(ANNUL);
     commission.record(&format!("{ANNUL} --allow-duplicate"));
-    let drafted = commission.draft(&format!("act cancel {first} {COURT}"), "cancel.cbor");
-    assert!(drafted.code == 0 && drafted.err.contains("Sign and submit all 2 drafts"), "{drafted:?}");
+    snapshot::add(
+        "A cancellation of two copies",
+        commission.draft(&format!("act cancel {first} {COURT}"), "cancel.cbor").ended_with(0).err,
+    );
     let cancellation = commission.submit("cancel.cbor");
     assert!(commission.is_annulled());
     commission.submit("cancel-2.cbor");

@@ -3,6 +3,9 @@
 use super::ledger;
 use crate::cards::{Desk, Ran, assert_prints};
 use crate::common::ROLL;
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
+use tamga_test_support::snapshot;
 
 const KEYS: &str = "--registry-key registry.hex --commission-key commission.hex";
 const SWAPPED: &str = "--registry-key commission.hex --commission-key registry.hex";
@@ -17,15 +20,15 @@ impl Registry {
         let registry = Self(Desk::new());
         for (name, byte) in [("registry.hex", "03"), ("commission.hex", "04"), ("other.hex", "05")] {
             registry.0.write(name, &byte.repeat(32));
+            std::fs::set_permissions(registry.0.path(name), Permissions::from_mode(0o600)).unwrap();
         }
-        assert_prints(&registry.import(ROLL, KEYS, "roll.tamga"), 0, &[]);
+        registry.import(ROLL, KEYS, "roll.tamga").ended_with(0);
         registry
     }
 
     fn run(&self, command: &str) -> Ran {
-        let line = format!("roll {command} --genesis {}", ledger().world.scribe.election());
-        let copy = ledger().folder.path().to_str().unwrap();
-        self.0.tamga(&line.split_whitespace().map(|word| if word == "COPY" { copy } else { word }).collect::<Vec<_>>())
+        let command = command.replace("COPY", ledger().folder.path().to_str().unwrap());
+        self.0.run(&format!("roll {command} --genesis {}", ledger().world.scribe.election()))
     }
 
     fn import(&self, table: &str, options: &str, out: &str) -> Ran {
@@ -35,18 +38,18 @@ impl Registry {
 
     /// Imports a table to `out`, and previews the amendment.
     fn amend(&self, table: &str, import_options: &str, out: &str, options: &str) -> Ran {
-        assert_prints(&self.import(table, import_options, out), 0, &[]);
+        self.import(table, import_options, out).ended_with(0);
         self.run(&format!("amend {out} COPY --key none --records none --basis court --dry-run {options}"))
     }
 }
 
 #[test]
 fn an_amendment_with_swapped_keys_or_those_of_another_round_is_refused() {
+    let _snapshot = snapshot!();
     let registry = Registry::new();
     for keys in [SWAPPED, OTHER_ROUND] {
         for (table, options) in [(ADDITION, "--add-only"), (ROLL, "")] {
-            let ran = registry.amend(table, keys, "new.tamga", options);
-            assert_prints(&ran, 2, &["new.tamga was imported with other tag keys than roll.tamga"]);
+            registry.amend(table, keys, "new.tamga", options).snapshot(2);
         }
     }
     assert_prints(&registry.amend(ADDITION, KEYS, "new.tamga", "--add-only"), 0, &["0 removed, 1 added"]);
@@ -54,14 +57,15 @@ fn an_amendment_with_swapped_keys_or_those_of_another_round_is_refused() {
 
 #[test]
 fn additions_in_another_folder_need_the_submitted_roll() {
+    let _snapshot = snapshot!();
     let registry = Registry::new();
     std::fs::create_dir(registry.0.path("late")).unwrap();
     let amend = |keys, options| registry.amend(ADDITION, keys, "late/new.tamga", options);
-    assert_prints(&amend(KEYS, "--add-only"), 2, &["give that roll with --submitted"]);
+    amend(KEYS, "--add-only").snapshot(2);
     assert_prints(&amend(KEYS, "--add-only --submitted roll.tamga"), 0, &["1 added"]);
-    assert_prints(&amend(SWAPPED, "--add-only --submitted roll.tamga"), 2, &["other tag keys than roll.tamga"]);
+    amend(SWAPPED, "--add-only --submitted roll.tamga").snapshot(2);
     // A roll that is not in the ledger cannot vouch for anything, not even for itself.
-    assert_prints(&amend(SWAPPED, "--add-only --submitted late/new.tamga"), 2, &["--submitted"]);
+    amend(SWAPPED, "--add-only --submitted late/new.tamga").snapshot(2);
     // A whole table shares voters with the ledger, which proves its keys.
     let whole = format!("{ROLL}10000000000009,1\n");
     assert_prints(&registry.amend(&whole, KEYS, "late/whole.tamga", ""), 0, &["0 removed, 1 added"]);
@@ -75,10 +79,10 @@ fn a_dry_run_refuses_a_voter_who_is_on_another_roll() {
 
 #[test]
 fn a_roll_is_neither_continued_nor_searched_with_other_keys() {
+    let _snapshot = snapshot!();
     let registry = Registry::new();
-    let continued = registry.import(ADDITION, &format!("{SWAPPED} --continue roll.tamga"), "more.tamga");
-    assert_prints(&continued, 2, &["roll.tamga was imported with other tag keys"]);
-    assert_prints(&registry.run(&format!("find roll.tamga {SWAPPED}")), 2, &["imported with other tag keys"]);
+    registry.import(ADDITION, &format!("{SWAPPED} --continue roll.tamga"), "more.tamga").snapshot(2);
+    registry.run(&format!("find roll.tamga {SWAPPED}")).snapshot(2);
 }
 
 #[test]

@@ -1,23 +1,20 @@
 //! Drafts a unit's batches on the command line, against a node that predicts the ledger's verdicts.
 
-use super::{respond_with_file, serve, tamga};
-use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, Setting, World, key, unit};
+use super::{respond_with_file, serve};
+use crate::cards::{Desk, Ran};
+use crate::common::{Setting, World, key, unit};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use tamga_client::author::{Draft, close_phase, phase};
 use tamga_client::counting::{BatchBuilder, CountsByConstituency, Part, UnitSeed};
-use tamga_client::source::download;
 use tamga_ledger::kinds::{BallotBatch, Basis, Body as _, Counters, Phase};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
 use tamga_ledger::sign::public_key;
 use tamga_ledger::state::State;
 use tamga_ledger::verdict::Verdict;
 use tamga_ledger::{codec, commitment};
-use tamga_platform::disk::OsDisk;
-use tempfile::TempDir;
 
 /// The record about which a node was asked.
 pub(super) fn record_in(question: &[u8]) -> Record {
@@ -54,51 +51,41 @@ pub(super) fn node(copy: PathBuf, state: State, time_ms: u64) -> String {
 /// A desk with the files of units, and the ledger that they report to. All units are open, and their voters have voted.
 struct CountingDesk {
     world: World,
-    folder: TempDir,
+    desk: Desk,
 }
 
 impl CountingDesk {
     fn begin(rules: u32) -> Self {
         let mut world = World::founded(0, Setting::version(rules)).opened();
-        let folder = tempfile::tempdir().unwrap();
-        let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
-        download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
+        let desk = Desk::new();
+        world.save_copy(&desk.path("copy"));
         world.vote();
-        std::fs::write(folder.path().join("unit.seed"), "07".repeat(32)).unwrap();
-        Self { world, folder }
+        desk.write("unit.seed", &"07".repeat(32));
+        Self { world, desk }
     }
 
-    fn path(&self, name: &str) -> String {
-        self.folder.path().join(name).display().to_string()
+    fn part(&self, station: u32) -> Vec<u8> {
+        self.desk.read(&format!("{station}.part"))
     }
 
-    fn part(&self, station: u32) -> String {
-        std::fs::read_to_string(self.path(&format!("{station}.part"))).unwrap()
+    /// Drafts a batch for a station's unit from the cumulative counts.
+    fn drafts(&self, station: u32, (number, last): (u32, bool), counts: &str) -> Ran {
+        self.desk.write("counts.csv", counts);
+        let node = node(self.desk.path("copy"), self.world.state.clone(), self.world.time_ms);
+        let scanner = public_key(&key(&format!("scanner {station}")));
+        let genesis = self.world.scribe.election();
+        let last = if last { "--last" } else { "" };
+        self.desk.run(&format!(
+            "--json record draft batch {node} --genesis {genesis} --by {scanner} --out batch.cbor --station {station} \
+             --unit 1 --number {number} --counts counts.csv --seed unit.seed --part {station}.part {last}"
+        ))
     }
 
-    /// Drafts a batch for a station's unit from the cumulative counts. Returns the exit code and the JSON.
-    fn drafts(&self, station: u32, (number, last): (u32, bool), counts: &str) -> (i32, Value) {
-        std::fs::write(self.path("counts.csv"), counts).unwrap();
-        let node = node(self.folder.path().join("copy"), self.world.state.clone(), self.world.time_ms);
-        let scanner = public_key(&key(&format!("scanner {station}"))).to_string();
-        let genesis = self.world.scribe.election().to_string();
-        let number = number.to_string();
-        let [counts, seed, out] = ["counts.csv", "unit.seed", "batch.cbor"].map(|name| self.path(name));
-        let part = self.path(&format!("{station}.part"));
-        let station = station.to_string();
-        let batch =
-            ["--json", "record", "draft", "batch", &node, "--genesis", &genesis, "--by", &scanner, "--out", &out];
-        let place = ["--station", &station, "--unit", "1", "--number", &number];
-        let files = ["--counts", &counts, "--seed", &seed, "--part", &part];
-        let last = if last { &["--last"][..] } else { &[] };
-        let ran = tamga(&[&batch[..], &place, &files, last].concat());
-        (ran.status.code().unwrap(), serde_json::from_slice(&ran.stdout).unwrap())
-    }
-
-    /// The scanner signs the draft, and it is submitted.
-    fn submits(&mut self, station: u32) -> Verdict {
-        let draft = Draft::from_bytes(&std::fs::read(self.path("batch.cbor")).unwrap()).unwrap();
-        self.world.submit(draft.sign(&[&key(&format!("scanner {station}"))]).unwrap())
+    /// Drafts, signs and submits a batch of station 1, which must be accepted.
+    fn record(&mut self, batch: (u32, bool), counts: &str) {
+        self.drafts(1, batch, counts).ended_with(0);
+        let draft = Draft::from_bytes(&self.desk.read("batch.cbor")).unwrap();
+        self.world.accept(draft.sign(&[&key("scanner 1")]).unwrap());
     }
 }
 
@@ -108,28 +95,21 @@ impl CountingDesk {
 fn a_batch_that_the_ledger_has_is_not_drafted_again() {
     let mut counting = CountingDesk::begin(3);
     let first = "1,1,2,0,0,0,0\n";
-    assert_eq!(counting.drafts(1, (1, false), first).0, 0);
-    assert_eq!(counting.submits(1), Verdict::Accepted(Vec::new()));
+    counting.record((1, false), first);
     let part = counting.part(1);
     for is_lost in [false, true] {
         if is_lost {
-            std::fs::remove_file(counting.path("1.part")).unwrap();
+            std::fs::remove_file(counting.desk.path("1.part")).unwrap();
         }
-        let (code, output) = counting.drafts(1, (1, false), first);
-        let why = output["error"].as_str().unwrap();
-        assert!(code == 2 && why.contains("batch 1 of this unit is in the ledger already"), "{output:#}");
-        assert!(why.ends_with("are batch 2"), "{output:#}");
+        let refused =
+            counting.drafts(1, (1, false), first).failed_with("batch 1 of this unit is in the ledger already");
+        assert!(refused.json()["error"].as_str().unwrap().ends_with("are batch 2"), "{refused:?}");
         assert_eq!(counting.part(1), part, "the part is there all the same");
     }
 
     let both = "1,1,2,0,0,0,0\n2,1,0,1,0,0,0\n";
-    assert_eq!(counting.drafts(1, (2, true), both).0, 0);
-    assert_eq!(counting.submits(1), Verdict::Accepted(Vec::new()));
-    let (code, output) = counting.drafts(1, (2, true), both);
-    assert!(
-        code == 2 && output["error"].as_str().unwrap().contains("last batch is in the ledger already"),
-        "{output:#}"
-    );
+    counting.record((2, true), both);
+    counting.drafts(1, (2, true), both).failed_with("last batch is in the ledger already");
 }
 
 /// A batch's counts are lost, and it is drafted again without them. The node has the commitment to the right counts. A
@@ -137,11 +117,10 @@ fn a_batch_that_the_ledger_has_is_not_drafted_again() {
 #[test]
 fn node_never_receives_a_second_commitment_to_a_batch() {
     let mut counting = CountingDesk::begin(3);
-    assert_eq!(counting.drafts(1, (1, false), "1,1,2,0,0,0,0\n").0, 0);
-    assert_eq!(counting.submits(1), Verdict::Accepted(Vec::new()));
-    std::fs::remove_file(counting.path("1.part")).unwrap();
-    assert_eq!(counting.drafts(1, (1, false), "").0, 2);
-    let asked = record_in(&std::fs::read(counting.path("question")).unwrap());
+    counting.record((1, false), "1,1,2,0,0,0,0\n");
+    std::fs::remove_file(counting.desk.path("1.part")).unwrap();
+    counting.drafts(1, (1, false), "").ended_with(2);
+    let asked = record_in(&counting.desk.read("question"));
     let cells = BallotBatch::from_bytes(&asked.body).unwrap().cells;
     assert!(cells.iter().all(|cell| cell.commitment == commitment::sum(&[])), "{cells:?}");
 }
@@ -151,9 +130,8 @@ fn node_never_receives_a_second_commitment_to_a_batch() {
 fn no_batch_is_drafted_while_the_node_does_not_answer() {
     let mut counting = CountingDesk::begin(3);
     counting.world.state = State::empty();
-    let (code, output) = counting.drafts(1, (1, false), "1,1,2,0,0,0,0\n");
-    assert!(code == 2 && output["error"].as_str().unwrap().contains("status 503"), "{output:#}");
-    assert!(!std::fs::exists(counting.path("batch.cbor")).unwrap());
+    counting.drafts(1, (1, false), "1,1,2,0,0,0,0\n").failed_with("status 503");
+    assert!(!counting.desk.path("batch.cbor").exists());
 }
 
 /// Using one seed for both the hall and the mobile box, or reusing the rehearsal's seed, reveals nothing.
@@ -161,8 +139,8 @@ fn no_batch_is_drafted_while_the_node_does_not_answer() {
 fn units_that_share_a_seed_get_different_blindings() {
     let counting = CountingDesk::begin(3);
     let blindings = [1, 4].map(|station| {
-        assert_eq!(counting.drafts(station, (1, true), "").0, 0);
-        let part = Part::from_json(counting.part(station).as_bytes()).unwrap();
+        counting.drafts(station, (1, true), "").ended_with(0);
+        let part = Part::from_json(&counting.part(station)).unwrap();
         part.openings.iter().map(|opening| opening.blinding.reveal()).collect::<Vec<_>>()
     });
     assert_ne!(blindings[0], blindings[1]);
@@ -181,36 +159,32 @@ fn serves_one_unit_as_it_is(counting: &CountingDesk) {
     let mut builder = BatchBuilder::new(UnitSeed::new([7; 32]), counting.world.state.definition()).unwrap();
     builder.batch(&CountsByConstituency::new(), true).unwrap();
     for _ in 0..2 {
-        assert_eq!(counting.drafts(1, (1, true), "").0, 0);
-        assert_eq!(Part::from_json(counting.part(1).as_bytes()).unwrap().openings, builder.openings());
-        let (code, output) = counting.drafts(4, (1, true), "");
-        assert!(code == 2 && output["error"].as_str().unwrap().contains("belongs to another unit"), "{output:#}");
-        assert!(!std::fs::exists(counting.path("4.part")).unwrap());
+        counting.drafts(1, (1, true), "").ended_with(0);
+        assert_eq!(Part::from_json(&counting.part(1)).unwrap().openings, builder.openings());
+        counting.drafts(4, (1, true), "").failed_with("belongs to another unit");
+        assert!(!counting.desk.path("4.part").exists());
     }
     // An older program has also started the other unit with this seed. Only that seed opens the unit's commitments.
     let election = counting.world.state.election_id();
     let openings = builder.openings();
     let begun = Part { election, unit: unit(4), basis: Basis::Machine, batches: 1, complete: false, openings };
-    std::fs::write(counting.path("4.part"), begun.to_json().as_bytes()).unwrap();
-    assert_eq!(counting.drafts(4, (2, true), "").0, 0);
+    counting.desk.write("4.part", &begun.to_json());
+    counting.drafts(4, (2, true), "").ended_with(0);
 }
 
 /// A unit that closed too early continues, and its new ballots follow the batch that was marked as the last.
 #[test]
 fn unit_closed_by_mistake_continues_its_batches() {
     let mut counting = CountingDesk::begin(3);
-    assert_eq!(counting.drafts(1, (1, true), "1,1,2,0,0,0,0\n").0, 0);
-    assert_eq!(counting.submits(1), Verdict::Accepted(Vec::new()));
+    counting.record((1, true), "1,1,2,0,0,0,0\n");
     let part = counting.part(1);
     let both = "1,1,2,0,0,0,0\n2,1,0,1,0,0,0\n";
-    let (code, output) = counting.drafts(1, (2, true), both);
-    assert!(code == 2 && output["error"].as_str().unwrap().contains("last batch has been made already"), "{output:#}");
+    counting.drafts(1, (2, true), both).failed_with("last batch has been made already");
     assert_eq!(counting.part(1), part);
     for report in [close_phase(4, Counters::default(), None), phase(Phase::Resume)] {
         let report = counting.world.report(1, &report);
         assert!(counting.world.submit(report).is_accepted());
     }
-    assert_eq!(counting.drafts(1, (2, true), both).0, 0);
-    assert_eq!(counting.submits(1), Verdict::Accepted(Vec::new()));
-    assert_eq!(Part::from_json(counting.part(1).as_bytes()).unwrap().check(&counting.world.state), Ok(2));
+    counting.record((2, true), both);
+    assert_eq!(Part::from_json(&counting.part(1)).unwrap().check(&counting.world.state), Ok(2));
 }

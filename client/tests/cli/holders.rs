@@ -2,18 +2,15 @@
 
 use super::embargo::BASE_MS;
 use crate::cards::{Desk, Ran};
-use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, Setting, World, key, unit};
+use crate::common::{Setting, World, key, unit};
 use serde_json::{Value, json};
 use tamga_client::author::Grant;
 use tamga_client::counting::{ConfirmedHolders, HolderCard, HolderError, HolderList, OpeningKey, Part};
-use tamga_client::source::download;
-use tamga_keys::{Purpose, write_key};
 use tamga_ledger::kinds::{Basis, HolderClass, RotationReason};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain, public_key};
-use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
+use tamga_test_support::snapshot;
 
 const HOLDERS: [&str; 3] = ["asanov", "bekova", "samatov"];
 
@@ -50,17 +47,15 @@ impl Workstation {
 
         let desk = Desk::new();
         desk.write("unit.part", &part.to_json());
-        let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
-        download(&source, &world.trust, &OsDisk, &desk.path("copy"), |_, _| {}).unwrap();
+        world.save_copy(&desk.path("copy"));
         for name in HOLDERS {
-            std::fs::create_dir(desk.path(name)).unwrap();
-            write_key(&OsDisk, &desk.path(name), Purpose::Record, &key(name), None).unwrap();
+            desk.write_key(name, &key(name));
         }
         Self { desk, genesis: election.to_string() }
     }
 
     fn run(&self, command: &str) -> Ran {
-        self.desk.tamga(&["holders"].into_iter().chain(command.split(' ')).collect::<Vec<_>>())
+        self.desk.run(&format!("holders {command}"))
     }
 
     /// Runs `seal` and `install` with a list of these holders.
@@ -74,15 +69,11 @@ impl Workstation {
 
 #[test]
 fn parts_are_encrypted_only_for_registered_custodians() {
+    let _snapshot = snapshot!();
     let workstation = Workstation::new(0);
-    for (third, why) in [
-        ("stranger", "the key of stranger is not registered"),
-        ("chair 1", "the key of chair 1 is not registered"),
-        ("storekeeper", "the key of storekeeper is not registered"),
-        ("dismissed", "the key of dismissed has been revoked"),
-    ] {
+    for third in ["stranger", "chair 1", "storekeeper", "dismissed"] {
         for ran in workstation.seal_and_install(["asanov", "bekova", third]) {
-            assert!(ran.code == 2 && ran.err.contains(why), "{ran:?}");
+            assert!(ran.snapshot(2).err.contains(third));
         }
     }
     assert!(!workstation.desk.path("1.sealed").exists() && !workstation.desk.path("station").exists());
@@ -90,13 +81,12 @@ fn parts_are_encrypted_only_for_registered_custodians() {
     for ran in workstation.seal_and_install(HOLDERS) {
         assert!(ran.code == 0 && ran.out.contains(&public_key(&key("samatov")).id().to_string()), "{ran:?}");
     }
-    let installed = std::fs::read(workstation.desk.path("station").join(ConfirmedHolders::FILE)).unwrap();
+    let installed = workstation.desk.read(&format!("station/{}", ConfirmedHolders::FILE));
     assert_eq!(serde_json::from_slice::<ConfirmedHolders>(&installed).unwrap().cards(), HOLDERS.map(card));
     // The embargo of this election is long over.
     assert_eq!(workstation.run("unlock 1.sealed --key asanov/record.key --out a.unlock").code, 0);
     assert_eq!(workstation.run("open 1.sealed --with a.unlock --key samatov/record.key --out parts").code, 0);
-    let read = |name| std::fs::read(workstation.desk.path(name)).unwrap();
-    assert_eq!(read("parts/1-1.part"), read("unit.part"));
+    assert_eq!(workstation.desk.read("parts/1-1.part"), workstation.desk.read("unit.part"));
 }
 
 #[test]
@@ -111,17 +101,16 @@ fn two_holders_cannot_share_an_opening_key() {
 
 #[test]
 fn before_the_embargo_a_holder_inspects_parts_but_contributes_nothing() {
+    let _snapshot = snapshot!();
     let workstation = Workstation::new(BASE_MS);
     assert!(workstation.seal_and_install(HOLDERS).iter().all(|ran| ran.code == 0));
     let inspect = |file: &str| workstation.run(&format!("inspect {file} --key asanov/record.key"));
     let unlock = |file: &str| workstation.run(&format!("unlock {file} --key asanov/record.key --out a.unlock"));
-    let inspected = inspect("1.sealed");
-    assert!(inspected.code == 0 && inspected.out.contains("1 of 1 files are intact"), "{inspected:?}");
-    let early = unlock("1.sealed");
-    assert!(early.code == 2 && early.err.contains("before the embargo ends"), "{early:?}");
+    inspect("1.sealed").snapshot(0);
+    unlock("1.sealed").snapshot(2);
 
     // Neither the second holder nor a damaged medium can change the file unnoticed.
-    let sealed: Value = serde_json::from_slice(&std::fs::read(workstation.desk.path("1.sealed")).unwrap()).unwrap();
+    let sealed: Value = serde_json::from_slice(&workstation.desk.read("1.sealed")).unwrap();
     let shortened = &sealed["part"].as_str().unwrap()[2..];
     for changes in [
         json!({ "embargo_ms": 1 }),

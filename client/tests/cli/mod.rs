@@ -11,7 +11,7 @@ use serde_json::Value;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Output;
 use std::sync::OnceLock;
 use tamga_client::source::download;
 use tamga_ledger::evidence::{Claim, Entries, Evidence};
@@ -80,7 +80,7 @@ fn copy_folder(from: &Path, to: &Path) {
 }
 
 fn tamga(arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_tamga")).args(arguments).output().unwrap()
+    crate::cards::program().command().args(arguments).output().unwrap()
 }
 
 /// Runs a command with the right digest, and returns the exit code and the JSON.

@@ -1,9 +1,9 @@
 //! Tests elections pinned under a name, and queries that resume from the last audit.
 
 use super::{ledger, respond_with_file, serve};
+use crate::cards::program;
 use serde_json::Value;
 use std::net::TcpListener;
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use tempfile::TempDir;
@@ -13,19 +13,9 @@ struct Home(TempDir);
 
 impl Home {
     fn runs(&self, arguments: &[&str], genesis: &str) -> (i32, Value) {
-        let output = Command::new(env!("CARGO_BIN_EXE_tamga"))
-            .arg("--json")
-            .args(arguments)
-            .env("XDG_CONFIG_HOME", self.0.path().join("config"))
-            .env("XDG_CACHE_HOME", self.0.path().join("cache"))
-            .env("TAMGA_GENESIS", genesis)
-            .output()
-            .unwrap();
-        let text = String::from_utf8(output.stdout).unwrap();
-        (
-            output.status.code().unwrap(),
-            serde_json::from_str(&text).unwrap_or_else(|_| panic!("{arguments:?}: {text:?}")),
-        )
+        let program = program().env("XDG_CONFIG_HOME", self.0.path().join("config")).env("TAMGA_GENESIS", genesis);
+        let program = program.env("XDG_CACHE_HOME", self.0.path().join("cache"));
+        program.arg("--json").args(arguments).run_blocking().code_and_json()
     }
 }
 

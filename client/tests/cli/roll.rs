@@ -1,32 +1,22 @@
 //! Tests the voter roll against a ledger.
 
-use super::{ledger, tamga};
+use super::ledger;
 use crate::cards::{Desk, assert_prints};
 
 /// The first of two tables is submitted too early. A station's roll is accepted only once, even if it is empty.
 #[test]
 fn stations_without_voters_are_reported_before_their_rolls_are_submitted() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = |name: &str| folder.path().join(name).display().to_string();
-    let genesis = ledger().world.scribe.election().to_string();
-    let copy = ledger().folder.path().display().to_string();
-    let registry = path("registry");
-    let commission = path("commission");
-    let table = path("voters.csv");
-    let roll = path("roll");
-    for (file, text) in [(&registry, "11".repeat(32)), (&commission, "22".repeat(32))] {
-        std::fs::write(file, text).unwrap();
-    }
+    let desk = Desk::new();
+    let genesis = ledger().world.scribe.election();
+    let copy = ledger().folder.path().display();
+    desk.write("registry", &"11".repeat(32));
+    desk.write("commission", &"22".repeat(32));
     let submitted = |voters: &str| {
-        std::fs::write(&table, format!("pin,station\n{voters}")).unwrap();
-        let keys = ["--genesis", &genesis, "--registry-key", &registry, "--commission-key", &commission];
-        let imported = tamga(&[&["roll", "import", &table, "--out", &roll], &keys[..]].concat());
-        assert!(imported.status.success(), "{imported:?}");
+        desk.write("voters.csv", &format!("pin,station\n{voters}"));
+        let keys = "--registry-key registry --commission-key commission";
+        desk.run(&format!("roll import voters.csv --out roll --genesis {genesis} {keys}")).ended_with(0);
         // There is no such key: nothing is submitted.
-        let key = path("record.key");
-        let records = path("records");
-        let place = ["roll", "submit", &roll, &copy, "--genesis", &genesis, "--key", &key, "--records", &records];
-        String::from_utf8(tamga(&place).stderr).unwrap()
+        desk.run(&format!("roll submit roll {copy} --genesis {genesis} --key record.key --records records")).err
     };
     let output = submitted("10000000000001,1\n");
     assert!(output.contains("(2, 4)") && output.contains("--continue"), "{output}");
@@ -41,24 +31,23 @@ fn an_offline_list_checks_both_tables_and_accepts_the_options_that_its_errors_na
     desk.write("commission.hex", &"22".repeat(32));
     desk.write("voters.csv", "ПИН;УИК;Примечание\n10000000000001;1;переехал сюда\n");
     desk.write("names.xls", &format!("<html>{}</html>", "<table><tr><td>ПИН</td><td>ФИО</td></tr></table>".repeat(2)));
-    let run = |line: &str| desk.tamga(&line.split_whitespace().collect::<Vec<_>>());
     let card = format!("station card --folder station --key {} --station 1 --out device.card", desk.keys("device"));
-    assert_prints(&run(&card), 0, &[]);
+    desk.run(&card).ended_with(0);
     let pack = format!(
         "registry pack voters.csv --pin-column ПИН --station-column УИК --card device.card --out list --genesis {} \
          --registry-key registry.hex --commission-key commission.hex",
         "ab".repeat(32)
     );
-    assert_prints(&run(&pack), 2, &["--ignore-column"]);
-    assert_prints(&run(&format!("{pack} --ignore-column Примечание")), 0, &["not read: Примечание"]);
+    assert_prints(&desk.run(&pack), 2, &["--ignore-column"]);
+    assert_prints(&desk.run(&format!("{pack} --ignore-column Примечание")), 0, &["not read: Примечание"]);
     // `--sheet` applies to the table of voters, so it must not be suggested for the table of names.
-    let names = run(&format!("{pack} --ignore-column Примечание --names names.xls"));
+    let names = desk.run(&format!("{pack} --ignore-column Примечание --names names.xls"));
     assert_prints(&names, 2, &["several sheets"]);
     assert!(!names.err.contains("--sheet"), "{names:?}");
 
     let with_names = |table: &str| {
         desk.write("names.csv", table);
-        run(&format!("{pack} --ignore-column Примечание --names names.csv"))
+        desk.run(&format!("{pack} --ignore-column Примечание --names names.csv"))
     };
     let voter = "10000000000001;Асанова";
     let skipped = with_names(&format!("ПИН;ФИО;Адрес\n{voter};Ош\n1000000000002;Бекова;Ош\n{voter};Ош\nВсего: 3;;\n"));

@@ -2,25 +2,24 @@
 
 #![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used, reason = "shared by several test programs")]
 
+use crate::common::key;
 use ed25519_dalek::SigningKey;
 use rcgen::{KeyPair, PublicKeyData as _, SigningKey as _};
 use std::path::PathBuf;
-use std::process::Command;
 use tamga_keys::{NodeCard, OrganisationCard, Purpose, write_key};
 use tamga_ledger::kinds::Title;
 use tamga_platform::disk::OsDisk;
+use tamga_test_support::program::Program;
 use tempfile::TempDir;
 
-pub const ORGANISATIONS: [&str; 3] = ["cec", "university", "observers"];
+pub use crate::common::ORGANISATIONS;
+pub use tamga_test_support::program::ProgramOutput as Ran;
 
 pub struct Desk(TempDir);
 
-/// The exit code and output of a command.
-#[derive(Debug)]
-pub struct Ran {
-    pub code: i32,
-    pub out: String,
-    pub err: String,
+/// Prepares the `tamga` program.
+pub fn program() -> Program {
+    Program::new(env!("CARGO_BIN_EXE_tamga"))
 }
 
 /// Checks a command's exit code, and that it printed each of `parts`.
@@ -52,29 +51,38 @@ impl Desk {
 
     /// Returns an organisation's unencrypted record key.
     pub fn keys(&self, name: &str) -> String {
-        let folder = format!("{name}-keys");
-        std::fs::create_dir_all(self.path(&folder)).unwrap();
-        write_key(&OsDisk, &self.path(&folder), Purpose::Record, &key(&format!("{name}/record")), None).unwrap();
+        self.write_key(&format!("{name}-keys"), &key(&format!("{name}/record")))
+    }
+
+    pub fn read(&self, name: &str) -> Vec<u8> {
+        std::fs::read(self.path(name)).unwrap()
+    }
+
+    /// Writes an unencrypted key to `FOLDER/record.key`, and returns that path.
+    pub fn write_key(&self, folder: &str, key: &SigningKey) -> String {
+        std::fs::create_dir_all(self.path(folder)).unwrap();
+        write_key(&OsDisk, &self.path(folder), Purpose::Record, key, None).unwrap();
         format!("{folder}/record.key")
     }
 
+    /// Prepares `tamga` with this command line, to run in the desk's folder.
+    pub fn program(&self, line: &str) -> Program {
+        program().in_folder(&self.0).line(line)
+    }
+
+    pub fn run(&self, line: &str) -> Ran {
+        self.program(line).run_blocking()
+    }
+
     pub fn tamga(&self, arguments: &[&str]) -> Ran {
-        let output =
-            Command::new(env!("CARGO_BIN_EXE_tamga")).args(arguments).current_dir(self.0.path()).output().unwrap();
-        let text = |bytes| String::from_utf8(bytes).unwrap();
-        Ran { code: output.status.code().unwrap(), out: text(output.stdout), err: text(output.stderr) }
+        self.program("").args(arguments).run_blocking()
     }
 
     /// Runs a step of the ceremony on `draft.cbor` with all cards.
     pub fn ceremony(&self, step: &str, more: &[&str]) -> Ran {
-        let cards = ORGANISATIONS.map(|name| format!("{name}.card.json"));
-        let cards: Vec<&str> = cards.iter().flat_map(|card| ["--card", card.as_str()]).collect();
-        self.tamga(&[&["ceremony", step, "draft.cbor"], &cards[..], more].concat())
+        let cards = ORGANISATIONS.map(|name| format!("--card {name}.card.json")).join(" ");
+        self.program(&format!("ceremony {step} draft.cbor {cards}")).args(more).run_blocking()
     }
-}
-
-fn key(name: &str) -> SigningKey {
-    SigningKey::from_bytes(blake3::hash(name.as_bytes()).as_bytes())
 }
 
 fn card(name: &str, id: u32) -> OrganisationCard {

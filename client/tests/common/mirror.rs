@@ -2,11 +2,11 @@
 
 #![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used, reason = "shared by several test programs")]
 
-use super::World;
+use super::{ORGANISATIONS, World};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::source::{FetchOutcome, Resource, Source, SourceError, Tree};
+use tamga_client::source::{FetchOutcome, Resource, Source, SourceError, Tree, download};
 use tamga_ledger::history::History;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::judge::NewLeaf;
@@ -16,7 +16,15 @@ use tamga_ledger::store::{Confidential, LogPosition, NewEntry, Options, Store};
 use tamga_ledger::tree::{
     Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TreeSize, TwinInclusionProof, encode_bundle,
 };
-use tamga_platform::disk::MemDisk;
+use tamga_platform::disk::{MemDisk, OsDisk};
+
+impl World {
+    /// Publishes the ledger as it is now, and downloads it into `folder`.
+    pub fn save_copy(&self, folder: &Path) {
+        let source = StoreSource::new(self, self.checkpoint(&ORGANISATIONS));
+        download(&source, &self.trust, &OsDisk, folder, |_, _| {}).unwrap();
+    }
+}
 
 pub struct StoreSource {
     store: Store,

@@ -6,10 +6,9 @@ use tamga_client::station::Desk;
 use tamga_client::station::pages::{Pages, SigningMember, SitePlan};
 use tamga_keys::{Purpose, write_key};
 use tamga_platform::disk::{Disk as _, OsDisk};
+use tamga_test_support::pages::{PageClient, find_field};
 use tamga_words::Language;
 use tempfile::TempDir;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 
 /// Serves the pages of a desk with these members, two of whom sign. Returns the host and the folder of the members'
 /// keys.
@@ -52,14 +51,12 @@ pub fn signatures(page: &str) -> Vec<String> {
 
 /// Returns the value of the page's first field with this name.
 pub fn field_value<'a>(page: &'a str, name: &str) -> &'a str {
-    let field = page.split(&format!(r#"name="{name}" value=""#)).nth(1).unwrap_or_else(|| panic!("no {name}: {page}"));
-    field.split('"').next().unwrap()
+    find_field(page, name).unwrap_or_else(|| panic!("no {name}: {page}"))
 }
 
 /// A browser that has opened the station's address.
 pub struct Browser {
-    pub host: String,
-    headers: String,
+    pub client: PageClient,
 }
 
 impl Browser {
@@ -68,33 +65,22 @@ impl Browser {
     }
 
     pub async fn open_with_token(host: &str, token: &str) -> Self {
-        let (head, _) = http(host, &format!("GET /?start={token}"), &format!("Host: {host}\r\n"), "").await;
-        let cookie = head.lines().find_map(|line| line.strip_prefix("set-cookie: ")).unwrap();
-        let cookie = cookie.split(';').next().unwrap();
-        Self { host: host.to_owned(), headers: format!("Host: {host}\r\nCookie: {cookie}\r\n") }
+        Self { client: PageClient::open(&format!("http://{host}/?start={token}")).await }
     }
 
     /// Returns the page that a browser would show at this path.
     pub async fn get(&self, path: &str) -> String {
-        self.follow(http(&self.host, &format!("GET {path}"), &self.headers, "").await).await
+        self.client.follow(self.client.get(path).await).await
     }
 
     /// Submits a form and returns the page that a browser would show next.
     pub async fn post(&self, path: &str, form: &str) -> String {
-        self.send(path, "application/x-www-form-urlencoded", form).await
+        self.client.follow(self.client.post(path, form).await).await
     }
 
-    /// Like [`post`](Self::post), for a body of any type.
-    pub async fn send(&self, path: &str, content_type: &str, body: &str) -> String {
-        let headers = format!("{}Content-Type: {content_type}\r\nOrigin: http://{}\r\n", self.headers, self.host);
-        self.follow(http(&self.host, &format!("POST {path}"), &headers, body).await).await
-    }
-
-    async fn follow(&self, (head, page): (String, String)) -> String {
-        match head.lines().find_map(|line| line.strip_prefix("location: ")) {
-            Some(location) => http(&self.host, &format!("GET {location}"), &self.headers, "").await.1,
-            None => page,
-        }
+    /// Like [`post`](Self::post), for a form with files.
+    pub async fn upload(&self, path: &str, fields: &[(&str, &str)], files: &[(&str, &[u8])]) -> String {
+        self.client.follow(self.client.upload(path, fields, files).await).await
     }
 
     /// Types a voter's number, and confirms their name or types the number again. Returns the page with the answer.
@@ -120,16 +106,4 @@ impl Browser {
         }
         page
     }
-}
-
-/// Sends one request as a browser or device would. Returns the status line with the headers, and the body.
-pub async fn http(host: &str, request: &str, headers: &str, body: &str) -> (String, String) {
-    let mut stream = TcpStream::connect(host).await.unwrap();
-    let length = body.len();
-    let text = format!("{request} HTTP/1.1\r\nConnection: close\r\nContent-Length: {length}\r\n{headers}\r\n{body}");
-    stream.write_all(text.as_bytes()).await.unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await.unwrap();
-    let (head, body) = answer.split_once("\r\n\r\n").unwrap();
-    (head.to_owned(), body.to_owned())
 }

@@ -2,21 +2,17 @@
 
 #![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used, reason = "shared with the benchmark")]
 
-use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, Setting, World, genesis_plan, key, organisation};
-use serde_json::Value;
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::TcpStream;
+use crate::common::{Setting, World, genesis_plan, key, organisation};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
-use tamga_client::source::download;
 use tamga_client::station::connection::{RegistryClient, TlsIdentity};
 use tamga_keys::{Passphrase, Purpose, write_key};
 use tamga_ledger::judge::RULES_VERSION;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::OsEntropy;
+use tamga_test_support::program::{Process, Program};
+use tamga_test_support::wait::block_on;
 use tempfile::TempDir;
 
 const PAGE: &str = include_str!("../../../docs/guides/registry.md");
@@ -25,12 +21,6 @@ const PAGE: &str = include_str!("../../../docs/guides/registry.md");
 pub struct Installation {
     pub world: World,
     folder: TempDir,
-}
-
-/// A running `tamga registry serve`, which is killed on drop.
-pub struct Instance {
-    pub child: Child,
-    pub printed: Value,
 }
 
 impl Installation {
@@ -69,8 +59,7 @@ impl Installation {
 
     /// Publishes the ledger as it is now.
     pub fn publish(&self) {
-        let source = StoreSource::new(&self.world, self.world.checkpoint(&ORGANISATIONS));
-        download(&source, &self.world.trust, &OsDisk, &self.path("copy"), |_, _| {}).unwrap();
+        self.world.save_copy(&self.path("copy"));
     }
 
     /// Returns the arguments of the page's command that starts with these words, adapted to this installation.
@@ -81,67 +70,35 @@ impl Installation {
         command.replace("0.0.0.0:7443", "127.0.0.1:0").replace("127.0.0.1:9443", "127.0.0.1:0")
     }
 
-    fn command(&self, arguments: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_tamga"));
-        command.current_dir(self.folder.path()).env_remove("TAMGA_PASSPHRASE").stdin(Stdio::null());
+    pub fn program(&self, arguments: &str) -> Program {
+        let program = Program::new(env!("CARGO_BIN_EXE_tamga")).in_folder(&self.folder).arg("--json").line(arguments);
         // Only SoftHSM reads this variable, and only if the record key is in a token.
-        command.env("SOFTHSM2_CONF", self.path("softhsm2.conf"));
-        command.arg("--json").args(arguments.split_whitespace());
-        command
+        program.env("SOFTHSM2_CONF", self.path("softhsm2.conf"))
     }
 
     pub fn run(&self, arguments: &str) {
-        let output = self.command(arguments).output().unwrap();
-        assert!(output.status.success(), "{arguments}: {output:?}");
+        self.program(arguments).run_blocking().ended_with(0);
     }
 
-    /// Runs a command until it has printed its JSON document. Its log is appended to the file `log`.
-    pub fn start(&self, arguments: &str) -> Instance {
-        let log = std::fs::File::options().create(true).append(true).open(self.path("log")).unwrap();
-        let mut child = self.command(arguments).stdout(Stdio::piped()).stderr(log).spawn().unwrap();
-        let mut text = String::new();
-        let printed = BufReader::new(child.stdout.as_mut().unwrap()).lines().find_map(|line| {
-            text += &line.unwrap();
-            serde_json::from_str::<Value>(&text).ok()
-        });
-        let printed = printed.unwrap_or_else(|| panic!("{arguments}: {:?}", std::fs::read_to_string(self.path("log"))));
-        Instance { child, printed }
+    /// Runs a command until it has printed its JSON document.
+    pub fn start(&self, arguments: &str) -> Process {
+        block_on(self.program(arguments).start())
     }
 
     /// Starts an instance whose TLS key is in `folder`.
-    pub fn serve(&self, folder: &str, options: &str) -> Instance {
+    pub fn serve(&self, folder: &str, options: &str) -> Process {
         let command = self.documented("tamga registry serve").replace("registry-tls", folder);
-        let instance = self.start(&format!("{command} {options}"));
-        assert_eq!(instance.printed["outcome"], "serving", "{}", instance.printed);
-        instance
+        block_on(self.program(&format!("{command} {options}")).serve())
     }
 
     /// Returns a station's client for an instance, which signs with the named key if there is one.
-    pub fn client(&self, instance: &Instance, signer: Option<&str>) -> RegistryClient {
-        let (address, pin) = instance.printed["registry"].as_str().unwrap().split_once('#').unwrap();
+    pub fn client(&self, instance: &Process, signer: Option<&str>) -> RegistryClient {
+        let (address, pin) = instance.announced("registry").split_once('#').unwrap();
         let identity = TlsIdentity::open(&OsDisk, &self.path("station")).unwrap();
         let client = RegistryClient::new(address, pin.parse().unwrap(), &identity).unwrap();
         match signer {
             Some(name) => client.with_signing_key(*self.world.scribe.election(), key(name), Arc::new(SystemClock)),
             None => client,
         }
-    }
-}
-
-impl Instance {
-    /// Returns the whole response to a request on the admin port.
-    pub fn get(&self, path: &str) -> String {
-        let mut stream = TcpStream::connect(self.printed["admin"].as_str().unwrap()).unwrap();
-        write!(stream, "GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").unwrap();
-        let mut response = String::new();
-        stream.read_to_string(&mut response).unwrap();
-        response
-    }
-}
-
-impl Drop for Instance {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }

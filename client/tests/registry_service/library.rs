@@ -2,7 +2,6 @@
 
 use super::{NEW_VOTER, VOTER, amend, ask, home_station, register, revoke, tag_keys};
 use crate::common::mirror::StoreSource;
-use crate::common::pages::http;
 use crate::common::{OPENS_MS, ORGANISATIONS, ROLL, Setting, World, genesis_plan, key, phase_filler, unit};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -25,6 +24,7 @@ use tamga_ledger::verdict::Refusal;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::OsEntropy;
+use tamga_test_support::http;
 use tokio::net::TcpListener;
 
 /// The registry's key, in a device that can be unplugged.
@@ -52,7 +52,7 @@ struct Server {
     device: Arc<SigningDevice>,
     identity: TlsIdentity,
     address: String,
-    admin: String,
+    admin: std::net::SocketAddr,
 }
 
 fn import(world: &World, table: &str) -> ImportedRoll {
@@ -71,7 +71,7 @@ impl Server {
             device: Arc::default(),
             identity: TlsIdentity::open(&MemDisk::default(), "/tls".as_ref()).unwrap(),
             address: listener.local_addr().unwrap().to_string(),
-            admin: admin.local_addr().unwrap().to_string(),
+            admin: admin.local_addr().unwrap(),
         };
         this.update(world, world.checkpoint(&ORGANISATIONS)).unwrap();
         let device = Arc::<SigningDevice>::clone(&this.device);
@@ -93,8 +93,7 @@ impl Server {
     }
 
     async fn readiness(&self) -> String {
-        let (_, body) = http(&self.admin, "GET /readyz", "Host: localhost\r\n", "").await;
-        body.trim_end().to_owned()
+        http::get(self.admin, "/readyz").await.unwrap().text().trim_end().to_owned()
     }
 }
 

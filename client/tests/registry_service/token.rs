@@ -1,16 +1,16 @@
 //! The service with its record key in a PKCS #11 token. SoftHSM stands in for the hardware.
 
 use super::installation::Installation;
-use super::{VOTER, ask};
+use super::{VOTER, ask, ask_admin};
 use crate::common::{ROLL, key, unit};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use std::path::Path;
-use std::process::Command;
 use tamga_keys::write_new;
 use tamga_ledger::kinds::{Attestation, AttestedVoter};
 use tamga_ledger::sign::{self, Domain, public_key};
 use tamga_platform::disk::OsDisk;
+use tamga_test_support::program::Program;
 
 const MODULES: [&str; 2] = ["/usr/lib/softhsm/libsofthsm2.so", "/usr/local/lib/softhsm/libsofthsm2.so"];
 /// The bytes that precede an Ed25519 seed in a PKCS #8 file (RFC 8410).
@@ -19,10 +19,8 @@ const PKCS8_PREFIX: &str = "302e020100300506032b657004220420";
 /// Runs `softhsm2-util` on the installation's token, with the service's passphrase as the PIN.
 fn run_softhsm(installation: &Installation, arguments: &str) {
     let pin = std::fs::read_to_string(installation.path("passphrase")).unwrap();
-    let mut command = Command::new("softhsm2-util");
-    command.current_dir(installation.path(".")).env("SOFTHSM2_CONF", installation.path("softhsm2.conf"));
-    let output = command.args(arguments.split(' ')).arg("--pin").arg(pin).output().unwrap();
-    assert!(output.status.success(), "{arguments}: {output:?}");
+    let program = Program::new("softhsm2-util").line(arguments).args(["--pin", &pin]).in_folder(installation.path("."));
+    program.env("SOFTHSM2_CONF", installation.path("softhsm2.conf")).run_blocking().ended_with(0);
 }
 
 /// Imports the key that the ledger lists for the registry into a new token, and deletes the imported file.
@@ -68,5 +66,5 @@ async fn a_real_registry_signs_attestations_with_a_key_in_a_token() {
         let message = Attestation::message(election, &facts, at_ms, &nonce);
         assert!(sign::verify(&public, Domain::Attestation, &message, &signature));
     }
-    assert!(instance.get("/readyz").starts_with("HTTP/1.1 200"));
+    assert_eq!(ask_admin(&instance, "/readyz").status, 200);
 }

@@ -1,7 +1,7 @@
 //! The import step of the commands: what it shows, what it asks, and how the user's corrections are kept.
 
+use crate::cards::{assert_prints, program};
 use serde_json::{Value, json};
-use std::process::Command;
 use std::sync::{Arc, Mutex};
 use tamga_words::Language;
 use tamga_workflows::support::output::{Frontend, Output, ProgressBar, Question};
@@ -35,15 +35,9 @@ impl Folder {
     /// Runs `tamga`, checks its exit code and that it printed each of `parts`, and returns its standard output.
     #[track_caller]
     fn run(&self, line: &str, code: i32, parts: &[&str]) -> String {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_tamga"));
-        let output =
-            command.current_dir(&self.0).args(["--lang", "en"]).args(line.split_whitespace()).output().unwrap();
-        let printed = String::from_utf8([&output.stdout[..], &output.stderr].concat()).unwrap();
-        assert!(
-            output.status.code() == Some(code) && parts.iter().all(|part| printed.contains(part)),
-            "{line}: {printed}"
-        );
-        String::from_utf8(output.stdout).unwrap()
+        let output = program().in_folder(&self.0).line("--lang en").args(line.split_whitespace()).run_blocking();
+        assert_prints(&output, code, parts);
+        output.out
     }
 
     /// Returns the name and the stations of each person who gets a link.

@@ -16,7 +16,6 @@ mod rolls;
 mod windows;
 
 use std::collections::BTreeMap;
-use std::process::Command;
 use std::sync::LazyLock;
 use tamga_client::counting::read_counts;
 use tamga_client::election::import::{read_candidates, read_stations};
@@ -30,8 +29,8 @@ static SMALL: LazyLock<ElectionPlan> = LazyLock::new(|| ElectionPlan::from_shipp
 
 /// Runs the program, and returns its exit code and everything it printed.
 fn tamga(arguments: &[&str]) -> (i32, String) {
-    let output = Command::new(env!("CARGO_BIN_EXE_tamga")).args(arguments).output().unwrap();
-    (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+    let output = crate::cards::program().args(arguments).run_blocking();
+    (output.code, output.text())
 }
 
 #[track_caller]

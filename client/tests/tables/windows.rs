@@ -44,12 +44,7 @@ fn pins_policies_shares_and_proofs_saved_on_windows_are_read() {
     let folder = tempfile::tempdir().unwrap();
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
-    let run = |arguments: &str| {
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_tamga"));
-        command.current_dir(folder.path()).env("XDG_CONFIG_HOME", folder.path()).env("XDG_CACHE_HOME", folder.path());
-        let output = command.args(arguments.split_whitespace()).output().unwrap();
-        assert!(output.status.success(), "{arguments}: {output:?}");
-    };
+    let run = |line: &str| drop(crate::cards::program().at_home(&folder).line(line).run_blocking().ended_with(0));
     let write = |name: &str, bytes: &[u8]| std::fs::write(folder.path().join(name), bytes).unwrap();
     let genesis = world.scribe.election();
     run(&format!("trust add test {genesis} copy"));

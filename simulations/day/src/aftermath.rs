@@ -18,9 +18,6 @@ use tamga_verify::source::{DirectorySource, DownloadError, HttpSource, SourceErr
 use tamga_verify::verify::{VerifiedSource, VerifyError, audit};
 use tokio::time::sleep;
 
-#[doc(hidden)]
-pub use crate::compat::aftermath::Examined;
-
 /// How long to wait for every node to publish a checkpoint that covers the last record.
 const AGREED_WITHIN: Duration = Duration::from_secs(60);
 

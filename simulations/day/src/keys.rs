@@ -13,9 +13,6 @@ use tamga_ledger::kinds::{HolderClass, KeyGrant, territory_scope};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::entropy::{Entropy, random_bytes};
 
-#[doc(hidden)]
-pub use crate::compat::keys::Keyring;
-
 /// The number of members of a precinct commission.
 pub const MEMBERS: u32 = 5;
 /// The number of members who must sign a precinct commission's record.

@@ -37,7 +37,6 @@ pub mod blueprint;
 mod clock;
 pub mod cluster;
 pub mod command;
-mod compat;
 pub mod console;
 pub mod day;
 pub mod definition;
@@ -62,6 +61,3 @@ mod summary;
 pub mod tables;
 pub mod truth;
 pub mod world;
-
-#[doc(hidden)]
-pub use compat::chance;

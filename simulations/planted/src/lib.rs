@@ -21,7 +21,6 @@
 
 #![allow(clippy::unwrap_used, reason = "an election that is made here from fixed keys; files are written without it")]
 
-mod compat;
 mod day;
 mod errors;
 mod publish;
@@ -30,6 +29,3 @@ mod set;
 
 pub use errors::{Due, ERRORS, ERRORS_V4, Error, NEWEST_ERRORS};
 pub use set::{PlantedCopy, Set};
-
-#[doc(hidden)]
-pub use crate::compat::root::Planted;

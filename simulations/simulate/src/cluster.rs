@@ -27,9 +27,6 @@ use crate::network::{Mischief, PORT, SimDialer, host_name, serve};
 use crate::plan::Plan;
 use crate::random::SplitMix;
 
-#[doc(hidden)]
-pub use crate::compat::cluster::{Ended, Told};
-
 /// A client's request to a node.
 #[derive(Debug, Clone)]
 pub enum Ask {

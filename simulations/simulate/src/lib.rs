@@ -49,13 +49,9 @@ pub mod trace;
 pub mod world;
 
 mod availability;
-mod compat;
 mod decisions;
 mod device;
 mod finish;
 mod firewall;
 mod half_dead;
 mod paperwork;
-
-#[doc(hidden)]
-pub use compat::{chance, seams};

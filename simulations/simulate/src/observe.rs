@@ -13,9 +13,6 @@ use tamga_node::core::{Core, Published};
 use crate::cluster::{Node, Nodes};
 use crate::trace::Trace;
 
-#[doc(hidden)]
-pub use crate::compat::observe::Seen;
-
 /// The maximum number of bytes of entries to read at once.
 const READ_BYTES: usize = 4 << 20;
 

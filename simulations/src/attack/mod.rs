@@ -26,9 +26,6 @@ pub use people::{NamedPerson, name_people};
 pub use score::{Report, Truth, score};
 pub use shares::CapturedHolder;
 
-#[doc(hidden)]
-pub use crate::compat::attack::{Identified, Named, Opened, Seen, named, opened};
-
 /// The attacker's conclusions, before they are scored against the truth.
 #[derive(Debug, Default)]
 pub struct Claims {

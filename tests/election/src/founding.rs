@@ -14,9 +14,6 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 
-#[doc(hidden)]
-pub use crate::compat::founding::*;
-
 /// The role of a key that belongs to an organisation or its node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {

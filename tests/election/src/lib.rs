@@ -23,7 +23,6 @@
 
 pub mod audited;
 pub mod bodies;
-mod compat;
 pub mod copy;
 pub mod counted;
 mod delegation;
@@ -44,8 +43,6 @@ pub mod tools;
 pub mod version_2;
 pub mod version_4;
 
-#[doc(hidden)]
-pub use crate::compat::root::*;
 pub use bodies::{attest, secret, unit};
 pub use founding::{ElectionSettings, Role, relation, sign_by, title};
 

@@ -1,23 +1,22 @@
 //! Uses the pages of a station or a console over HTTP, as their staff do in a browser.
 
 use super::election::personal_number;
-use crate::http::{self, Answer};
-use crate::wait::GENEROUS;
+use crate::http::Answer;
 use crate::world::Voter;
-use std::net::SocketAddr;
 use tamga_ledger::kinds::Phase;
+use tamga_test_support::pages::{PageClient, find_value};
+
+pub(super) use tamga_test_support::pages::{find_field, read_text};
 
 /// The first letters of every voter's surname, "Аса", encoded for a form.
 const SURNAME_START: &str = "%D0%90%D1%81%D0%B0";
 /// The form fields with which all three members sign.
 pub(super) const SIGNERS: &str = "signs0=yes&signs1=yes&signs2=yes";
-const FORM: &str = "application/x-www-form-urlencoded";
 
 /// A browser session on a program's pages.
 #[derive(Debug)]
 pub(super) struct Clerk {
-    address: SocketAddr,
-    cookie: String,
+    pages: PageClient,
 }
 
 /// The desk's answer about one voter.
@@ -41,29 +40,16 @@ pub(super) struct DeskNotices {
 impl Clerk {
     /// Opens the address that the program printed.
     pub(super) async fn open(url: &str) -> Self {
-        let (host, path) = url.trim_start_matches("http://").split_once('/').unwrap();
-        let address = host.parse().unwrap();
-        let answer = http::get(address, &format!("/{path}")).await.unwrap();
-        let cookie = answer.header("set-cookie").and_then(|value| value.split(';').next());
-        Self { address, cookie: cookie.unwrap_or_else(|| panic!("no cookie: {answer:?}")).to_owned() }
-    }
-
-    async fn send(&self, method: &str, path: &str, media: &str, body: &[u8]) -> Answer {
-        let origin = format!("http://{}", self.address);
-        let headers = [("Cookie", &*self.cookie), ("Origin", &origin), ("Content-Type", media)];
-        let answer = http::send(self.address, (method, path), &headers, body, GENEROUS).await;
-        let answer = answer.unwrap_or_else(|error| panic!("the station does not answer {method} {path}: {error}"));
-        assert!(answer.status < 500, "{method} {path}: {}: {}", answer.status, answer.text());
-        answer
+        Self { pages: PageClient::open(url).await }
     }
 
     pub(super) async fn fetch_page(&self, path: &str) -> String {
-        self.send("GET", path, FORM, &[]).await.text().to_owned()
+        check_status(self.pages.get(path).await).text().to_owned()
     }
 
     /// Submits a form, and returns the page that the browser shows next.
     async fn submit(&self, path: &str, form: &str) -> String {
-        self.follow(self.send("POST", path, FORM, form.as_bytes()).await).await
+        self.follow(self.pages.post(path, form).await).await
     }
 
     /// Like [`submit`](Self::submit), but requires the next page to contain `expected`.
@@ -75,14 +61,15 @@ impl Clerk {
 
     /// Submits a form with the fields `step` and `file`, and returns the next page.
     pub(super) async fn upload(&self, path: &str, step: &str, file: &[u8]) -> String {
-        let field = "--next-field\r\nContent-Disposition: form-data; name=";
-        let head = format!("{field}\"step\"\r\n\r\n{step}\r\n{field}\"file\"; filename=\"file\"\r\n\r\n");
-        let body = [head.as_bytes(), file, b"\r\n--next-field--\r\n"].concat();
-        self.follow(self.send("POST", path, "multipart/form-data; boundary=next-field", &body).await).await
+        self.follow(self.pages.upload(path, &[("step", step)], &[("file", file)]).await).await
     }
 
-    pub(super) async fn download(&self, method: &str, path: &str, form: &str) -> Vec<u8> {
-        let answer = self.send(method, path, FORM, form.as_bytes()).await;
+    /// Returns the file at a path, or the one with which it answers a form.
+    pub(super) async fn download(&self, path: &str, form: Option<&str>) -> Vec<u8> {
+        let answer = match form {
+            Some(form) => self.pages.post(path, form).await,
+            None => self.pages.get(path).await,
+        };
         assert!(answer.header("content-disposition").is_some(), "{path} gives no file: {}", read_text(answer.text()));
         answer.body
     }
@@ -95,6 +82,7 @@ impl Clerk {
     }
 
     async fn follow(&self, answer: Answer) -> String {
+        let answer = check_status(answer);
         match answer.header("location") {
             Some(next) => self.fetch_page(next).await,
             None => answer.text().to_owned(),
@@ -158,18 +146,9 @@ impl Clerk {
     }
 }
 
-/// Returns a page without its markup, for the message of a failure.
-pub(super) fn read_text(page: &str) -> String {
-    let texts = page.split('<').filter_map(|piece| Some(piece.split_once('>')?.1));
-    texts.flat_map(str::split_whitespace).collect::<Vec<_>>().join(" ")
-}
-
-/// Returns the value of the first hidden field with this name.
-pub(super) fn find_field<'a>(page: &'a str, name: &str) -> Option<&'a str> {
-    find_value(page, &format!(r#"name="{name}" value=""#))
-}
-
-/// Returns the text between `prefix` and the next quotation mark.
-fn find_value<'a>(page: &'a str, prefix: &str) -> Option<&'a str> {
-    page.split_once(prefix)?.1.split('"').next()
+/// Asserts that the program did not fail, whatever else is broken.
+#[track_caller]
+fn check_status(answer: Answer) -> Answer {
+    assert!(answer.status < 500, "{}: {}", answer.status, answer.text());
+    answer
 }

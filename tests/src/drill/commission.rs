@@ -111,8 +111,7 @@ impl Machines {
     pub(super) async fn deliver_courier_file(&self, station: u32, file: &[u8]) {
         let arguments = format!("commission {} --folder console --no-browser", self.ledger_arguments());
         let command = self.build_command(&self.operator_clock, &tamga(), &arguments);
-        let mut console = Service::new(command, &self.rehearsal.folder().join("console.log"));
-        console.restart().await;
+        let mut console = Service::start(command, &self.rehearsal.folder().join("console.log")).await;
         let clerk = Clerk::open(console.announced("address")).await;
         let report = wait_for("the whole file to be delivered", async || {
             let page = clerk.upload("/en/station-file", "", file).await;
@@ -122,7 +121,7 @@ impl Machines {
         // The rules accept no scanner's batch after the Voting seal, nor the opening that may come with it.
         let mut rejected = if WITH_SCANNER.contains(&station) { 1..=2 } else { 0..=0 };
         assert!(rejected.any(|count| report.contains(&format!("Rejected: {count}."))), "{report}");
-        console.kill().await;
+        console.kill();
         self.wait_for_publication().await;
     }
 

@@ -33,7 +33,7 @@ impl Machines {
         self.idle_computer = Some(spare);
         let code = clerk.read_element("/en/spare", r#"id="spare-code""#).await;
         let form = format!("step=write&code={code}&{SIGNERS}");
-        let file = self.open_pages(station).await.download("POST", "/en/spare", &form).await;
+        let file = self.open_pages(station).await.download("/en/spare", Some(&form)).await;
         let page = clerk.upload("/en/spare", "read", &file).await;
         assert!(page.contains(r#"id="spare-ready""#), "{}", read_text(&page));
     }
@@ -61,8 +61,8 @@ impl Machines {
         first.restart().await;
         let clerk = Clerk::open(first.announced("address")).await;
         clerk.submit_expecting("/en/spare", &format!("step=stop&{SIGNERS}"), r#"id="replaced""#).await;
-        let file = clerk.download("GET", "/en/day/file", "").await;
-        first.kill().await;
+        let file = clerk.download("/en/day/file", None).await;
+        first.kill();
         let page = self.open_pages(station).await.upload("/en/spare", "day", &file).await;
         // A restored computer has forgotten some voters, so only the paper list has them all.
         assert_eq!(page.contains(r#"id="paper-list""#), was_restored, "{}", read_text(&page));

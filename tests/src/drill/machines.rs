@@ -11,7 +11,7 @@ use crate::faults::ground::FaultyGround;
 use crate::faults::links::Links;
 use crate::faults::proxy::Proxies;
 use crate::faults::small_disk::SmallDisk;
-use crate::program::{ProgramOutput, run, tamga};
+use crate::program::{Program, ProgramOutput, WITHIN, tamga};
 use crate::{Plan, Rehearsal};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -192,7 +192,7 @@ impl Machines {
 
     /// Kills a service for good, and drops whatever it sent into a cut link.
     pub(super) async fn destroy(&mut self, part: Part) {
-        self.services.remove(&part).unwrap().kill().await;
+        self.services.remove(&part).unwrap().kill();
         self.proxies.retain(|(caller, _)| *caller != part);
     }
 
@@ -212,26 +212,19 @@ impl Machines {
     async fn start_service(&mut self, part: Part, name: &str, arguments: &str) -> Service {
         let clock = self.clocks.wrap(&part.to_string());
         let command = self.build_command(&clock, &tamga(), &format!("{arguments} {}", self.genesis_option()));
-        let mut service = Service::new(command, &self.rehearsal.folder().join(format!("{name}.log")));
-        service.restart().await;
-        service
+        Service::start(command, &self.rehearsal.folder().join(format!("{name}.log"))).await
     }
 
     /// Returns the command that runs a program in the rehearsal's folder, inside a clock's wrapper command.
-    pub(super) fn build_command(&self, clock: &[String], program: &Path, arguments: &str) -> Vec<String> {
-        let folder = self.rehearsal.folder().display();
-        let mut command = vec!["env".to_owned(), format!("--chdir={folder}"), format!("XDG_CACHE_HOME={folder}")];
-        command.extend_from_slice(clock);
-        command.push(program.display().to_string());
-        command.extend(arguments.split_whitespace().chain(["--json", "--lang", "en"]).map(str::to_owned));
-        command
+    pub(super) fn build_command(&self, clock: &[String], program: &Path, arguments: &str) -> Program {
+        let folder = self.rehearsal.folder();
+        let wrapper = Program::new("env").in_folder(folder).env("XDG_CACHE_HOME", folder).args(clock);
+        wrapper.arg(program).args(arguments.split_whitespace()).line("--json --lang en")
     }
 
     /// Runs a program to its end in the rehearsal's folder, on a clock that shows the right time.
     pub(super) async fn run_program(&self, program: &Path, arguments: &str) -> ProgramOutput {
-        let command = self.build_command(&self.operator_clock, program, arguments);
-        let arguments: Vec<&str> = command[1..].iter().map(String::as_str).collect();
-        run(PathBuf::from(&command[0]), &arguments).await
+        self.build_command(&self.operator_clock, program, arguments).within(WITHIN).run().await
     }
 
     pub(super) async fn run_tamga(&self, arguments: &str) -> ProgramOutput {

@@ -24,7 +24,7 @@ impl Drill {
         let audit_codes: BTreeMap<u32, String> = ALL_STATIONS.into_iter().zip(join_all(counts).await).collect();
         self.machines.destroy(Part::Station(mishaps.destroyed)).await;
         let clerk = self.machines.open_pages(mishaps.silent).await;
-        let courier_file = clerk.download("GET", "/en/finish/courier/file", "").await;
+        let courier_file = clerk.download("/en/finish/courier/file", None).await;
 
         self.log("The Voting seal");
         let closure = format!("close-unit --reason connection --station {} --unit 1", mishaps.silent);

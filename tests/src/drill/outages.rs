@@ -137,7 +137,7 @@ impl Machines {
     pub(super) async fn kill(&mut self, part: Part) {
         match part {
             Part::Node(id) => self.rehearsal.node_mut(id).kill().await,
-            _ => self.services.get_mut(&part).unwrap().kill().await,
+            _ => self.services.get_mut(&part).unwrap().kill(),
         }
     }
 

@@ -4,17 +4,6 @@ use super::namespace::Namespace;
 use super::small_disk::SmallDisk;
 use std::process::{Command, Stdio};
 
-/// Kept for programs written against earlier commits.
-#[doc(hidden)]
-pub const NOTHING_SKIPPED: &str = "TAMGA_TESTS_NOTHING_SKIPPED";
-
-/// Kept for programs written against earlier commits. Use `#[ignore]` instead: a skipped test prints `ok`.
-#[doc(hidden)]
-pub fn skipped(story: &str, why: &str) {
-    assert!(!std::env::var(NOTHING_SKIPPED).is_ok_and(|set| set == "1"), "{story} may not be skipped: {why}");
-    eprintln!("SKIPPED {story}: {why}");
-}
-
 /// Checks that we may create network namespaces and interfaces. Must be called within a tokio runtime.
 ///
 /// # Errors

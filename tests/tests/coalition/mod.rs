@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use tamga_pictures::samples::jpeg;
 use tamga_platform::port::ReservedPort;
 use tamga_tests::http::{found, get};
-use tamga_tests::page::{Reader, Step};
+use tamga_tests::page::Reader;
 use tamga_tests::wait::until;
 use team::{CHECKER, COORDINATOR, TYPIST, Team, find_value};
 
@@ -78,8 +78,7 @@ struct Night {
 impl Night {
     async fn run(&mut self, command: &str) -> String {
         println!("{command}");
-        let step = Step { place: file!().to_owned(), command: command.to_owned(), code: 0, prints: Vec::new() };
-        self.reader.run_step(&step).await.unwrap_or_else(|fault| panic!("{fault}")).out
+        self.reader.run(0, command).await.out
     }
 
     async fn inbox(&mut self, arguments: &str) -> Value {
@@ -182,7 +181,7 @@ impl Night {
         let lost = own.len().div_ceil(10);
         team.collect(&own[1..own.len() - lost]).await;
         self.inbox("file founder").await;
-        team.kill().await;
+        team.kill();
         self.run("cp -a founder backup").await;
         team.start().await;
         let catch_up = async |team: &Team| {
@@ -191,7 +190,7 @@ impl Night {
         };
         catch_up(team).await;
         self.inbox("file founder").await;
-        team.kill().await;
+        team.kill();
         self.run("rm -r founder && mv backup founder").await;
         team.start().await;
         assert_eq!(self.inbox("file founder").await["filed"], own.len() - lost - 1);
@@ -208,7 +207,7 @@ impl Night {
     async fn replace_partner(&mut self, mut seized: Team, target: &Protocol) {
         seized.collect(&[target.inflate()]).await;
         self.inbox("file partner").await;
-        seized.kill().await;
+        seized.kill();
         self.admit_partner("successor").await;
         self.run("(tamga --json inbox file partner; true) | grep key_unusable").await;
         let first = self.inbox("records successor").await["unknown"][0].take();
@@ -269,7 +268,7 @@ async fn play_night(size: usize) {
     night.save_page("ru-links.html", &founder.links_page);
     night.save_pages(&founder, &["kit.css", "form.css", "inbox.css", "ru/calls", "ru/help", "ru/account"]).await;
 
-    partner.kill().await;
+    partner.kill();
     night.publish_and_recall(&founder, &own[0].inflate()).await;
     night.restore_backup(&mut founder, own).await;
     partner.start().await;

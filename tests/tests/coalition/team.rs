@@ -4,25 +4,23 @@ use super::Protocol;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::process::Stdio;
 use tamga_pictures::samples::jpeg;
 use tamga_platform::port::ReservedPort;
+use tamga_test_support::pages::{FORM, PageClient};
 use tamga_tests::http::{Answer, get, send};
-use tamga_tests::program::tamga;
+use tamga_tests::program::{Process, Program, tamga};
 use tamga_tests::wait::{GENEROUS, until};
-use tokio::process::{Child, Command};
 
 pub(super) const COORDINATOR: usize = 0;
 pub(super) const TYPIST: usize = 1;
 pub(super) const CHECKER: usize = 2;
-const FORM: &str = "application/x-www-form-urlencoded";
 
 pub(super) struct Team {
     folder: PathBuf,
     port: ReservedPort,
     pub(super) admin: ReservedPort,
-    server: Option<Child>,
-    cookies: Vec<String>,
+    server: Option<Process>,
+    staff: Vec<PageClient>,
     /// Each station's volunteer's token.
     tokens: BTreeMap<u32, String>,
     election: Value,
@@ -44,7 +42,7 @@ impl Team {
             port,
             admin,
             server: None,
-            cookies: Vec::new(),
+            staff: Vec::new(),
             tokens: BTreeMap::new(),
             election: Value::Null,
             links_page: String::new(),
@@ -53,12 +51,10 @@ impl Team {
         team.sign_in(created["coordinator_link"].as_str().unwrap()).await;
         let row = |one: &Protocol| format!("Токтогулова Айпери;+996 555 {0:06};{0};\n", one.station);
         let rows: String = stations.iter().map(row).collect();
-        let body = format!(
-            "--b\r\nContent-Disposition: form-data; name=\"step\"\r\n\r\ntable\r\n\
-             --b\r\nContent-Disposition: form-data; name=\"table\"; filename=\"people.csv\"\r\n\r\n\
-             ФИО;Телефон;УИК;Роль\nНурлан;;;оператор\nБермет;;;оператор\n{rows}\r\n--b--\r\n"
-        );
-        let answer = team.request(COORDINATOR, "/ru/people", "multipart/form-data; boundary=b", body.as_bytes()).await;
+        let table = format!("ФИО;Телефон;УИК;Роль\nНурлан;;;оператор\nБермет;;;оператор\n{rows}");
+        let answer =
+            team.staff[COORDINATOR].upload("/ru/people", &[("step", "table")], &[("table", table.as_bytes())]).await;
+        assert!(answer.status < 400, "{}", answer.text());
         team.links_page = answer.text().to_owned();
         let table = team.read(COORDINATOR, "/ru/links?export=csv").await;
         let links: Vec<_> = table.lines().skip(1).collect();
@@ -72,20 +68,17 @@ impl Team {
     }
 
     pub(super) async fn start(&mut self) {
-        let mut command = Command::new(tamga());
-        command.args(["inbox", "start"]).arg(&self.folder).stdout(Stdio::null()).kill_on_drop(true);
-        command.args([format!("--listen={}", self.port.address()), format!("--admin={}", self.admin.address())]);
-        self.server = Some(command.spawn().unwrap());
+        let ports = format!("--listen={} --admin={}", self.port.address(), self.admin.address());
+        self.server = Some(Program::new(tamga()).line("inbox start").arg(&self.folder).line(&ports).spawn());
         until("the inbox to listen", async || get(self.port.address(), "/v/").await).await;
     }
 
-    pub(super) async fn kill(&mut self) {
-        self.server.take().unwrap().kill().await.unwrap();
+    pub(super) fn kill(&mut self) {
+        self.server.take().unwrap().kill();
     }
 
     async fn sign_in(&mut self, link: &str) {
-        let answer = self.post(self.cookies.len(), "/s", &format!("token={}", read_token(link))).await;
-        self.cookies.push(answer.header("set-cookie").unwrap().split(';').next().unwrap().to_owned());
+        self.staff.push(PageClient::sign_in(self.port.address(), &read_token(link)).await);
     }
 
     async fn exchange(&self, path: &str, headers: &[(&str, &str)], body: &[u8]) -> Answer {
@@ -97,7 +90,7 @@ impl Team {
 
     pub(super) async fn request(&self, person: usize, path: &str, media: &str, body: &[u8]) -> Answer {
         let origin = format!("http://{}", self.port.address());
-        let cookie = self.cookies.get(person).map_or("", String::as_str);
+        let cookie = &self.staff[person].cookie;
         self.exchange(path, &[("Origin", &origin), ("Cookie", cookie), ("Content-Type", media)], body).await
     }
 

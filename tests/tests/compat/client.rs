@@ -2,16 +2,13 @@
 //! election.
 
 use std::fs;
-use std::net::SocketAddr;
 use std::path::Path;
-use std::process::Stdio;
 
 use serde_json::Value;
 use tamga_tests::http;
-use tamga_tests::program::tamga;
+use tamga_tests::program::{Program, tamga};
+use tamga_tests::wait::until;
 use tempfile::TempDir;
-use tokio::io::{AsyncBufReadExt as _, BufReader};
-use tokio::process::Command;
 
 use super::{folders, unpack};
 
@@ -22,18 +19,13 @@ fn unpack_client_files() -> TempDir {
 }
 
 /// Builds a `tamga` command that runs in `folder` and uses the pinned elections stored there.
-fn command(folder: &Path, arguments: &str) -> Command {
-    let mut command = Command::new(tamga());
-    command.args(arguments.split_whitespace()).current_dir(folder).stdin(Stdio::null()).kill_on_drop(true);
-    command.env("XDG_CONFIG_HOME", folder.join("config")).env("XDG_CACHE_HOME", folder.join("cache"));
-    command
+fn command(folder: &Path, arguments: &str) -> Program {
+    let program = Program::new(tamga()).line(arguments).in_folder(folder);
+    program.env("XDG_CONFIG_HOME", folder.join("config")).env("XDG_CACHE_HOME", folder.join("cache"))
 }
 
 async fn run(folder: &Path, arguments: &str) -> String {
-    let output = command(folder, arguments).output().await.unwrap();
-    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert!(output.status.success(), "tamga {arguments}: {printed}");
-    printed
+    command(folder, arguments).run().await.ended_with(0).text()
 }
 
 #[tokio::test]
@@ -70,14 +62,13 @@ async fn a_station_folder_of_79e1e5b_keeps_its_voters_and_its_unsent_record() {
          --member chair=chair/record.key --member secretary=secretary/record.key --pack station.pack",
         node.local_addr().unwrap()
     );
-    let mut station = command(folder, &arguments).stdout(Stdio::piped()).spawn().unwrap();
-    let mut lines = BufReader::new(station.stdout.take().unwrap()).lines();
-    let address: SocketAddr = loop {
-        let line = lines.next_line().await.unwrap().expect("the station prints its address");
-        if let Some(url) = line.strip_prefix("http://") {
-            break url.split('/').next().unwrap().parse().unwrap();
-        }
-    };
+    let station = command(folder, &arguments).spawn();
+    let address = until("the station to print its address", async || {
+        let printed = station.out();
+        let address = printed.split_once("\nhttp://").and_then(|(_, url)| url.split_once('/')?.0.parse().ok());
+        address.ok_or_else(|| printed + &station.err())
+    })
+    .await;
     let token = format!("Bearer {}", fs::read_to_string(folder.join("station/device.token")).unwrap());
     let answer = http::ask(address, "GET", "/device/v1/state", &[("Authorization", &token)]).await.unwrap();
     let state: Value = serde_json::from_slice(&answer.body).unwrap();

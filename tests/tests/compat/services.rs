@@ -6,7 +6,7 @@ use std::fs;
 use serde_json::json;
 use tamga_tests::program::tamga;
 
-use super::site::Site;
+use super::site::{Site, post_form};
 use super::text;
 
 const HOST: &str = "127.56.0.1";
@@ -30,7 +30,7 @@ async fn check_station(site: &mut Site) {
         [&json!(true), &json!(3), &json!(1)],
         "{state}"
     );
-    site.kill_last().await;
+    site.kill_last();
 }
 
 /// The third holder was absent, so it must fetch its stored shares from the nodes and decrypt them now.
@@ -69,13 +69,13 @@ async fn check_console(site: &mut Site) {
     let complaint = format!("/en/queue/{}", text(&site.facts, "complaint_item"));
     let central = "commission small --folder console --key cec/record.key --enrolment enrolment/central.access";
     let central = site.open_pages(central).await;
-    central.wait_for("/en/queue", &complaint).await;
-    central.wait_for("/en/queue", &item).await;
+    central.wait_for_page("/en/queue", &complaint).await;
+    central.wait_for_page("/en/queue", &item).await;
 
     site.run("enrolment access --folder enrolment --organisation university --out university.access").await;
     let university = "commission small --folder second --key university/record.key --enrolment university.access";
     let university = site.open_pages(university).await;
-    university.wait_for(&item, "name=\"passphrase0\"").await;
-    university.post(&item, "signer=passphrase0&passphrase0=").await;
-    central.wait_for(&item, "data-progress=\"recorded\"").await;
+    university.wait_for_page(&item, "name=\"passphrase0\"").await;
+    post_form(&university, &item, "signer=passphrase0&passphrase0=").await;
+    central.wait_for_page(&item, "data-progress=\"recorded\"").await;
 }

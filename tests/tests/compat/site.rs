@@ -4,22 +4,21 @@ use std::fs;
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
 use std::time::Duration;
+use tamga_test_support::pages::PageClient;
 
 use serde_json::Value;
-use tamga_tests::http::{self, Answer};
-use tamga_tests::program::{tamga, tamga_node};
+use tamga_tests::http;
+use tamga_tests::program::{Process, Program, tamga, tamga_node};
 use tamga_tests::wait::until;
 use tempfile::TempDir;
-use tokio::process::{Child, Command};
 
 use super::{assert_keeps, folders, text, unpack};
 
 /// The unpacked folders, and the programs that run on them.
 pub(super) struct Site {
     /// Declared first, so that the programs are killed before their folder and their ports are released.
-    programs: Vec<Child>,
+    programs: Vec<Process>,
     folder: TempDir,
     pub(super) facts: Value,
     host: &'static str,
@@ -54,21 +53,31 @@ impl Site {
         self.folder.path().join(name)
     }
 
-    pub(super) fn command(&self, program: &Path, arguments: &str) -> Command {
-        let mut command = Command::new(program);
-        command.args(arguments.split_whitespace()).current_dir(self.folder.path()).stdin(Stdio::null());
-        command.env("XDG_CONFIG_HOME", self.path("config")).env("XDG_CACHE_HOME", self.path("cache"));
-        command.envs(self.facts["key_passphrase"].as_str().map(|passphrase| ("TAMGA_PASSPHRASE", passphrase)));
-        command.env("TAMGA_LANG", "en").kill_on_drop(true);
+    pub(super) fn program(&self, program: &Path, arguments: &str) -> Program {
+        let program = Program::new(program).args(arguments.split_whitespace()).in_folder(&self.folder);
+        let program = program.env("XDG_CONFIG_HOME", self.path("config")).env("XDG_CACHE_HOME", self.path("cache"));
+        let passphrase = self.facts["key_passphrase"].as_str();
+        passphrase
+            .into_iter()
+            .fold(program.env("TAMGA_LANG", "en"), |program, text| program.env("TAMGA_PASSPHRASE", text))
+    }
+
+    /// Returns the bare command, for a test that reads the streams itself.
+    pub(super) fn command(&self, program: &Path, arguments: &str) -> tokio::process::Command {
+        let mut command = tokio::process::Command::from(self.program(program, arguments).command());
+        command.kill_on_drop(true);
         command
+    }
+
+    /// Starts a program whose standard output and standard error both go to `log`.
+    pub(super) fn spawn(&self, program: &Path, arguments: &str, log: &Path) -> Process {
+        let log = fs::File::create(log).unwrap();
+        self.program(program, arguments).spawn_with(|command| command.stdout(log.try_clone().unwrap()).stderr(log))
     }
 
     /// Runs `tamga`, which must succeed, and returns its standard output.
     pub(super) async fn run(&self, arguments: &str) -> String {
-        let output = self.command(&tamga(), arguments).output().await.unwrap();
-        let printed = String::from_utf8(output.stdout).unwrap();
-        assert!(output.status.success(), "tamga {arguments}: {printed}{}", String::from_utf8_lossy(&output.stderr));
-        printed
+        self.program(&tamga(), arguments).run().await.ended_with(0).out
     }
 
     pub(super) async fn run_json(&self, arguments: &str) -> Value {
@@ -78,14 +87,12 @@ impl Site {
     /// Starts a program, and returns the path of its log.
     fn start(&mut self, program: &Path, arguments: &str) -> PathBuf {
         let path = self.path(&format!("program-{}.log", self.programs.len()));
-        let log = fs::File::create(&path).unwrap();
-        let child = self.command(program, arguments).stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
-        self.programs.push(child);
+        self.programs.push(self.spawn(program, arguments, &path));
         path
     }
 
-    pub(super) async fn kill_last(&mut self) {
-        self.programs.pop().unwrap().kill().await.unwrap();
+    pub(super) fn kill_last(&mut self) {
+        self.programs.pop().unwrap().kill();
     }
 
     /// Starts the nodes in these folders, and checks that each serves the history that was published before.
@@ -112,13 +119,13 @@ impl Site {
     }
 
     /// Starts a station, and has a member unlock it. Returns its pages, and the state that its devices see.
-    pub(super) async fn unlock_station(&mut self, folder: &str, member: u32) -> (Pages, Value) {
+    pub(super) async fn unlock_station(&mut self, folder: &str, member: u32) -> (PageClient, Value) {
         let pages = self.open_pages(&format!("station --folder {folder}")).await;
         let passphrase = text(&self.facts, "passphrase").replace(' ', "+");
-        pages.post("/en/enrolment/unlock", &format!("member={member}&passphrase={passphrase}")).await;
+        post_form(&pages, "/en/enrolment/unlock", &format!("member={member}&passphrase={passphrase}")).await;
         let token = format!("Bearer {}", fs::read_to_string(self.path(folder).join("device.token")).unwrap());
-        let state = http::ask(pages.address, "GET", "/device/v1/state", &[("Authorization", &token)]).await;
-        (pages, state.unwrap().json())
+        let state = pages.request("GET", "/device/v1/state", &[("Authorization", &token)], &[]).await;
+        (pages, state.json())
     }
 
     /// Starts `tamga`, and returns the first word of its output that contains `marker`.
@@ -132,61 +139,14 @@ impl Site {
         .await
     }
 
-    pub(super) async fn open_pages(&mut self, arguments: &str) -> Pages {
+    pub(super) async fn open_pages(&mut self, arguments: &str) -> PageClient {
         let url = self.serve(&format!("{arguments} --no-browser"), "?start=").await;
-        Pages::from_url(&url).await
+        PageClient::open(&url).await
     }
 }
 
-/// A browser's session with a program's pages.
-pub(super) struct Pages {
-    pub(super) address: SocketAddr,
-    pub(super) cookie: String,
-}
-
-impl Pages {
-    /// Follows the address that a program printed.
-    pub(super) async fn from_url(url: &str) -> Self {
-        let (address, query) = url.trim_start_matches("http://").split_once('/').unwrap();
-        let address = address.parse().unwrap();
-        let answer = http::get(address, &format!("/{query}")).await.unwrap();
-        let cookie = answer.header("set-cookie").unwrap().split(';').next().unwrap().to_owned();
-        Self { address, cookie }
-    }
-
-    pub(super) async fn from_inbox_token(address: &str, token: &str) -> Self {
-        let pages = Self { address: address.parse().unwrap(), cookie: String::new() };
-        let answer = pages.post("/s", &format!("token={token}")).await;
-        let cookie = answer.split_once("set-cookie: ").unwrap().1.split_once(';').unwrap().0.to_owned();
-        Self { cookie, ..pages }
-    }
-
-    pub(super) async fn get(&self, path: &str) -> Answer {
-        http::ask(self.address, "GET", path, &[("Cookie", &self.cookie)]).await.unwrap()
-    }
-
-    /// Submits a form, which must redirect, and returns the whole response.
-    pub(super) async fn post(&self, path: &str, form: &str) -> String {
-        let answer = self.submit(path, form).await;
-        assert!(answer.starts_with("HTTP/1.1 303"), "{path}: {answer}");
-        answer
-    }
-
-    pub(super) async fn submit(&self, path: &str, form: &str) -> String {
-        let Self { address, cookie } = self;
-        let request = format!(
-            "POST {path} HTTP/1.1\r\nHost: {address}\r\nOrigin: http://{address}\r\nCookie: {cookie}\r\n\
-             Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{form}",
-            form.len()
-        );
-        String::from_utf8(http::exchange(*address, request.as_bytes()).await.unwrap()).unwrap()
-    }
-
-    pub(super) async fn wait_for(&self, path: &str, part: &str) {
-        until(part, async || {
-            let page = self.get(path).await.text().to_owned();
-            if page.contains(part) { Ok(()) } else { Err(page) }
-        })
-        .await;
-    }
+/// Submits a form, which must redirect.
+pub(super) async fn post_form(pages: &PageClient, path: &str, form: &str) {
+    let answer = pages.post(path, form).await;
+    assert_eq!(answer.status, 303, "{path}: {}", answer.text());
 }

@@ -1,17 +1,18 @@
 //! The files of commit fa166e16, under rules version 5. `tests/compat/README.md` says what each folder holds.
 
 use std::fs;
+use tamga_test_support::pages::PageClient;
 
 use tamga_tests::wait::until;
 
-use super::site::{Pages, Site};
+use super::site::{Site, post_form};
 use super::{assert_keeps, text};
 
 /// Waits until each page that `facts.json` lists for a program shows its texts.
-async fn check_pages(site: &Site, program: &str, pages: &Pages) {
+async fn check_pages(site: &Site, program: &str, pages: &PageClient) {
     for (path, parts) in site.facts["pages"][program].as_object().unwrap() {
         for part in parts.as_array().unwrap() {
-            pages.wait_for(path, part.as_str().unwrap()).await;
+            pages.wait_for_page(path, part.as_str().unwrap()).await;
         }
     }
 }
@@ -24,7 +25,7 @@ async fn desks_nodes_and_consoles_continue_from_the_folders_of_fa166e16() {
         let (pages, state) = site.unlock_station(station, 0).await;
         assert_keeps(&state, &site.facts["states"][station], station);
         check_pages(&site, station, &pages).await;
-        site.kill_last().await;
+        site.kill_last();
     }
     site.check_nodes(&["cec", "university", "observers"]).await;
     site.check_commands().await;
@@ -43,9 +44,9 @@ async fn desks_nodes_and_consoles_continue_from_the_folders_of_fa166e16() {
     check_pages(&site, "laptop", &university).await;
     let draft = text(&site.facts, "draft");
     let passphrase = text(&site.facts, "passphrase").replace(' ', "+");
-    university.wait_for(draft, "name=\"passphrase0\"").await;
-    university.post(draft, &format!("signer=passphrase0&passphrase0={passphrase}")).await;
-    central.wait_for(draft, "data-progress=\"recorded\"").await;
+    university.wait_for_page(draft, "name=\"passphrase0\"").await;
+    post_form(&university, draft, &format!("signer=passphrase0&passphrase0={passphrase}")).await;
+    central.wait_for_page(draft, "data-progress=\"recorded\"").await;
 }
 
 #[tokio::test]
@@ -57,7 +58,7 @@ async fn inbox_and_parallel_count_continue_from_the_folders_of_fa166e16() {
     // Git does not store empty folders, so the inbox has to create `incoming/` again.
     let address = "127.58.0.1:24030";
     site.serve(&format!("inbox start inbox --listen {address}"), address).await;
-    let coordinator = Pages::from_inbox_token(address, text(&site.facts, "coordinator")).await;
+    let coordinator = PageClient::sign_in(address.parse().unwrap(), text(&site.facts, "coordinator")).await;
     check_pages(&site, "inbox", &coordinator).await;
 }
 
@@ -72,7 +73,7 @@ async fn offices_continue_a_founding_from_the_folders_of_fa166e16() {
     // The office signs its node's card with its stored key, and its stored invitation admits it to the exchange.
     let form =
         format!("round=1&step=card&code={}&passphrase={}", text(&site.facts, "code"), text(&site.facts, "passphrase"));
-    office.post("/en", &form.replace(' ', "+")).await;
+    post_form(&office, "/en", &form.replace(' ', "+")).await;
     let card = site.path("server-cec/exchange/files/office-cec.1.card.json");
     until("the signed card", async || fs::metadata(&card)).await;
 }

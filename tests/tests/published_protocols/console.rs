@@ -1,19 +1,22 @@
 //! The same import in the commission's console, through its forms.
 
 use super::{Computer, KEY, SAMPLE, add_up, correct_sample};
-use crate::page_client::PageClient;
+use tamga_test_support::pages::PageClient;
 
-impl PageClient {
+/// The console's page for importing a table.
+pub(super) struct ImportPage(pub(super) PageClient);
+
+impl ImportPage {
     pub(super) async fn wait_for(&self, text: &str) {
-        self.wait_for_page("/en/import", text).await;
+        self.0.wait_for_page("/en/import", text).await;
     }
 
     async fn post(&self, path: &str, fields: &[(&str, &str)]) -> String {
-        self.submit(path, fields).await.text().to_owned()
+        self.0.submit(path, fields).await.text().to_owned()
     }
 
     pub(super) async fn review(&self, table: &str, option: (&str, &str)) -> String {
-        let answer = self.upload("/en/import", &[("count", "hand"), option], &[("table", table.as_bytes())]).await;
+        let answer = self.0.upload("/en/import", &[("count", "hand"), option], &[("table", table.as_bytes())]).await;
         answer.text().to_owned()
     }
 
@@ -28,7 +31,7 @@ async fn console_publishes_only_the_reviewed_table_and_remembers_its_columns() {
     let mut computer = Computer::new();
     computer.start_rehearsal(SAMPLE, "--rule majority").await;
     let served = computer.serve(&format!("commission demo --folder console --key {KEY} --no-browser")).await;
-    let console = PageClient::open(served["address"].as_str().unwrap()).await;
+    let console = ImportPage(PageClient::open(served["address"].as_str().unwrap()).await);
     console.wait_for("Table of results").await;
 
     let renamed = SAMPLE.replace("Ulguev", "<U>");

@@ -64,17 +64,17 @@ async fn killed_import_resumes_without_duplicates_and_leads_to_a_second_round() 
     let size = computer.read_size().await;
 
     let line = format!("protocols publish demo stations.csv --count hand --key {KEY}");
-    let mut import = computer.command(&line).spawn().unwrap();
+    let mut import = computer.command(&line).spawn();
     let folder = computer.reader.desk().join("tamga/imports").join(served["genesis"].as_str().unwrap());
     until("the first round of records", async || std::fs::metadata(folder.join("last-round.records"))).await;
-    import.kill().await.unwrap();
+    import.kill();
     let resumed = computer.run(0, &line).await;
     assert!(resumed["unchanged"].as_u64().unwrap() >= 128, "{resumed}");
     assert_eq!(resumed["published"], size + 401);
 
     let mut rehearsal = computer.services.remove(0);
     kill_process(Pid::from_raw(rehearsal.id().unwrap().try_into().unwrap()).unwrap(), Signal::TERM).unwrap();
-    assert!(rehearsal.wait().await.unwrap().success());
+    rehearsal.wait().ended_with(0);
     let again = computer.serve("protocols rehearse demo stations.csv").await;
     assert_eq!(
         json!([again["address"], again["unchanged"], again["published"]]),

@@ -1,11 +1,11 @@
 //! Real elections go from their unedited tables to their official outcomes, and pass both auditors.
 
-use super::{Computer, pluck, run_to_end};
+use super::{Computer, pluck};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use tamga_test_election::tools::checker_python;
-use tokio::process::Command;
+use tamga_tests::program::{Program, repository_path};
 
 struct RealElection {
     computer: Computer,
@@ -38,12 +38,11 @@ impl RealElection {
         let results = computer.read_results().await;
 
         computer.run(0, "download demo copy").await;
-        let mut python = Command::new(checker_python());
-        python
-            .args(["-B", "-m", "tamga_check", "results"])
-            .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/checker"));
-        python.arg(computer.reader.desk().join("copy")).arg(served["genesis"].as_str().unwrap());
-        let checked = run_to_end(python).await.ended_with(0).json();
+        let python = Program::new(checker_python())
+            .line("-B -m tamga_check results")
+            .in_folder(repository_path("tests/checker"));
+        let python = python.arg(computer.reader.desk().join("copy")).arg(served["genesis"].as_str().unwrap());
+        let checked = python.run().await.ended_with(0).json();
         assert_eq!(pluck(&checked["constituencies"], "outcome"), pluck(&results, "outcome"));
         let results = results.as_array().unwrap().clone();
         for row in checked["results"].as_array().unwrap() {

@@ -1,9 +1,10 @@
 //! Follows a recount under rules version 6 from the commands and the console to the public site.
 
-use super::{Computer, KEY, run_to_end};
-use crate::page_client::PageClient;
+use super::console::ImportPage;
+use super::{Computer, KEY};
 use serde_json::{Value, json};
 use std::net::SocketAddr;
+use tamga_test_support::pages::PageClient;
 use tamga_tests::http;
 use tamga_tests::wait::until;
 
@@ -85,7 +86,7 @@ async fn confirmed_recount_settles_a_dispute_until_its_order_is_cancelled() {
     assert_scanner_is_answered(&computer, &site, &acts[1]["leaf"]).await;
 
     let cancel = format!("record draft act cancel {order} demo --number 3 {ACT} --out cancel.cbor");
-    let cancelled = run_to_end(computer.command(&format!("{cancel} --submit-with {KEY}"))).await.ended_with(0);
+    let cancelled = computer.command(&format!("{cancel} --submit-with {KEY}")).run().await.ended_with(0);
     assert!(cancelled.err.contains(RESTORES), "{cancelled:?}");
     site.wait_for_result("disputed", 500).await;
     site.wait_for_page(&format!("p/{}", recount["code"].as_str().unwrap()), SET_ASIDE).await;
@@ -107,19 +108,19 @@ async fn assert_scanner_is_answered(computer: &Computer, site: &PublicSite, leaf
 
 async fn repeat_in_the_console(computer: &mut Computer, site: &PublicSite) {
     let line = format!("commission demo --folder console --key {KEY} --key {SECOND_KEY} --no-browser");
-    let console = PageClient::open(computer.serve(&line).await["address"].as_str().unwrap()).await;
+    let console = ImportPage(PageClient::open(computer.serve(&line).await["address"].as_str().unwrap()).await);
     console.wait_for("Table of results").await;
-    sign_act(&console, "recount", &[("number", "4"), ("place", "1")], 1).await;
+    sign_act(&console.0, "recount", &[("number", "4"), ("place", "1")], 1).await;
     console.sign(&console.review(&build_table(201), ("recounted", "1")).await).await;
     site.wait_for_result("disputed", 401).await;
 
-    console.wait_for_page("/en/stations/1", ">201<").await;
-    let preview = sign_act(&console, "confirm", &[("number", "5"), ("place", "1"), ("with", "university")], 2).await;
+    console.0.wait_for_page("/en/stations/1", ">201<").await;
+    let preview = sign_act(&console.0, "confirm", &[("number", "5"), ("place", "1"), ("with", "university")], 2).await;
     assert!(preview.contains(">201<") && !preview.contains("Voters admitted"), "{preview}");
     site.wait_for_result("settled", 401).await;
 
     let order = computer.run(0, "results demo").await["results"]["acts"][3]["id"].take();
-    let preview = sign_act(&console, "cancel", &[("number", "6"), ("act", order.as_str().unwrap())], 1).await;
+    let preview = sign_act(&console.0, "cancel", &[("number", "6"), ("act", order.as_str().unwrap())], 1).await;
     assert!(preview.contains(RESTORES) && preview.contains(">300<") && !preview.contains("stay the same"), "{preview}");
     site.wait_for_result("disputed", 500).await;
 }

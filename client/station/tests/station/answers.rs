@@ -2,8 +2,10 @@
 
 use super::town::{Town, report};
 use super::{Browser, pages};
-use crate::common::pages::http;
+use crate::common::pages::field_value;
 use tamga_client::author::open_phase;
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::snapshot;
 
 const FIRST: &str = "10000000000001";
 const SECOND: &str = "10000000000002";
@@ -18,19 +20,19 @@ async fn open_station() -> (Town, Browser, tempfile::TempDir) {
 
 /// The hidden field that the page's forms submit.
 fn answer_field(page: &str) -> String {
-    format!("answer={}", page.split(r#"name="answer" value=""#).nth(1).unwrap().split('"').next().unwrap())
+    format!("answer={}", field_value(page, "answer"))
 }
 
 /// Sends a request as the identification device, and returns the status and the body.
 pub(crate) async fn device(browser: &Browser, path: &str, body: &str) -> (String, String) {
-    let headers =
-        format!("Host: {}\r\nContent-Type: application/json\r\nAuthorization: Bearer device\r\n", browser.host);
-    let (head, body) = http(&browser.host, &format!("POST /device/v1/{path}"), &headers, body).await;
-    (head.split(' ').nth(1).unwrap().to_owned(), body)
+    let headers = [("Content-Type", "application/json"), ("Authorization", "Bearer device")];
+    let answer = browser.client.request("POST", &format!("/device/v1/{path}"), &headers, body.as_bytes()).await;
+    (answer.status.to_string(), answer.text().to_owned())
 }
 
 #[tokio::test]
 async fn a_button_applies_to_the_voter_of_its_own_tab_and_only_once() {
+    let _snapshot = snapshot!();
     let (_town, browser, _folder) = open_station().await;
     let first_tab = browser.identify(FIRST).await;
     let second_tab = browser.identify(SECOND).await;
@@ -47,7 +49,7 @@ async fn a_button_applies_to_the_voter_of_its_own_tab_and_only_once() {
     // The first voter has the ballot now. Neither the old page nor one from before a restart makes it due again.
     for field in [&answer_field(&first_tab), "answer=0123456789abcdef"] {
         let page = browser.post("/en/kept", field).await;
-        assert!(page.contains("This page is out of date"), "{page}");
+        snapshot_element(&page, "role=alert");
     }
     assert!(browser.identify(FIRST).await.contains(r#"data-answer="had-ballot""#));
 }
@@ -69,13 +71,14 @@ async fn second_tab_asks_before_it_says_to_give_the_same_voter_a_ballot() {
 
 #[tokio::test]
 async fn a_tab_left_open_changes_nothing_after_the_closing() {
+    let _snapshot = snapshot!();
     let (_town, browser, _folder) = open_station().await;
     let tab = browser.identify(FIRST).await;
     browser.post("/en", &format!("number=&{}", answer_field(&tab))).await;
     let figures = "printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=1";
     let page = browser.post("/en/day", &format!("phase=7&early=yes&{figures}&signs0=yes&signs1=yes")).await;
     assert!(page.contains("Closing: recorded"), "{page}");
-    assert!(browser.post("/en/kept", &answer_field(&tab)).await.contains("This page is out of date"));
+    snapshot_element(&browser.post("/en/kept", &answer_field(&tab)).await, "role=alert");
     assert!(browser.get("/en/day").await.contains("Ballots handed out</td><td class=\"n\">1<"));
 }
 

@@ -16,6 +16,8 @@ use tamga_ledger::kinds::{Counters, Phase, UnitClosure};
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;
 use tamga_station::{Desk, DeskAnswer};
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::snapshot;
 
 const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003", "10000000000004"];
 
@@ -44,13 +46,14 @@ async fn admit_and_forget(town: &mut Town, voters: &[&str]) {
 
 #[tokio::test]
 async fn station_that_is_restored_twice_warns_and_refuses_no_new_voter() {
+    let _snapshot = snapshot!();
     let mut town = open_town().await;
     admit_and_forget(&mut town, &VOTERS[..2]).await;
     admit_and_forget(&mut town, &VOTERS[2..3]).await;
     let desk = Arc::new(town.desk());
     desk.catch_up().await.unwrap();
     let (host, _folder) = serve_shared(Arc::clone(&desk), &["chair"]).await;
-    assert!(Browser::open(&host).await.get("/en").await.contains("restored from a backup"));
+    snapshot_element(&Browser::open(&host).await.get("/en").await, "id=restored");
     assert_eq!(ask(&desk, VOTERS[3]).await, OWN);
     assert!(!ask(&desk, VOTERS[0]).await.is_ballot());
     assert_eq!((town.admitted(), desk.day().admitted()), (4, [4, 0]));
@@ -110,6 +113,7 @@ async fn station_continues_without_a_restart_wherever_the_disk_fills_up() {
 
 #[tokio::test]
 async fn station_with_a_blocked_protocol_is_not_told_to_switch_off() {
+    let _snapshot = snapshot!();
     let (town, _desk, browser, _folder) = closed_station(5).await;
     set_time(&town, EMBARGO_MS + 60_000);
     // After the seal, the ledger knows that four voters cannot have cast 44 ballots.
@@ -118,7 +122,7 @@ async fn station_with_a_blocked_protocol_is_not_told_to_switch_off() {
     wait_for(&browser, "Call the commission").await;
     let page = browser.get("/en/finish").await;
     assert!(page.contains("The protocol is blocked") && !page.contains(SWITCH_OFF), "{page}");
-    assert!(browser.get("/en/protocol").await.contains("The protocol is blocked"));
+    snapshot_element(&browser.get("/en/protocol").await, "role=alert");
 }
 
 /// Returns a station that has lost its connection, and has admitted one voter offline. The embargo has ended.

@@ -18,6 +18,8 @@ use tamga_ledger::sign::public_key;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::snapshot;
 
 const OWN: &str = "10000000000001";
 const VISITOR: &str = "20000000000001";
@@ -61,12 +63,13 @@ async fn confirm(browser: &Browser, page: &str, fields: &str) -> String {
 
 #[tokio::test]
 async fn a_mistyped_number_admits_nobody() {
+    let _snapshot = snapshot!();
     let town = Town::new().await;
     let (browser, _folder) = open_station(&town, Some(NAMES)).await;
     let page = browser.post("/en", &format!("number={OWN}")).await;
     assert!(page.contains("Айгүл") && !page.contains(OWN), "{page}");
     confirm(&browser, &page, "cancel=yes").await;
-    assert!(confirm(&browser, &page, "").await.contains("This page is out of date"));
+    snapshot_element(&confirm(&browser, &page, "").await, "role=alert");
 
     let page = browser.post("/en", &format!("number={VISITOR}")).await;
     for letters in ["", "om", "asa"] {
@@ -75,12 +78,13 @@ async fn a_mistyped_number_admits_nobody() {
         assert_eq!(page.contains("Switch the keyboard"), !letters.is_empty(), "{page}");
     }
     assert_eq!(town.admitted(), 0);
-    assert!(confirm(&browser, &page, "letters=OMU").await.contains("Ballot of constituency 2"));
+    snapshot_element(&confirm(&browser, &page, "letters=OMU").await, "class=answer good");
     assert_eq!(town.admitted(), 1);
 }
 
 #[tokio::test]
 async fn a_voter_whose_surname_cannot_be_checked_is_admitted_after_the_number_is_typed_twice() {
+    let _snapshot = snapshot!();
     // An older registry has no names. A newer one stops comparing after three wrong guesses.
     for (names, guesses) in [(None, 1), (Some(NAMES), 4)] {
         let town = Town::new().await;
@@ -91,12 +95,13 @@ async fn a_voter_whose_surname_cannot_be_checked_is_admitted_after_the_number_is
             page = confirm(&browser, &page, "letters=xyz").await;
         }
         let page = confirm(&browser, &page, "again=20000000000002").await;
-        assert!(page.contains("The two numbers differ.") && town.admitted() == 0, "{page}");
+        snapshot_element(&page, "role=alert");
+        assert!(town.admitted() == 0, "{page}");
         let mut page = confirm(&browser, &page, &format!("letters={VISITOR}&again={VISITOR}")).await;
         if page.contains(r#"data-step="surname""#) {
             page = confirm(&browser, &page, "letters=xyz").await;
         }
-        assert!(confirm(&browser, &page, &format!("again={VISITOR}")).await.contains("Ballot of constituency 2"));
+        snapshot_element(&confirm(&browser, &page, &format!("again={VISITOR}")).await, "class=answer good");
         let next = browser.post("/en", "number=20000000000002").await;
         assert_eq!(next.contains(r#"data-step="retype""#), names.is_none(), "{next}");
     }
@@ -104,15 +109,16 @@ async fn a_voter_whose_surname_cannot_be_checked_is_admitted_after_the_number_is
 
 #[tokio::test]
 async fn typing_another_number_replaces_the_pending_one_without_admitting_anyone() {
+    let _snapshot = snapshot!();
     let town = Town::new().await;
     let (browser, _folder) = open_station(&town, Some(NAMES)).await;
     let mistyped = browser.post("/en", "number=10000000000091").await;
-    assert!(mistyped.contains("not on this station's list"), "{mistyped}");
+    snapshot_element(&mistyped, "id=not-on-list");
     let first = confirm(&browser, &mistyped, &format!("letters={OWN}")).await;
     assert!(confirm(&browser, &first, "number=&next=yes").await.contains("Айгүл"));
     let second = confirm(&browser, &first, "number=Bekova+10000000000002").await;
     assert!(second.contains("Бакыт") && confirm(&browser, &first, "").await.contains("out of date"), "{second}");
-    assert!(confirm(&browser, &second, "number=ID%3C%3C123").await.contains("The document was misread"));
+    snapshot_element(&confirm(&browser, &second, "number=ID%3C%3C123").await, "class=answer no");
     assert_eq!(town.admitted(), 0);
 }
 
@@ -120,17 +126,19 @@ async fn typing_another_number_replaces_the_pending_one_without_admitting_anyone
 async fn scanned_card_skips_confirmation_only_if_enabled_and_its_slip_identifies_no_entry() {
     const CARD: &str = "number=IDKGZID1234567310000000000001<7408122F3204153KGZ<<<<<<<<<<<4\
                         ASANOVA<<AIGUL<<<<<<<<<<<<<<<<";
+    let _snapshot = snapshot!();
     let town = Town::new().await;
     let (browser, _folder) = open_station(&town, None).await;
     assert!(browser.post("/en", CARD).await.contains("Is this the name") && town.admitted() == 0);
     assert!(browser.post("/en/equipment", "place=3:1-14&trusts=yes").await.contains(r#"id="place-error""#));
     browser.post("/en/equipment", "place=1:17-30&trusts=yes&slips=yes").await;
-    assert!(browser.post("/en", CARD).await.contains("No personal number was found"));
+    snapshot_element(&browser.post("/en", CARD).await, "class=answer no");
     browser.post("/en/equipment", "place=1:16-29&trusts=yes&slips=yes").await;
     // In 2017, a card that expired in 2015.
     town.clock.set(1_500_000_000_000);
     let expired = browser.post("/en", &CARD.replace("3204153KGZ<<<<<<<<<<<4", "1504158KGZ<<<<<<<<<<<8")).await;
-    assert!(expired.contains("document has expired") && town.admitted() == 0, "{expired}");
+    snapshot_element(&expired, "role=alert");
+    assert!(town.admitted() == 0, "{expired}");
     town.clock.set(crate::common::OPENS_MS);
     let page = browser.post("/en", CARD).await;
     let slip = page.split(r#"id="voter-slip" data-automatic"#).nth(1).unwrap().split("</article>").next().unwrap();

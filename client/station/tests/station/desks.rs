@@ -11,8 +11,9 @@ use tamga_client::author::open_phase;
 use tamga_ledger::definition::{LegalChoices, StationLimits};
 use tamga_ledger::verdict::FlagCode;
 use tamga_station::DeskAnswer;
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::snapshot;
 use tempfile::TempDir;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 /// Station 1's voters. With five desks, desk 1 has the last digits 0 and 1, and desk 2 has 2 and 3.
 const AT_FIRST: &str = "10000000000001";
@@ -83,7 +84,7 @@ impl Room {
 
     async fn stop_second_desk(&self) -> Vec<u8> {
         self.second.post("/en/day", "step=stop").await;
-        download(&self.second, "GET /en/day/file", "").await
+        self.second.client.get("/en/day/file").await.body
     }
 
     async fn upload(&self, file: &[u8]) -> bool {
@@ -91,47 +92,20 @@ impl Room {
     }
 }
 
-/// Returns the body of the response to a request, which may submit a form.
-pub(super) async fn download(browser: &Browser, request: &str, form: &str) -> Vec<u8> {
-    let response = exchange(browser, request, "application/x-www-form-urlencoded", form.as_bytes()).await;
-    let body = response.windows(4).position(|bytes| bytes == b"\r\n\r\n").unwrap() + 4;
-    response[body..].to_vec()
-}
-
 /// Uploads a file, and returns whether it was accepted.
 pub(super) async fn upload(browser: &Browser, path: &str, step: &str, file: &[u8]) -> bool {
-    let part = |disposition: &str| format!("--b\r\nContent-Disposition: form-data; {disposition}\r\n\r\n");
-    let head = format!("{}{step}\r\n{}", part(r#"name="step""#), part(r#"name="file"; filename="a.desk""#));
-    let body = [head.as_bytes(), file, b"\r\n--b--"].concat();
-    exchange(browser, &format!("POST {path}"), "multipart/form-data; boundary=b", &body)
-        .await
-        .starts_with(b"HTTP/1.1 303")
-}
-
-/// Sends a request whose body or response is not text.
-async fn exchange(browser: &Browser, request: &str, content_type: &str, body: &[u8]) -> Vec<u8> {
-    let host = &browser.host;
-    let head = format!(
-        "{request} HTTP/1.1\r\nHost: {host}\r\nOrigin: http://{host}\r\nCookie: tamga-{}=browser\r\nConnection: close\r\n\
-         Content-Type: {content_type}\r\nContent-Length: {}\r\n\r\n",
-        host.rsplit(':').next().unwrap(),
-        body.len()
-    );
-    let mut stream = tokio::net::TcpStream::connect(host).await.unwrap();
-    stream.write_all(&[head.as_bytes(), body].concat()).await.unwrap();
-    let mut response = Vec::new();
-    stream.read_to_end(&mut response).await.unwrap();
-    response
+    browser.client.upload(path, &[("step", step)], &[("file", file)]).await.status == 303
 }
 
 #[tokio::test]
 async fn two_desks_file_one_closing_report_and_one_protocol_without_a_flag() {
+    let _snapshot = snapshot!();
     let room = Room::open(true).await;
     room.vote().await;
     assert_eq!(answer(&room.second.identify(VISITOR).await), "ballot");
     assert_eq!(answer(&room.first.identify(VISITOR).await), "elsewhere");
     let second_attempt = irregular(&room.town);
-    assert!(room.first.post("/en/desks", "desks=2").await.contains("cannot be changed"));
+    snapshot_element(&room.first.post("/en/desks", "desks=2").await, "role=alert");
     set_time(&room.town, CLOSES_MS);
     let closing = format!("{COUNTERS}&box2=unused&different=yes{SIGNED}");
     assert!(!room.first.post("/en/day", &closing).await.contains("Closing: recorded"), "desk 2 is still at work");
@@ -146,7 +120,7 @@ async fn two_desks_file_one_closing_report_and_one_protocol_without_a_flag() {
     assert!(room.upload(&file).await && room.upload(&file).await);
     assert_eq!(answer(&room.first.identify(AT_SECOND[0]).await), "had-ballot");
     let page = room.first.post("/en/day", &closing).await;
-    assert!(page.contains("Closing: recorded."), "{page}");
+    snapshot_element(&page, "role=status");
     set_time(&room.town, EMBARGO_MS + 60_000);
     room.first.protocol(FIGURES).await;
     wait_for(&room.first, SWITCH_OFF).await;
@@ -155,10 +129,11 @@ async fn two_desks_file_one_closing_report_and_one_protocol_without_a_flag() {
 
 #[tokio::test]
 async fn desks_that_stay_offline_admit_nobody_twice_and_their_voters_precede_the_closing_report() {
+    let _snapshot = snapshot!();
     let room = Room::open(false).await;
     room.second.post("/en/day", "step=offline").await;
     room.vote().await;
-    assert!(room.second.post("/en/day", "step=online").await.contains("Some records have not been sent"));
+    snapshot_element(&room.second.post("/en/day", "step=online").await, "id=anyway-error");
     assert!(room.upload(&room.stop_second_desk().await).await);
     set_time(&room.town, CLOSES_MS);
     let closing = "phase=7&printed_own=3&printed_other=0&spoiled=0&slips=3&signatures=3&box2=unused";
@@ -204,6 +179,7 @@ async fn offline_admissions_at_an_extra_desk_wait_for_the_first_desks_offline_re
 
 #[tokio::test]
 async fn a_computer_that_replaces_the_first_desk_admits_nobody_until_it_knows_the_number_of_desks() {
+    let _snapshot = snapshot!();
     let town = town_with_five_desks().await;
     report(&town.desk(), &open_phase(4)).await;
     let spare = town.another_desk();
@@ -215,5 +191,5 @@ async fn a_computer_that_replaces_the_first_desk_admits_nobody_until_it_knows_th
     assert_eq!(answer(&browser.identify(AT_SECOND[0]).await), "other-desk");
     browser.post("/en/desks", &format!("step=failed&desk=2{SIGNED}")).await;
     let page = browser.post("/en", &format!("number={}", AT_SECOND[0])).await;
-    assert!(page.contains("has not signed the paper list of desk 2"), "{page}");
+    snapshot_element(&page, "role=alert");
 }

@@ -6,10 +6,11 @@ use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, town, vote}
 use super::{Browser, FIGURES, PROTOCOL, closed, pages};
 use crate::common::pages::{field_value, signatures};
 use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, unit};
-use std::time::Duration;
 use tamga_client::author::{open_phase, phase};
 use tamga_ledger::definition::LegalChoices;
 use tamga_ledger::kinds::{Basis, Phase};
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::snapshot;
 use tempfile::TempDir;
 
 pub(crate) const SCANNER: &str = "/en/scanner";
@@ -33,26 +34,20 @@ pub(super) async fn close(browser: &Browser, page: &str) -> String {
 }
 
 pub(crate) async fn wait_for(browser: &Browser, text: &str) {
-    let mut page = String::new();
-    for _ in 0..600 {
-        page = browser.get("/en/finish").await;
-        if page.contains(text) {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    panic!("the checklist never says {text:?}: {page}");
+    browser.client.wait_for_page("/en/finish", text).await;
 }
 
 #[tokio::test]
 async fn a_station_that_types_its_scanners_counts_gets_no_flag_and_may_switch_off_only_at_the_end() {
+    let _snapshot = snapshot!();
     let (town, browser, _folder) = station_with_scanner().await;
     let page = browser.post(SCANNER, &format!("{TYPED}&total=5")).await;
-    assert!(page.contains(r#"id="total-error">The figures above add up to 4."#), "{page}");
+    snapshot_element(&page, "id=total-error");
     browser.post(SCANNER, &format!("{TYPED}&total=4")).await;
     let page = close(&browser, &browser.get("/en/day").await).await;
-    assert!(page.contains("Closing: recorded.") && !page.contains("Resume voting"), "{page}");
-    assert!(browser.post(SCANNER, &format!("{TYPED}&total=4")).await.contains("cannot be entered now"));
+    snapshot_element(&page, "role=status");
+    assert!(!page.contains("Resume voting"), "{page}");
+    snapshot_element(&browser.post(SCANNER, &format!("{TYPED}&total=4")).await, "role=alert");
     assert!(!browser.get("/en/finish").await.contains(SWITCH_OFF));
 
     browser.protocol(FIGURES).await;
@@ -73,13 +68,9 @@ async fn a_station_that_types_its_scanners_counts_gets_no_flag_and_may_switch_of
 
 #[tokio::test]
 async fn members_sign_only_the_counts_that_they_saw_whether_from_a_file_or_from_the_scanner() {
+    let _snapshot = snapshot!();
     let (town, browser, _folder) = station_with_scanner().await;
-    let upload = async |table: &str| {
-        let part = |disposition: &str| format!("--b\r\nContent-Disposition: form-data; {disposition}\r\n\r\n");
-        let body =
-            format!("{}file\r\n{}{table}\r\n--b--", part(r#"name="step""#), part(r#"name="file"; filename="a.csv""#));
-        browser.send(SCANNER, "multipart/form-data; boundary=b", &body).await
-    };
+    let upload = async |table: &str| browser.upload(SCANNER, &[("step", "file")], &[("file", table.as_bytes())]).await;
     assert!(upload("1,9,1,0,0,0,0\n").await.contains(r#"id="file-error""#));
     let page = upload("1,1,1,0,0,0,0\n2,1,2,0,0,0,0\n2,2,0,0,1,0,0\n").await;
     assert!(page.contains("1. K1</td><td class=\"n\">3<"), "{page}");
@@ -91,24 +82,23 @@ async fn members_sign_only_the_counts_that_they_saw_whether_from_a_file_or_from_
     }
     assert_eq!(device(&browser, "scanner", counts).await.0, "204");
     let page = close(&browser, &earlier_form).await;
-    assert!(page.contains("counts have changed") && state(&town).unit(unit(1)).unwrap().papers() == 0, "{page}");
-    assert!(close(&browser, &page).await.contains("Closing: recorded."));
+    snapshot_element(&page, "class=error");
+    assert!(state(&town).unit(unit(1)).unwrap().papers() == 0, "{page}");
+    snapshot_element(&close(&browser, &page).await, "role=status");
     assert_eq!((state(&town).unit(unit(1)).unwrap().papers(), irregular(&town)), (4, vec![]));
 }
 
 #[tokio::test]
 async fn unknown_column_of_the_scanners_file_is_corrected_once_without_a_second_upload() {
+    let _snapshot = snapshot!();
     let (_town, browser, _folder) = station_with_scanner().await;
     let upload = async |votes: u32| {
-        let body = format!(
-            "--b\r\nContent-Disposition: form-data; name=\"step\"\r\n\r\nfile\r\n\
-             --b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.csv\"\r\n\r\n\
-             Batch,Constituency,K2,Tray,K3,Against all,Invalid\n1,1,0,{votes},0,0,0\n\r\n--b--"
-        );
-        browser.send(SCANNER, "multipart/form-data; boundary=b", &body).await
+        let table = format!("Batch,Constituency,K2,Tray,K3,Against all,Invalid\n1,1,0,{votes},0,0,0\n");
+        browser.upload(SCANNER, &[("step", "file")], &[("file", table.as_bytes())]).await
     };
     let page = upload(2).await;
-    assert!(page.contains("What does each of them hold?") && page.contains("number:1=Tray"), "{page}");
+    snapshot_element(&page, "id=file-error");
+    assert!(page.contains("number:1=Tray"), "{page}");
     let kept = page.split_once(r#"name="file-kept" value=""#).unwrap().1.split('"').next().unwrap();
     let page = browser.post(SCANNER, &format!("step=file&file-kept={kept}&file-column=number:1%3DTray")).await;
     assert!(page.contains("1. K1</td><td class=\"n\">2<") && page.contains("K2, Tray, K3"), "{page}");
@@ -131,6 +121,7 @@ async fn votes_that_differ_from_the_scanners_are_shown_after_both_entries_and_mu
 
 #[tokio::test]
 async fn closing_warns_of_surplus_signatures_and_of_a_voter_who_was_admitted_elsewhere() {
+    let _snapshot = snapshot!();
     let town = town(false, LegalChoices::default()).await;
     let desk = town.desk();
     report(&desk, &open_phase(4)).await;
@@ -144,7 +135,8 @@ async fn closing_warns_of_surplus_signatures_and_of_a_voter_who_was_admitted_els
     let (host, _folder) = pages(desk).await;
     let closing = "phase=7&printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=35&box2=unused";
     let page = Browser::open(&host).await.post("/en/day", &format!("{closing}{SIGNED}")).await;
-    assert!(page.contains("Signatures: 35;") && page.contains("counts elsewhere or not at all: 1."), "{page}");
+    snapshot_element(&page, "id=signatures-7-error");
+    snapshot_element(&page, "role=alert");
 }
 
 #[tokio::test]
@@ -162,6 +154,7 @@ async fn a_scanner_cannot_show_running_totals_while_people_vote() {
 
 #[tokio::test]
 async fn counts_and_a_complaint_that_were_signed_offline_arrive_in_order() {
+    let _snapshot = snapshot!();
     let town = town(true, LegalChoices::default()).await;
     let desk = town.desk();
     vote(&town, &desk).await;
@@ -176,7 +169,7 @@ async fn counts_and_a_complaint_that_were_signed_offline_arrive_in_order() {
     let page = browser.post("/en/day", &format!("{COUNTERS}&scanned=4&box2=unused{SIGNED}")).await;
     assert!(page.contains(r#"id="scanner_sends-7-error""#), "{page}");
     browser.post(SCANNER, &format!("{TYPED}&total=4")).await;
-    assert!(close(&browser, &browser.get("/en/day").await).await.contains("Closing: signed and saved"));
+    snapshot_element(&close(&browser, &browser.get("/en/day").await).await, "role=status");
 
     town.cut(false);
     set_time(&town, EMBARGO_MS + 60_000);

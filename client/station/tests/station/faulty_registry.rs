@@ -22,6 +22,8 @@ use tamga_registry::{
     RegistryFailover, RegistryServer, StationCard, SurnameCheck, SurnameFuture, TlsIdentity,
 };
 use tamga_station::{Desk, DeskAnswer, OfflineVoterList};
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::snapshot;
 
 const FIRST: &str = "10000000000001";
 const SECOND: &str = "10000000000002";
@@ -152,6 +154,7 @@ async fn rejected_attestations_without_a_healthy_instance_lead_to_offline_work()
 
 #[tokio::test]
 async fn a_listed_voter_whom_the_registry_denies_gets_a_ballot_unless_they_have_voted() {
+    let _snapshot = snapshot!();
     for fault in [Fault::DeniesVoters, Fault::WrongHome(4), Fault::WrongHome(2), Fault::WrongTag] {
         let town = Town::new().await;
         let (desk, _) = open_desk(&town, fault, Fault::Down).await;
@@ -165,7 +168,7 @@ async fn a_listed_voter_whom_the_registry_denies_gets_a_ballot_unless_they_have_
         assert_eq!((desk.day().admitted(), desk.day().conflicts, town.admitted()), ([1, 0], vec![], 2), "{fault:?}");
         let (host, _folder) = pages(desk).await;
         let page = Browser::open(&host).await.get("/en/day").await;
-        assert!(page.contains("did not confirm: 2.") && page.contains("given no ballot: 1."), "{page}");
+        snapshot_element(&page, "id=disagreements");
     }
 }
 
@@ -214,6 +217,7 @@ async fn the_list_alone_decides_while_the_nodes_are_silent_and_a_duplicate_is_re
 
 #[tokio::test]
 async fn an_instance_that_denies_every_surname_cannot_keep_a_visitor_from_voting() {
+    let _snapshot = snapshot!();
     let town = Town::new().await;
     let (host, _folder) = pages(open_desk(&town, Fault::None, Fault::None).await.0).await;
     let browser = Browser::open(&host).await;
@@ -224,7 +228,7 @@ async fn an_instance_that_denies_every_surname_cannot_keep_a_visitor_from_voting
         page = browser.post("/en/confirm", &format!("voter={voter}&letters=omu")).await;
     }
     let page = browser.post("/en/confirm", &format!("voter={voter}&again={VISITOR}")).await;
-    assert!(page.contains("Ballot of constituency 2"), "{page}");
+    snapshot_element(&page, "class=answer good");
 }
 
 /// Starts a real registry server that allows one request a minute, and returns a client for station 1.

@@ -5,27 +5,17 @@ use super::version_4::SIGNED;
 use super::{Browser, pages};
 use crate::common::{ROLL, Setting, World, genesis_plan, unit};
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 use tamga_client::author::{open_phase, phase};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::verdict::{Flag, FlagCode, Verdict};
 use tamga_station::DeskAnswer;
-
-async fn wait_for(browser: &Browser, path: &str, text: &str) -> String {
-    let mut page = String::new();
-    for _ in 0..600 {
-        page = browser.get(path).await;
-        if page.contains(text) {
-            return page;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    panic!("{path} never said {text}: {page}");
-}
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::snapshot;
 
 #[tokio::test]
 async fn members_sign_to_continue_beyond_the_allowance_and_the_ledger_flags_those_voters() {
+    let _snapshot = snapshot!();
     let mut plan = genesis_plan();
     plan.offline_identifications_max = 2;
     let town = Town::from_world(World::from_plan(plan, ROLL, 0, Setting::version(1))).await;
@@ -35,21 +25,23 @@ async fn members_sign_to_continue_beyond_the_allowance_and_the_ledger_flags_thos
     report(&desk, &phase(Phase::OfflineStart)).await;
     let (host, _folder) = pages(desk).await;
     let browser = Browser::open(&host).await;
-    assert!(browser.identify("10000000000001").await.contains("Offline allowance: 1 of 2 voters left."));
+    snapshot_element(&browser.identify("10000000000001").await, "id=allowance-left");
     browser.identify("10000000000002").await;
     let page = browser.post("/en/day/allowance", "allowance=yes&signs0=yes").await;
-    assert!(page.contains("At least 2 members must sign."), "{page}");
+    snapshot_element(&page, "class=error");
     let page = browser.identify("10000000000003").await;
-    assert!(page.contains(r#"data-answer="offline-limit""#) && page.contains("can sign to continue"), "{page}");
+    snapshot_element(&page, "class=answer no");
+    assert!(page.contains(r#"data-answer="offline-limit""#), "{page}");
 
     for _ in 0..2 {
         let page = browser.post("/en/day/allowance", &format!("allowance=yes{SIGNED}")).await;
-        assert!(page.contains("have signed to continue") && !page.contains(r#"id="allowance""#), "{page}");
+        snapshot_element(&page, "id=allowance-left");
+        assert!(!page.contains(r#"id="allowance""#), "{page}");
     }
     assert!(browser.identify("10000000000003").await.contains(r#"data-answer="ballot""#));
     assert!(browser.get("/en/cases/1").await.contains("chair, secretary"));
     town.cut(false);
-    wait_for(&browser, "/en", "The connection seems to be back").await;
+    browser.client.wait_for_page("/en", "The connection seems to be back").await;
     let world = town.world.lock().unwrap();
     assert_eq!((world.state.unit(unit(1)).unwrap().identified_local, world.state.cases().len()), (3, 1));
     let last = Entry::from_bytes(&world.leaves.last().unwrap().entry).unwrap();
@@ -58,6 +50,7 @@ async fn members_sign_to_continue_beyond_the_allowance_and_the_ledger_flags_thos
 
 #[tokio::test]
 async fn connection_is_not_shown_as_restored_while_the_registry_is_down() {
+    let _snapshot = snapshot!();
     let town = Town::new().await;
     let desk = town.desk();
     report(&desk, &open_phase(4)).await;
@@ -67,13 +60,14 @@ async fn connection_is_not_shown_as_restored_while_the_registry_is_down() {
     report(&desk, &phase(Phase::OfflineStart)).await;
     let (host, _folder) = pages(desk).await;
     let browser = Browser::open(&host).await;
-    let page = wait_for(&browser, "/en", "but the registry cannot").await;
+    let page = browser.client.wait_for_page("/en", "but the registry cannot").await;
     assert!(!page.contains("seems to be back"), "{page}");
     let page = browser.post("/en/day", &format!("phase=5{SIGNED}")).await;
-    assert!(page.contains("The registry cannot be reached yet") && page.contains("open, offline"), "{page}");
+    snapshot_element(&page, "role=alert");
+    assert!(page.contains("open, offline"), "{page}");
 
     town.line.cut.store(false, Ordering::Relaxed);
-    wait_for(&browser, "/en", "The connection seems to be back").await;
+    browser.client.wait_for_page("/en", "The connection seems to be back").await;
     let page = browser.post("/en/day", &format!("phase=5{SIGNED}")).await;
-    assert!(page.contains("Connection restored: recorded."), "{page}");
+    snapshot_element(&page, "role=status");
 }

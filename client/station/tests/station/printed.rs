@@ -14,6 +14,9 @@ use tamga_ledger::definition::LegalChoices;
 use tamga_ledger::kinds::{Basis, HolderClass, Kind};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::Submission;
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::program::Program;
+use tamga_test_support::snapshot;
 use tempfile::TempDir;
 
 const SCAN: &str = "/en/finish/scan";
@@ -48,13 +51,9 @@ async fn attach_scan(browser: &Browser, is_own_sheet: bool) -> String {
 
 async fn attach_pdf(browser: &Browser, text: &str, is_own_sheet: bool) -> String {
     let form = browser.get(SCAN).await;
-    let part =
-        |name: &str, value: &str| format!("--b\r\nContent-Disposition: form-data; name={name}\r\n\r\n{value}\r\n");
-    let mut body = part("\"pages\"; filename=\"scan.pdf\"", &tamga_pictures::samples::pdf(text));
-    body += &part("\"protocol\"", field_value(&form, "protocol"));
-    body += &part("\"member\"", "1");
-    body += &part(if is_own_sheet { "\"own-sheet\"" } else { "\"passphrase\"" }, "");
-    browser.send(SCAN, "multipart/form-data; boundary=b", &format!("{body}--b--\r\n")).await
+    let proof = if is_own_sheet { "own-sheet" } else { "passphrase" };
+    let fields = [("protocol", field_value(&form, "protocol")), ("member", "1"), (proof, "")];
+    browser.upload(SCAN, &fields, &[("pages", tamga_pictures::samples::pdf(text).as_bytes())]).await
 }
 
 #[tokio::test]
@@ -103,12 +102,13 @@ async fn largest_scan_that_a_station_accepts_travels_in_the_courier_file() {
 
 #[tokio::test]
 async fn courier_file_has_no_counts_or_scan_before_the_embargo_ends() {
+    let _snapshot = snapshot!();
     let (town, desk, browser, _folder) = closed_station(5).await;
     assert!(!browser.get("/en/finish").await.contains("scan-needed"));
     browser.protocol(FIGURES).await;
     assert!(browser.get("/en/finish").await.contains("scan-needed"));
     // The unit has a remote ballot, whose vote a handwritten protocol would show.
-    assert!(attach_scan(&browser, false).await.contains("Check the images and confirm this"));
+    snapshot_element(&attach_scan(&browser, false).await, "id=own-sheet-error");
     assert!(attach_scan(&browser, true).await.contains("The scan is saved"));
 
     town.cut(true);
@@ -133,10 +133,8 @@ async fn member_signs_the_previewed_bytes_in_every_browser() {
     let mut programs = std::env::split_paths(&path).flat_map(|one| [one.join("firefox-esr"), one.join("firefox")]);
     let firefox = programs.find(|file| file.is_file()).expect("Firefox is installed");
     let shown = folder.path().join("shown.jpg");
-    let mut node = tokio::process::Command::new("node");
-    node.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/browser/scan.mjs"));
-    node.arg(tamga_test_election::tools::chromium()).arg(firefox).arg(format!("http://{host}/?start=browser"));
-    assert!(node.arg(&shown).status().await.unwrap().success());
+    let script = Program::from_browser_script("scan.mjs").args([tamga_test_election::tools::chromium(), firefox]);
+    script.arg(format!("http://{host}/?start=browser")).arg(&shown).check().await;
 
     set_time(&town, EMBARGO_MS + 60_000);
     let file = CourierFile::from_bytes(&desk.write_courier_file().unwrap(), &town.election).unwrap();

@@ -1,7 +1,7 @@
 //! A spare computer or a second desk takes over from desk 1. `tests/browser/spare-story.mjs` enrols both for real.
 
 use super::answers::device;
-use super::desks::{answer, download, start_code, upload};
+use super::desks::{answer, start_code, upload};
 use super::evening::{SWITCH_OFF, wait_for};
 use super::town::{OWN, Town, ask, report};
 use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, world};
@@ -19,6 +19,8 @@ use tamga_ledger::sign::public_key;
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::Disk as _;
 use tamga_station::Desk;
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::snapshot;
 use tempfile::TempDir;
 
 const SPARE: &str = "/en/spare";
@@ -65,12 +67,12 @@ impl Computer {
     }
 
     async fn write_spare_file(&self, code: &str) -> Vec<u8> {
-        download(&self.browser, "POST /en/spare", &format!("step=write&code={code}{MAJORITY}")).await
+        self.browser.client.post(SPARE, &format!("step=write&code={code}{MAJORITY}")).await.body
     }
 
     /// Reads a replaced computer's file twice, as staff may after a power cut.
     async fn read_day_from(&self, other: &Self) {
-        let file = download(&other.browser, "GET /en/day/file", "").await;
+        let file = other.browser.client.get("/en/day/file").await.body;
         for _ in 0..2 {
             assert!(upload(&self.browser, SPARE, "day", &file).await);
         }
@@ -149,6 +151,7 @@ fn read_courier_file(town: &Town, desk: &Desk) -> Vec<Submission> {
 
 #[tokio::test]
 async fn computers_that_run_at_once_admit_nobody_twice_and_the_spares_protocol_counts() {
+    let _snapshot = snapshot!();
     let town = prepared_town().await;
     let first = town.desk();
     report(&first, &opening()).await;
@@ -156,7 +159,7 @@ async fn computers_that_run_at_once_admit_nobody_twice_and_the_spares_protocol_c
     let spare = Computer::start_spare(&town).await;
     assert_eq!(spare.admit(VOTERS[1]).await, "not-open");
     let page = spare.browser.post(SPARE, &takeover_form("own=0", MAJORITY)).await;
-    assert!(page.contains("Signatures: 0; voters admitted: 1."), "{page}");
+    snapshot_element(&page, "id=own-error");
     spare.take_over("own=1").await;
     spare.take_over("own=1").await;
     assert_eq!(irregular(&town), vec![]);
@@ -185,12 +188,13 @@ async fn computers_that_run_at_once_admit_nobody_twice_and_the_spares_protocol_c
 
 #[tokio::test]
 async fn offline_spare_keeps_the_allowance_and_carries_the_first_computers_voters() {
+    let _snapshot = snapshot!();
     let town = prepared_town().await;
     fail_while_offline(&town).await;
     town.cut(true);
     let spare = Computer::start_spare(&town).await;
     spare.take_over("own=2&other=1&offline=2").await;
-    assert!(spare.browser.post(DAY, &format!("phase=4{SIGNED}")).await.contains("8 of 10 voters left"));
+    snapshot_element(&spare.browser.post(DAY, &format!("phase=4{SIGNED}")).await, "id=allowance-left");
     let request = format!(r#"{{"personal_number":"{}","method":"face"}}"#, VOTERS[2]);
     assert!(device(&spare.browser, "identify", &request).await.1.contains(r#""check_paper_list":true"#));
 
@@ -202,7 +206,7 @@ async fn offline_spare_keeps_the_allowance_and_carries_the_first_computers_voter
     assert_eq!(first.admit(VOTERS[2]).await, "not-open");
     spare.read_day_from(&first).await;
     assert_eq!(spare.admit(VOTERS[1]).await, "had-ballot");
-    assert!(spare.browser.get(DAY).await.contains("7 of 10 voters left"));
+    snapshot_element(&spare.browser.get(DAY).await, "id=allowance-left");
     assert_eq!(spare.desk.day().admitted(), [3, 1]);
     town.cut(false);
     spare.finish(&town, SWITCH_OFF).await;
@@ -228,6 +232,7 @@ async fn spare_is_not_told_to_switch_off_until_the_first_computers_voters_arrive
 
 #[tokio::test]
 async fn file_with_fewer_voters_than_the_paper_list_leaves_the_total_and_the_warning() {
+    let _snapshot = snapshot!();
     let town = prepared_town().await;
     fail_while_offline(&town).await;
     let spare = Computer::start_spare(&town).await;
@@ -236,7 +241,8 @@ async fn file_with_fewer_voters_than_the_paper_list_leaves_the_total_and_the_war
     first.desk.catch_up().await.unwrap();
     spare.read_day_from(&first).await;
     let page = spare.browser.get(DAY).await;
-    assert!(page.contains(PAPER_LIST) && page.contains("7 of 10 voters left"), "{page}");
+    snapshot_element(&page, "id=allowance-left");
+    assert!(page.contains(PAPER_LIST), "{page}");
     assert_eq!(spare.desk.day().admitted(), [3, 1]);
 }
 
@@ -254,6 +260,7 @@ async fn spare_can_work_offline_although_the_first_computer_has_reported_that() 
 
 #[tokio::test]
 async fn second_desk_loses_no_voter_when_the_opening_report_is_lost_with_desk_1() {
+    let _snapshot = snapshot!();
     let town = prepared_town().await;
     // This desk 1 belongs to a copy of the election, so nothing that it signs ever reaches the ledger.
     let copy = new_town().await;
@@ -269,19 +276,21 @@ async fn second_desk_loses_no_voter_when_the_opening_report_is_lost_with_desk_1(
     second.take_over("own=1").await;
     assert_eq!(second.admit(VOTERS[0]).await, "ballot");
     assert_eq!(second.admit("10000000000004").await, "other-desk");
-    assert!(second.browser.get(DAY).await.contains("2 of 4 voters left"));
+    snapshot_element(&second.browser.get(DAY).await, "id=allowance-left");
     second.desk.deliver().await.unwrap();
     assert_eq!((town.admitted(), irregular(&town)), (2, vec![]));
 }
 
 #[tokio::test]
 async fn spare_opens_the_polls_and_the_repaired_computer_can_take_over_again() {
+    let _snapshot = snapshot!();
     let mut town = prepared_town().await;
     Computer::start_spare(&town).await.take_over("opened=no").await;
     town.disk = town.disk.fork(2);
     let spare = Computer::start_spare(&town).await;
     let page = spare.browser.post(DAY, &format!("phase=1&list_total=4&desks=1&equipment=PC-2{SIGNED}")).await;
-    assert!(page.contains("Opening: recorded.") && !page.contains(PAPER_LIST), "{page}");
+    snapshot_element(&page, "role=status");
+    assert!(!page.contains(PAPER_LIST), "{page}");
     assert_eq!(spare.admit(VOTERS[0]).await, "ballot");
 
     let first = Computer::start(town.desk(), &MEMBERS).await;
@@ -329,6 +338,7 @@ async fn spare_proves_the_same_hidden_counts_when_desk_1_fails_after_its_protoco
 
 #[tokio::test]
 async fn minority_can_neither_prepare_a_spare_nor_take_over_nor_stop_desk_1() {
+    let _snapshot = snapshot!();
     let town = prepared_town().await;
     let first = Computer::start(town.desk(), &MEMBERS).await;
     report(&first.desk, &opening()).await;
@@ -337,7 +347,7 @@ async fn minority_can_neither_prepare_a_spare_nor_take_over_nor_stop_desk_1() {
     for (computer, form) in
         [(&first, write), (&first, format!("step=stop{SIGNED}")), (&spare, takeover_form("own=0", SIGNED))]
     {
-        assert!(computer.browser.post(SPARE, &form).await.contains("At least 3 members must sign."), "{form}");
+        snapshot_element(&computer.browser.post(SPARE, &form).await, "class=error");
     }
     assert_eq!(spare.admit(VOTERS[0]).await, "not-open");
     assert_eq!(spare.browser.get(PROTOCOL).await, "");
@@ -352,12 +362,13 @@ async fn minority_can_neither_prepare_a_spare_nor_take_over_nor_stop_desk_1() {
 
 #[tokio::test]
 async fn spare_takes_only_its_own_undamaged_file_and_stores_no_readable_key() {
+    let _snapshot = snapshot!();
     let town = new_town().await;
     let first = Computer::start(town.desk(), &MEMBERS).await;
     let spare = Computer::start_spare(&town).await;
     let code = spare.read_code().await;
     let mistyped = format!("{}{}", u8::from(code.starts_with('0')), &code[1..]);
-    assert!(String::from_utf8(first.write_spare_file(&mistyped).await).unwrap().contains("The code is mistyped"));
+    snapshot_element(&String::from_utf8(first.write_spare_file(&mistyped).await).unwrap(), "id=code-error");
     let file = first.write_spare_file(&code).await;
     for at in (0..file.len()).step_by(97) {
         let mut damaged = file.clone();

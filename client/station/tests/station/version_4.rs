@@ -4,7 +4,6 @@ use super::town::{Town, ask, report};
 use super::{Browser, FIGURES, PROTOCOL, pages, signatures};
 use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, ROLL, Setting, World, definition, genesis_plan, key, unit};
 use std::path::Path;
-use std::time::Duration;
 use tamga_client::author::open_phase;
 use tamga_client::station::{Desk, DeskAnswer, Field, Figures, ProofStatus};
 use tamga_ledger::definition::{EmbargoRule, ExtraParts, LegalChoices, StationLimits, VisitorCounts, Visitors};
@@ -15,6 +14,8 @@ use tamga_ledger::sign::{Signer, public_key};
 use tamga_ledger::state::State;
 use tamga_ledger::verdict::{FlagCode, Verdict};
 use tamga_platform::disk::Disk as _;
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::snapshot;
 
 const BOX: UnitId = UnitId { station: 1, unit: 2 };
 pub(crate) const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
@@ -105,21 +106,9 @@ async fn sign_protocol(town: &Town, desk: &Desk) {
     }
 }
 
-async fn wait_for(browser: &Browser, text: &str) -> String {
-    let appears = async {
-        loop {
-            let page = browser.get(PROTOCOL).await;
-            if page.contains(text) {
-                return page;
-            }
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(60), appears).await.unwrap_or_else(|_| panic!("no page says {text:?}"))
-}
-
 #[tokio::test]
 async fn station_without_a_scanner_gets_no_flag_and_has_no_files_to_hand_over() {
+    let _snapshot = snapshot!();
     let town = town(false, LegalChoices::default()).await;
     let desk = town.desk();
     desk.catch_up().await.unwrap();
@@ -129,14 +118,15 @@ async fn station_without_a_scanner_gets_no_flag_and_has_no_files_to_hand_over() 
     let day = browser.get("/en/day").await;
     assert!(!day.contains(r#"name="scanned""#) && day.contains("Was mobile box 1 used today?"), "{day}");
     let day = browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
-    assert!(day.contains("Closing: recorded.") && day.contains("Mobile box 1 was not used"), "{day}");
+    snapshot_element(&day, "role=status");
+    assert!(day.contains("Mobile box 1 was not used"), "{day}");
 
     let page = browser.protocol(FIGURES).await;
     assert!(page.contains("It is sent after the protocol."), "{page}");
     assert_eq!(state(&town).protocol_notices().count(), 1);
     assert!(state(&town).unit(unit(1)).unwrap().protocol(Basis::Hand).is_none(), "the embargo has not ended");
     set_time(&town, EMBARGO_MS + 60_000);
-    wait_for(&browser, "There are no files to hand over.").await;
+    browser.client.wait_for_page(PROTOCOL, "There are no files to hand over.").await;
 
     let state = state(&town);
     let recorded = state.unit(unit(1)).unwrap();
@@ -157,7 +147,7 @@ async fn a_correction_only_proves_the_cells_that_it_changes() {
     set_time(&town, EMBARGO_MS + 60_000);
     let (host, _folder) = pages(desk).await;
     let browser = Browser::open(&host).await;
-    wait_for(&browser, "There are no files to hand over.").await;
+    browser.client.wait_for_page(PROTOCOL, "There are no files to hand over.").await;
 
     for (figures, proofs) in
         [(FIGURES.replace("f1-1=1&f1-2=0", "f1-1=0&f1-2=1"), 1), (FIGURES.replace("f2-2", "f2-1"), 2)]
@@ -221,6 +211,7 @@ async fn a_station_that_does_not_know_the_holders_signs_its_proof_later() {
 
 #[tokio::test]
 async fn a_unit_does_not_close_without_its_last_batch_unless_the_scanner_has_failed() {
+    let _snapshot = snapshot!();
     let town = town(true, LegalChoices::default()).await;
     let desk = town.desk();
     vote(&town, &desk).await;
@@ -228,9 +219,9 @@ async fn a_unit_does_not_close_without_its_last_batch_unless_the_scanner_has_fai
     let browser = Browser::open(&host).await;
     let closing = format!("{COUNTERS}&scanned=2&box2=used{SIGNED}");
     let page = browser.post("/en/day", &closing).await;
-    assert!(page.contains("counts are missing"), "{page}");
+    snapshot_element(&page, "class=error");
     let page = browser.post("/en/day", &format!("{closing}&scanner_failed=yes")).await;
-    assert!(page.contains("Closing: recorded."), "{page}");
+    snapshot_element(&page, "role=status");
 
     let [Verdict::Accepted(flags)] = &irregular(&town)[..] else { panic!("{:?}", irregular(&town)) };
     assert_eq!(flags.iter().map(|flag| flag.code).collect::<Vec<_>>(), [FlagCode::ScannerFailed.number()]);
@@ -239,6 +230,7 @@ async fn a_unit_does_not_close_without_its_last_batch_unless_the_scanner_has_fai
 
 #[tokio::test]
 async fn in_a_presidential_election_visitors_join_the_shown_counts_as_soon_as_the_station_closes() {
+    let _snapshot = snapshot!();
     let mut choices = LegalChoices::default();
     choices.visitors = Visitors::Everybody;
     choices.visitor_counts = VisitorCounts::Joined;
@@ -252,7 +244,8 @@ async fn in_a_presidential_election_visitors_join_the_shown_counts_as_soon_as_th
     let (host, _folder) = pages(desk).await;
     let browser = Browser::open(&host).await;
     let day = browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
-    assert!(day.contains("Voters admitted from other stations") && day.contains("Closing: recorded."), "{day}");
+    snapshot_element(&day, "role=status");
+    assert!(day.contains("Voters admitted from other stations"), "{day}");
 
     set_time(&town, CLOSES_MS + 60_000);
     let page = browser.protocol("&f0-0=4&f0-1=4&f0-2=4&f0-3=1&f0-4=3&f1-0=1&f1-1=1&f1-2=1&f1-3=0&f1-4=1").await;

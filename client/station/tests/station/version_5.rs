@@ -12,6 +12,8 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{ActEffect, Basis, HolderClass, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::results_digest;
+use tamga_test_support::pages::snapshot_element;
+use tamga_test_support::snapshot;
 use tempfile::TempDir;
 
 const THIRD: &str = "&signs2=yes&passphrase2=";
@@ -34,12 +36,14 @@ async fn station_after_voting(town: &Town, members: &[&str]) -> (Browser, TempDi
 
 #[tokio::test]
 async fn the_protocol_and_an_unused_box_need_a_majority_of_the_seats() {
+    let _snapshot = snapshot!();
     let town = Town::from_world(world_with_five_seats()).await;
     let (browser, _folder) = station_after_voting(&town, &["chair", "secretary", "member"]).await;
     let page = browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
-    assert!(page.contains("At least 3 members must sign.") && !page.contains("too-few-keys"), "{page}");
+    snapshot_element(&page, "class=error");
+    assert!(!page.contains("too-few-keys"), "{page}");
     let page = browser.post("/en/day", &format!("{COUNTERS}&box2=later{SIGNED}")).await;
-    assert!(page.contains("Closing: recorded."), "{page}");
+    snapshot_element(&page, "role=status");
     let page = browser.post("/en/day/setup", &format!("setup=yes&box2=unused{SIGNED}{THIRD}")).await;
     assert!(page.contains("Mobile box 1 was not used"), "{page}");
 
@@ -48,7 +52,8 @@ async fn the_protocol_and_an_unused_box_need_a_majority_of_the_seats() {
         browser.post(PROTOCOL, &format!("step=type&by={member}{FIGURES}")).await;
     }
     let page = browser.post(PROTOCOL, &format!("step=draft&seals={SIGNED}")).await;
-    assert!(page.contains("At least 3 members must sign.") && signatures(&page).is_empty(), "{page}");
+    snapshot_element(&page, "class=error");
+    assert!(signatures(&page).is_empty(), "{page}");
     for member in signatures(&browser.post(PROTOCOL, &format!("step=draft&seals={SIGNED}{THIRD}")).await) {
         browser.post(PROTOCOL, &member).await;
     }
@@ -59,10 +64,11 @@ async fn the_protocol_and_an_unused_box_need_a_majority_of_the_seats() {
 
 #[tokio::test]
 async fn a_computer_with_fewer_keys_than_a_majority_warns_before_the_count() {
+    let _snapshot = snapshot!();
     let town = Town::from_world(world_with_five_seats()).await;
     let (browser, _folder) = station_after_voting(&town, &["chair", "secretary"]).await;
     let page = browser.get("/en/day").await;
-    assert!(page.contains("2 of the 3 needed"), "{page}");
+    snapshot_element(&page, "id=too-few-keys");
 }
 
 pub(crate) fn seal_voting(world: &mut World) {

@@ -33,9 +33,6 @@ use tamga_platform::disk::{Disk, OsDisk};
 use tamga_platform::port::ReservedPort;
 use tokio::time::{Instant, sleep};
 
-#[doc(hidden)]
-pub use crate::compat::cluster::Founded;
-
 /// The time limit for the nodes to elect a leader and become ready.
 const READY_WITHIN: Duration = Duration::from_secs(60);
 

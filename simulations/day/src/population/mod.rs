@@ -28,9 +28,6 @@ use popularity::Popularity;
 use tamga_ledger::definition::{Definition, VisitorCounts};
 use tamga_ledger::kinds::Constituency;
 
-#[doc(hidden)]
-pub use crate::compat::population::Expected;
-
 /// The number of ballots per million that are spoiled and reprinted.
 const SPOILED_PER_MILLION: u64 = 3_000;
 

@@ -44,9 +44,6 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::clock::Clock;
 use tamga_platform::entropy::{Entropy, random_bytes};
 
-#[doc(hidden)]
-pub use crate::compat::world::Founding;
-
 /// The personal number of the first simulated voter. Real personal numbers never start with 9.
 const PERSONAL_NUMBER_FIRST: u64 = 90_000_000_000_000;
 

@@ -21,9 +21,6 @@ use crate::cluster::Nodes;
 use crate::model::Model;
 use crate::observe::ClusterObservation;
 
-#[doc(hidden)]
-pub use crate::compat::invariants::Look;
-
 /// The state that an invariant can inspect.
 #[derive(Clone, Copy)]
 pub struct InvariantContext<'a> {

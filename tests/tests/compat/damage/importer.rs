@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Stdio;
 use std::time::Duration;
 
 use tamga_tests::program::{tamga, tamga_node};
@@ -18,15 +17,15 @@ const PUBLISH: &str =
 
 /// Imports the table, and leaves the journal that a kill just before the end would have left.
 async fn import_and_keep_journal(site: &Site, journal: &Path) {
-    let mut import = site.command(&tamga(), PUBLISH).stdout(Stdio::null()).spawn().unwrap();
+    let mut import = site.program(&tamga(), PUBLISH).spawn();
     let round = loop {
         if let Ok(round) = fs::read(journal) {
             break round;
         }
-        assert_eq!(import.try_wait().unwrap(), None, "the import ended before its journal was seen");
+        assert!(!import.has_ended(), "the import ended before its journal was seen");
         tokio::time::sleep(Duration::from_millis(1)).await;
     };
-    assert!(import.wait().await.unwrap().success());
+    import.wait().ended_with(0);
     fs::write(journal, round).unwrap();
 }
 

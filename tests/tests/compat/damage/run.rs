@@ -3,12 +3,13 @@
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
+use tamga_test_support::pages::PageClient;
 
 use tamga_tests::program::tamga;
 use tamga_tests::wait::GENEROUS;
 use tokio::time::{Instant, sleep};
 
-use crate::site::{Pages, Site};
+use crate::site::Site;
 use crate::text;
 
 /// How a user reaches a program's results.
@@ -57,15 +58,13 @@ impl Script<'_> {
     /// Runs the program until it exits, or until its pages and its log satisfy `is_enough`.
     pub(super) async fn run(&self, site: &Site, is_enough: impl Fn(&Outcome) -> bool) -> Outcome {
         let path = site.path("damage.log");
-        let log = fs::File::create(&path).unwrap();
-        let mut command = site.command(&tamga(), self.command);
-        let mut program = command.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
+        let mut program = site.spawn(&tamga(), self.command, &path);
         let began = Instant::now();
         let mut outcome = Outcome::default();
         let mut session = None;
         let mut welcome = String::new();
         while began.elapsed() < GENEROUS {
-            outcome.code = program.try_wait().unwrap().map(|status| status.code().unwrap_or(-1));
+            outcome.code = program.has_ended().then(|| program.wait().code);
             outcome.log = String::from_utf8_lossy(&fs::read(&path).unwrap()).into_owned();
             if outcome.code.is_some() {
                 outcome.is_complete = matches!(self.access, Access::Prints(result) if outcome.log.contains(result));
@@ -88,26 +87,25 @@ impl Script<'_> {
             }
             sleep(Duration::from_millis(if session.is_some() { 300 } else { 20 })).await;
         }
-        program.kill().await.unwrap();
         outcome
     }
 
     /// Opens the pages once the program has announced them. Stores the answer to the sign-in form in `welcome`.
-    async fn sign_in(&self, site: &Site, log: &str, welcome: &mut String) -> Option<Pages> {
+    async fn sign_in(&self, site: &Site, log: &str, welcome: &mut String) -> Option<PageClient> {
         let mut words = log.rsplit_once('\n')?.0.split_whitespace();
         if let Access::Inbox(address) = self.access {
             words.find(|word| word.contains(address))?;
             // Signing in uses up the link, which the next case needs. The server keeps the session in memory.
             let people = site.path("inbox/people.json");
             let unused = fs::read(&people).unwrap();
-            let pages = Pages::from_inbox_token(address, text(&site.facts, "coordinator")).await;
+            let pages = PageClient::sign_in(address.parse().unwrap(), text(&site.facts, "coordinator")).await;
             fs::write(people, unused).unwrap();
             return Some(pages);
         }
-        let pages = Pages::from_url(words.find(|word| word.contains("?start="))?).await;
+        let pages = PageClient::open(words.find(|word| word.contains("?start="))?).await;
         if self.access == Access::Station {
             let form = format!("member=0&passphrase={}", text(&site.facts, "passphrase").replace(' ', "+"));
-            *welcome = pages.submit("/en/enrolment/unlock", &form).await;
+            *welcome = pages.post("/en/enrolment/unlock", &form).await.text().to_owned();
         }
         Some(pages)
     }

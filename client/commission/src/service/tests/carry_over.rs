@@ -4,16 +4,14 @@ use super::*;
 use serde_json::Value;
 use tamga_ledger::kinds::{KeyRevocation, RotationReason};
 use tamga_station::enrolment::{StationApp, StationPlan};
+use tamga_test_support::pages::PageClient;
 use tamga_words::Language;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 
 const PASSPHRASE: &str = "four+quite+unrelated+words";
 
 /// A running station program, and a minimal browser for its pages.
 struct StationProgram {
-    host: String,
-    cookie: String,
+    pages: PageClient,
     task: JoinHandle<std::io::Result<()>>,
 }
 
@@ -29,9 +27,8 @@ impl StationProgram {
         };
         let app = StationApp::listen(plan).await.unwrap();
         let address = app.address();
-        let (host, token) = address.trim_start_matches("http://").split_once("/?start=").unwrap();
-        let cookie = format!("tamga-{}={token}", host.rsplit(':').next().unwrap());
-        Self { host: host.to_owned(), cookie, task: tokio::spawn(app.serve()) }
+        let task = tokio::spawn(app.serve());
+        Self { pages: PageClient::open(&address).await, task }
     }
 
     async fn stop(self) {
@@ -39,24 +36,10 @@ impl StationProgram {
         assert!(self.task.await.unwrap_err().is_cancelled());
     }
 
-    async fn request(&self, method: &str, path: &str, form: &str) -> String {
-        let Self { host, cookie, .. } = self;
-        let request = format!(
-            "{method} /en{path} HTTP/1.1\r\nHost: {host}\r\nOrigin: http://{host}\r\nCookie: {cookie}\r\n\
-             Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{form}",
-            form.len()
-        );
-        let mut stream = TcpStream::connect(host).await.unwrap();
-        stream.write_all(request.as_bytes()).await.unwrap();
-        let mut response = String::new();
-        stream.read_to_string(&mut response).await.unwrap();
-        response
-    }
-
     /// Submits an enrolment form, and expects to be sent to the next step.
     async fn submit(&self, action: &str, form: &str) {
-        let response = self.request("POST", &format!("/enrolment/{action}"), form).await;
-        assert!(response.starts_with("HTTP/1.1 303"), "{action}: {response}");
+        let answer = self.pages.post(&format!("/en/enrolment/{action}"), form).await;
+        assert_eq!(answer.status, 303, "{action}: {}", answer.text());
     }
 
     async fn type_sheet(&self, country: &Country) {
@@ -97,16 +80,16 @@ async fn a_station_opens_its_desk_with_the_carried_keys_that_are_not_revoked() {
     let program = StationProgram::start(folder.path()).await;
     program.submit("next", "").await;
     program.type_sheet(&country).await;
-    let page = program.request("GET", "", "").await;
+    let page = program.pages.get("/en").await.text().to_owned();
     assert!(page.contains("id=\"digest\"") && page.contains("id=\"keep-keys\""), "{page}");
-    let page = program.request("POST", "/enrolment/keep-keys", "member=1&passphrase=another").await;
+    let page = program.pages.post("/en/enrolment/keep-keys", "member=1&passphrase=another").await.text().to_owned();
     assert!(page.contains("The passphrase is wrong"), "{page}");
     assert_eq!(country.status(1).await.state, EnrolmentState::NotStarted);
 
     program.submit("keep-keys", &format!("member=1&passphrase={PASSPHRASE}")).await;
     assert_eq!(country.status(1).await.state, EnrolmentState::Enrolled);
     assert!(country.central().requests().await.unwrap().is_empty(), "there is nothing to approve");
-    let page = program.request("GET", "/members", "").await;
+    let page = program.pages.get("/en/members").await.text().to_owned();
     assert_eq!((page.matches("Replace the key").count(), page.matches("Create a key").count()), (2, 1), "{page}");
     assert!(!page.contains("waiting for approval"), "{page}");
     assert!(folder.path().join(format!("election-2/members/{}/record.key", members[0].id())).is_file());

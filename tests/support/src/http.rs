@@ -1,5 +1,6 @@
 //! A minimal HTTP/1.1 client that makes one request per connection, and a server for mocks.
 
+use crate::wait::block_on;
 use axum::Router;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -26,6 +27,12 @@ impl Answer {
     #[must_use]
     pub fn header(&self, name: &str) -> Option<&str> {
         self.headers.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str())
+    }
+
+    /// Returns the cookie that the response sets, as a browser would send it back.
+    #[must_use]
+    pub fn cookie(&self) -> Option<&str> {
+        self.header("set-cookie")?.split(';').next()
     }
 
     /// Returns the body as text.
@@ -55,15 +62,18 @@ pub async fn get(address: SocketAddr, path: &str) -> std::io::Result<Answer> {
     ask(address, "GET", path, &[]).await
 }
 
+/// Like [`get`], but blocks the thread, and panics if no complete response arrives.
+#[must_use]
+pub fn get_blocking(address: SocketAddr, path: &str) -> Answer {
+    block_on(get(address, path)).unwrap_or_else(|error| panic!("{path}: {error}"))
+}
+
 /// Sends a request with the given method and headers.
 ///
 /// # Errors
 /// If no complete response arrives.
 pub async fn ask(address: SocketAddr, method: &str, path: &str, headers: &[(&str, &str)]) -> std::io::Result<Answer> {
-    let headers: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
-    let request = format!("{method} {path} HTTP/1.1\r\nHost: {address}\r\n{headers}Connection: close\r\n\r\n");
-    let bytes = timeout(WITHIN, exchange(address, request.as_bytes())).await??;
-    parse(&bytes).ok_or_else(|| std::io::Error::other(format!("no HTTP answer to {path}: {bytes:?}")))
+    send(address, (method, path), headers, &[], WITHIN).await
 }
 
 /// Sends a POST request.
@@ -74,7 +84,7 @@ pub async fn post(address: SocketAddr, path: &str, media: &str, body: &[u8]) -> 
     send(address, ("POST", path), &[("Content-Type", media)], body, WITHIN).await
 }
 
-/// Sends a request with a body, and waits up to `within` for the response.
+/// Sends a request with a body, and waits up to `within` for the response. `headers` may replace the `Host` header.
 ///
 /// # Errors
 /// If no complete response arrives.
@@ -85,11 +95,16 @@ pub async fn send(
     body: &[u8],
     within: Duration,
 ) -> std::io::Result<Answer> {
-    let headers: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
-    let length = body.len();
-    let head = format!(
-        "{method} {path} HTTP/1.1\r\nHost: {address}\r\n{headers}Content-Length: {length}\r\nConnection: close\r\n\r\n"
-    );
+    let mut head = format!("{method} {path} HTTP/1.1\r\n");
+    let lacks = |wanted: &str| !headers.iter().any(|(name, _)| name.eq_ignore_ascii_case(wanted));
+    if lacks("host") {
+        head += &format!("Host: {address}\r\n");
+    }
+    head.extend(headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")));
+    if lacks("content-length") && (method == "POST" || !body.is_empty()) {
+        head += &format!("Content-Length: {}\r\n", body.len());
+    }
+    head += "Connection: close\r\n\r\n";
     let bytes = timeout(within, exchange(address, &[head.as_bytes(), body].concat())).await??;
     parse(&bytes).ok_or_else(|| std::io::Error::other(format!("no HTTP answer to {path}: {bytes:?}")))
 }
