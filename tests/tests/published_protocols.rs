@@ -116,6 +116,7 @@ async fn guide_leads_from_a_table_to_a_sealed_result_with_evidence() {
     let mut computer = Computer::new();
     computer.reader.copy_from_repository("client/data/samples/results.csv");
     computer.reader.follow(GUIDE, "Rehearse with a table").await;
+    computer.reader.follow("README.md", "Check a proof").await;
     let result = &computer.read_results().await[0];
     assert_eq!(result["counts"], add_up(SAMPLE));
     assert_eq!(pluck(&result["elected"], "position"), json!([1]));
