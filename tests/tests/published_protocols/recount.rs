@@ -97,6 +97,25 @@ async fn confirmed_recount_settles_a_dispute_until_its_order_is_cancelled() {
     repeat_in_the_console(&mut computer, &site).await;
 }
 
+#[tokio::test]
+async fn two_organisations_end_a_dispute_about_the_remote_total() {
+    let mut computer = Computer::new();
+    let served = computer.start_rehearsal(&build_table(260), "--rule plurality --remote-ceiling 1000").await;
+    let site = PublicSite(served["address"].as_str().unwrap().split('/').nth(2).unwrap().parse().unwrap());
+    computer.write_pdf("act.pdf");
+    computer.publish(0, &build_table(260), "--count hand").await;
+    for (count, votes) in [("scanner", "100,300"), ("hand", "300,100")] {
+        let total = format!("Constituency,Invalid,Misalova,Ulguev\n1,0,{votes}\n");
+        computer.publish(0, &total, &format!("--count {count} --remote")).await;
+    }
+    let confirm = format!("record draft act confirm demo --constituency 1 --number 1 {ACT} --out confirm.cbor");
+    for (name, key) in [("cec", KEY), ("university", SECOND_KEY)] {
+        site.wait_for_result("disputed", 760).await;
+        computer.run(0, &format!("{confirm} --by {name} --submit-with {key}")).await;
+    }
+    site.wait_for_result("settled", 760).await;
+}
+
 async fn assert_scanner_is_answered(computer: &Computer, site: &PublicSite, leaf: &Value) {
     site.wait_for_page("irregularities", &format!("(resolved by entry {leaf})</th><td class=\"n\">3<")).await;
     assert_eq!(site.read("irregularities").await["differences"][0]["answered_by"], *leaf);

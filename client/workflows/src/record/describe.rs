@@ -10,9 +10,10 @@ use tamga_labels::names::candidate_name;
 use tamga_labels::{ballot, places};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::documents::read_takedown;
+use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{
-    ActEffect, Body as _, Case, Governance as Decision, Issuer, KeyRevocation, LegalAct, NodeKeys, OutcomeClaim,
-    RecordKind, RemovalReason, RotationReason, Stage, VotingSeal,
+    ActEffect, Body as _, Case, ENDORSEMENT_TOPIC, Governance as Decision, Issuer, KeyRevocation, LegalAct, NodeKeys,
+    OutcomeClaim, RecordKind, RemovalReason, RotationReason, Stage, Statement, VotingSeal,
 };
 use tamga_ledger::record::{Record, Scope};
 use tamga_verify::report::issuer_word;
@@ -312,6 +313,13 @@ pub(super) fn read_wording(opened: &VerifiedSource<'_>, drafts: &[Draft], langua
     definition(opened).ok().flatten().map_or(general, |definition| TextOptions::for_election(&definition, language))
 }
 
+/// Returns the subject and the text of a statement that vouches for another record.
+fn read_endorsement(record: &Record) -> Option<(Digest, String)> {
+    let statement = Statement::from_bytes(&record.body).ok().filter(|_| record.kind == RecordKind::Statement as u16)?;
+    let is_endorsement = statement.topic == ENDORSEMENT_TOPIC && !statement.text.contains(char::is_control);
+    statement.subject.0.filter(|_| is_endorsement).map(|subject| (subject, statement.text))
+}
+
 /// Describes a record for its signers. Fails for a record that this program cannot describe, so that nobody signs it
 /// blindly.
 pub(super) fn describe_record(record: &Record, wording: TextOptions) -> Result<String, Failure> {
@@ -325,6 +333,8 @@ pub(super) fn describe_record(record: &Record, wording: TextOptions) -> Result<S
         describe_case(record.scope, &Case::from_bytes(&record.body).map_err(unknown)?, wording)
     } else if let Some((digest, reason)) = read_takedown(record) {
         say!(language, "votes to take down the file {digest}, because: {reason}", digest, reason)
+    } else if let Some((endorsed, act)) = read_endorsement(record) {
+        say!(language, "confirms the record {endorsed}, by the act {act}", endorsed, act)
     } else if let Some(description) = record_in_wording(record, wording).map_err(unknown)? {
         description
     } else {
