@@ -62,11 +62,9 @@ pub(super) fn confirm_undivided(grid: &Grid, places: &Places) -> Result<(), Work
         groups.retain(|_, totals| {
             totals.iter().sum::<u64>() >= VOTES_MIN && totals.iter().filter(|total| **total > 0).count() > 1
         });
-        let are_apart =
-            |((one, first), (other, second)): ((&(usize, String), &Vec<u64>), (&(usize, String), &Vec<u64>))| {
-                one.0 == other.0 && first.iter().zip(second).all(|(first, second)| *first == 0 || *second == 0)
-            };
-        if groups.iter().zip(groups.iter().skip(1)).any(are_apart) {
+        let are_apart = |one: &[u64], other: &[u64]| one.iter().zip(other).all(|(one, other)| *one == 0 || *other == 0);
+        let mut neighbours = groups.iter().zip(groups.iter().skip(1));
+        if neighbours.any(|((one, first), (other, second))| one.0 == other.0 && are_apart(first, second)) {
             let role = grid.roles[column].clone().unwrap_or(Role::Ignored);
             return Err(ask_about_contests(grid, column, grid.format_choice(&role, &[column])));
         }
