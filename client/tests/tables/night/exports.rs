@@ -76,6 +76,7 @@ fn export_is_recorded_once_with_the_ballots_that_the_bound_lacks() {
     let is_recorded_first =
         |ledger: &Ledger| assert_eq!(ledger.read_export(), "rows=4 unfiled=1 ballots=704 open=1:704");
     assert_eq!(ledger.file(&ledger.request(&table), is_recorded_first).unwrap().new, 3);
+    assert_eq!(ledger.find_winner(), None);
     let size = ledger.world.leaves.len();
     assert_eq!(ledger.publish(&table).unchanged, 3);
     assert_eq!(ledger.world.leaves.len(), size);
@@ -84,6 +85,7 @@ fn export_is_recorded_once_with_the_ballots_that_the_bound_lacks() {
     assert_eq!(ledger.read_export(), "rows=3 unfiled=1 ballots=705 open=1:120");
     assert!(ledger.publish(&format!("{HEADING}{ROWS}")).is_complete());
     assert_eq!(ledger.read_export(), "rows=3 unfiled=0 ballots=0");
+    assert_eq!(ledger.find_winner().as_deref(), Some("Misalova"));
 }
 
 #[test]
