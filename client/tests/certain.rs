@@ -122,7 +122,8 @@ fn presidential_result_shows_the_majority_threshold_and_no_constituency() {
     let text = ledger.text("results", &[]);
     let at = |part: &str| text.find(part).unwrap_or_else(|| panic!("{part:?} is not in:\n{text}"));
     assert!(at("80.00") < at("50 %: a majority needs 16") && at("50 %: a majority") < at("10.00"), "{text}");
-    assert_contains(&text, &["Elected: ", "Uncounted ballots cannot change this outcome", "north", "south"]);
+    assert_contains(&text, &["Elected: ", "(disputed result)", "ballots that may be missing: 7", "north", "south"]);
+    assert!(!text.contains("cannot change"), "the lost protocol may hold its whole roll: {text}");
     assert!(!text.to_lowercase().contains("constituency") && !text.contains("seat"), "{text}");
 
     let north = ledger.text("results", &["--territory", "1"]);
