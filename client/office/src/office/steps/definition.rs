@@ -2,8 +2,6 @@
 
 mod protocols;
 
-pub(super) use protocols::is_ledger_of_protocols;
-
 use super::super::party::Item;
 use super::super::write;
 use super::round::{Round, clear, read, read_text, render_output};
@@ -409,10 +407,9 @@ fn show_submission(round: &Round<'_>, form: &FormData) -> Card {
 
 fn submit(round: &Round<'_>, form: &mut FormData) -> CliResult {
     let definition = round.path("founding").join("election");
-    let is_protocols_only = read_plan(&definition)?.definition().is_protocols_only();
     round
         .run(form, |tasks| tasks.submit_definition(definition, round.record_key(), round.path("definition.records")))?;
-    round.publish(Item::Submitted, if is_protocols_only { PROTOCOLS } else { "" })
+    round.publish(Item::Submitted, "")
 }
 
 #[cfg(test)]

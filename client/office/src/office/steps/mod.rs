@@ -101,7 +101,7 @@ fn list_steps(round: &Round<'_>) -> Vec<&'static Step> {
             (&common::PIN, true),
             (&replacement::NEW_NODE, replacement::is_offered(round)),
             (&server::START_NODE, true),
-            (&server::ENROLMENT, hosts && !definition::is_ledger_of_protocols(round)),
+            (&server::ENROLMENT, hosts),
         ],
         Role::Organisation(_) => &[
             (&founding::KEYS, is_first),

@@ -1,9 +1,8 @@
 //! The commission defines a ledger of protocols, as `tamga protocols define --real` does.
 
-use super::super::round::{Round, read_text};
+use super::super::round::Round;
 use super::super::template::{PARLIAMENT, PRESIDENT};
 use super::{CANDIDATES, DECREE, DEFINE, STATIONS, locate_columns, read_minutes, read_optional, require};
-use crate::office::party::Item;
 use crate::office::write;
 use maud::{Markup, html};
 use std::path::Path;
@@ -16,12 +15,8 @@ use tamga_workflows::define::{ContestPreview, ElectionSettings, RealElection, de
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::CliResult;
 
-/// The value of the form's choice, and the content of [`Item::Submitted`] for such a ledger.
+/// The value of the form's choice.
 pub(super) const PROTOCOLS: &str = "protocols";
-
-pub(in crate::office::steps) fn is_ledger_of_protocols(round: &Round<'_>) -> bool {
-    round.of_commission(Item::Submitted).is_some_and(|file| read_text(&file.path) == PROTOCOLS)
-}
 
 pub(super) fn render_fields(round: &Round<'_>, form: &FormData) -> Markup {
     let language = round.language;
