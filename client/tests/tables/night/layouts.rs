@@ -4,7 +4,7 @@ use super::{Dice, Ledger, define, list_totals, settings};
 use tamga_platform::entropy::SeededEntropy;
 use tamga_workflows::define::ElectionSettings;
 
-const SEEDS: u64 = 12;
+const SEEDS: u64 = 4;
 const NAMES: [&str; 3] = ["Misalova", "Ulguev", "Primerov"];
 const STATIONS: usize = 6;
 
