@@ -2,6 +2,7 @@
 
 use crate::invariants::Symptom;
 use crate::search::{Coverage, Rules, play_seed};
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::record::RecordKind;
 
 /// The bugs that are planted in the rules and the tally, each with the newest rules version in which it does harm.
@@ -73,18 +74,16 @@ const PARALLEL_EVENTS: &[(u32, &str, &[&str])] = &[
 ];
 
 impl Coverage {
-    /// Returns the listed events that never occurred, and the kinds of record that were never accepted. The invariants
-    /// say nothing about those.
+    /// Returns the listed events that never occurred, and the kinds of record that the newest rules never accepted. The
+    /// invariants say nothing about those.
     #[must_use]
     pub fn list_missing_events(&self, version: u32, is_parallel: bool) -> Vec<String> {
         let events = if is_parallel { PARALLEL_EVENTS } else { EVENTS };
         let events = events.iter().filter(|(since, ..)| *since <= version);
         let events = events.flat_map(|(_, heading, names)| names.iter().map(|name| (*heading, (*name).to_owned())));
-        // Only a parallel count takes official figures. Every other kind must occur in official elections.
-        let is_due = |kind: &&RecordKind| {
-            kind.rules_of(1).is_some_and(|since| since <= version)
-                && is_parallel == (**kind == RecordKind::OfficialFigures)
-        };
+        // The newest rules take every kind. Official figures occur only in parallel counts.
+        let is_due =
+            |kind: &&RecordKind| version == RULES_VERSION && is_parallel == (**kind == RecordKind::OfficialFigures);
         let kinds = RecordKind::ALL.iter().filter(is_due).map(|kind| ("accepted records", format!("{kind:?}")));
         let missing = events
             .chain(kinds)
