@@ -87,7 +87,10 @@ fn damage_export(stations: &[Station], layout: Layout, damage: Damage, seed: u64
     let (early, last) = stations.split_at(STATIONS - 1);
     match damage {
         Damage::None | Damage::Added => whole,
-        Damage::Cut => whole[..whole.floor_char_boundary(whole.len() / 2 + dice.roll(whole.len() / 2))].to_owned(),
+        Damage::Cut => {
+            let length = whole.chars().count();
+            whole.chars().take(length / 2 + dice.roll(length / 2)).collect()
+        }
         Damage::CutInLastFigure => whole[..whole.len() - 2 - dice.roll(2)].to_owned(),
         Damage::Repeated => write_some(&[stations, &[(last[0].0, [500, 100, 20], true)]].concat()),
         Damage::Unfinished => write_some(&[early, &[(last[0].0, [40, 30, 0], false)]].concat()),

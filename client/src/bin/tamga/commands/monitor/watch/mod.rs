@@ -64,7 +64,7 @@ pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) 
         // A user who quits manually has seen the alarms, but a script sees only the exit code.
         let is_script = arguments.once || arguments.exit_on_alarm;
         let alarmed = is_script && round.events.iter().any(|event| event.alarm().is_some());
-        if arguments.once || alarmed || !wait(arguments.interval, screen.as_mut()) {
+        if arguments.once || alarmed || !wait(arguments.interval, screen.as_ref()) {
             hooks.finish();
             drop(screen);
             let has_unreadable_source = round.sources.iter().any(|source| source.size.is_none());
@@ -121,7 +121,7 @@ fn print_round(round: &Round, output: &Output, language: Language) {
 }
 
 /// Waits for a random duration between 0.5 and 1.5 times `interval_s`. Returns `false` if the user quits.
-fn wait(interval_s: u64, screen: Option<&mut Screen>) -> bool {
+fn wait(interval_s: u64, screen: Option<&Screen>) -> bool {
     let random = u64::from_be_bytes(random_bytes(&OsEntropy));
     let interval_ms = interval_s.saturating_mul(1_000).clamp(1, 86_400_000);
     let pause = Duration::from_millis(interval_ms / 2 + random % interval_ms);

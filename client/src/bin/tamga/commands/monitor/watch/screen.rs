@@ -62,7 +62,7 @@ impl Screen {
     }
 
     /// Waits for `pause`, redrawing on resize. Returns false if the user quits.
-    pub(super) fn pause(&mut self, pause: Duration) -> bool {
+    pub(super) fn pause(&self, pause: Duration) -> bool {
         let until = Instant::now() + pause;
         while let Some(left) = until.checked_duration_since(Instant::now()).filter(|left| !left.is_zero()) {
             let Ok(true) = event::poll(left) else { continue };
