@@ -81,7 +81,7 @@ fn the_saved_state_and_index_of_79e1e5b_are_rebuilt() {
         let alone = setup_of(&expected, unpacked.path(), &clock, 1).start().await.unwrap();
         assert_eq!(alone.core.trust().election().rules_version, 3);
         let replayed = alone.core.status().replayed_entries;
-        assert!(replayed >= number(&expected, "size"), "only {replayed} entries were judged again");
+        assert!(replayed >= number(&expected, "cosigned_size"), "only {replayed} entries were judged again");
         alone.core.shutdown().await;
     });
 }
