@@ -39,7 +39,12 @@ async fn commands_keep_the_exit_codes_and_json_fields_of_bb471c21() {
     let mut breaks = Vec::new();
     for promised in list(&site.facts, "answers") {
         let command = text(promised, "command");
-        let output = site.command(&tamga(), &format!("--json {command}")).output().await.unwrap();
+        let run = async || site.command(&tamga(), &format!("--json {command}")).output().await.unwrap();
+        if command.contains("--memory") {
+            // That commit's audit cache lacks claims that the assessment reads, so the first audit rebuilds it.
+            assert!(run().await.status.success(), "{command}");
+        }
+        let output = run().await;
         let answer = serde_json::from_slice(&output.stdout).unwrap_or_default();
         let missing = find_missing_fields(&answer, list(promised, "fields"));
         if output.status.code() != number(promised, "code").try_into().ok() || !missing.is_empty() {
