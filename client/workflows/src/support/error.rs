@@ -1,7 +1,7 @@
 //! All failure handling: the [`Failure`] type, its translated messages, how it is printed, and the exit code.
 
+use super::last_source::{last_source_name, suggest_other_source};
 use super::output::{Output, headline};
-use super::source::{last_source_name, suggest_other_source};
 use serde::Serialize;
 use std::fmt::Display;
 use std::path::Path;

@@ -4,6 +4,7 @@ mod fallback;
 mod pasted;
 pub mod waiting;
 
+use super::last_source::remember_source;
 use super::output::Output;
 use super::pins::resolve_addresses;
 use fallback::FallbackSource;
@@ -14,29 +15,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tamga_platform::disk::Disk;
 use tamga_verify::source::{DirectorySource, HttpSource, Source, SourceError};
 use tamga_verify::verify::Scratch;
-use tamga_words::{Language, say};
+use tamga_words::say;
 use waiting::WaitingSource;
 
 /// The HTTP sources opened so far. Before it exits, the program warns about any that presented an unknown certificate.
 static SERVERS: Mutex<Vec<Arc<HttpSource>>> = Mutex::new(Vec::new());
-
-/// The source that was opened last, which the message about a failed check names.
-static LAST_OPENED: Mutex<Option<Arc<dyn Source>>> = Mutex::new(None);
-
-/// Returns the address or folder that the command has read a ledger from, if any.
-pub(super) fn last_source_name() -> Option<String> {
-    LAST_OPENED.lock().unwrap_or_else(PoisonError::into_inner).as_ref().map(|source| source.name().to_owned())
-}
-
-/// Says what to do about a ledger that could not be checked. Returns `None` if the command has not read one.
-pub fn suggest_other_source(language: Language) -> Option<String> {
-    let place = last_source_name()?;
-    Some(say!(
-        language,
-        "This accuses nobody. The source was {place}: try again later, or use another node, mirror or copy.",
-        place
-    ))
-}
 
 /// Returns the scratch space where audits spill large data, in the system's temporary folder (`TMPDIR`).
 pub fn scratch_space(disk: &Arc<dyn Disk>) -> Scratch {
@@ -64,7 +47,7 @@ fn open_with_fallback(place: &str, disk: &Arc<dyn Disk>) -> Result<Arc<dyn Sourc
     let mut sources = open_each_source(place, disk)?.into_iter();
     let first = sources.next().ok_or_else(|| SourceError::Missing(place.to_owned()))?;
     let source = if sources.len() == 0 { first } else { Arc::new(FallbackSource::new(first, sources.collect())) };
-    *LAST_OPENED.lock().unwrap_or_else(PoisonError::into_inner) = Some(Arc::clone(&source));
+    remember_source(&source);
     Ok(source)
 }
 

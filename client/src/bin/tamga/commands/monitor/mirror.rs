@@ -5,7 +5,7 @@ use crate::support::audit::report_to_value;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, advise, usage_error};
 use crate::support::output::{Output, advance, headline};
-use crate::support::source::{open_source_without_waiting, suggest_other_source};
+use crate::support::source::open_source_without_waiting;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
@@ -15,6 +15,7 @@ use tamga_client::site::MirrorSite;
 use tamga_client::verify::Refutation;
 use tamga_platform::disk::{Disk, PublicDisk};
 use tamga_words::{Language, frozen_text, say};
+use tamga_workflows::support::last_source::suggest_other_source;
 use tamga_workflows::verify::download::describe_bodies;
 
 #[derive(Serialize)]
