@@ -51,7 +51,7 @@ async fn code_on_a_paper_protocol_leads_to_a_receipt_that_verifies_offline() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn signature_is_only_broken_with_consent_and_converted_originals_are_never_refuted() {
-    let rehearsal = Rehearsal::open(Plan::with_nodes(1)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(4)).await;
     let desk = Desk::new(&rehearsal);
     let [original, draft] = ["original", "draft.cbor"].map(|name| desk.path(name));
     let key = desk.path("organisations/org-1/record.key");
