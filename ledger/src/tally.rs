@@ -41,8 +41,8 @@ pub use crate::compat::tally::*;
 #[doc(hidden)]
 pub use certain::counting;
 pub(crate) use certain::{
-    Ballots, Contribution, Interval, IntervalShift, LinearForm, Place, Proof, Reading, Scenarios, Shift, TallyUnits,
-    Worlds, certainly_succeeds, majority_line, results_without_doubts, share_base,
+    Ballots, Contribution, Interval, IntervalShift, LinearForm, Place, PlaceContents, Proof, Scenarios, Shift,
+    TallyUnits, Worlds, certainly_succeeds, majority_line, results_without_doubts, share_base,
 };
 pub use certain::{
     BaseKind, Bound, Cause, CertainResult, Effect, FrozenCell, FrozenContest, FrozenResults, FrozenUnit, Outcome,

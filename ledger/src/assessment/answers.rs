@@ -8,7 +8,7 @@ use crate::state::{Document, RecordedAct, State};
 use itertools::Itertools as _;
 
 /// How many of an author's claims about a place can each need a confirmation of their own. Without a limit, one author
-/// could reopen a dispute for ever.
+/// could reopen a dispute permanently.
 const REOPENINGS_MAX: usize = 2;
 
 /// The confirmations of a place's figures in force.

@@ -17,7 +17,7 @@ pub(super) struct Sheet<'s> {
 }
 
 /// The figures that lines can state.
-struct Stated {
+struct StatedFigures {
     voters: Option<u64>,
     electorate: Option<u64>,
     line: Option<u64>,
@@ -25,13 +25,13 @@ struct Stated {
 
 impl Sheet<'_> {
     /// Returns the stated figures. The protocol in force supplies any line that the sheet lacks.
-    fn read_stated(self, subject: Subject<'_>) -> Stated {
+    fn read_stated(self, subject: Subject<'_>) -> StatedFigures {
         let definition = subject.state.definition();
         let in_force = subject.protocol.into_iter().flat_map(|protocol| &protocol.lines);
         let lacking = in_force.filter(|line| self.lines.iter().all(|own| own.code != line.code));
         let lines: Vec<LineValue> = self.lines.iter().chain(lacking).cloned().collect();
         let line = majority_line(definition).and_then(|code| lines.iter().find(|line| line.code == code));
-        Stated {
+        StatedFigures {
             voters: definition.stated_voters(&lines),
             electorate: definition.stated_electorate(&lines),
             line: line.map(|line| line.value),
@@ -40,7 +40,7 @@ impl Sheet<'_> {
 
     /// Returns every figure that the sheet states, or that would repair one of its relations.
     pub(super) fn list_figures(self, subject: Subject<'_>) -> Vec<Figure<'static>> {
-        let Stated { voters, electorate, line } = self.read_stated(subject);
+        let StatedFigures { voters, electorate, line } = self.read_stated(subject);
         let stated = [voters.map(Figure::Size), electorate.map(Figure::Electorate), line.map(Figure::Line)];
         stated.into_iter().flatten().chain(self.repair_relations(subject)).collect()
     }

@@ -10,7 +10,9 @@ use crate::kinds::Basis;
 use crate::record::UnitId;
 use crate::rules::versions::Guard;
 use crate::state::State;
-use crate::tally::{Ballots, CertainResult, Contribution, Effect, Interval, Place, Reading, Reason, Scenarios, Worlds};
+use crate::tally::{
+    Ballots, CertainResult, Contribution, Effect, Interval, Place, PlaceContents, Reason, Scenarios, Worlds,
+};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
@@ -74,7 +76,7 @@ impl Places {
             others.map(|one| one.ballots).fold(0, u64::saturating_add)
         };
         let [added, withdrawn] = [Effect::Missing, Effect::Excess].map(sum_others);
-        rest.readings.push(Reading { added, withdrawn, ..Reading::default() });
+        rest.readings.push(PlaceContents { added, withdrawn, ..PlaceContents::default() });
 
         let (mut places, stakes): (Vec<Place>, Vec<Stake>) = built.into_iter().unzip();
         places.push(rest);

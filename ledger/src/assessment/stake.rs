@@ -6,7 +6,7 @@ use super::{Source, Step, change, changes, total};
 use crate::record::UnitId;
 use crate::state::State;
 use crate::tally::{
-    Contribution, Effect, Interval, Place, Reading, Reason, Shift, ballots_counted_differently, majority_line,
+    Contribution, Effect, Interval, Place, PlaceContents, Reason, Shift, ballots_counted_differently, majority_line,
 };
 use itertools::Itertools as _;
 use std::cmp::Reverse;
@@ -52,7 +52,7 @@ pub(super) struct PileContents<'a> {
 
 impl PileContents<'_> {
     /// Returns the reading in which these contents are true, and the pile should have `size` ballots.
-    fn to_reading(self, part: &Contribution<'_>, size: Option<u64>) -> Reading {
+    fn to_reading(self, part: &Contribution<'_>, size: Option<u64>) -> PlaceContents {
         let read = self.counts.map_or(part.counted, total);
         let size = size.unwrap_or(read);
         let surplus = read.saturating_sub(size.min(part.corroborated));
@@ -61,7 +61,7 @@ impl PileContents<'_> {
         let kept = self.counts.map_or((part.counted - total(part.shown)).saturating_sub(surplus), |_| 0);
         let removed = Interval::up_to(surplus.min(total(&counts)));
         let added = self.unread.max(size.saturating_sub(read));
-        Reading { counts, added, removed, withdrawn: part.in_total.saturating_sub(kept) }
+        PlaceContents { counts, added, removed, withdrawn: part.in_total.saturating_sub(kept) }
     }
 
     /// Returns the change to the result's counts and bound if these contents are true.
@@ -70,12 +70,12 @@ impl PileContents<'_> {
     }
 }
 
-fn read_in_force(part: &Contribution<'_>) -> Reading {
+fn read_in_force(part: &Contribution<'_>) -> PlaceContents {
     PileContents { counts: None, unread: part.uncounted }.to_reading(part, None)
 }
 
-fn measure_change(from: &Reading, to: &Reading) -> Shift {
-    let excess = |reading: &Reading| reading.removed.max.saturating_add(reading.withdrawn);
+fn measure_change(from: &PlaceContents, to: &PlaceContents) -> Shift {
+    let excess = |reading: &PlaceContents| reading.removed.max.saturating_add(reading.withdrawn);
     Shift {
         votes: changes(&from.counts, &to.counts),
         missing: change(from.added, to.added),
@@ -113,7 +113,7 @@ impl<'b> StakeBuilder<'b> {
         let has_line = majority_line(state.definition()).is_some();
         let set_aside = self.asked.iter().find(|one| one.figure == Figure::SetAside).map(|one| one.reason);
         let unusable = self.part.outstanding.or(set_aside);
-        let annulled = Reading { withdrawn: self.part.in_total, ..Reading::default() };
+        let annulled = PlaceContents { withdrawn: self.part.in_total, ..PlaceContents::default() };
         if self.part.cancelled.is_some() && !has_open_annulment {
             self.place.readings.push(annulled);
             self.widen_bases(false);
@@ -227,7 +227,7 @@ impl<'b> StakeBuilder<'b> {
     }
 
     /// Adds a reading, and returns whether it goes beyond the result's own bound.
-    fn add_reading(&mut self, reading: Reading, reason: Reason, source: Option<Source>) -> bool {
+    fn add_reading(&mut self, reading: PlaceContents, reason: Reason, source: Option<Source>) -> bool {
         let Shift { votes, missing, excess, .. } = measure_change(&read_in_force(&self.part), &reading);
         let added = votes.iter().map(|votes| (*votes).max(0)).fold(missing, i64::saturating_add);
         let removed = votes.iter().map(|votes| (*votes).min(0)).fold(excess, i64::saturating_sub);

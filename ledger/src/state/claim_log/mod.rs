@@ -1,4 +1,4 @@
-//! What the accepted entries claim about ballots, in order and with their authors. The rules keep only the latest
+//! Logs the claims of accepted entries about ballots, in order and with their authors. The rules keep only the latest
 //! figures, so the assessment reads this log instead. No verdict reads it.
 //!
 //! The log never forgets a claim. Admissions and batches are the exception: the rules keep their sums, and the log only
@@ -147,7 +147,7 @@ impl Document {
     }
 }
 
-/// What one record adds to the log.
+/// The claims that one record adds to the log.
 pub(crate) enum Claim {
     /// The record states no figure of its own.
     Nothing,

@@ -39,7 +39,7 @@ pub(crate) use bases::{majority_line, share_base};
 pub use bound::{Bound, Cause, Effect, Reason, Remedy, UnitBallots};
 pub(crate) use contest::Interval;
 pub use frozen::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
-pub(crate) use proof::{Ballots, LinearForm, Place, Proof, Reading, Worlds};
+pub(crate) use proof::{Ballots, LinearForm, Place, PlaceContents, Proof, Worlds};
 pub(crate) use scenario::{Contribution, IntervalShift, Scenarios, Shift};
 pub use territories::{TerritoryCounts, TerritoryResult, territory_results};
 pub(crate) use units::TallyUnits;

@@ -4,7 +4,7 @@ use super::bases::Participation;
 use super::bound::Count;
 use super::contest::Interval;
 use super::counting::{CLOSED_LISTS, Nation};
-use super::proof::{Ballots, LinearForm, Place, Reading, World, Worlds};
+use super::proof::{Ballots, LinearForm, Place, PlaceContents, World, Worlds};
 use super::units::TallyUnits;
 use crate::kinds::Constituency;
 use crate::tally::add;
@@ -69,7 +69,7 @@ type RegionalParts = BTreeMap<u32, (Vec<u64>, u64)>;
 /// Returns a constituency as one place, which its bound can change. Its part of each region can change as much.
 pub(super) fn bound_ballots(count: &Count, participation: &Participation, regions: RegionalParts) -> Ballots {
     let bound = |counts: Vec<u64>, electorate: u64| Place {
-        readings: vec![Reading {
+        readings: vec![PlaceContents {
             counts,
             added: count.bound.missing,
             removed: Interval::up_to(count.bound.excess),

@@ -1,4 +1,4 @@
-//! What must hold in every world for each list to keep its seats.
+//! Proves that each list keeps its seats in every world.
 
 use super::super::counting::{Allocation, Area, ClosedLists, ListResult, Method, QuotaRound, Rule, list_key};
 use super::super::nation::list_constituencies;

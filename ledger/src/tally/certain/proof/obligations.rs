@@ -1,4 +1,4 @@
-//! What must hold in every world for each outcome. The matches have no wildcard, so a new rule or outcome does not
+//! States what each outcome needs in every world. The matches have no wildcard, so a new rule or outcome does not
 //! compile until it states its own conditions.
 
 use super::super::contest::{BoundedContest, TieBreak};

@@ -1,4 +1,4 @@
-//! What each place may hold, and the world in which a form has its least value.
+//! Describes what each place may hold, and finds the world in which a form has its least value.
 
 use super::form::{LinearForm, Weights};
 use crate::tally::{Interval, add};
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 /// One account of a place's ballots, and how far the truth may be from it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Reading {
+pub(crate) struct PlaceContents {
     /// The shown counts. Empty if there are none.
     pub(crate) counts: Vec<u64>,
     /// The most further ballots, which may be marked in any way.
@@ -23,7 +23,7 @@ pub(crate) struct Reading {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Place {
     /// Exactly one of these is true. The first is the one in force.
-    pub(crate) readings: Vec<Reading>,
+    pub(crate) readings: Vec<PlaceContents>,
     pub(crate) line: Interval,
     pub(crate) electorate: Interval,
     pub(crate) cancelled: Interval,
@@ -44,11 +44,11 @@ pub(crate) struct Ballots {
 
 impl Ballots {
     pub(crate) fn new(positions: usize, opened: Vec<u64>, places: Vec<Place>) -> Self {
-        let mut sum = Reading { counts: vec![0; positions], ..Reading::default() };
+        let mut sum = PlaceContents { counts: vec![0; positions], ..PlaceContents::default() };
         let mut outline = Place::default();
         for place in places.iter().filter(|place| !place.is_only_regional) {
             let in_force = place.readings.first().map_or(&[][..], |first| &first.counts);
-            let count_moved = |one: &Reading| {
+            let count_moved = |one: &PlaceContents| {
                 let get = |counts: &[u64], index: usize| counts.get(index).copied().unwrap_or(0);
                 let moved = (0..positions).map(|index| get(in_force, index).abs_diff(get(&one.counts, index)));
                 moved.chain([one.added, one.removed.max, one.withdrawn]).fold(0, u64::saturating_add)
@@ -66,7 +66,7 @@ impl Ballots {
     /// Returns a lower bound on the weighted sum, without reading the places.
     fn estimate(&self, weights: &Weights) -> i128 {
         let heaviest = weights.votes.iter().map(|weight| weight.abs()).max().unwrap_or(0);
-        let votes = |sum: &Reading| dot(&weights.votes, &sum.counts) - heaviest * i128::from(sum.added);
+        let votes = |sum: &PlaceContents| dot(&weights.votes, &sum.counts) - heaviest * i128::from(sum.added);
         self.outline.readings.iter().map(votes).sum::<i128>() + weigh_bases(weights, &self.outline)
     }
 
@@ -242,7 +242,7 @@ impl<'a> Costs<'a> {
     }
 
     /// Returns the least weighted sum of a reading's votes.
-    fn weigh(&self, reading: &Reading) -> i128 {
+    fn weigh(&self, reading: &PlaceContents) -> i128 {
         let weight = |index: usize| self.weights.votes.get(index).copied().unwrap_or(0);
         let removed = self.remove(&reading.counts, reading.removed).map(|(at, votes)| weight(at) * i128::from(votes));
         let added = self.lightest().map_or(0, |(_, weight)| weight * i128::from(reading.added));
@@ -256,7 +256,7 @@ impl<'a> Costs<'a> {
         place.readings.iter().map(|reading| self.weigh(reading)).enumerate().min_by_key(|(_, sum)| *sum)
     }
 
-    fn add_worst(&self, figures: &mut Figures, place: &Place, reading: &Reading, marks_added: bool) {
+    fn add_worst(&self, figures: &mut Figures, place: &Place, reading: &PlaceContents, marks_added: bool) {
         let mut counts = reading.counts.clone();
         counts.resize(figures.counts.len(), 0);
         for (index, removed) in self.remove(&reading.counts, reading.removed) {
