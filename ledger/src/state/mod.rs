@@ -36,6 +36,7 @@ mod collision_log;
 mod key_register;
 mod records;
 mod roll_leaves;
+mod spares;
 mod spill_file;
 mod unit_details;
 mod units;

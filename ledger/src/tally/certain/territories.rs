@@ -95,6 +95,9 @@ impl TerritorySums {
     }
 
     fn add_unit(&mut self, units: &TallyUnits<'_>, unit: &TallyUnit<'_>) {
+        if units.state.is_unused_spare(unit.id.station) {
+            return;
+        }
         let definition = units.state.definition();
         self.participation.identified += count_voters(units, unit);
         self.protocols.of += u32::from(!unit.is_annulled && units.state.is_due(unit.id, Basis::Hand));
