@@ -8,7 +8,7 @@ use crate::record::UnitId;
 use crate::rules::countersigns::digest_counts;
 use crate::rules::keys::expected_keys;
 use crate::state::State;
-use crate::tally::{Revision, majority_line, outcome_digest, results_digest};
+use crate::tally::majority_line;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -230,7 +230,5 @@ pub fn key_notes_of(state: &State, station: u32) -> Vec<KeyNote> {
 #[must_use]
 pub fn has_changed_since_results_seal(state: &State) -> bool {
     let sealed = state.seal(Stage::Results).and(state.sealed.as_ref()).and_then(|sealed| sealed.results);
-    // The seal may name an older revision than signers would now.
-    let is_by = |revision| state.has_rules_6() && sealed == Some(outcome_digest(state, state.time_ms(), revision));
-    sealed.is_some_and(|digest| digest != results_digest(state, state.time_ms()) && !is_by(Revision::COUNTING_RULES))
+    sealed.is_some_and(|digest| state.find_sealed_revision(digest).is_none())
 }

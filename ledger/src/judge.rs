@@ -243,6 +243,7 @@ impl State {
         let statement =
             effect.as_ref().and_then(|_| self.check_statement(time_ms, authentic.content(), authentic.record()));
 
+        let may_seal_results = kind == Kind::Seal && self.seal(Stage::Results).is_none();
         self.count(authentic, &verdict);
         self.move_clock(time_ms);
         self.ids.push(Some(id.short()));
@@ -255,6 +256,9 @@ impl State {
         }
         if let Some(statement) = statement {
             self.keep_statement(statement);
+        }
+        if may_seal_results {
+            self.keep_sealed_results();
         }
         // The index exists, so the frontier is not full.
         let _ = self.frontier.push(given.unwrap_or_else(|| LeafHashes::from_entry(&entry)));

@@ -6,6 +6,7 @@
 //! |---|---|
 //! | `certain` | [`CertainResult`]: the bound on uncounted ballots, and the winners whom they cannot affect |
 //! | `revision` | [`Revision`]: the numbered revisions of the method, and the digest of an outcome |
+//! | `sealed` | which result of each constituency the Results seal covers |
 //! | `seats` | [`seats`]: who is elected, applying the gender quota and the drawing of lots |
 //! | `majority` | [`MajorityContest`]: who wins an absolute majority or advances to a second round |
 //! | `standing` | the effect of the acts in force on a constituency's result |
@@ -26,6 +27,7 @@ mod margin;
 mod paper_audits;
 mod places;
 mod revision;
+mod sealed;
 mod seats;
 mod share;
 mod standing;
@@ -282,7 +284,7 @@ pub fn tally_from_certain(state: &State, legal: Legal, certain: &[CertainResult]
         appealable: legal.appealable,
         open_cases: state.cases().values().filter(|case| case.is_open()).count() as u64,
     };
-    for id in definition.units().filter(|id| !legal.is_annulled(*id)) {
+    for id in definition.units().filter(|id| !legal.is_annulled(*id) && !state.is_unused_spare(id.station)) {
         let hand = state.unit(id).and_then(|unit| unit.protocol(Basis::Hand));
         let machine_is_due = state.is_due(id, Basis::Machine);
         tally.machine_protocols.of += u32::from(machine_is_due);
@@ -379,7 +381,8 @@ fn seats_of(
 fn basis_result(state: &State, constituency: &Constituency, basis: Basis, legal: &Legal) -> BasisResult {
     let number = constituency.number;
     let mut result = BasisResult { counts: vec![0; constituency.positions()], ..BasisResult::default() };
-    for id in units_of(state, number).filter(|id| !legal.is_annulled(*id) && state.is_due(*id, basis)) {
+    let due = units_of(state, number).filter(|id| !legal.is_annulled(*id) && state.is_due(*id, basis));
+    for id in due.filter(|id| !state.is_unused_spare(id.station)) {
         result.coverage.of += 1;
         if let Some(counts) = state.unit(id).and_then(|unit| own_counts(state, unit, number, basis)) {
             result.coverage.n += 1;

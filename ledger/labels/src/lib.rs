@@ -13,6 +13,7 @@ pub mod paper;
 pub mod parallel;
 pub mod places;
 pub mod publication;
+pub mod status;
 pub mod zone;
 
 use tamga_ledger::kinds::{

@@ -120,7 +120,7 @@ impl VotingSeal {
     }
 }
 
-/// The facts that the last two stage seals fixed. A state that version 0.2 saved has neither field.
+/// The facts that the last two stage seals fixed. A state that version 0.2 saved has none of them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct SealedFacts {
@@ -130,6 +130,9 @@ pub(crate) struct SealedFacts {
     /// The ledger time of the Archive seal, in milliseconds.
     #[n(1)]
     archived_ms: Option<u64>,
+    /// A digest of each constituency's result at the Results seal. Version 0.4 did not keep them.
+    #[n(2)]
+    pub(crate) contests: Option<Vec<Digest>>,
 }
 
 /// The maximum number of voters who may appear on more than one roll. Above this limit the Roll seal is rejected,

@@ -3,7 +3,7 @@
 //! A correction of the method, or a new counting rule, is a new revision. Earlier revisions stay computable, so that an
 //! auditor can check a statement by the method that its signers used.
 
-use super::{CertainResult, basis_result, certain_results_by};
+use super::{CertainResult, ElectedCandidate, basis_result, certain_results_by};
 use crate::codec;
 use crate::ids::Digest;
 use crate::kinds::{Basis, Constituency};
@@ -72,15 +72,23 @@ pub fn outcome_digest(state: &State, time_ms: u64, revision: Revision) -> Digest
     let legal = state.legal_at(time_ms);
     let row = |(constituency, result): (&Constituency, CertainResult)| {
         let machine = basis_result(state, constituency, Basis::Machine, &legal).counts;
-        let elected = || result.elected.iter().map(|one| one.position).sorted_unstable().collect();
-        let winners = result.winners().unwrap_or_else(elected);
-        let advancing: Vec<u32> = result.advancing.iter().map(|one| one.position).sorted_unstable().collect();
-        let allocation = result.allocation().filter(|allocation| allocation.is_final);
-        let seats: Vec<u32> = allocation.into_iter().flat_map(|all| &all.lists).map(|list| list.seats).collect();
+        let (winners, advancing, seats) = result.list_named();
         let CertainResult { counts, bound, outcome, .. } = result;
         (constituency.number, machine, counts, bound.missing, bound.excess, outcome.slug(), winners, advancing, seats)
     };
     let constituencies = state.definition().constituencies().iter();
     let rows: Vec<_> = constituencies.zip(certain_results_by(state, &legal, revision)).map(row).collect();
     Digest(blake3::derive_key("tamga 2027 outcome v1", &codec::encode(&(revision.0, rows))))
+}
+
+impl CertainResult {
+    /// Returns the positions of the certain winners and of those who advance, both ascending, and each list's seats.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn list_named(&self) -> (Vec<u32>, Vec<u32>, Vec<u32>) {
+        let sort = |named: &[ElectedCandidate]| named.iter().map(|one| one.position).sorted_unstable().collect();
+        let allocation = self.allocation().filter(|allocation| allocation.is_final);
+        let seats = allocation.into_iter().flat_map(|all| &all.lists).map(|list| list.seats).collect();
+        (self.winners().unwrap_or_else(|| sort(&self.elected)), sort(&self.advancing), seats)
+    }
 }

@@ -51,7 +51,7 @@ impl LegalStatus {
             annulled_units: super::units_of(state, number).filter(|id| legal.is_annulled(*id)).collect(),
             awaiting_recount: super::units_of(state, number).filter(|id| awaits_recount(state, *id, legal)).collect(),
             struck: legal.struck(number).collect(),
-            without_seat: Self::without_seat(legal, number),
+            without_seat: legal.without_seat(number),
             second_round: None,
             declared: declared.map(|(leaf, positions)| Declaration {
                 leaf: *leaf,
@@ -61,17 +61,6 @@ impl LegalStatus {
             seated: Vec::new(),
             vacant: Vec::new(),
         }
-    }
-
-    /// Returns the candidates who were disqualified, or who withdrew before the winners were declared.
-    pub(super) fn without_seat(legal: &Legal, constituency: u32) -> Vec<u32> {
-        let declared_leaf = legal.declared.get(&constituency).map_or(u64::MAX, |(leaf, _)| *leaf);
-        let withdrawn = legal.withdrawn.get(&constituency).into_iter().flatten();
-        let early = withdrawn.filter(|(_, leaf)| **leaf < declared_leaf).map(|(position, _)| *position);
-        let mut positions: Vec<u32> = legal.struck(constituency).chain(early).collect();
-        positions.sort_unstable();
-        positions.dedup();
-        positions
     }
 
     /// Records who holds each seat after any successions, and whether the officially declared winners match the
@@ -90,6 +79,21 @@ impl LegalStatus {
         let withdrawn = legal.withdrawn.get(&constituency);
         let gave_back = |position: &&u32| withdrawn.is_some_and(|withdrawn| withdrawn.contains_key(position));
         self.vacant = self.seated.iter().filter(gave_back).copied().collect();
+    }
+}
+
+impl Legal {
+    /// Returns the candidates who were disqualified, or who withdrew before the winners were declared.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_seat(&self, constituency: u32) -> Vec<u32> {
+        let declared_leaf = self.declared.get(&constituency).map_or(u64::MAX, |(leaf, _)| *leaf);
+        let withdrawn = self.withdrawn.get(&constituency).into_iter().flatten();
+        let early = withdrawn.filter(|(_, leaf)| **leaf < declared_leaf).map(|(position, _)| *position);
+        let mut positions: Vec<u32> = self.struck(constituency).chain(early).collect();
+        positions.sort_unstable();
+        positions.dedup();
+        positions
     }
 }
 

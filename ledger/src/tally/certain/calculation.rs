@@ -11,7 +11,7 @@ use super::{CertainResult, Outcome, ShareBase};
 use crate::definition::{AgainstAllRule, StruckVotes};
 use crate::kinds::Constituency;
 use crate::state::{Legal, State};
-use crate::tally::{LegalStatus, Revision};
+use crate::tally::Revision;
 use std::collections::BTreeMap;
 
 /// The inputs of one constituency's [`CertainResult`].
@@ -37,7 +37,7 @@ impl<'a> Calculation<'a> {
             units,
             constituency,
             struck: units.legal.struck(number).collect(),
-            without_seat: LegalStatus::without_seat(units.legal, number),
+            without_seat: units.legal.without_seat(number),
             count: Count::new(units, constituency),
             rule: rule.filter(|_| !units.revision.is_frozen()),
             participation: Participation::of_constituency(units, number),

@@ -13,7 +13,7 @@ use crate::ids::{Digest, RecordId};
 use crate::kinds::Constituency;
 use crate::record::UnitId;
 use crate::state::{Legal, State};
-use crate::tally::{ElectedCandidate, LegalStatus};
+use crate::tally::ElectedCandidate;
 use crate::verdict::Refusal;
 use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
@@ -75,7 +75,7 @@ pub struct FrozenContest {
     /// The ballot positions of the disqualified candidates, whose votes do not count.
     #[n(4)]
     pub disqualified: Vec<u32>,
-    /// The ballot positions of the candidates who cannot take a seat (`LegalStatus::without_seat`).
+    /// The ballot positions of the candidates who cannot take a seat (`Legal::without_seat`).
     #[n(5)]
     pub without_seat: Vec<u32>,
     /// The counts that the units published, plus the opened total of hidden cells ([`CertainResult::counts`]).
@@ -118,7 +118,7 @@ impl FrozenContest {
     #[must_use]
     pub fn under(&self, legal: &Legal) -> Self {
         let disqualified = legal.struck(self.constituency).collect();
-        Self { disqualified, without_seat: LegalStatus::without_seat(legal, self.constituency), ..self.clone() }
+        Self { disqualified, without_seat: legal.without_seat(self.constituency), ..self.clone() }
     }
 
     /// Returns whether `other` disqualifies and excludes the same candidates.
@@ -241,7 +241,7 @@ fn freeze_contest(units: &TallyUnits<'_>, constituency: &Constituency) -> Option
         elected: sorted_positions(&result.elected),
         advancing: sorted_positions(&result.advancing),
         disqualified: units.legal.struck(constituency.number).collect(),
-        without_seat: LegalStatus::without_seat(units.legal, constituency.number),
+        without_seat: units.legal.without_seat(constituency.number),
         missing: result.bound.missing,
         excess: result.bound.excess,
         base: base.min,

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tamga_labels::assessment::{ContestEvidence, EvidenceSummary, MachineDifference};
+use tamga_labels::status::{ContestStatus, describe_contests};
 use tamga_ledger::assessment::{Standing, UnitAssessment, assess_under, assess_unit, displayed_results};
 use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::record::UnitId;
@@ -26,6 +27,7 @@ const ROUTINE_KINDS: [Kind; 4] =
 pub(super) struct AssessedResults {
     pub(super) certain: Vec<CertainResult>,
     pub(super) contests: Vec<ContestEvidence>,
+    pub(super) statuses: Vec<ContestStatus>,
     pub(super) units: Vec<Arc<UnitAssessment>>,
 }
 
@@ -81,7 +83,12 @@ impl Assessor {
         let fresh = changed().map(|view| assess_unit(state, legal, view.unit)).filter(has_news).map(Arc::new);
         let mut units: Vec<_> = kept.chain(fresh).collect();
         units.sort_by_key(|one| one.unit);
-        Some(AssessedResults { certain, contests: previous.contests.clone(), units })
+        Some(AssessedResults {
+            certain,
+            contests: previous.contests.clone(),
+            statuses: previous.statuses.clone(),
+            units,
+        })
     }
 }
 
@@ -108,6 +115,7 @@ fn assess_all(state: &State, legal: &Legal, previous: &Supplement) -> AssessedRe
     };
     let contests = EvidenceSummary::new(&assessment).contests;
     AssessedResults {
+        statuses: describe_contests(state, legal, &assessment.contests),
         certain: assessment.contests.into_iter().map(|contest| contest.result).collect(),
         contests,
         units: assessment.units.into_iter().filter(has_news).map(share).collect(),
@@ -120,6 +128,13 @@ impl Supplement {
     #[must_use]
     pub fn evidence(&self, constituency: u32) -> Option<&ContestEvidence> {
         self.contests.iter().find(|contest| contest.constituency == constituency)
+    }
+
+    /// Returns a constituency's stage, standing and outcome, once counting has begun.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn status(&self, constituency: u32) -> Option<&ContestStatus> {
+        self.statuses.iter().find(|status| status.constituency == constituency)
     }
 
     /// Returns a constituency's standing.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use tamga_labels::assessment::ContestEvidence;
 use tamga_labels::parallel::ParallelReport;
+use tamga_labels::status::ContestStatus;
 use tamga_labels::zone::Zone;
 use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
@@ -57,6 +58,8 @@ pub struct Supplement {
     audit_acts: Vec<u64>,
     /// The assessment of each constituency. Empty until counting begins.
     pub(crate) contests: Vec<ContestEvidence>,
+    /// The description of each constituency. Empty until counting begins, and in a parallel count.
+    pub(crate) statuses: Vec<ContestStatus>,
     /// The assessments of the units that have anything to compare, in ascending order.
     #[doc(hidden)]
     pub assessed: Vec<Arc<UnitAssessment>>,
@@ -157,7 +160,7 @@ impl Supplement {
     /// Computes the supplement for `state`. `tally` and `results` must have been computed from `state`. The details of
     /// unchanged units are shared with `previous`.
     pub(super) fn compute(state: &State, tally: &Tally, results: AssessedResults, previous: &Self) -> Self {
-        let AssessedResults { certain, contests, units: assessed } = results;
+        let AssessedResults { certain, contests, statuses, units: assessed } = results;
         let legal = &state.legal();
         if let Some(report) = ParallelReport::new(state, &certain) {
             return Self {
@@ -175,7 +178,7 @@ impl Supplement {
         if state.election().is_none_or(|election| election.rules_version < 4) {
             let is_counting = tally.hand_protocols.n > 0 || state.seal(Stage::Voting).is_some();
             let certain = if is_counting { certain } else { Vec::new() };
-            return Self { certain, contests, assessed, notes, openings, ..Self::default() };
+            return Self { certain, contests, statuses, assessed, notes, openings, ..Self::default() };
         }
         let constituencies = state.definition().constituencies();
         let entries = |kind: &Kind| state.counts().by_kind.get(kind).map_or(0, |counts| counts.iter().sum::<u64>());
@@ -192,6 +195,7 @@ impl Supplement {
         Self {
             certain,
             contests,
+            statuses,
             assessed,
             paper_audit,
             audit_entries,

@@ -1,0 +1,207 @@
+//! The one description of a contest: its stage, its standing, and its outcome with the reason.
+//!
+//! The site, the console, the printed sheet, the commands and the court's report render it, and judge nothing
+//! themselves. A result is only called sealed or declared if that very result was.
+
+use serde::{Deserialize, Serialize};
+use tamga_ledger::assessment::{ContestAssessment, Standing};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::{Constituency, Stage};
+use tamga_ledger::state::{Legal, State};
+use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome};
+use tamga_words::{Language, say};
+
+use crate::names::candidate_name;
+
+/// How far a contest's result has come. An election is at the earliest stage of any of its contests.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ContestStage {
+    /// The result has been neither sealed nor declared.
+    Counting,
+    /// The Results seal covers another result.
+    ChangedSinceSeal,
+    /// The Results seal covers this result.
+    Sealed,
+    /// An act in force declares these winners.
+    Declared,
+    /// The ledger is closed, so the result can no longer change.
+    Archived,
+}
+
+impl ContestStage {
+    /// Names the stage, in lower case.
+    #[must_use]
+    pub const fn label(self, language: Language) -> &'static str {
+        match self {
+            Self::Counting => language.say_as("stage", "preliminary"),
+            Self::ChangedSinceSeal => language.say_as("stage", "changed since the seal"),
+            Self::Sealed => language.say_as("stage", "sealed"),
+            Self::Declared => language.say_as("stage", "declared"),
+            Self::Archived => language.say_as("stage", "archived"),
+        }
+    }
+}
+
+/// A record that states a contest's result: the Results seal, or a declaration.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResultRecord {
+    /// The record's leaf index.
+    pub leaf: u64,
+    /// Whether it states the result that the ledger gives now.
+    pub is_current: bool,
+}
+
+/// The seats that the gender quota decided.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QuotaEffect {
+    /// The candidates who have a seat only because of the quota.
+    pub promoted: Vec<ElectedCandidate>,
+    /// The candidates who have more votes than one of those, but no seat.
+    pub passed_over: Vec<ElectedCandidate>,
+}
+
+/// What readers are told about one contest.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ContestStatus {
+    /// The constituency's number.
+    pub constituency: u32,
+    /// How far the result has come.
+    pub stage: ContestStage,
+    /// Whether the evidence bears the result out.
+    pub standing: Standing,
+    /// The outcome, as far as it is certain.
+    pub outcome: Outcome,
+    /// The ballot positions of the certain winners, in ascending order: candidates, lists or an option.
+    pub winners: Vec<u32>,
+    /// The number of seats that uncounted ballots or a lot could still decide.
+    pub open_seats: u32,
+    /// The Results seal.
+    pub seal: Option<ResultRecord>,
+    /// The declaration in force.
+    pub declaration: Option<ResultRecord>,
+    /// The effect of the gender quota, if it decided a seat.
+    pub quota: Option<QuotaEffect>,
+}
+
+/// Describes every contest. `contests` must have been assessed from `state` and `legal`.
+#[must_use]
+pub fn describe_contests(state: &State, legal: &Legal, contests: &[ContestAssessment]) -> Vec<ContestStatus> {
+    let sealed = state.find_sealed(contests.iter().map(|contest| &contest.result));
+    let describe = |(constituency, contest): (&Constituency, &ContestAssessment)| {
+        let result = &contest.result;
+        let number = constituency.number;
+        let seal = state.seal(Stage::Results).map(|leaf| ResultRecord { leaf, is_current: sealed.contains(&number) });
+        let declaration = legal.declared.get(&number).map(|(leaf, positions)| ResultRecord {
+            leaf: *leaf,
+            is_current: result.winners().as_ref() == Some(positions),
+        });
+        let stage = match (seal, declaration) {
+            _ if state.seal(Stage::Archive).is_some() => ContestStage::Archived,
+            (_, Some(ResultRecord { is_current: true, .. })) => ContestStage::Declared,
+            (Some(ResultRecord { is_current: true, .. }), _) => ContestStage::Sealed,
+            (Some(_), _) => ContestStage::ChangedSinceSeal,
+            (None, _) => ContestStage::Counting,
+        };
+        ContestStatus {
+            constituency: number,
+            stage,
+            standing: contest.standing,
+            outcome: result.outcome,
+            winners: result.list_named().0,
+            open_seats: count_open_seats(constituency, result),
+            seal,
+            declaration,
+            quota: find_quota_effect(state.definition(), legal, constituency, result),
+        }
+    };
+    state.definition().constituencies().iter().zip(contests).map(describe).collect()
+}
+
+/// Returns the stage of a whole election.
+#[must_use]
+pub fn earliest_stage(statuses: &[ContestStatus]) -> ContestStage {
+    statuses.iter().map(|status| status.stage).min().unwrap_or(ContestStage::Counting)
+}
+
+fn count_open_seats(constituency: &Constituency, result: &CertainResult) -> u32 {
+    if result.is_decided() { 0 } else { constituency.seats.saturating_sub(result.elected.len() as u32) }
+}
+
+fn find_quota_effect(
+    definition: &Definition,
+    legal: &Legal,
+    constituency: &Constituency,
+    result: &CertainResult,
+) -> Option<QuotaEffect> {
+    let has_quota = definition.seat_rule().is_some_and(|rule| rule.same_sex_max > 0) && !definition.needs_majority();
+    if !has_quota || result.outcome != Outcome::Elected || result.calculation.is_some() {
+        return None;
+    }
+    let excluded = legal.without_seat(constituency.number);
+    let all = constituency.candidates.iter().zip(&result.counts);
+    let eligible: Vec<ElectedCandidate> = all
+        .map(|(candidate, votes)| ElectedCandidate { position: candidate.position, votes: *votes })
+        .filter(|one| !excluded.contains(&one.position))
+        .collect();
+    let list_ahead = |votes: u64| eligible.iter().filter(move |other| other.votes > votes);
+    let is_promoted = |one: &&ElectedCandidate| list_ahead(one.votes).count() >= constituency.seats as usize;
+    let promoted: Vec<ElectedCandidate> = result.elected.iter().filter(is_promoted).cloned().collect();
+    let ahead = list_ahead(promoted.iter().map(|one| one.votes).min()?);
+    let passed_over = ahead.filter(|one| result.elected.iter().all(|won| won.position != one.position));
+    Some(QuotaEffect { passed_over: passed_over.cloned().collect(), promoted })
+}
+
+impl ContestStatus {
+    /// Returns whether the outcome is decided, is not disputed, and was itself sealed or declared.
+    #[must_use]
+    pub fn is_final(&self) -> bool {
+        let is_stated = self.declaration.or(self.seal).is_some_and(|record| record.is_current);
+        is_stated && self.open_seats == 0 && self.standing == Standing::Settled
+    }
+
+    /// Explains the stage in full sentences, and cites the entries behind it.
+    #[must_use]
+    pub fn describe_stage(&self, language: Language) -> String {
+        let seal = self.seal.map(|ResultRecord { leaf, is_current }| match is_current {
+            true => say!(language, "This result was sealed in entry {leaf}.", leaf),
+            false => say!(language, "This result has changed since the Results seal in entry {leaf}.", leaf),
+        });
+        let declaration = match self.declaration {
+            Some(ResultRecord { leaf, is_current: true }) => {
+                say!(language, "It was officially declared in entry {leaf}.", leaf)
+            }
+            Some(ResultRecord { leaf, is_current: false }) => {
+                say!(language, "The official declaration in entry {leaf} does not follow from these figures.", leaf)
+            }
+            None if self.seal.is_some() => language.say("It has not been officially declared.").to_owned(),
+            None => language.say("This result is preliminary: it has been neither sealed nor declared.").to_owned(),
+        };
+        let archive = (self.stage == ContestStage::Archived)
+            .then(|| language.say("The ledger is archived, so the result can no longer change.").to_owned());
+        [seal, Some(declaration), archive].into_iter().flatten().collect::<Vec<_>>().join(" ")
+    }
+
+    /// Explains why a candidate is elected ahead of one with more votes. A counting rule explains itself, in
+    /// [`counting::explain`](crate::counting::explain).
+    #[must_use]
+    pub fn describe_reason(&self, definition: &Definition, language: Language) -> Option<String> {
+        let quota = self.quota.as_ref()?;
+        let constituency = definition.constituency(self.constituency)?;
+        let name = |one: &ElectedCandidate| {
+            let candidate = constituency.candidates.iter().find(|candidate| candidate.position == one.position)?;
+            Some(format!("{} ({})", candidate_name(candidate, language), crate::number(one.votes, language)))
+        };
+        let join = |all: &[ElectedCandidate]| all.iter().filter_map(name).collect::<Vec<_>>().join(", ");
+        Some(say!(
+            language,
+            "By law, at most {most} of a constituency's {seats} seats can go to candidates of one sex. A seat \
+             therefore goes to {by_rule}, ahead of candidates with more votes: {over}.",
+            most = definition.seat_rule()?.same_sex_max,
+            seats = constituency.seats,
+            by_rule = join(&quota.promoted),
+            over = join(&quota.passed_over)
+        ))
+    }
+}
