@@ -201,9 +201,13 @@ mod tests {
 
         change(world);
         let after = views.compute(&world.state);
-        let Supplement { certain, contests, assessed, .. } = Supplement::clone(&views.supplements().get(&after));
+        let Supplement { certain, contests, statuses, assessed, .. } =
+            Supplement::clone(&views.supplements().get(&after));
         let legal = world.state.legal();
-        assert_eq!(AssessedResults { certain, contests, units: assessed }, assess_all(&world.state, &legal, &previous));
+        assert_eq!(
+            AssessedResults { certain, contests, statuses, units: assessed },
+            assess_all(&world.state, &legal, &previous)
+        );
         assessor.update(&world.state, &legal, &after.units, &previous).is_none()
     }
 
