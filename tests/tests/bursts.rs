@@ -15,8 +15,8 @@ use tamga_tests::wait::GENEROUS;
 use tamga_tests::world::Voter;
 use tamga_tests::{Plan, Rehearsal};
 
-/// The number of voters from each station in one burst.
-const VOTERS: u32 = 40;
+/// The number of voters from each station in one burst, which is large enough to open the pool of signatures.
+const VOTERS: u32 = 100;
 
 /// Returns identifications at three stations, by voters who are in no other burst.
 fn burst(rehearsal: &Rehearsal, index: u32) -> Vec<Submission> {
@@ -66,9 +66,9 @@ async fn an_invalid_record_gains_nothing_from_valid_neighbours() {
     let voter = |number| Voter { home: 4, number };
     let submit_in_burst = async |index, record| {
         let mut records = burst(&rehearsal, index);
-        records.insert(30, record);
+        records.insert(200, record);
         let mut outcomes = submit_together(&patient_client(&rehearsal), &records).await;
-        let outcome = outcomes.remove(30);
+        let outcome = outcomes.remove(200);
         assert!(outcomes.iter().all(SubmitOutcome::is_accepted), "{outcomes:?}");
         outcome
     };

@@ -40,6 +40,7 @@ use crate::shared::disk_space::{DiskSpaceMonitor, SpaceGauge};
 use crate::shared::ledger::Ledger;
 use crate::shared::lock::Lock;
 use crate::shared::outbox::Outbox;
+use crate::shared::pool::SignaturePool;
 use crate::shared::proofs::ProofVerifier;
 use crate::shared::verify::{PreparedBatches, VerifiedCache, Verifier};
 use crate::shared::waiters::Waiters;
@@ -77,6 +78,7 @@ impl PartBuilder {
             ledger: Arc::clone(&ledger),
             verified_cache: VerifiedCache::default(),
             prepared: PreparedBatches::default(),
+            pool: SignaturePool::default(),
             proofs: ProofVerifier::new(Arc::clone(&context.deps.blocking)),
         });
         let disk_space = Arc::new(DiskSpaceMonitor {

@@ -22,6 +22,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use tamga_consensus::Role;
+use tamga_ledger::batch::Item;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::promise::{Judgement, NodeRefusal};
 use tamga_ledger::record::Scope;
@@ -52,7 +53,7 @@ use crate::shared::disk_space::DiskSpaceMonitor;
 use crate::shared::ledger::{Ledger, RecordStatus};
 use crate::shared::outbox::{Outbox, Put};
 use crate::shared::proofs::is_cell_proof;
-use crate::shared::verify::{Verifier, digest};
+use crate::shared::verify::{SubmissionDigest, Verifier, digest};
 use crate::shared::waiters::{VerdictWaiter, Waiters};
 
 /// Submissions up to this size are checked inline instead of on a blocking thread. They have only a few signatures,
@@ -414,14 +415,22 @@ impl Intake {
 
     /// Runs the admission checks against the current judging state. Short records are checked inline, because switching
     /// threads would cost more than the check. Inline checks cannot delay consensus, since public connections run on a
-    /// separate runtime.
+    /// separate runtime. Under heavy load, short records go through the pool instead.
     async fn check_now(self: &Arc<Self>, bytes: &Bytes) -> AdmissionResult {
-        if bytes.len() <= CHECKED_INLINE_BYTES {
-            return self.check_blocking(bytes);
+        if bytes.len() > CHECKED_INLINE_BYTES {
+            let this = Arc::clone(self);
+            let bytes = bytes.clone();
+            return self.context.deps.blocking.run(move || this.check_blocking(&bytes)).await;
         }
-        let this = Arc::clone(self);
-        let bytes = bytes.clone();
-        self.context.deps.blocking.run(move || this.check_blocking(&bytes)).await
+        let in_progress = self.context.tuning.admissions_max.saturating_sub(self.admissions.available_permits());
+        // A record that fails in a group is checked again alone, so the refusal does not depend on the load.
+        if self.verifier.pool.is_open(in_progress)
+            && let Some((_, Ok(authentic))) = self.verifier.check_pooled(vec![Item(bytes.to_vec())]).await.pop()
+            && authentic.record().election == *self.context.trust.election_id()
+        {
+            return self.check_authentic(digest(bytes), bytes.len(), authentic);
+        }
+        self.check_blocking(bytes)
     }
 
     fn check_blocking(&self, bytes: &[u8]) -> AdmissionResult {
@@ -430,27 +439,31 @@ impl Intake {
             return AdmissionResult::Authentic;
         }
         match authenticate(bytes, self.context.trust.election_id(), &self.ledger.key_cache()) {
-            Ok(proof) if is_cell_proof(&proof) => self.check_proof_rules(proof),
-            Ok(record) if is_holder_record(&record) => AdmissionResult::HolderRecord(Arc::new(record)),
-            Ok(authentic) => match self.may_be_recorded(&authentic) {
-                Ok(()) => {
-                    let admitted = self.check_counts(&authentic);
-                    if !matches!(admitted, AdmissionResult::TurnedAway { .. }) {
-                        self.verifier.verified_cache.keep(digest, bytes.len(), Box::new(authentic));
-                    }
-                    admitted
-                }
-                Err((refusal, why)) => AdmissionResult::Refused {
-                    author: authentic.record().author_key(),
-                    code: refusal.slug(),
-                    text: format!("{} {why}", frozen_text(refusal.text())),
-                },
-            },
+            Ok(authentic) => self.check_authentic(digest, bytes.len(), Box::new(authentic)),
+            // Do not attribute the refusal: without a valid signature, the author named in the record is unproven.
             Err(rejection) => {
-                // Do not attribute the refusal: without a valid signature, the author named in the record is unproven.
                 AdmissionResult::Refused { author: None, code: rejection.slug(), text: advice(&rejection) }
             }
         }
+    }
+
+    /// Checks whether an authentic record of `size` bytes may enter the ledger.
+    fn check_authentic(&self, digest: SubmissionDigest, size: usize, authentic: Box<Authentic>) -> AdmissionResult {
+        if is_cell_proof(&authentic) {
+            return self.check_proof_rules(*authentic);
+        }
+        if is_holder_record(&authentic) {
+            return AdmissionResult::HolderRecord(authentic.into());
+        }
+        if let Err((refusal, why)) = self.may_be_recorded(&authentic) {
+            let text = format!("{} {why}", frozen_text(refusal.text()));
+            return AdmissionResult::Refused { author: authentic.record().author_key(), code: refusal.slug(), text };
+        }
+        let admitted = self.check_counts(&authentic);
+        if !matches!(admitted, AdmissionResult::TurnedAway { .. }) {
+            self.verifier.verified_cache.keep(digest, size, authentic);
+        }
+        admitted
     }
 
     /// Checks a cell proof record against the rules, but does not verify the proof itself. Verification is a thousand

@@ -57,7 +57,12 @@ impl ForwardedRecords {
 
     async fn check_forwarded(self: Arc<Self>, from: u32, mut due: Vec<Item>, mut reserved: QueueReservation) {
         for _ in 0..KEY_RETRIES {
-            let checked = self.verifier.check_items(std::mem::take(&mut due)).await;
+            let items = std::mem::take(&mut due);
+            let checked = if self.verifier.pool.is_open(self.queue.len() + items.len()) {
+                self.verifier.check_pooled(items).await
+            } else {
+                self.verifier.check_items(items).await
+            };
             let queued = checked.into_iter().filter_map(|checked| self.queue_forwarded(from, checked, &mut reserved));
             due = queued.collect();
             if due.is_empty() {

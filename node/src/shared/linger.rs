@@ -59,18 +59,22 @@ impl AdaptiveLinger {
     /// Delays the next batch during a burst of traffic, for as long as the queue is short but still growing. `waiting`
     /// returns the queue length.
     pub(crate) async fn wait(&self, waiting: impl Fn() -> usize) {
-        if !self.is_burst() {
-            return;
+        if self.is_burst() {
+            wait_for_more(2 * self.large, waiting).await;
         }
-        let began = Instant::now();
-        let mut count = waiting();
-        let mut grew = began;
-        while (1..2 * self.large).contains(&count) && grew.elapsed() < SILENCE_MAX && began.elapsed() < LINGER_MAX {
-            sleep(POLL_INTERVAL).await;
-            let before = std::mem::replace(&mut count, waiting());
-            if count > before {
-                grew = Instant::now();
-            }
+    }
+}
+
+/// Waits briefly while fewer than `enough` records are `waiting`, and more keep arriving.
+pub(super) async fn wait_for_more(enough: usize, waiting: impl Fn() -> usize) {
+    let began = Instant::now();
+    let mut count = waiting();
+    let mut grew = began;
+    while (1..enough).contains(&count) && grew.elapsed() < SILENCE_MAX && began.elapsed() < LINGER_MAX {
+        sleep(POLL_INTERVAL).await;
+        let before = std::mem::replace(&mut count, waiting());
+        if count > before {
+            grew = Instant::now();
         }
     }
 }

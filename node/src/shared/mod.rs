@@ -14,6 +14,7 @@
 //! | `restoration` | keeps the polls closed after a recovery, until the unpublished records are back |
 //! | `waiters` | delivers verdicts to the submissions that wait for them |
 //! | `verify`, `key_cache` | verify signatures once, in parallel, ahead of judging |
+//! | `pool` | groups the signatures of concurrent submissions under heavy load |
 //! | `proofs` | verifies cell proofs once, without holding up identifications |
 //! | `linger` | delays batches and calls briefly under heavy load to make them larger |
 //! | `pipelining` | decides which records may be sent while earlier ones are still in flight |
@@ -29,6 +30,7 @@ pub(crate) mod linger;
 pub(crate) mod lock;
 pub(crate) mod outbox;
 pub(crate) mod pipelining;
+pub(crate) mod pool;
 pub(crate) mod proofs;
 mod receipts;
 pub(crate) mod restoration;

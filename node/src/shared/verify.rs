@@ -23,6 +23,7 @@ use tokio::sync::oneshot;
 
 use super::context::Context;
 use super::ledger::Ledger;
+use super::pool::SignaturePool;
 use super::proofs::{ProofVerifier, is_cell_proof};
 
 /// The maximum total size of the Raft payloads that are decoded and verified in advance. Payloads beyond this limit are
@@ -132,6 +133,7 @@ pub(crate) struct Verifier {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) verified_cache: VerifiedCache,
     pub(crate) prepared: PreparedBatches,
+    pub(crate) pool: SignaturePool,
     pub(crate) proofs: ProofVerifier,
 }
 
