@@ -4,16 +4,26 @@
 use crate::entry::{Entry, EntryError, Payload};
 use crate::ids::ElectionId;
 use crate::rules::remote::ProofCheck;
-use crate::submission::{Authentic, Authenticated, Content, KeyRing, Rejection, Submission, authenticate_in_parallel};
+use crate::state::State;
+use crate::submission::{
+    Authentic, Authenticated, Confidential, Content, KeyRing, RandomnessSource, Rejection, Submission,
+    authenticate_all, authenticate_in_parallel,
+};
 use crate::tree::LeafHashes;
 use crate::verdict::{Refusal, Verdict};
 use rayon::prelude::*;
+use std::collections::VecDeque;
 
 /// The number of range proofs that all cores together verify at once, each core in one batch. A range proof needs about
 /// 250 KiB of memory meanwhile.
 const RANGE_PROOFS_AT_ONCE: usize = 128;
 /// A batch is never limited to fewer range proofs than this, because its fixed cost equals that of several proofs.
 const BATCH_LIMIT_MIN: usize = 16;
+
+/// After this many records whose keys were registered too late for their chunk, the following ones are batched.
+const LATE_SINGLES_MAX: u32 = 32;
+/// The number of such records in one batch.
+const LATE_BATCH: usize = 2_048;
 
 /// Consecutive entries to audit, with their confidential bodies and stored leaf hashes.
 #[derive(Debug, Clone, Default)]
@@ -78,6 +88,52 @@ impl Chunk {
     }
 }
 
+/// Authenticates again, in batches, the records of one chunk whose keys were unknown when the chunk was checked.
+#[derive(Default)]
+pub(super) struct LateRecords {
+    /// The records that have passed, by ascending offset in the chunk.
+    passed: VecDeque<(usize, Authentic)>,
+    singles: u32,
+}
+
+impl LateRecords {
+    /// Returns the record at `offset` if it lacked a key, and is authentic with the keys in `state`. Keys are never
+    /// removed, so a record that passes early also passes at its own leaf. The caller checks any other record singly.
+    pub(super) fn recheck(
+        &mut self,
+        chunk: &CheckedChunk,
+        offset: usize,
+        checked: &CheckedEntry<'_>,
+        state: &State,
+    ) -> Option<Result<Authentic, Rejection>> {
+        if !checked.wants_key() {
+            return None;
+        }
+        let is_next = |passed: &VecDeque<(usize, Authentic)>| passed.front().is_some_and(|(next, _)| *next == offset);
+        if !is_next(&self.passed) {
+            self.singles += 1;
+            if self.singles < LATE_SINGLES_MAX {
+                return None;
+            }
+            *self = Self { passed: authenticate_late(chunk, offset, state), singles: 0 };
+        }
+        is_next(&self.passed).then(|| self.passed.pop_front())?.map(|(_, authentic)| Ok(authentic))
+    }
+}
+
+fn authenticate_late(chunk: &CheckedChunk, first: usize, state: &State) -> VecDeque<(usize, Authentic)> {
+    let late = chunk.entries().enumerate().skip(first).filter(|(_, checked)| checked.wants_key()).take(LATE_BATCH);
+    let items = late.map(|(offset, checked)| match checked.entry {
+        Ok(Entry { payload: Payload::Full(signed), .. }) => {
+            let submission = Submission { signed: signed.clone(), confidential: checked.body.to_vec() };
+            (offset, Some((submission, state.election_id())))
+        }
+        _ => (offset, None),
+    });
+    let results = authenticate_all(items, state, Confidential::MayBeWithheld, RandomnessSource::Public).into_iter();
+    results.filter_map(|(offset, result)| Some((offset, result?.ok().filter(|one| !one.wants_key())?))).collect()
+}
+
 /// Verifies cell proofs in batches, so that judging finds their results cached.
 fn verify_proofs(records: &[&Authentic]) {
     let range_proofs = |record: &Authentic| match record.content() {
@@ -118,6 +174,11 @@ pub(super) struct CheckedEntry<'a> {
 }
 
 impl<'a> CheckedEntry<'a> {
+    /// Returns whether the record names a key that was not registered when its chunk was checked.
+    fn wants_key(&self) -> bool {
+        self.authentic.is_some_and(|result| result.as_ref().map_or_else(Rejection::wants_key, Authentic::wants_key))
+    }
+
     /// Returns the record if it is a cell proof and the entry's stated verdict depends on the proof's validity. Such
     /// proofs are verified in advance as an optimisation. Any other proof is verified during judging, if needed.
     fn proof_to_verify(&self) -> Option<&'a Authentic> {

@@ -35,7 +35,7 @@ use crate::tally::{Tally, tally};
 use crate::time::{ConfirmedTime, cosigned_ms};
 use crate::tree::{LeafHashes, TreeHead, TreeSize};
 use crate::trust::Trust;
-use chunk::{CheckedChunk, CheckedEntry};
+use chunk::{CheckedChunk, CheckedEntry, LateRecords};
 use rayon::prelude::*;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -359,7 +359,10 @@ impl Auditor {
     }
 
     fn add_checked_chunk(&mut self, chunk: &CheckedChunk) {
-        for checked in chunk.entries() {
+        let mut late = LateRecords::default();
+        for (offset, checked) in chunk.entries().enumerate() {
+            let rechecked = late.recheck(chunk, offset, &checked, &self.state);
+            let checked = CheckedEntry { authentic: rechecked.as_ref().or(checked.authentic), ..checked };
             self.add_checked(&checked);
             self.check_step_back(checked.bytes);
             self.keep();
