@@ -35,6 +35,12 @@ class Node:
         except (OSError, ValueError):
             return {}
 
+    def read_metric(self, series: str) -> float:
+        """Returns the value of one series, or 0 if the node does not have it yet."""
+        with DIRECT.open(f"http://{self.read_address('admin')}/metrics", timeout=ANSWER_SECONDS_MAX) as answer:
+            lines = answer.read().decode().splitlines()
+        return sum(float(line.split()[-1]) for line in lines if line.startswith(series))
+
     def count_identified(self) -> int:
         """Returns the turnout that the node publishes."""
         rows = self.get("public", "/api/v1/turnout").get("nation_cumulative", [])
@@ -61,6 +67,14 @@ class Day:
 
     def wait_for_voters(self, count: int) -> None:
         self.child.wait_until("the first voters", lambda: self.nodes[0].count_identified() >= count)
+
+    def sum_promises(self) -> tuple[float, float]:
+        """Returns the seconds that all nodes have spent on answering with a promise, and the number of promises."""
+        seconds, count = (
+            sum(node.read_metric(f'tamga_submit_seconds_{part}{{answer="promise"}}') for node in self.nodes)
+            for part in ("sum", "count")
+        )
+        return seconds, count
 
     def find_node(self, role: str) -> Node:
         """Returns a `leader` or a `follower`. There may be none during a leader election, so this tries for a while."""

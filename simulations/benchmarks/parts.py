@@ -58,13 +58,13 @@ PARTS = {
     ),
     "throughput": Part(
         "records a second, against etcd",
-        2,
+        10,
         SPEED,
         ["etcd"],
         run_program(
             "speed",
             full="--in-flight 1,256,1024 --rates 1000 --writes 10000 --kills 0 --entries 0",
-            quick="--in-flight 1,16 --rates 50 --writes 100 --kills 0 --entries 0 --rounds 1",
+            quick="--in-flight 1,16 --rates 50 --writes 100 --seconds 0 --kills 0 --entries 0 --rounds 1",
         ),
     ),
     "recovery": Part(

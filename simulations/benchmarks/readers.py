@@ -125,10 +125,16 @@ def measure_verdicts(bench: Bench, load: Load) -> Figures:
     }
     figures: Figures = {"rate": load.records_per_s, "readers": load.requests_per_s}
     for name, read in cases.items():
-        with start_day(bench, name, ["--scale", load.scale, "--rate", load.records_per_s]) as day:
-            runs = read(day, wait_for_follower(day, 1))
+        # A desk waits for each verdict, so with few stations the voters would queue inside the benchmark.
+        with start_day(bench, name, ["--scale", load.scale, "--rate", load.records_per_s, "--all-stations"]) as day:
+            follower = wait_for_follower(day, 1)
+            seconds_before, promises_before = day.sum_promises()
+            runs = read(day, follower)
+            day.wait_for_voters(round(0.9 * load.scale * NATIONAL_VOTERS))
+            seconds, promises = day.sum_promises()
             report = day.finish()
         figures[name] = {"verdict_ms": report["verdict_ms"], "identifications": report["identifications"]}
+        figures[name]["node_mean_ms"] = 1_000 * (seconds - seconds_before) / max(1, promises - promises_before)
         figures[name]["readers"] = runs
         log(f"  {name}: {report['verdict_ms']}")
     return figures

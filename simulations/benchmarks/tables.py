@@ -135,8 +135,7 @@ def format_limits(parliament: Figures, president: Figures, throughput: Figures, 
 def format_throughput(throughput: Figures) -> str:
     def compare(name: str, loads: Sequence[Figures], key: str, show: Callable[[float], str]) -> list[str]:
         etcd, calls, streams = (load[key] for load in loads)
-        ratios = f"{format_number(calls / etcd)}, {format_number(streams / etcd)}"
-        return [name, show(etcd), show(calls), show(streams), ratios]
+        return [name, show(etcd), show(calls), format_number(calls / etcd), show(streams)]
 
     rows = []
     for loads in zip(*(select_rows(throughput, system) for system in ("etcd", "tamga", "tamga-stream")), strict=True):
@@ -150,7 +149,7 @@ def format_throughput(throughput: Figures) -> str:
         else:
             rows.append(compare(f"records a second, {clients:,} clients", loads, "writes_per_s", format_number))
     etcd = f"etcd {throughput['etcd'].split()[-1]}"
-    return format_table(["quantity", etcd, "Tamga, calls", "Tamga, streams", "ratios to etcd"], rows)
+    return format_table(["quantity", etcd, "Tamga", "ratio", "Tamga on streams"], rows)
 
 
 def format_pages(rows: list[Figures], with_records: bool) -> str:
@@ -180,9 +179,11 @@ def format_verdicts(verdicts: Figures) -> str:
         "saturated": "full speed against one node",
         "files": "full speed against nginx only",
     }
-    latencies = {name: verdicts[case]["verdict_ms"] for case, name in names.items()}
-    rows = [(name, format_ms(latency["p50"]), format_ms(latency["p99"])) for name, latency in latencies.items()]
-    return format_table(["readers", "median", "99th percentile"], rows)
+    rows = []
+    for case, name in names.items():
+        latency = verdicts[case]["verdict_ms"]
+        rows.append([name, *map(format_ms, (latency["p50"], latency["p99"], verdicts[case]["node_mean_ms"]))])
+    return format_table(["readers", "median", "99th percentile", "mean inside the nodes"], rows)
 
 
 def format_recovery(recovery: Figures, sick_node: Figures, outage: Figures) -> str:

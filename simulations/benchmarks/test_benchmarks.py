@@ -60,7 +60,7 @@ def build_figures() -> dict[str, Figures]:
     return {
         "readers": {"rows": pages},
         "verdicts": {"rate": 500, "readers": 1_000}
-        | {case: {"verdict_ms": LATENCY} for case in ("quiet", "mixed", "saturated", "files")},
+        | {case: {"verdict_ms": LATENCY, "node_mean_ms": 5.0} for case in ("quiet", "mixed", "saturated", "files")},
         "throughput": {"etcd": "etcd Version: 3.9.9", "rows": rows},
         "recovery": {
             "failover": {system: {"p50_ms": ms, "max_ms": 2 * ms} for system, ms in failover.items()},
@@ -183,8 +183,8 @@ class WritingTest(RepositoryTest):
         self.assertEqual(written.count("Test CPU"), 2)
         for row in [
             "| home page | 3,000 | 12,000 | 0.25 | 20 ms | 498 |",
-            "| records a second, 1,000 clients | 10,000 | 4,000 | 5,000 | 0.40, 0.50 |",
-            "| median latency, 1 client | 1.0 ms | 2.5 ms | 2.0 ms | 2.5, 2.0 |",
+            "| records a second, 1,000 clients | 10,000 | 4,000 | 0.40 | 5,000 |",
+            "| median latency, 1 client | 1.0 ms | 2.5 ms | 2.5 | 2.0 ms |",
             "| a holder, from the Voting seal to its release | 41 s | 41 s | 41 s |",
             "| a holder that starts after the last proof | 72 s | 72 s | 72 s |",
             "| accepting all proofs | 120 s | no proofs | no proofs |",

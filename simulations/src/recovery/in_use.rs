@@ -28,10 +28,8 @@ pub(super) async fn measure(test_bed: TestBed, entries: u64) -> Result<(TestBed,
     let mut remaining: Vec<_> = voters.skip(written).map(|voter| test_bed.visit(voter)).collect();
     remaining.reverse();
     let mut nodes = RunningCluster::from_test_bed(test_bed, remaining)?;
-    nodes.prepare(ALONE).await?;
-    let alone = Load::InFlight(1).run_against(&nodes, ALONE).await?;
-    nodes.prepare(TOGETHER.1).await?;
-    let together = Load::InFlight(TOGETHER.0).run_against(&nodes, TOGETHER.1).await?;
+    let alone = Load::InFlight(1).run_against(&mut nodes, ALONE).await?;
+    let together = Load::InFlight(TOGETHER.0).run_against(&mut nodes, TOGETHER.1).await?;
     let test_bed = nodes.into_test_bed();
 
     let proof_p50_ms = proofs(&test_bed, entries).await?;

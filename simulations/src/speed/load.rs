@@ -16,6 +16,11 @@ pub(crate) trait WriteTarget {
     /// The handle through which one client writes. Clients may share connections.
     type Client: Clone + Send + Sync + 'static;
 
+    /// Prepares the records of the next measurement.
+    async fn prepare(&mut self, _writes: u64) -> Result<(), RecoveryError> {
+        Ok(())
+    }
+
     /// Returns the handle for client `number`.
     fn client(&self, number: usize) -> Self::Client;
 
@@ -61,8 +66,13 @@ pub(crate) struct LoadResult {
 }
 
 impl Load {
-    /// Writes the first `writes` prepared records with this load pattern, and measures the result.
-    pub(crate) async fn run_against<W: WriteTarget>(self, to: &W, writes: u64) -> Result<LoadResult, RecoveryError> {
+    /// Writes `writes` records with this load pattern, and measures the result.
+    pub(crate) async fn run_against<W: WriteTarget>(
+        self,
+        to: &mut W,
+        writes: u64,
+    ) -> Result<LoadResult, RecoveryError> {
+        to.prepare(writes).await?;
         let disk = disk_bytes_written(to.folder());
         let latencies = Arc::new(Latencies::default());
         let before = cpu_time(&to.processes())?;
@@ -203,13 +213,13 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn latency_is_measured_from_the_scheduled_send_time() {
-        let slow = Slow(Arc::default());
-        let open = Load::Offered(1_000).run_against(&slow, 100).await.unwrap();
+        let mut slow = Slow(Arc::default());
+        let open = Load::Offered(1_000).run_against(&mut slow, 100).await.unwrap();
         // A record arrives every millisecond and takes ten, so the 50th waits about 450 ms. Timing only each record's
         // own write would report 10 ms.
         assert!((430.0..480.0).contains(&open.waited.p50), "{open:?}");
         assert!((99.0..101.0).contains(&open.rate), "{open:?}");
-        let closed = Load::InFlight(4).run_against(&slow, 100).await.unwrap();
+        let closed = Load::InFlight(4).run_against(&mut slow, 100).await.unwrap();
         assert!((39.0..41.0).contains(&closed.waited.p50), "{closed:?}");
         let mut taken = slow.0.lock().await.clone();
         taken.sort_unstable();

@@ -38,6 +38,8 @@ const NODES: u32 = 3;
 /// The number of restarts of each kind (after a clean shutdown, and after SIGKILL) in the measurement with a large
 /// ledger.
 const RESTARTS: u32 = 3;
+/// Voters are provided for this many records a second from one client, and ten times as many from several.
+const CLIENT_RATE_MAX: u64 = 2_000;
 /// The time over which idle CPU usage is measured.
 const IDLE: Duration = Duration::from_secs(5);
 
@@ -51,9 +53,12 @@ pub struct Arguments {
     /// Repeat each measurement this many times, and report the medians.
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
     pub rounds: u32,
-    /// The number of records per measurement. A single client writes a tenth of this.
+    /// The least number of records per measurement. A single client writes a tenth of this.
     #[arg(long, value_name = "N", default_value_t = 20_000, value_parser = clap::value_parser!(u64).range(10..))]
     pub writes: u64,
+    /// Repeat a measurement with more records if it took less than this many seconds.
+    #[arg(long, value_name = "N", default_value_t = 10)]
+    pub seconds: u32,
     /// Closed loop: the numbers of clients. Each writes again as soon as it has its answer.
     #[arg(long, value_name = "N,…", value_delimiter = ',', default_values_t = [1, 64, 256, 1_024])]
     pub in_flight: Vec<u32>,
@@ -88,6 +93,15 @@ impl Arguments {
         let open = self.rates.iter().filter(|rate| **rate > 0).map(|rate| (Load::Offered(*rate), 4));
         closed.chain(open).map(|(load, part)| (load, self.writes.div_ceil(part))).collect()
     }
+
+    /// Returns the most records that one round may write to one system.
+    fn records_max(&self) -> u64 {
+        let rate_max = |load| match load {
+            Load::InFlight(clients) => CLIENT_RATE_MAX * u64::from(clients.min(10)),
+            Load::Offered(rate) => 2 * u64::from(rate),
+        };
+        self.loads().into_iter().map(|(load, writes)| writes + rate_max(load) * u64::from(self.seconds)).sum()
+    }
 }
 
 /// Runs the measurements that the arguments select.
@@ -105,9 +119,8 @@ pub async fn run(arguments: &Arguments) -> Result<Report, RecoveryError> {
 /// Same as [`run`].
 pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) -> Result<Report, RecoveryError> {
     let folder = Folder::new(arguments.dir.as_deref(), "speed")?;
-    let loads = arguments.loads();
     // Tamga runs each load twice: with one call for each write, and on streams.
-    let records = 2 * loads.iter().map(|(_, writes)| writes).sum::<u64>() * u64::from(arguments.rounds);
+    let records = 2 * arguments.records_max() * u64::from(arguments.rounds);
     let console = Console::default();
     let mut measured = Vec::<(&'static str, LoadResult)>::new();
     let mut idle = None;
@@ -115,18 +128,17 @@ pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) 
     let mut test_bed = tamga::StoppedCluster::found(ground, nodes, &folder.path, records).await?;
     for round in 0..arguments.rounds {
         if beside.is_ok() {
-            let members = etcd::EtcdCluster::start(&arguments.etcd, &folder.path.join(format!("etcd-{round}"))).await?;
+            let mut members =
+                etcd::EtcdCluster::start(&arguments.etcd, &folder.path.join(format!("etcd-{round}"))).await?;
             wait_until_quiet(&folder.path).await;
-            for (load, writes) in &loads {
-                measured.push(("etcd", measure_load("etcd", &members, *load, *writes, &console).await?));
-            }
+            measured.extend(measure_system("etcd", &mut members, arguments, &console).await?);
             members.stop().await;
         }
         let mut nodes = test_bed.start().await?;
         wait_until_quiet(&folder.path).await;
-        measured.extend(measure_tamga("tamga", &mut nodes, &loads, &console).await?);
+        measured.extend(measure_system("tamga", &mut nodes, arguments, &console).await?);
         nodes.use_streams();
-        measured.extend(measure_tamga("tamga-stream", &mut nodes, &loads, &console).await?);
+        measured.extend(measure_system("tamga-stream", &mut nodes, arguments, &console).await?);
         if round + 1 == arguments.rounds {
             console.line("tamga, idle …");
             wait_until_quiet(&folder.path).await;
@@ -159,17 +171,22 @@ pub async fn run_on(ground: Arc<dyn Ground>, nodes: u32, arguments: &Arguments) 
     Ok(Report { idle, failover, larger, ..Report::new(arguments, beside, &measured) })
 }
 
-/// Runs each load against the nodes, and labels the results with `system`.
-async fn measure_tamga(
+/// Runs each load against `target`, and labels the results with `system`. A run that is too short only warms it up.
+async fn measure_system(
     system: &'static str,
-    nodes: &mut RunningCluster,
-    loads: &[(Load, u64)],
+    target: &mut impl WriteTarget,
+    arguments: &Arguments,
     console: &Console,
 ) -> Result<Vec<(&'static str, LoadResult)>, RecoveryError> {
+    let seconds = f64::from(arguments.seconds);
     let mut measured = Vec::new();
-    for (load, writes) in loads {
-        nodes.prepare(*writes).await?;
-        measured.push((system, measure_load(system, nodes, *load, *writes, console).await?));
+    for (load, mut writes) in arguments.loads() {
+        let mut result = measure_load(system, target, load, writes, console).await?;
+        while (writes as f64) < result.rate * seconds {
+            writes = (result.rate * seconds * 1.2).ceil() as u64;
+            result = measure_load(system, target, load, writes, console).await?;
+        }
+        measured.push((system, result));
     }
     Ok(measured)
 }
@@ -177,7 +194,7 @@ async fn measure_tamga(
 /// Runs one load, and prints its result together with the machine's CPU usage.
 async fn measure_load(
     system: &str,
-    target: &impl WriteTarget,
+    target: &mut impl WriteTarget,
     load: Load,
     writes: u64,
     console: &Console,

@@ -13,10 +13,12 @@ use tamga_device::{DeviceClient, SubmitOutcome, SubmitStream};
 use tamga_ledger::submission::Submission;
 
 /// The smallest election scale that the benchmark uses.
-const SCALE_MIN: f64 = 0.002;
+const SCALE_MIN: f64 = 0.01;
 /// The length of each of the eight periods into which the simulated voting day is divided. The periods are long enough
 /// to keep the polls open throughout any measurement.
 const INTERVAL: Duration = Duration::from_secs(1_800);
+/// A connection carries at most 256 calls at once, so one to each node would queue a quarter of 1,024 clients.
+const CONNECTIONS_A_NODE: usize = 2;
 const WITHIN: Duration = Duration::from_secs(60);
 
 /// The benchmark's cluster in its stopped state, ready to be started again.
@@ -31,18 +33,18 @@ pub(super) struct StoppedCluster {
 type RemainingVoters = Vec<Visit>;
 
 impl StoppedCluster {
-    /// Founds an election with enough voters for all the records that will be written.
+    /// Founds an election with all the country's stations and keys, and enough voters for the records to be written.
     pub(super) async fn found(
         ground: Arc<dyn Ground>,
         nodes: u32,
         folder: &Path,
         voters: u64,
     ) -> Result<Self, RecoveryError> {
-        let scale = (voters as f64 * 1.01 / ROLL_2025 as f64).max(SCALE_MIN);
+        let scale = (voters as f64 * 1.01 / ROLL_2025 as f64).clamp(SCALE_MIN, 1.0);
         let folder = folder.join("tamga");
         std::fs::create_dir(&folder).map_err(crate::recovery::io_error(format!("create {}", folder.display())))?;
         let settings = TestBedSettings { ground, nodes, interval: INTERVAL, ..TestBedSettings::default() };
-        let test_bed = TestBed::open_with(&folder, Size::at(scale)?, settings).await?;
+        let test_bed = TestBed::open_with(&folder, Size::at(scale)?.with_all_stations(), settings).await?;
         let population = &test_bed.day.world.population;
         let station = |station| population.roll(station).enumerate().map(move |(place, voter)| (place, station, voter));
         let mut remaining: Vec<(usize, u32, u64)> = (1..=population.size().ordinary).flat_map(station).collect();
@@ -89,33 +91,20 @@ pub(crate) enum Interface {
 impl RunningCluster {
     /// Wraps a cluster that is already running. `remaining` lists the voters who have not voted yet, in reverse order.
     pub(crate) fn from_test_bed(test_bed: TestBed, remaining: Vec<Visit>) -> Result<Self, RecoveryError> {
-        let each = test_bed.cluster.nodes.iter().map(|node| clients(&test_bed, &[node.id]));
+        let ids: Vec<u32> = test_bed.cluster.nodes.iter().map(|node| node.id).collect();
+        let each = (0..CONNECTIONS_A_NODE).map(|_| clients(&test_bed, &ids));
         let clients = each.collect::<Result<Vec<_>, _>>()?.concat();
-        let clients = clients.into_iter().map(DeviceClient::with_batched_promises).collect();
         Ok(Self { test_bed, remaining, records: Arc::default(), clients, streams: Vec::new() })
     }
 
-    /// Makes all later writes share one stream to each node.
+    /// Makes all later writes share one stream to each node, with batched promises. Stations use neither.
     pub(super) fn use_streams(&mut self) {
-        self.streams = self.clients.iter().map(|client| client.stream(0)).collect();
+        let clients = self.clients.iter().take(self.test_bed.cluster.nodes.len());
+        self.streams = clients.map(|client| client.clone().with_batched_promises().stream(0)).collect();
     }
 
     pub(crate) fn into_test_bed(self) -> TestBed {
         self.test_bed
-    }
-
-    /// Signs `writes` records before the next measurement starts, so that signing is not timed.
-    pub(crate) async fn prepare(&mut self, writes: u64) -> Result<(), RecoveryError> {
-        let mut signed = Vec::new();
-        let world = &self.test_bed.day.world;
-        while (signed.len() as u64) < writes {
-            let visit =
-                self.remaining.pop().ok_or_else(|| RecoveryError::Wrong("no unused voters are left".to_owned()))?;
-            let Some(desk) = world.desk(visit.station) else { continue };
-            signed.push(world.identification(desk, &mut *desk.device.lock().await, &visit)?);
-        }
-        self.records = Arc::new(signed);
-        Ok(())
     }
 
     /// Shuts down one follower cleanly.
@@ -148,10 +137,26 @@ impl RunningCluster {
 impl WriteTarget for RunningCluster {
     type Client = (Interface, Arc<Vec<Submission>>);
 
+    /// Signs `writes` records before the next measurement starts, so that signing is not timed.
+    async fn prepare(&mut self, writes: u64) -> Result<(), RecoveryError> {
+        let mut signed = Vec::new();
+        let world = &self.test_bed.day.world;
+        while (signed.len() as u64) < writes {
+            let visit =
+                self.remaining.pop().ok_or_else(|| RecoveryError::Wrong("no unused voters are left".to_owned()))?;
+            let Some(desk) = world.desk(visit.station) else { continue };
+            signed.push(world.identification(desk, &mut *desk.device.lock().await, &visit)?);
+        }
+        self.records = Arc::new(signed);
+        Ok(())
+    }
+
     fn client(&self, number: usize) -> Self::Client {
-        let node = number % self.clients.len();
-        let stream = self.streams.get(node).cloned().map(Interface::Stream);
-        (stream.unwrap_or_else(|| Interface::Calls(self.clients[node].clone())), Arc::clone(&self.records))
+        let interface = match self.streams.len() {
+            0 => Interface::Calls(self.clients[number % self.clients.len()].clone()),
+            streams => Interface::Stream(self.streams[number % streams].clone()),
+        };
+        (interface, Arc::clone(&self.records))
     }
 
     async fn write((interface, records): &Self::Client, record: u64) -> Result<(), RecoveryError> {
