@@ -2,6 +2,7 @@
 
 mod console;
 mod imports;
+mod office;
 mod real;
 mod recount;
 mod tables;
