@@ -150,3 +150,27 @@ fn two_columns_for_one_candidate_must_agree() {
         assert!(error.contains(&format!("“{heading}” and “Асанов Алмаз” are the same candidate")), "{error}");
     }
 }
+
+#[test]
+fn table_with_a_row_for_each_station_and_candidate_is_read_and_its_totals_are_checked() {
+    let table = "УИК;Кандидат;Голосов\n1;Бекова;5\n1;Асанов;10\n1;Против всех;1\n1;Недействительные;0\n\
+                 2;Бекова;7\n2;Сыдыков;9\n2;Против всех;2\n2;Недействительные;1\nИтого;Бекова;12\n";
+    assert_eq!(counts(&read_copies(table).unwrap()), [[10, 5, 1, 0], [7, 9, 2, 1]]);
+    let error = read_copies(&table.replace(";12", ";13")).unwrap_err().to_string();
+    assert!(error.starts_with("row 10: the total is not the sum"), "{error}");
+    let error = read_copies(&table.replace("2;Сыдыков", "2;Бекова")).unwrap_err().to_string();
+    assert!(error.contains("row 7: “Бекова” is also in row 6"), "{error}");
+}
+
+#[test]
+fn numbers_tell_namesakes_apart_and_may_precede_any_name() {
+    let known = definition_with([["Асанов Алмаз", "Асанов Алмаз"], ["Союз 2020", "Партия регионов"]]);
+    let read = |headings: &str, station: u32| {
+        let table = format!("УИК;{headings};Против всех;Недействительные\n{station};5;10;1;0\n");
+        protocols(Table::open(table.as_bytes(), &Format::default()).unwrap(), &known, &form())
+    };
+    assert_eq!(counts(&read("2. Асанов Алмаз;1. Асанов Алмаз", 1).unwrap()), [[10, 5, 1, 0]]);
+    assert_eq!(counts(&read("2. Партия регионов;1. Союз 2020", 2).unwrap()), [[10, 5, 1, 0]]);
+    assert!(read("Асанов Алмаз;К2", 1).is_err());
+    assert!(read("Союз 2020;Союз 2020", 2).unwrap_err().to_string().contains("columns 2 and 3 are both called"));
+}

@@ -139,6 +139,16 @@ fn a_column_of_notes_stops_the_entry_until_it_is_confirmed() {
 }
 
 #[test]
+fn an_ignored_column_is_asked_about_again_once_it_marks_a_row_as_unfinished() {
+    let commission = Commission::new(&[("1.pdf", "first"), ("2.pdf", "second")]);
+    let table = |mark: &str| format!("{HEADING};Статус\n1;{};готов\n2;{};{mark}\n", FIGURES[0], FIGURES[1]);
+    let saved = "--columns-file columns.toml";
+    assert_prints(&commission.enter(&table("готов"), &format!("{saved} --ignore-column Статус")), 0, &["2 drafts"]);
+    assert_prints(&commission.enter(&table("готов"), saved), 0, &["2 drafts"]);
+    assert_prints(&commission.enter(&table("предварительно"), saved), 2, &["\"Статус\"", "--ignore-column"]);
+}
+
+#[test]
 fn a_filled_in_template_is_entered_in_every_language() {
     let commission = Commission::new(&[("1.pdf", "first")]);
     for language in ["ky", "ru", "en"] {

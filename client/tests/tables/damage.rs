@@ -2,8 +2,7 @@
 
 use super::members::members;
 use super::{
-    PROTOCOL_HEADING, SMALL, candidates, counts, open, protocol_row, protocols, roll, roll_file, stations, tag_keys,
-    workbook,
+    PROTOCOL_HEADING, SMALL, candidates, counts, protocol_row, protocols, roll, roll_file, stations, tag_keys, workbook,
 };
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
@@ -196,7 +195,7 @@ impl Kind {
         let several = matches!(self, Self::Copies | Self::RemoteCopies);
         let known = if self == Self::Copies { SMALL.definition() } else { MANY_STATIONS.state.definition() };
         let form = known.forms().values().next().unwrap();
-        let typed = import::read_confirmed_protocols(open(table.as_bytes())?, known, form, several, &[]);
+        let typed = import::read_confirmed_protocols(&TableInput::new(table), known, form, several);
         let ((typed, hidden), _) = typed.map_err(|error| error.to_string())?;
         let mut faults = typed.illegible.clone();
         if self == Self::RemoteProtocols {

@@ -156,8 +156,7 @@ fn official_figures_and_typed_protocols_read_every_layout() {
         Ok(format!("{:?}", table.counts.values()))
     });
     RESULTS.check(COUNTS, |input| {
-        let ((typed, _), _) =
-            read_confirmed_protocols(input.open().unwrap(), definition, form, true, &[]).map_err(describe)?;
+        let ((typed, _), _) = read_confirmed_protocols(input, definition, form, true).map_err(describe)?;
         let counts = typed.protocols.iter().map(|one| one.counts.iter().flatten().collect::<Vec<_>>());
         Ok(format!("{:?}", counts.collect::<Vec<_>>()))
     });

@@ -162,3 +162,18 @@ fn broken_sums_of_an_official_table_are_reported_with_their_figures() {
     ];
     assert_eq!(RowProblem::describe_all(&table.contradictions, Language::En), expected);
 }
+
+#[test]
+fn official_rows_that_are_unfinished_or_cut_short_wait_until_they_are_accepted() {
+    let table = format!("{HEADING};Подсчитано\n1;21;32;5;7;5;да\n2;2;1;0;0;0;нет\n");
+    let cut = format!("{HEADING}\n1;21;32;5;7;5\n2;20;10;3;4;1");
+    let definition = PRESIDENTIAL.definition();
+    for table in [table, cut] {
+        let waiting = read_official(&table).unwrap();
+        assert_eq!((Vec::from_iter(waiting.counts.keys()), waiting.listed.len()), (vec![&1], 2), "{table}");
+        assert!(waiting.unreadable[0].to_string().ends_with("--accept-rows 3"), "{waiting:?}");
+        let input = TableInput { accepted_rows: vec!["3".parse().unwrap()], ..TableInput::new(table) };
+        let accepted = OfficialTable::read(&input, definition, definition.forms().values().next().unwrap()).unwrap();
+        assert_eq!(accepted.counts.len(), 2);
+    }
+}

@@ -71,8 +71,6 @@ pub enum WorkflowError {
     UnknownLaw { codes: String },
     #[error("this law needs --rule {rule}, without --parameter or --same-sex-max")]
     OtherRule { rule: String },
-    #[error("expected a row's number, or a range such as 5-9")]
-    NotRows,
     #[error("this election's stations file their own protocols. To enter paper protocols, use tamga protocols enter")]
     NotProtocolsOnly,
     #[error("the ledger does not have the whole definition yet: run tamga election submit")]

@@ -37,7 +37,6 @@ pub mod record;
 pub mod registry;
 pub mod rehearsal;
 pub mod scans;
-pub mod spares;
 pub mod support;
 pub mod tasks;
 pub mod verify;

@@ -22,6 +22,9 @@
 //! | `finding` | [`TableFinding`], [`CheckReport`] |
 //! | `malformed` | [`MalformedReason`]: why a row is malformed, in three languages |
 //!
+//! Unlike the importers in `table`, it streams: it keeps only 24 bytes of each row, to detect duplicates, and its
+//! damaged rows are its result.
+//!
 //! All arithmetic uses integers. The file is untrusted: widths, lengths, bytes and figures are bounded, and anything
 //! unreadable is reported with its line number rather than guessed.
 

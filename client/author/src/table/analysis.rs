@@ -68,7 +68,7 @@ impl AnalysedTable {
         if !matches!(wanted, WantedVotes::None) {
             recognise_figures(&mut grid, input)?;
         }
-        grid.remove_totals(input, |_| true)?;
+        grid.remove_totals(|_| true);
         let name = |column: &usize| match &grid.roles[*column] {
             Some(Role::Candidate(name)) => label(name),
             _ => label(&grid.label(*column)),

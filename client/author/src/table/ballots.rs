@@ -20,9 +20,15 @@ pub struct BallotColumns<'a> {
 impl<'a> BallotColumns<'a> {
     pub fn new(grid: &Grid, definition: &'a Definition, empty_is_zero: bool) -> Self {
         let names: BTreeSet<String> = list_candidates(definition).flat_map(spell).collect();
-        let counts =
-            definition.constituencies().iter().map(|one| (one.number, find_counts(grid, definition, one, &names)));
-        Self { definition, counts: counts.collect(), ballots: grid.select(Role::is_ballots), empty_is_zero }
+        let find_counts = |one: &Constituency| {
+            let number = |candidate: &Candidate| definition.ballot_number(one.number, candidate.position);
+            let mut piles = find_candidate_columns(grid, &one.candidates, &names, &number);
+            piles.push(if definition.offers_against_all() { grid.columns(&Role::AgainstAll) } else { Vec::new() });
+            piles.push(grid.columns(&Role::Invalid));
+            (one.number, piles)
+        };
+        let counts = definition.constituencies().iter().map(find_counts).collect();
+        Self { definition, counts, ballots: grid.select(Role::is_ballots), empty_is_zero }
     }
 
     /// Fails unless each candidate of the constituency has exactly one column.
@@ -73,6 +79,24 @@ impl Grid {
     /// Gives a role to each column whose heading names a line, a candidate or a ballot number.
     pub fn identify_columns(&mut self, definition: &Definition, form: &Form) {
         self.offer_election_roles(definition, form);
+        for column in [self.unknown_columns(), self.columns(&Role::Votes)].concat() {
+            let heading = &self.headings[column];
+            let is_titled = |line: &&FormLine| {
+                let titles = [&line.title.ky, &line.title.ru, &line.title.en];
+                titles
+                    .iter()
+                    .any(|title| is_named_by(title, heading, false) || title.ends_with(&format!(" ({heading})")))
+            };
+            let line = form.lines.iter().find(is_titled).map(|line| Role::Line(line.code.clone()));
+            if let Some(role) = line.or_else(|| find_ballot_number(heading).map(Role::Number)) {
+                self.roles[column] = Some(role);
+            }
+        }
+        self.identify_candidates(definition);
+    }
+
+    /// Gives a role to each column whose heading is a candidate's name.
+    pub(super) fn identify_candidates(&mut self, definition: &Definition) {
         let names: BTreeMap<String, &String> =
             list_candidates(definition).flat_map(|one| spell(one).map(|key| (key, &one.name_ru))).collect();
         for column in [self.unknown_columns(), self.columns(&Role::Votes)].concat() {
@@ -86,18 +110,9 @@ impl Grid {
                     _ => Some(heading.clone()),
                 }
             };
-            let is_titled = |line: &&FormLine| {
-                let titles = [&line.title.ky, &line.title.ru, &line.title.en];
-                titles
-                    .iter()
-                    .any(|title| is_named_by(title, heading, false) || title.ends_with(&format!(" ({heading})")))
-            };
-            let line = form.lines.iter().find(is_titled).map(|line| Role::Line(line.code.clone()));
-            let number = find_ballot_number(heading).map(Role::Number);
             let exact = names.get(&same_heading(heading)).filter(|name| name.contains('%') == heading.contains('%'));
-            let find_candidate = || exact.map(|name| (*name).clone()).or_else(find_variant).map(Role::Candidate);
-            if let Some(role) = line.or(number).or_else(find_candidate) {
-                self.roles[column] = Some(role);
+            if let Some(name) = exact.map(|name| (*name).clone()).or_else(find_variant) {
+                self.roles[column] = Some(Role::Candidate(name));
             }
         }
     }
@@ -118,55 +133,49 @@ impl Grid {
     }
 }
 
-fn list_candidates(definition: &Definition) -> impl Iterator<Item = &Candidate> {
+pub(super) fn list_candidates(definition: &Definition) -> impl Iterator<Item = &Candidate> {
     definition.constituencies().iter().flat_map(|one| &one.candidates)
 }
 
-fn spell(one: &Candidate) -> [String; 2] {
+pub(super) fn spell(one: &Candidate) -> [String; 2] {
     [same_heading(&one.name_ky), same_heading(&one.name_ru)]
 }
 
 fn is_variant(one: &Candidate, heading: &str) -> bool {
-    is_named_by(&one.name_ru, heading, true) || (one.name_ky != one.name_ru && is_named_by(&one.name_ky, heading, true))
+    let unnumbered = heading.trim_start_matches(|letter: char| letter.is_ascii_digit()).trim_start_matches(['.', ')']);
+    let is_named = |name: &str| is_named_by(name, heading, true) || is_named_by(name, unnumbered, false);
+    is_named(&one.name_ru) || (one.name_ky != one.name_ru && is_named(&one.name_ky))
 }
 
-/// Returns the index of the only candidate whom a heading can mean. A number before the name tells namesakes apart.
-fn find_by_variant(definition: &Definition, constituency: &Constituency, heading: &str) -> Option<usize> {
-    let mut named: Vec<&Candidate> = constituency.candidates.iter().filter(|one| is_variant(one, heading)).collect();
-    if let Some(number) = split_number(heading).0 {
-        named.retain(|one| definition.ballot_number(constituency.number, one.position) == number);
-    }
-    named.first().filter(|_| named.len() == 1).map(|one| one.position as usize - 1)
-}
-
-fn find_counts(
+/// Returns the columns of each candidate on one ballot. A heading that fits two of them identifies neither, unless the
+/// `number` before the name tells them apart. `all_names` has the spellings of the whole election.
+pub(super) fn find_candidate_columns(
     grid: &Grid,
-    definition: &Definition,
-    constituency: &Constituency,
+    ballot: &[Candidate],
     all_names: &BTreeSet<String>,
+    number: &dyn Fn(&Candidate) -> u32,
 ) -> Vec<Vec<usize>> {
-    let candidates = constituency.candidates.iter();
-    let names: Vec<[String; 2]> = candidates.map(spell).collect();
-    let mut piles = vec![Vec::new(); names.len()];
+    let names: Vec<[String; 2]> = ballot.iter().map(spell).collect();
+    let mut piles = vec![Vec::new(); ballot.len()];
     for (column, role) in grid.roles.iter().enumerate() {
-        let index = match role {
-            Some(Role::Number(number)) => {
-                definition.find_position(constituency.number, *number).map(|one| one as usize - 1)
-            }
+        let mut named: Vec<usize> = (0..ballot.len()).collect();
+        match role {
+            Some(Role::Number(stated)) => named.retain(|index| number(&ballot[*index]) == *stated),
             Some(Role::Candidate(name)) => {
                 let key = same_heading(name);
-                match all_names.contains(&key) {
-                    true => names.iter().position(|spellings| spellings.contains(&key)),
-                    false => find_by_variant(definition, constituency, name),
+                if all_names.contains(&key) {
+                    named.retain(|index| names[*index].contains(&key));
+                } else {
+                    let stated = split_number(name).0;
+                    named.retain(|index| stated.is_none_or(|stated| number(&ballot[*index]) == stated));
+                    named.retain(|index| is_variant(&ballot[*index], name));
                 }
             }
-            _ => None,
-        };
-        if let Some(pile) = index.and_then(|index| piles.get_mut(index)) {
-            pile.push(column);
+            _ => continue,
+        }
+        if let [index] = named[..] {
+            piles[index].push(column);
         }
     }
-    piles.push(if definition.offers_against_all() { grid.columns(&Role::AgainstAll) } else { Vec::new() });
-    piles.push(grid.columns(&Role::Invalid));
     piles
 }

@@ -3,10 +3,11 @@
 //! A doubt never changes a figure. It names the row that causes it, so that the user can overrule it.
 
 use super::grid::GridCell;
-use super::{Grid, GridRow, Notice, Problem, Role};
+use super::{Grid, GridRow, Notice, Problem, ReadingError, Role, TableInput};
 use crate::election::import::list_rows;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
+use std::str::FromStr;
 use tamga_tables::read::{is_one_of, mentions_removal, same_heading, words};
 
 /// Words for a finished count, in a heading or a status.
@@ -60,6 +61,20 @@ const YES: &[&str] = &["yes", "y", "true", "да", "истина", "ооба"];
 const NO: &[&str] = &["no", "n", "not", "false", "нет", "не", "ложь", "жок", "элек"];
 /// A longer heading is the title of a line of the form, and not of a mark.
 const MARK_WORDS_MAX: usize = 3;
+
+/// Some rows of a table, written as `5` or `5-9`.
+#[derive(Debug, Clone)]
+pub struct RowRange(RangeInclusive<u64>);
+
+impl FromStr for RowRange {
+    type Err = ReadingError;
+
+    fn from_str(text: &str) -> Result<Self, ReadingError> {
+        let (first, last) = text.split_once('-').unwrap_or((text, text));
+        let parse = |row: &str| row.trim().parse().map_err(|_| ReadingError::NotRows);
+        Ok(Self(parse(first)?..=parse(last)?))
+    }
+}
 
 /// A reason not to trust some rows.
 #[derive(Debug, Clone)]
@@ -166,8 +181,18 @@ impl Grid {
         }
     }
 
+    /// Completes the doubts once the columns are known, and drops those that the user has overruled.
+    pub fn review_doubts(&mut self, sums: &RowSums, input: &TableInput) {
+        self.doubt_cut_row(sums);
+        self.doubts.retain(|doubt| {
+            let is_skipped =
+                matches!(doubt.problem, Problem::WrongTotal { .. }) && input.skipped_rows.contains(&doubt.row);
+            !is_skipped && !input.accepted_rows.iter().any(|rows| rows.0.contains(&doubt.row))
+        });
+    }
+
     /// Doubts the last row if the file ends inside one of its figures, and no sum confirms that figure.
-    pub fn doubt_cut_row(&mut self, sums: &RowSums) {
+    fn doubt_cut_row(&mut self, sums: &RowSums) {
         let Some((line, column)) = self.open_cell.filter(|(_, column)| self.has_role(*column, Role::is_figure)) else {
             return;
         };
@@ -191,11 +216,13 @@ impl Grid {
         index
     }
 
-    /// Makes the rows below a different heading unreadable, for an importer whose user cannot overrule a doubt.
+    /// Makes the rows below a different heading unreadable, for an importer that could be misled by their columns.
     pub(super) fn reject_rows_below_other_headings(&mut self) {
-        self.doubts.retain(|doubt| matches!(doubt.problem, Problem::OtherHeading { .. }));
+        let others = self.doubts.extract_if(.., |doubt| !matches!(doubt.problem, Problem::OtherHeading { .. }));
+        let others: Vec<Doubt> = others.collect();
         let rejected: BTreeMap<u64, u64> = self.index_doubts().iter().map(|(line, doubt)| (*line, doubt.row)).collect();
-        self.rows.retain(|row| !rejected.contains_key(&row.line));
+        self.doubts = others;
+        self.set_aside.extend(self.rows.extract_if(.., |row| rejected.contains_key(&row.line)));
         let reject = |(line, heading)| Problem::BelowOtherHeading { heading }.in_row(line);
         self.problems.extend(rejected.into_iter().map(reject));
     }

@@ -1,5 +1,6 @@
 //! The reasons why a table's columns cannot be recognised.
 
+use crate::election::import::ImportError;
 use std::path::PathBuf;
 use tamga_message::{Message, ToMessage};
 use tamga_tables::read::TableError;
@@ -49,6 +50,8 @@ pub enum ReadingError {
          ballots, add {invalid}. To leave it out, add {ignored}"
     )]
     UnclearPile { heading: String, candidate: String, invalid: String, ignored: String },
+    #[error("expected a row's number, or a range such as 5-9")]
+    NotRows,
     #[error("the saved columns in {path} are damaged ({why}): correct the file, or delete it")]
     DamagedMapping { path: PathBuf, why: String },
     #[error(transparent)]
@@ -63,5 +66,14 @@ pub enum ReadingError {
 impl ReadingError {
     pub(super) fn from_other(error: impl ToMessage) -> Self {
         Self::Other(error.to_message())
+    }
+}
+
+impl From<ReadingError> for ImportError {
+    fn from(error: ReadingError) -> Self {
+        match error {
+            ReadingError::Table(error) => Self::Table(error),
+            other => Self::Table(TableError::Other(other.to_message())),
+        }
     }
 }

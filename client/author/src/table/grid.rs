@@ -1,18 +1,14 @@
 //! A table's data rows in memory, with the role of each column.
 
+use super::piles::PileCount;
 use super::role::NAMES;
 use super::{
     ColumnReading, Doubt, Mapping, Notice, Problem, Question, ReadingError, Role, RowProblem, TableInput, TableReading,
 };
-use crate::election::STATIONS_MAX;
 use crate::election::import::OmittedView;
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
+use std::collections::BTreeMap;
 use tamga_tables::read::vocabulary::{is_ditto, place_key, recognise_heading};
-use tamga_tables::read::{
-    Defect, Heading, Kind, Marks, NotWhole, Noun, Omissions, Outline, ReadingLog, Row, Table, TableError, Usage,
-    column_keys, listed, plain, same_heading, words,
-};
+use tamga_tables::read::{Kind, Marks, NotWhole, Omissions, Outline, ReadingLog, column_keys, listed};
 
 /// The most cells that are kept in memory.
 pub(super) const CELLS_MAX: usize = 16_000_000;
@@ -39,19 +35,6 @@ pub struct GridRow {
 }
 
 impl GridRow {
-    fn from_row(row: &Row<'_>, width: usize) -> Option<Self> {
-        let read = |column: usize| {
-            let text = row.text(column);
-            match text.parse() {
-                Ok(figure) if text == "0" || !text.starts_with(['0', '+']) => GridCell::Figure(figure),
-                _ if text.is_empty() => GridCell::Blank,
-                _ => GridCell::Text(Box::new((plain(&text), row.kind(column)))),
-            }
-        };
-        let is_readable = !row.too_long && row.undecodable().is_none();
-        is_readable.then(|| Self { line: row.line, cells: (0..width).map(read).collect() })
-    }
-
     pub fn text(&self, column: usize) -> String {
         match &self.cells[column] {
             GridCell::Blank => String::new(),
@@ -72,6 +55,11 @@ impl GridRow {
         }
     }
 
+    /// Returns whether a cell has anything in it, even a dash.
+    pub(super) fn is_filled(&self, column: usize) -> bool {
+        self.cells[column] != GridCell::Blank
+    }
+
     pub(super) fn count_figures(&self) -> usize {
         self.cells.iter().filter(|cell| matches!(cell, GridCell::Figure(_))).count()
     }
@@ -80,11 +68,8 @@ impl GridRow {
         (0..self.cells.len()).any(|column| self.text(column).contains(char::is_numeric))
     }
 
-    /// Returns whether the row is a lone sentence, such as a signature below the table.
-    fn is_note(&self) -> bool {
-        let mut filled = self.cells.iter().filter(|cell| **cell != GridCell::Blank);
-        let (Some(GridCell::Text(cell)), None) = (filled.next(), filled.next()) else { return false };
-        self.cells.len() > 2 && cell.0.contains(' ') && Marks::default().read_as(Noun::Station, &cell.0).is_err()
+    pub(super) fn kind(&self, column: usize) -> Kind {
+        if let GridCell::Text(cell) = &self.cells[column] { cell.1 } else { Kind::Text }
     }
 }
 
@@ -95,7 +80,13 @@ pub struct Grid {
     /// Whether the user or a mapping has stated each column's role.
     pub(super) is_stated: Vec<bool>,
     pub rows: Vec<GridRow>,
-    /// The rows that could not be split into cells.
+    /// The rows that are labelled as totals.
+    pub(super) totals: Vec<GridRow>,
+    /// The rows that were skipped or have a defect. A total may still cover them.
+    pub(super) set_aside: Vec<GridRow>,
+    /// The counts as the table lists them, if it has totals and its cells name the piles.
+    pub(super) pile_counts: Vec<PileCount>,
+    /// The rows that cannot be read.
     pub problems: Vec<RowProblem>,
     pub notices: Vec<Notice>,
     pub doubts: Vec<Doubt>,
@@ -106,47 +97,29 @@ pub struct Grid {
     pub(super) omitted: Omissions,
     /// The column that identifies a row.
     pub(super) key: usize,
-    skipped: Vec<u64>,
+    pub(super) skipped: Vec<u64>,
     pub(super) marks: Vec<Marks>,
     /// The roles from which the user can choose.
     pub(super) offered: Vec<Role>,
     log: ReadingLog,
 }
 
-pub(super) fn open_table(input: &TableInput) -> Result<(Table<&[u8]>, Heading), TableError> {
-    let mut table = input.open()?;
-    table.transpose_station_columns()?;
-    // Most headings may be ballot numbers, so a row of figures can be the heading too.
-    let heading = table.heading_unless(&[], |_| false)?;
-    Ok((table, heading))
-}
-
-/// Returns whether the table is a text file that lacks its last line end, which suggests that it was cut short.
-fn lacks_last_line_end(input: &TableInput) -> Result<bool, TableError> {
-    // UTF-16 has a zero beside each line end, and old programs end a file with 0x1a.
-    let last = input.bytes.iter().rfind(|byte| **byte != 0);
-    Ok(!matches!(last, Some(b'\n' | b'\r' | 0x1a)) && input.open()?.separator().is_some())
-}
-
 impl Grid {
-    /// Reads the rows. Only the columns that the user or the mapping names have a role afterwards.
-    pub fn read(input: &TableInput) -> Result<Self, ReadingError> {
-        Self::read_at_most(input, 2 * STATIONS_MAX)
-    }
-
-    pub(super) fn read_at_most(input: &TableInput, rows_max: usize) -> Result<Self, ReadingError> {
-        let (table, heading) = open_table(input)?;
-        let headings = heading.names.clone();
+    /// Creates a grid without rows, in which only the columns that the user or the mapping names have a role.
+    pub(super) fn new(headings: Vec<String>, input: &TableInput) -> Result<Self, ReadingError> {
         let roles = input.find_present_roles(&headings)?;
         let stated = roles.iter().position(|role| *role == Some(Role::Station));
         let key = stated.or_else(|| headings.iter().position(|name| recognise_heading(name) == Some("station")));
-        let mut grid = Self {
+        Ok(Self {
             is_stated: Vec::new(),
             marks: vec![Marks::default(); headings.len()],
             key: key.unwrap_or(0),
             headings,
             roles,
             rows: Vec::new(),
+            totals: Vec::new(),
+            set_aside: Vec::new(),
+            pile_counts: Vec::new(),
             problems: Vec::new(),
             notices: Vec::new(),
             doubts: Vec::new(),
@@ -156,38 +129,7 @@ impl Grid {
             skipped: Vec::new(),
             offered: NAMES.map(|(_, role)| role).to_vec(),
             log: input.log.clone(),
-        };
-        let width = grid.headings.len().max(1);
-        let (sections, last_line) =
-            grid.read_rows(table, &heading, &input.skipped_rows.iter().copied().collect(), rows_max)?;
-        grid.add_subheading_columns(&sections);
-        grid.roles = input.find_present_roles(&grid.headings)?;
-        if lacks_last_line_end(input)? {
-            grid.open_cell = grid.rows.last().filter(|row| row.line == last_line).map(|row| (row.line, width - 1));
-        }
-        // A first row of words above rows of figures still belongs to the heading: it gives units, or a translation.
-        if matches!(&grid.rows[..], [first, second, ..] if !first.has_digits() && second.text(grid.key).contains(char::is_numeric))
-        {
-            grid.skipped.insert(0, grid.rows.remove(0).line);
-        }
-        for row in &grid.rows {
-            for (cell, marks) in row.cells.iter().zip(&mut grid.marks) {
-                if let GridCell::Text(cell) = cell
-                    && cell.1 == Kind::Text
-                {
-                    marks.learn(&cell.0);
-                }
-            }
-        }
-        grid.select_contest()?;
-        grid.doubt_marked_rows();
-        grid.spread_piles()?;
-        // A choice may name a pile, which has only now become a column.
-        for (role, stated) in grid.roles.iter_mut().zip(input.find_stated_roles(&grid.headings)?) {
-            *role = role.take().or(stated);
-        }
-        grid.is_stated = grid.roles.iter().map(Option::is_some).collect();
-        Ok(grid)
+        })
     }
 
     /// Adds an empty column without a role.
@@ -195,80 +137,8 @@ impl Grid {
         self.headings.push(heading);
         self.roles.push(None);
         self.marks.push(marks);
-        self.rows.iter_mut().for_each(|row| row.cells.push(GridCell::Blank));
-    }
-
-    /// Turns subheadings such as "Constituency 2" into a column, unless the table has one for such places.
-    fn add_subheading_columns(&mut self, sections: &[(usize, String)]) {
-        for meaning in ["region", "other/constituency", "district"] {
-            let means = |text: &String| recognise_heading(text) == Some(meaning);
-            let starts: BTreeMap<usize, String> = sections.iter().filter(|(_, text)| means(text)).cloned().collect();
-            let noun = starts.get(&0).and_then(|text| words(text).into_iter().find(means));
-            // Rows under another kind of subheading, such as a city's name, would join the place above them.
-            let is_usable = starts.len() == sections.len() && !self.headings.iter().any(means);
-            let Some(noun) = noun.filter(|_| is_usable) else { continue };
-            let column = self.headings.len();
-            self.add_column(format!("({noun})"), Marks::default());
-            let mut cell = GridCell::Blank;
-            for (index, row) in self.rows.iter_mut().enumerate() {
-                cell = starts.get(&index).map_or(cell, |text| GridCell::Text(Box::new((text.clone(), Kind::Text))));
-                row.cells[column] = cell.clone();
-            }
-        }
-    }
-
-    /// Reads the rows. Returns each subheading with the index of the first row below it, and the last line's number.
-    fn read_rows(
-        &mut self,
-        table: Table<&[u8]>,
-        heading: &Heading,
-        skipped: &BTreeSet<u64>,
-        rows_max: usize,
-    ) -> Result<(Vec<(usize, String)>, u64), ReadingError> {
-        let mut sections: Vec<(usize, String)> = Vec::new();
-        let width = self.headings.len();
-        let max = rows_max.min(CELLS_MAX / width.max(1));
-        let known = self.headings.iter().map(|heading| same_heading(heading)).filter(|key| !key.is_empty()).collect();
-        let mut other_headings = Vec::new();
-        let mut usage = Usage::default();
-        usage.required.push(self.key);
-        usage.optional.extend((0..width).filter(|column| self.has_role(*column, Role::is_figure)));
-        let mut stream = table.stream(heading, usage)?.listing_unread_columns();
-        self.omitted = loop {
-            let (line, row) = match stream.convert_next(|row| GridRow::from_row(row, width))? {
-                ControlFlow::Continue(next) => next,
-                ControlFlow::Break(omitted) => break omitted,
-            };
-            if self.rows.len() + self.problems.len() + self.skipped.len() + other_headings.len() == max {
-                return Err(TableError::TooManyRows { max }.into());
-            }
-            if let Some(text) = stream.subheading().filter(|text| sections.last().is_none_or(|(_, last)| last != text))
-            {
-                sections.push((self.rows.len(), text.to_owned()));
-            }
-            match row {
-                // Totals are checked once the columns are known.
-                Err(Defect::WrongCount { .. } | Defect::WrongTotal) => {}
-                // Skipping such a heading must not make the rows below it look like any others.
-                Ok(Some(row)) if self.is_other_heading(&row, &known) => other_headings.push(line),
-                _ if skipped.contains(&line) => self.skipped.push(line),
-                Ok(Some(row)) if row.is_note() => self.skipped.push(line),
-                Ok(Some(row)) => self.rows.push(row),
-                Ok(None) => self.problems.push(Problem::Unreadable.in_row(line)),
-                // The rows below such a heading look like any others, and must not be filed.
-                Err(defect @ Defect::RemovalHeading) => return Err(TableError::Row { line, defect }.into()),
-                Err(defect) => self.problems.push(Problem::Defect(defect).in_row(line)),
-            }
-        };
-        self.doubt_rows_below(&other_headings);
-        self.require_rows().map(|()| (sections, stream.line()))
-    }
-
-    pub(super) fn require_rows(&self) -> Result<(), ReadingError> {
-        match self.problems.first() {
-            _ if !self.rows.is_empty() => Ok(()),
-            Some(first) => Err(ReadingError::from_other(first)),
-            None => Err(TableError::NoRows.into()),
+        for row in self.rows.iter_mut().chain(&mut self.set_aside).chain(&mut self.totals) {
+            row.cells.push(GridCell::Blank);
         }
     }
 

@@ -95,7 +95,7 @@ impl Grid {
         Ok(())
     }
 
-    fn guess_role(&self, column: usize, is_referendum: bool) -> Option<Role> {
+    pub(super) fn guess_role(&self, column: usize, is_referendum: bool) -> Option<Role> {
         let heading = &self.headings[column];
         if self.is_named_pile(column) {
             return match recognise_heading(heading) {

@@ -1,6 +1,6 @@
 //! A table, with what the user has said about it and the log of how it was read.
 
-use super::{ColumnChoice, ColumnReading, Mapping, Question, ReadingError, Role, TableReading};
+use super::{ColumnChoice, ColumnReading, Mapping, Question, ReadingError, Role, RowRange, TableReading};
 use crate::election::import::OmittedView;
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -22,6 +22,8 @@ pub struct TableInput {
     pub sheet: Option<String>,
     pub columns: Vec<ColumnChoice>,
     pub skipped_rows: Vec<u64>,
+    /// The rows whose doubts the user has overruled.
+    pub accepted_rows: Vec<RowRange>,
     pub mapping: Mapping,
     pub log: ReadingLog,
 }
@@ -43,7 +45,7 @@ impl TableInput {
         if self.columns.is_empty() {
             return;
         }
-        let Ok(headings) = super::grid::open_table(self).map(|(_, heading)| heading.names) else { return };
+        let Ok(headings) = super::rows::open_table(self).map(|(_, heading)| heading.names) else { return };
         self.columns.retain(|choice| is_present(choice, &headings));
     }
 

@@ -14,11 +14,13 @@
 //! |---|---|
 //! | `input`, `reading` | a table with the user's choices, and the account of how it was read |
 //! | `role`, `mapping` | the roles, and the file that keeps them for the next import |
-//! | `grid`, `piles` | a table of results in memory, with a row for each station and a column for each pile |
+//! | `grid`, `rows`, `piles` | a table of results in memory, with a row for each station and a column for each pile |
 //! | `headings`, `ballots` | recognise columns by their headings, and match them with an election's ballots |
 //! | `votes`, `totals` | test the reading against the sums of each row and of each column |
 //! | `candidates`, `doubts` | find the piles that need a question, and the rows that must wait |
-//! | `analysis`, `official`, `people` | the importers of tables to analyse, of official figures, and of people |
+//! | `analysis`, `official`, `typed` | the importers of tables to analyse, official figures and typed protocols |
+//! | `template` | the headings of typed protocols |
+//! | `people` | the importer of lists of people |
 //! | `members` | the importer of stations' appointed members, for the definition's seats and for enrolment |
 
 mod analysis;
@@ -37,12 +39,15 @@ pub mod people;
 mod piles;
 mod reading;
 mod role;
+mod rows;
+pub(crate) mod template;
 mod totals;
+pub(crate) mod typed;
 mod votes;
 
 pub use analysis::{AnalysedTable, WantedVotes};
 pub use ballots::BallotColumns;
-pub use doubts::{Doubt, RowSums};
+pub use doubts::{Doubt, RowRange, RowSums};
 pub use error::ReadingError;
 pub use grid::{Grid, GridRow, PLACE_KEYS};
 pub use headings::{find_ballot_number, is_against_all, is_named_by, is_yes};

@@ -60,7 +60,8 @@ pub enum Notice {
     #[error("if these are stations that were added, file them with --add-stations \"{names}\"")]
     AddedStations { names: String },
     #[error(
-        "readers are not told of any unfiled rows, because the export was not recorded. A daily key cannot do that: {0}"
+        "the export was not recorded, so readers do not see which of its rows are unfiled. A daily key cannot record \
+         it: publish the same file again with the record key. The cause: {0}"
     )]
     ExportNotRecorded(Message),
 }
@@ -128,6 +129,11 @@ pub enum Problem {
          Otherwise name a free spare station in the same way"
     )]
     UnclaimedSpare { name: String, spare: String },
+    #[error(
+        "it waits with all new and changed rows ({count}), because a daily key cannot tell readers of unfiled ballots. \
+         Resolve the other listed rows, or sign with the record key"
+    )]
+    NeedsRecordKey { count: usize },
     #[error("the ledger does not accept it: {0}")]
     Rejected(Message),
     #[error("{0}")]

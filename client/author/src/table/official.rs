@@ -1,14 +1,15 @@
 //! Reads a commission's table of official figures, for comparison with the copies in a parallel count.
 //!
 //! The table is evidence, and its reader cannot correct it. Every readable row is therefore imported as it stands, and
-//! the other rows and the broken sums are reported.
+//! the other rows and the broken sums are reported. Only a row that is unfinished or cut short waits, because its
+//! figures would differ from the copies and accuse the commission wrongly.
 
+use super::template::list_line_headings;
 use super::{
     BallotColumns, Grid, GridRow, Problem, Question, ReadingError, Role, RowProblem, RowSums, TableInput, TableReading,
     is_named_by,
 };
 use crate::election::form_lines::{find_invalid_line, find_valid_line, is_titled};
-use crate::election::import::list_line_headings;
 use sha2::{Digest as _, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::definition::Definition;
@@ -51,10 +52,13 @@ impl OfficialTable {
             grid.rows.iter().map(|row| row.line).zip(grid.list_texts(&[Role::Station])).collect();
         let find =
             |line: u64| parse_station(&names[&line]).filter(|number| definition.shown_constituency(*number) != 0);
-        grid.remove_totals(input, |line| find(line).is_none())?;
+        grid.remove_totals(|line| find(line).is_none());
+        let sums = RowSums::new(&grid);
+        grid.doubts.retain(|doubt| !matches!(doubt.problem, Problem::WrongTotal { .. }));
+        grid.review_doubts(&sums, input);
+        let doubts = grid.index_doubts();
         let ballots = BallotColumns::new(&grid, definition, input.mapping.empty_is_zero);
         let piles = grid.select(Role::is_ballots);
-        let sums = RowSums::new(&grid);
         let mut table = Self {
             digest: Digest(Sha256::digest(&input.bytes).into()),
             counts: BTreeMap::new(),
@@ -92,7 +96,10 @@ impl OfficialTable {
             ballots.require_candidates(&grid, constituency)?;
             let read = match rows.iter().find(|row| piles.iter().any(|pile| row.text(*pile) != first.text(*pile))) {
                 Some(other) => Err(Problem::Repeated { name: station.to_string(), other: other.line }),
-                None => ballots.read_counts(&grid, first, constituency),
+                None => match doubts.get(&first.line) {
+                    Some(doubt) => Err(doubt.problem.clone()),
+                    None => ballots.read_counts(&grid, first, constituency),
+                },
             };
             match read {
                 Ok(counts) => {

@@ -12,7 +12,7 @@ use super::grid::{CELLS_MAX, GridCell};
 use super::{Doubt, Grid, GridRow, Problem, Question, ReadingError, Role};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_tables::read::vocabulary::{VOTES, is_share, recognise_heading};
-use tamga_tables::read::{TableError, is_one_of, listed, same_heading, words};
+use tamga_tables::read::{TableError, is_one_of, is_total, listed, same_heading, words};
 
 /// The headings of a long table's names, in order of preference.
 const NAME_HEADINGS: [&[&str]; 2] =
@@ -30,6 +30,16 @@ struct Tally {
     line: u64,
 }
 
+/// A count as the table lists it, kept for comparison with the totals.
+pub(super) struct PileCount {
+    pub(super) line: u64,
+    /// The line of its station's first row, or `None` for a total.
+    pub(super) station_line: Option<u64>,
+    /// The pile's column, or `None` for a total of all piles.
+    pub(super) column: Option<usize>,
+    pub(super) count: Option<u64>,
+}
+
 /// The columns of one pile's name, and the column of its count.
 type Group = (Vec<usize>, usize);
 
@@ -37,8 +47,12 @@ fn name_role() -> Role {
     Role::from_field("name")
 }
 
-fn count_role() -> Role {
+pub(super) fn count_role() -> Role {
     Role::from_field("count")
+}
+
+fn read_pile_name(row: &GridRow, columns: &[usize]) -> String {
+    columns.iter().map(|column| row.text(*column)).collect::<Vec<_>>().join(" ").trim().to_owned()
 }
 
 impl Grid {
@@ -47,10 +61,19 @@ impl Grid {
         for (column, role) in self.roles.iter().enumerate() {
             if let Some(Role::Only(value)) = role {
                 let value = same_heading(value);
-                self.rows.retain(|row| same_heading(&row.text(column)) == value);
+                let is_chosen = |row: &GridRow| same_heading(&row.text(column)) == value;
+                if !self.rows.iter().any(is_chosen) {
+                    return Err(TableError::NoRows.into());
+                }
+                // Beside other contests, a total that names none may cover any of them.
+                if !self.rows.iter().all(is_chosen) {
+                    self.rows.retain(is_chosen);
+                    self.set_aside.retain(is_chosen);
+                    self.totals.retain(is_chosen);
+                }
             }
         }
-        if self.rows.is_empty() { Err(TableError::NoRows.into()) } else { Ok(()) }
+        Ok(())
     }
 
     /// Gives each pile a column, if the table names the piles in its cells.
@@ -67,7 +90,7 @@ impl Grid {
         let mut tallies = Vec::new();
         for (row, station) in self.rows.iter_mut().zip(&stations) {
             for (names, count) in &groups {
-                let pile = names.iter().map(|name| row.text(*name)).collect::<Vec<_>>().join(" ").trim().to_owned();
+                let pile = read_pile_name(row, names);
                 if !pile.is_empty() || !row.is_blank(*count) {
                     tallies.push(Tally { station: *station, pile, count: row.cells[*count].clone(), line: row.line });
                 }
@@ -79,7 +102,29 @@ impl Grid {
         };
         let is_cut = self.open_cell.is_some_and(is_cut);
         self.merge_rows(&stations);
-        self.add_piles(tallies, groups[0].1, is_cut)
+        self.add_piles(tallies, groups[0].1, is_cut)?;
+        self.keep_other_counts(&groups);
+        Ok(())
+    }
+
+    /// Keeps the counts in the totals, and in the other rows that they may cover.
+    fn keep_other_counts(&mut self, groups: &[Group]) {
+        let piles = (0..self.headings.len()).filter(|column| self.is_named_pile(*column));
+        let columns: BTreeMap<_, _> = piles.map(|column| (same_heading(&self.headings[column]), column)).collect();
+        let totals = std::mem::take(&mut self.totals);
+        let others = self.set_aside.iter().map(|row| (row, Some(row.line)));
+        for (row, station_line) in totals.iter().map(|row| (row, None)).chain(others) {
+            for (names, count) in groups {
+                let name = read_pile_name(row, names);
+                let column = columns.get(&same_heading(&name)).copied().filter(|_| !name.is_empty());
+                let covers_all = groups.len() == 1 && station_line.is_none() && (name.is_empty() || is_total(&name));
+                if column.is_some() || covers_all {
+                    let count = self.figure(row, *count).ok();
+                    self.pile_counts.push(PileCount { line: row.line, station_line, column, count });
+                }
+            }
+        }
+        self.pile_counts.sort_by_key(|count| count.line);
     }
 
     /// Recognises a long table by a column of candidates and a column of votes.
@@ -187,7 +232,10 @@ impl Grid {
         let areas =
             [(Role::Region, "region"), (Role::District, "district"), (Role::Constituency, "other/constituency")];
         let places = [stations, areas.iter().flat_map(|(role, meaning)| find_places(role, meaning)).collect()].concat();
-        places.iter().for_each(|column| self.fill_down(*column));
+        for column in &places {
+            self.fill_down(*column);
+            self.unify_spellings(*column);
+        }
         let mut known = BTreeMap::new();
         let number = |row: &GridRow| {
             let next = known.len();
@@ -265,7 +313,7 @@ impl Grid {
         for Tally { station, pile, count, line } in tallies {
             let column = *columns.entry(same_heading(&pile)).or_insert(self.headings.len());
             if column == self.headings.len() {
-                if (column + 1) * self.rows.len() > CELLS_MAX {
+                if (column + 1) * (self.rows.len() + self.set_aside.len() + self.totals.len()) > CELLS_MAX {
                     return Err(TableError::TooManyRows { max: CELLS_MAX / (column + 1) }.into());
                 }
                 self.add_column(pile.clone(), self.marks[count_column]);
@@ -274,8 +322,12 @@ impl Grid {
                 _ if pile.is_empty() => Some(Problem::NamelessPile),
                 other => other.map(|other| Problem::Repeated { name: pile, other }),
             };
-            let row = &mut self.rows[station];
-            row.cells[column] = count;
+            self.rows[station].cells[column] = count;
+            let row = &self.rows[station];
+            if !self.totals.is_empty() {
+                let count = self.read_sum(row, &[column], true).ok();
+                self.pile_counts.push(PileCount { line, station_line: Some(row.line), column: Some(column), count });
+            }
             self.open_cell = if is_cut { Some((row.line, column)) } else { self.open_cell };
             if let Some(problem) = problem.filter(|_| rejected.insert(row.line)) {
                 self.problems.push(problem.in_row(line));

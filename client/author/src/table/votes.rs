@@ -63,7 +63,9 @@ impl Grid {
             }
         }
         let unknown = self.unknown_columns();
-        let sums = self.list_sums(&unknown);
+        // Once the user has named the candidates, any other column may confirm that none is missing.
+        let are_named = self.select(Role::is_votes).iter().any(|column| self.is_stated[*column]);
+        let sums = self.list_sums(&if are_named { unknown.clone() } else { self.find_largest(&unknown) });
         if !unknown.is_empty() {
             let confirmed = match self.confirm_votes(&unknown, &sums) {
                 Some(confirmed) => confirmed,
@@ -192,7 +194,7 @@ impl Grid {
         }
         let unknown = self.unknown_columns();
         let votes = [self.select(Role::is_votes), unknown.clone()].concat();
-        let mut sums = self.list_sums(&unknown);
+        let mut sums = self.list_sums(&self.find_largest(&unknown));
         sums.retain(|sum| self.covers_all_ballots(sum));
         let count_exact = |parts: &[usize]| self.find_support(parts, &sums).map(|support| support.count_exact());
         let without = count_exact(&votes);
@@ -222,7 +224,11 @@ impl Grid {
         figures.all(|figure| figure > limit)
     }
 
-    /// Lists the columns that could be a sum: those headed as one, and the largest of the unknown ones.
+    fn find_largest(&self, columns: &[usize]) -> Vec<usize> {
+        Vec::from_iter(columns.iter().copied().max_by_key(|column| self.add_up(&[*column])))
+    }
+
+    /// Lists the columns that could be a sum: those headed as one, and these `unknown` ones.
     fn list_sums(&self, unknown: &[usize]) -> Vec<StatedSum> {
         let valid = self.columns(&Role::AgainstAll);
         let all = [valid.clone(), self.columns(&Role::Invalid)].concat();
@@ -230,12 +236,11 @@ impl Grid {
             StatedSum { columns: self.columns(&Role::Valid), included: valid.clone() },
             StatedSum { columns: self.columns(&Role::TookPart), included: all.clone() },
         ];
-        let largest = unknown.iter().max_by_key(|column| self.add_up(&[**column]));
         let mut others = self.select(|role| matches!(role, Role::Ignored | Role::OtherLine));
         others.retain(|column| {
             matches!(recognise_heading(&self.headings[*column]), Some("other" | "other/issued" | "other/turnout"))
         });
-        for column in others.iter().chain(largest) {
+        for column in others.iter().chain(unknown) {
             sums.extend(
                 [&valid, &all].map(|included| StatedSum { columns: vec![*column], included: included.clone() }),
             );

@@ -41,8 +41,9 @@ fn rows_in_doubt_wait_until_the_row_that_the_message_names_is_accepted() {
         assert_eq!(ledger.find_winner(), None, "{table}");
 
         let message = report.problems[0].to_string();
-        let accepted_rows = vec![message.rsplit_once("--accept-rows ").unwrap().1.parse().unwrap()];
-        assert!(ledger.file(&ImportRequest { accepted_rows, ..ledger.request(&table) }, |_| ()).unwrap().is_complete());
+        let mut request = ledger.request(&table);
+        request.table.accepted_rows.push(message.rsplit_once("--accept-rows ").unwrap().1.parse().unwrap());
+        assert!(ledger.file(&request, |_| ()).unwrap().is_complete());
         assert_eq!(ledger.read_counts(), [980, 920, 0, 12], "{table}");
     }
 }
@@ -60,6 +61,63 @@ fn ordinary_marks_totals_and_repeated_headings_hold_nothing_back() {
         let report = found_ledger(ROWS, 0).publish(&table);
         assert_eq!((report.new, list_problems(&report)), (3, vec![]), "{table}");
     }
+}
+
+#[test]
+fn totals_of_a_long_table_are_compared_with_their_piles() {
+    let row = |station: usize, pile: usize| {
+        let count = [[5, 380, 320], [4, 330, 310], [3, 270, 290]][station][pile];
+        format!("{},900,{},{count}\n", station + 1, ["Invalid", "Misalova", "Ulguev"][pile])
+    };
+    let by_station: String = (0..9).map(|index| row(index / 3, index % 3)).collect();
+    let by_pile = |pile: usize| (0..3).map(|station| row(station, pile)).collect::<String>();
+    let tables = [
+        format!("{by_station}Total,,Invalid,12\nTotal,,Misalova,980\nTotal,,Ulguev,920\n"),
+        format!("{}{}Total,,Misalova,980\n{}Total,,Ulguev,920\n", by_pile(0), by_pile(1), by_pile(2)),
+        format!("{by_station}Total,,,1900\n"),
+        format!("{by_station}Total,,Total,1912\n"),
+    ];
+    for rows in tables {
+        let table = format!("Station,Voters,Candidate,Votes\n{rows}");
+        assert!(found_ledger(ROWS, 0).publish(&table).is_complete(), "{table}");
+
+        let mut ledger = found_ledger(ROWS, 0);
+        let report = ledger.publish(&table.replace("Ulguev,290", "Ulguev,90"));
+        assert_eq!((report.new, list_problems(&report)[0].1), (0, "wrong_total"), "{table}");
+        assert_eq!(ledger.find_winner(), None, "{table}");
+    }
+}
+
+#[test]
+fn daily_key_files_nothing_while_readers_cannot_be_told_of_unfiled_ballots() {
+    let mut ledger = found_ledger(ROWS, 1);
+    ledger.sign_with_daily_key();
+    let table = format!("{HEADING}{ROWS}{ADDED}");
+    let size = ledger.world.leaves.len();
+    assert_eq!(list_problems(&ledger.publish(&table)), [(2, "needs_record_key"), (5, "unknown_station")]);
+    assert_eq!(ledger.world.leaves.len(), size);
+
+    // A missing station's ceiling already covers its unfiled row.
+    let unfinished = ledger.publish(&add_column("Counted", ["yes", "yes", "no"]));
+    assert_eq!((unfinished.new, ledger.find_winner()), (2, None));
+
+    let request = ImportRequest { added: vec!["Barracks".to_owned()], ..ledger.request(&table) };
+    assert!(ledger.file(&request, |_| ()).unwrap().is_complete());
+    assert_eq!(ledger.find_winner().as_deref(), Some("Ulguev"));
+}
+
+#[test]
+fn doubt_that_moves_to_another_constituency_is_recorded_before_the_protocols() {
+    let heading = format!("Constituency,{HEADING}");
+    let [first, second] = ["1,1,900,5,380,320\n", "2,2,900,4,330,310\n"];
+    let columns = ["constituency=1", "candidate=Misalova..Ulguev"];
+    let mut ledger =
+        Ledger::found(&define(&format!("{heading}{first}{second}"), &columns, &settings("plurality")).unwrap());
+    assert!(!ledger.publish(&format!("{heading}{first}1,{ADDED}")).is_complete());
+    let request = ledger.request(&format!("{heading}{first}{second}2,Ship,50,0,0,30\n"));
+    let is_in_doubt = |ledger: &Ledger| assert!(ledger.read_export().ends_with("2:30"), "{}", ledger.read_export());
+    assert_eq!(ledger.file(&request, is_in_doubt).unwrap().new, 1);
+    assert!(ledger.read_export().ends_with("open=2:30"));
 }
 
 #[test]

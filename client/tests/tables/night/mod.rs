@@ -4,13 +4,14 @@ mod exports;
 mod layouts;
 mod questions;
 
+use ed25519_dalek::SigningKey;
 use std::sync::Arc;
 use tamga_client::author::GenesisDraft;
 use tamga_ledger::assessment::{Standing, assess};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::Scope;
 use tamga_platform::entropy::{SeededEntropy, random_bytes};
-use tamga_test_election::{World, founding, public, record_key};
+use tamga_test_election::{World, founding, key, public, record_key};
 use tamga_words::error_code;
 use tamga_workflows::WorkflowError;
 use tamga_workflows::define::{DefinedElection, ElectionSettings, define_election};
@@ -63,6 +64,7 @@ impl Dice {
 struct Ledger {
     world: World,
     mapping: Mapping,
+    key: SigningKey,
 }
 
 impl Ledger {
@@ -75,7 +77,13 @@ impl Ledger {
         for part in defined.plan.parts() {
             assert!(world.record(Scope::Election, &[&record_key(1)], part).is_accepted());
         }
-        Self { world, mapping: Mapping::from_bytes(&defined.files.0[MAPPING_FILE]).unwrap() }
+        Self { world, mapping: Mapping::from_bytes(&defined.files.0[MAPPING_FILE]).unwrap(), key: record_key(1) }
+    }
+
+    fn sign_with_daily_key(&mut self) {
+        self.key = key(900);
+        let delegation = self.world.daily_delegation(1, &self.key);
+        assert!(self.world.record(Scope::Election, &[&record_key(1)], &delegation).is_accepted());
     }
 
     fn request(&self, table: &str) -> ImportRequest {
@@ -84,7 +92,7 @@ impl Ledger {
 
     /// Files an export, and calls `inspect` after each record.
     fn file(&mut self, request: &ImportRequest, inspect: impl Fn(&Self)) -> Result<ImportReport, WorkflowError> {
-        let key = record_key(1);
+        let key = self.key.clone();
         let entropy = Arc::new(SeededEntropy::new(self.world.leaves.len() as u64));
         let plan = plan_import(request, &DraftChecker::new(&self.world.state, public(&key), NIGHT_MS, entropy)?)?;
         for draft in plan.list_drafts() {

@@ -23,6 +23,22 @@ fn list_notices(defined: &DefinedElection) -> Vec<&'static str> {
 }
 
 #[test]
+fn long_table_joins_the_rows_of_a_station_whose_district_is_respelled() {
+    let table = "District,Station,Voters,Candidate,Votes\n\
+                 NORTH.,1,900,Invalid,5\nNorth,1,900,Alba,300\nNorth,1,900,Berzs,200\n";
+    assert_eq!(list_totals(&define(table, &[], &settings("plurality")).unwrap()), [[("Alba", 300), ("Berzs", 200)]]);
+}
+
+#[test]
+fn named_candidates_are_confirmed_by_any_column_that_they_add_up_to() {
+    let table = "Station,Voters,Zimogi,Piedalijas,Invalid,Alba,Berzs,Celms\n\
+                 1,900,2000,515,5,300,200,10\n2,800,2000,424,4,150,250,20\n3,700,2000,363,3,230,100,30\n";
+    let defined = define(table, &["candidate=Alba..Celms"], &settings("plurality")).unwrap();
+    assert_eq!(list_totals(&defined), [[("Alba", 680), ("Berzs", 550), ("Celms", 60)]]);
+    assert!(define(table, &["candidate=Alba..Berzs"], &settings("plurality")).is_err());
+}
+
+#[test]
 fn column_that_may_divide_the_contest_is_asked_about() {
     for names in ["Misalova,Ulguev", "n1,n2"] {
         let table = format!(

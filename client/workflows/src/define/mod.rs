@@ -1,6 +1,7 @@
 //! Writes the files of a ledger of protocols from a table of stations, with or without their results.
 //!
-//! The votes only show who stands where. No ceiling or other setting is derived from them.
+//! The votes only show who stands where. No ceiling or other setting is derived from them. A column that is empty
+//! throughout a constituency is not on its ballot, and ballot numbers that no table states follow the columns' order.
 //!
 //! | module | purpose |
 //! |---|---|
@@ -195,10 +196,10 @@ fn recognise_columns(
     let mut guessed = grid.unknown_columns();
     grid.recognise_votes()?;
     guessed.retain(|column| grid.has_role(*column, Role::is_votes));
-    grid.remove_totals(table, |_| true)?;
+    grid.remove_totals(|_| true);
     grid.confirm_candidates(&guessed)?;
     let sums = RowSums::new(grid);
-    grid.doubt_cut_row(&sums);
+    grid.review_doubts(&sums, table);
     grid.note_contradictions(&sums);
     if settings.rule == "referendum" {
         places::merge_constituencies(grid);

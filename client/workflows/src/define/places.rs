@@ -1,12 +1,11 @@
 //! Numbers a table's stations, territories and constituencies.
 
 use super::ElectionSettings;
-use crate::spares::format_spare_code;
 use crate::table::{Grid, GridRow, PLACE_KEYS, Role};
 use crate::{Notice, Problem, WorkflowError};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::election::STATIONS_MAX;
-use tamga_ledger::definition::TERRITORIES_MAX;
+use tamga_ledger::definition::{Definition, TERRITORIES_MAX};
 use tamga_ledger::kinds::Title;
 use tamga_tables::read::{Marks, Noun, same};
 
@@ -115,7 +114,7 @@ impl Places {
         for (constituency, size) in sizes.into_iter().enumerate() {
             // One more than the definition has room for is enough to have it refused.
             for _ in 0..count.map_or_else(|| size.div_ceil(10).min(room), |count| usize::from(count).min(room + 1)) {
-                let code = format_spare_code(self.stations.len() - listed + 1);
+                let code = format!("{}{}", Definition::SPARE_PREFIX, self.stations.len() - listed + 1);
                 let title = code.clone();
                 self.stations.push(ListedStation { code, title, constituency, territory, ..ListedStation::default() });
             }

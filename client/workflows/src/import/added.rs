@@ -6,7 +6,6 @@
 
 use super::places::RowScopes;
 use crate::Problem;
-use crate::spares::is_spare;
 use crate::table::GridRow;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::kinds::Basis;
@@ -42,16 +41,11 @@ pub(super) fn count_ballots(protocol: &ProtocolInForce) -> u64 {
     protocol.counts.iter().copied().chain(withheld).fold(0, u64::saturating_add)
 }
 
-/// Returns whether a station is a spare for which no ballots have been published.
-pub(super) fn is_unused_spare(state: &State, station: u32) -> bool {
-    is_spare(state.definition(), station) && list_protocols(state, station).all(|one| count_ballots(one) == 0)
-}
-
 impl<'a> SpareStations<'a> {
     pub(super) fn new(state: &'a State, scopes: &RowScopes, codes: BTreeMap<String, String>) -> Self {
         let definition = state.definition();
         let mut unclaimed: BTreeSet<u32> =
-            definition.stations().keys().copied().filter(|station| is_spare(definition, *station)).collect();
+            definition.stations().keys().copied().filter(|station| definition.is_spare(*station)).collect();
         for station in scopes.values().flatten().filter_map(|scope| scope.station()) {
             unclaimed.remove(&station);
         }
@@ -84,7 +78,7 @@ impl<'a> SpareStations<'a> {
 
     /// Lists the spares that neither this table nor the ledger has figures for.
     pub(super) fn list_free(&self) -> impl Iterator<Item = u32> {
-        self.unclaimed.iter().copied().filter(|spare| is_unused_spare(self.state, *spare))
+        self.unclaimed.iter().copied().filter(|spare| self.state.is_unused_spare(*spare))
     }
 
     fn list_unclaimed(&self, constituency: u32) -> impl Iterator<Item = u32> {
@@ -95,7 +89,7 @@ impl<'a> SpareStations<'a> {
     fn find_remembered(&self, one: &UnknownRow<'_>) -> Option<u32> {
         let definition = self.state.definition();
         let spare = definition.find_labelled_station("", self.codes.get(&one.name)?)?;
-        (is_spare(definition, spare) && definition.shown_constituency(spare) == one.constituency).then_some(spare)
+        (definition.is_spare(spare) && definition.shown_constituency(spare) == one.constituency).then_some(spare)
     }
 
     fn find_published(&self, one: &UnknownRow<'_>) -> Option<u32> {
@@ -107,7 +101,7 @@ impl<'a> SpareStations<'a> {
     fn find_free(&self, one: &UnknownRow<'_>) -> Result<u32, Problem> {
         let name = one.name.clone();
         let (free, used): (Vec<u32>, Vec<u32>) =
-            self.list_unclaimed(one.constituency).partition(|spare| is_unused_spare(self.state, *spare));
+            self.list_unclaimed(one.constituency).partition(|spare| self.state.is_unused_spare(*spare));
         // A station that has vanished from the table may have returned under another name.
         match used.first() {
             Some(spare) => Err(Problem::UnclaimedSpare { name, spare: self.state.definition().station_code(*spare) }),

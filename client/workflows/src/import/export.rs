@@ -32,11 +32,12 @@ pub struct ExportAccount {
     open: BTreeMap<u32, u64>,
 }
 
-/// The statement of an export.
-pub(super) struct ExportDraft {
-    pub(super) draft: Draft,
-    /// Whether it must precede the protocols, so that no checkpoint has them without the doubt.
-    pub(super) goes_first: bool,
+/// The statements that an import needs.
+pub(super) struct ExportStatements {
+    /// Adds the new doubts to those in force. It precedes the protocols, so that no checkpoint has them without.
+    pub(super) before: Option<Statement>,
+    /// Drops the doubts that the protocols resolve.
+    pub(super) after: Option<Statement>,
 }
 
 impl ExportAccount {
@@ -62,41 +63,48 @@ impl ExportAccount {
         self.open.contains_key(&constituency) || self.open.contains_key(&ANY_CONSTITUENCY)
     }
 
-    fn add_up_open(&self) -> u64 {
-        self.open.values().copied().fold(0, u64::saturating_add)
-    }
-
-    fn to_text(&self) -> String {
+    fn to_text(&self, open: &BTreeMap<u32, u64>) -> String {
         let Self { rows, unfiled_rows, unfiled_ballots, .. } = self;
         let head = format!("rows={rows} unfiled={unfiled_rows} ballots={unfiled_ballots}");
-        let open = self.open.iter().filter(|(_, ballots)| **ballots > 0);
-        let open: Vec<String> = open.map(|(constituency, ballots)| format!("{constituency}:{ballots}")).collect();
-        match format!("{head} open={}", open.join(",")) {
-            _ if open.is_empty() => head,
+        let pairs = open.iter().filter(|(_, ballots)| **ballots > 0);
+        let pairs: Vec<String> = pairs.map(|(constituency, ballots)| format!("{constituency}:{ballots}")).collect();
+        match format!("{head} open={}", pairs.join(",")) {
+            _ if pairs.is_empty() => head,
             text if text.len() <= STATEMENT_TEXT_BYTES_MAX => text,
-            _ => format!("{head} open={ANY_CONSTITUENCY}:{}", self.add_up_open()),
+            _ => format!("{head} open={ANY_CONSTITUENCY}:{}", open.values().copied().fold(0, u64::saturating_add)),
         }
     }
 
-    /// Drafts the statement, unless it is already in force.
-    pub(super) fn draft(&self, checker: &DraftChecker<'_>, is_hand: bool) -> Result<Option<ExportDraft>, Problem> {
+    /// Returns the statements that lead from the one in force to this export's.
+    pub(super) fn plan_statements(&self, checker: &DraftChecker<'_>, is_hand: bool) -> ExportStatements {
         let topic = if is_hand { HAND_EXPORT_TOPIC } else { OTHER_EXPORT_TOPIC };
-        let statement = Statement { topic, subject: Maybe(Some(self.digest)), text: self.to_text() };
+        let describe = |open: &BTreeMap<u32, u64>| Statement {
+            topic,
+            subject: Maybe(Some(self.digest)),
+            text: self.to_text(open),
+        };
         let keys = checker.state.keys_of_same_author(checker.author.id());
         let earlier = keys.into_iter().filter_map(|key| checker.state.statements().get(&(key, topic)));
         let in_force = earlier.max_by_key(|one| one.leaf).map(|one| &one.statement);
-        if in_force == Some(&statement) {
-            return Ok(None);
+        let last = describe(&self.open);
+        let mut widened = in_force.map(|one| read_open(&one.text)).unwrap_or_default();
+        let mut has_grown = false;
+        for (constituency, ballots) in read_open(&last.text) {
+            let stated = widened.entry(constituency).or_default();
+            has_grown |= ballots > *stated;
+            *stated = ballots.max(*stated);
         }
-        let goes_first = self.add_up_open() > in_force.map_or(0, |one| add_up_stated(&one.text));
-        Ok(Some(ExportDraft { draft: checker.draft(Scope::Election, &statement, None)?, goes_first }))
+        let before = has_grown.then(|| describe(&widened));
+        let after = Some(last).filter(|last| before.as_ref().or(in_force) != Some(last));
+        ExportStatements { before, after }
     }
 }
 
-/// Adds up the open ballots in a statement's text.
-fn add_up_stated(text: &str) -> u64 {
+/// Reads each constituency's open ballots from a statement's text.
+fn read_open(text: &str) -> BTreeMap<u32, u64> {
     let open = text.split(' ').find_map(|field| field.strip_prefix("open=")).unwrap_or_default();
-    open.split(',').filter_map(|pair| pair.split_once(':')?.1.parse().ok()).fold(0, u64::saturating_add)
+    let pairs = open.split(',').filter_map(|pair| pair.split_once(':'));
+    pairs.filter_map(|(constituency, ballots)| constituency.parse().ok().zip(ballots.parse().ok())).collect()
 }
 
 /// Drafts the statement that says which added station a spare holds.

@@ -24,28 +24,12 @@ pub use report::ImportReport;
 
 use crate::filing::FilingSession;
 use crate::table::{Mapping, TableInput};
-use crate::{Notice, Progress, WorkflowError};
+use crate::{Notice, Problem, Progress, WorkflowError};
 use std::collections::BTreeSet;
-use std::ops::RangeInclusive;
-use std::str::FromStr;
 use tamga_author::author::Draft;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::sign::Signer;
 use tamga_message::ToMessage as _;
-
-/// Some rows of a table, written as `5` or `5-9`.
-#[derive(Debug, Clone)]
-pub struct RowRange(RangeInclusive<u64>);
-
-impl FromStr for RowRange {
-    type Err = WorkflowError;
-
-    fn from_str(text: &str) -> Result<Self, WorkflowError> {
-        let (first, last) = text.split_once('-').unwrap_or((text, text));
-        let parse = |row: &str| row.trim().parse().map_err(|_| WorkflowError::NotRows);
-        Ok(Self(parse(first)?..=parse(last)?))
-    }
-}
 
 /// An export, and what its figures are.
 #[derive(Debug, Clone)]
@@ -60,8 +44,6 @@ pub struct ImportRequest {
     pub confirms_zeros: bool,
     /// The stations whose ordered recount has left the figures as they were.
     pub recounted: Vec<String>,
-    /// The rows whose doubts the user has overruled.
-    pub accepted_rows: Vec<RowRange>,
     /// The stations to file under a spare, each as `NAME` or `NAME=SPARE`.
     pub added: Vec<String>,
 }
@@ -77,7 +59,6 @@ impl ImportRequest {
             reason: None,
             confirms_zeros: false,
             recounted: Vec::new(),
-            accepted_rows: Vec::new(),
             added: Vec::new(),
         }
     }
@@ -115,6 +96,19 @@ impl ImportPlan {
         self.report.withheld.extend(is_withheld.then(|| name.clone()));
         self.rows.push((row, name));
         self.drafts.push(draft);
+    }
+
+    /// Drops every record, because the key cannot tell readers of the rows that are not filed.
+    fn hold_all_rows(&mut self) {
+        let count = self.rows.len();
+        let report = &mut self.report;
+        report.problems.extend(self.rows.first().map(|(row, _)| Problem::NeedsRecordKey { count }.in_row(*row)));
+        report.export.unfiled_rows += count;
+        report.new = 0;
+        [&mut report.corrected, &mut report.withheld, &mut report.added].into_iter().for_each(Vec::clear);
+        self.rows.clear();
+        self.drafts.clear();
+        self.after.clear();
     }
 
     /// Saves the mapping, files the records, and waits for their publication.

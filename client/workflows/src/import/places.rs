@@ -1,7 +1,6 @@
 //! Matches a table's rows with an election's stations or constituencies.
 
 use crate::define::index_constituencies;
-use crate::spares::is_spare;
 use crate::table::{Grid, PLACE_KEYS, Role};
 use crate::{Problem, WorkflowError};
 use std::collections::BTreeMap;
@@ -16,7 +15,7 @@ pub(super) type RowScopes = BTreeMap<u64, Result<Scope, Problem>>;
 /// two stations finds neither.
 fn index_spellings(definition: &Definition) -> BTreeMap<(String, String), Option<u32>> {
     let mut known = BTreeMap::new();
-    for number in definition.stations().keys().copied().filter(|number| !is_spare(definition, *number)) {
+    for number in definition.stations().keys().copied().filter(|number| !definition.is_spare(*number)) {
         let label = definition.station_label(number);
         let code = label.map_or_else(|| number.to_string(), |label| station_key(&label.code));
         for district in [label.map(|label| station_key(&label.district)).unwrap_or_default(), String::new()] {

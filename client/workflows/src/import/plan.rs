@@ -1,17 +1,17 @@
 //! Decides the fate of every row of an export, and orders the records.
 
-use super::added::{SpareStations, UnknownRow, count_ballots, is_unused_spare, to_unit};
-use super::export::{ANY_CONSTITUENCY, ExportAccount, draft_station_name};
+use super::added::{SpareStations, UnknownRow, count_ballots, to_unit};
+use super::export::{ANY_CONSTITUENCY, ExportAccount, ExportStatements, draft_station_name};
 use super::layout::Layout;
 use super::places::{self, RowScopes};
 use super::records::{RowChange, RowDrafter};
 use super::{ImportPlan, ImportReport, ImportRequest};
 use crate::filing::DraftChecker;
-use crate::table::{Doubt, Grid, GridRow};
+use crate::table::{Grid, GridRow};
 use crate::{Notice, Problem, WorkflowError};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::election::import::list_rows;
-use tamga_ledger::kinds::{Basis, Stage};
+use tamga_ledger::kinds::{Basis, Stage, Statement};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_message::ToMessage as _;
@@ -22,9 +22,8 @@ pub fn plan_import(request: &ImportRequest, checker: &DraftChecker<'_>) -> Resul
     let mut grid = Grid::read(&request.table)?;
     let layout = Layout::recognise(&mut grid, definition, request)?;
     let mut scopes = places::find_scopes(&grid, definition, request.is_remote)?;
-    grid.remove_totals(&request.table, |line| scopes.get(&line).is_some_and(Result::is_err))?;
-    grid.doubt_cut_row(&layout.sums);
-    grid.doubts.retain(|doubt| !request.overrules(doubt));
+    grid.remove_totals(|line| scopes.get(&line).is_some_and(Result::is_err));
+    grid.review_doubts(&layout.sums, &request.table);
     grid.note_contradictions(&layout.sums);
     let constituencies = places::find_constituencies(&grid, definition);
     let mut spares = SpareStations::new(checker.state, &scopes, request.table.mapping.added.clone());
@@ -78,7 +77,7 @@ impl<'a> Planner<'a> {
     }
 
     fn is_unused_spare(&self, scope: Scope) -> bool {
-        scope.station().is_some_and(|station| is_unused_spare(self.state(), station))
+        scope.station().is_some_and(|station| self.state().is_unused_spare(station))
     }
 
     fn has_published_figures(&self, scope: Scope) -> bool {
@@ -211,11 +210,24 @@ impl<'a> Planner<'a> {
         if is_closed {
             return;
         }
-        match self.plan.report.export.draft(self.checker, self.request.is_hand_count()) {
-            Ok(None) => {}
-            Ok(Some(export)) if export.goes_first => self.plan.before.push(export.draft),
-            Ok(Some(export)) => self.plan.after.push(export.draft),
-            Err(problem) => self.plan.report.reading.notices.push(Notice::ExportNotRecorded(problem.to_message())),
+        let is_hand = self.request.is_hand_count();
+        let ExportStatements { before, after } = self.plan.report.export.plan_statements(self.checker, is_hand);
+        let draft = |statement: Option<Statement>| {
+            statement.map(|one| self.checker.draft(Scope::Election, &one, None)).transpose()
+        };
+        let has_new_doubts = before.is_some();
+        match draft(before).and_then(|before| Ok((before, draft(after)?))) {
+            Ok((before, after)) => {
+                self.plan.before.extend(before);
+                self.plan.after.extend(after);
+            }
+            Err(problem) => {
+                self.plan.report.reading.notices.push(Notice::ExportNotRecorded(problem.to_message()));
+                // Readers would take a result for settled that the unfiled ballots could still change.
+                if has_new_doubts && is_hand {
+                    self.plan.hold_all_rows();
+                }
+            }
         }
     }
 
@@ -233,11 +245,5 @@ impl<'a> Planner<'a> {
 impl ImportRequest {
     fn is_hand_count(&self) -> bool {
         self.basis == Basis::Hand && !self.is_remote
-    }
-
-    fn overrules(&self, doubt: &Doubt) -> bool {
-        let is_total = matches!(doubt.problem, Problem::WrongTotal { .. });
-        self.accepted_rows.iter().any(|rows| rows.0.contains(&doubt.row))
-            || (is_total && self.table.skipped_rows.contains(&doubt.row))
     }
 }

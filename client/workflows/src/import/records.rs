@@ -1,7 +1,6 @@
 //! Decides whether a row is new, changed or already published, and drafts its record.
 
 use super::ImportRequest;
-use super::added::is_unused_spare;
 use super::layout::Layout;
 use crate::filing::DraftChecker;
 use crate::table::{Grid, GridRow};
@@ -93,7 +92,7 @@ impl<'a> RowDrafter<'a> {
             if state.has_figures(unit, &body) && !answers_order {
                 return Ok(RowChange::Unchanged);
             }
-            let reason = is_unused_spare(state, unit.station).then_some(DECISION).or(self.request.reason);
+            let reason = state.is_unused_spare(unit.station).then_some(DECISION).or(self.request.reason);
             body.explanation = explain(if answers_order { Some(RECOUNT) } else { reason })?;
             (self.checker.draft(scope, &body, replaced)?, body.counts.is_empty())
         } else {

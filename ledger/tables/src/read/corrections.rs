@@ -181,7 +181,7 @@ impl Corrections {
     }
 
     /// Fails with a question if the user has not agreed to ignore an unread column that `is_important`.
-    pub(super) fn require_confirmation(
+    pub fn require_confirmation(
         &self,
         headings: &[String],
         omitted: &Omissions,

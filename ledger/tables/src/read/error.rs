@@ -267,6 +267,10 @@ pub enum TableError {
     #[doc(hidden)]
     #[error("the columns {columns} seem to hold the same thing: leave out all but one with --ignore-column")]
     Rivals { columns: String },
+    /// An error of the importer, with its own code.
+    #[doc(hidden)]
+    #[error("{0}")]
+    Other(tamga_message::Message),
 }
 
 impl TableError {

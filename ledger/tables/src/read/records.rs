@@ -166,14 +166,7 @@ impl<R: Read> Table<R> {
         let mut marks = vec![Marks::default(); columns.len()];
         while let Some(row) = self.next_unchecked_row()? {
             let line = row.line;
-            if row.too_long {
-                return Err(row
-                    .defect()
-                    .map_or(TableError::TooLong { line }, |defect| TableError::Row { line, defect }));
-            }
-            if row.undecodable().is_some() {
-                return Err(TableError::Undecodable { line, encoding: row.encoding().name() });
-            }
+            row.require_readable()?;
             match screen.inspect(&row) {
                 _ if corrections.skipped_rows.contains(&line) => {
                     corrections.log.lock().skipped.push(line);

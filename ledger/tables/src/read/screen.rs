@@ -225,11 +225,8 @@ impl Screen {
         Self::from_heading(table, heading, usage)
     }
 
-    pub(super) fn from_heading<R: Read>(
-        table: &mut Table<R>,
-        heading: &Heading,
-        usage: Usage,
-    ) -> Result<Self, TableError> {
+    #[doc(hidden)]
+    pub fn from_heading<R: Read>(table: &mut Table<R>, heading: &Heading, usage: Usage) -> Result<Self, TableError> {
         let key = usage.required.first().copied().unwrap_or_default();
         let mut widths: Vec<usize> = Vec::new();
         let mut numeric: Vec<bool> = Vec::new();
@@ -289,13 +286,21 @@ impl Screen {
     }
 
     /// Lifts the limit on the cells that are searched in each unread column, for a table that is small enough.
-    pub(super) const fn search_every_cell(&mut self) {
+    #[doc(hidden)]
+    pub const fn search_every_cell(&mut self) {
         self.cells_searched_max = u32::MAX;
     }
 
     /// Lifts that limit for the unread columns whose indexes pass `test`.
     pub(super) fn search_in_full(&mut self, test: impl Fn(usize) -> bool) {
         self.unread.iter_mut().for_each(|unread| unread.is_searched_in_full = test(unread.place));
+    }
+
+    /// Returns the text of the subheading that the last row is under.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn subheading(&self) -> Option<&str> {
+        self.subheadings.last().map(|(_, text)| text.as_str())
     }
 
     /// Classifies a row, for example as data or as a total. Totals, subheadings and repeated headings are recorded as

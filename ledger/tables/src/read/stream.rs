@@ -129,13 +129,6 @@ impl<R: Read> RowStream<R> {
         })
     }
 
-    /// Returns the text of the subheading that the last row is under.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn subheading(&self) -> Option<&str> {
-        self.screen.as_ref()?.subheadings.last().map(|(_, text)| text.as_str())
-    }
-
     /// Returns the line number of the last row that was read.
     #[must_use]
     pub const fn line(&self) -> u64 {

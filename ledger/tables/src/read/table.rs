@@ -172,6 +172,16 @@ impl<'a> Row<'a> {
                 || (0..self.width()).all(|place| self.text(place).is_empty()))
     }
 
+    /// Fails if the row is too long to have cells, or has bytes from another encoding.
+    #[doc(hidden)]
+    pub fn require_readable(&self) -> Result<(), TableError> {
+        let line = self.line;
+        if self.too_long {
+            return Err(self.defect.map_or(TableError::TooLong { line }, |defect| TableError::Row { line, defect }));
+        }
+        self.undecodable().map_or(Ok(()), |_| Err(TableError::Undecodable { line, encoding: self.encoding.name() }))
+    }
+
     /// Returns the first byte that is invalid in the table's encoding, along with the index of its cell.
     #[must_use]
     pub fn undecodable(&self) -> Option<(usize, u8)> {
@@ -294,8 +304,8 @@ impl<R: Read> Table<R> {
         self.next_unchecked_row()
     }
 
-    /// Returns the next row as it stands. Only for readers that must classify every row themselves, because their
-    /// tables have no fixed columns (scanner counts) or their damaged rows are the result (`protocols check`).
+    /// Returns the next row as it stands. Only for readers that account for every row themselves, because their
+    /// tables have no fixed columns, or because they keep the damaged rows.
     #[doc(hidden)]
     pub fn next_unchecked_row(&mut self) -> Result<Option<Row<'_>>, TableError> {
         if let Some(kept) = self.ahead.pop_front() {

@@ -58,32 +58,32 @@ pub fn find_missing_ballots(
 /// Collects rows into protocols. The rows of one unit must be adjacent, so that a mistyped station number cannot add
 /// votes to a protocol elsewhere in the table.
 #[derive(Default)]
-pub(super) struct JoinedRows {
-    pub(super) protocols: Vec<TypedProtocol>,
-    pub(super) hidden: HiddenCounts,
+pub(crate) struct JoinedRows {
+    pub(crate) protocols: Vec<TypedProtocol>,
+    pub(crate) hidden: HiddenCounts,
     /// The row that has the last protocol's votes for each constituency.
     vote_rows: BTreeMap<u32, u64>,
 }
 
 impl JoinedRows {
     /// Returns whether the previous row belongs to `unit`.
-    pub(super) fn ends_with(&self, unit: UnitId) -> bool {
+    pub(crate) fn ends_with(&self, unit: UnitId) -> bool {
         self.protocols.last().is_some_and(|last| last.unit == unit)
     }
 
     /// Starts a protocol with this row's form lines, and without votes.
-    pub(super) fn start(&mut self, row: u64, unit: UnitId, lines: Vec<(String, u64)>) {
+    pub(crate) fn start(&mut self, row: u64, unit: UnitId, lines: Vec<(String, u64)>) {
         self.vote_rows.clear();
         self.protocols.push(TypedProtocol { row, unit, lines, counts: Vec::new() });
     }
 
     /// Returns whether a row can belong to the last protocol. If it cannot, it starts another observer's copy.
-    pub(super) fn has_room_for(&self, constituency: u32, lines: &[(String, u64)]) -> bool {
+    pub(crate) fn has_room_for(&self, constituency: u32, lines: &[(String, u64)]) -> bool {
         !self.vote_rows.contains_key(&constituency) && self.contradicted_by(lines).is_none()
     }
 
     /// Checks that a later row of the last protocol repeats its form lines or leaves them empty.
-    pub(super) fn check_lines(&self, row: u64, lines: &[(String, u64)], faults: &mut RowFaults) {
+    pub(crate) fn check_lines(&self, row: u64, lines: &[(String, u64)], faults: &mut RowFaults) {
         if let Some(first) = self.contradicted_by(lines) {
             faults.add(row, RowFault::OtherLines { line: first.row });
         }
@@ -94,7 +94,7 @@ impl JoinedRows {
     }
 
     /// Adds a row's votes to the last protocol. They are hidden unless `constituency` is the unit's `home`.
-    pub(super) fn add_votes(
+    pub(crate) fn add_votes(
         &mut self,
         row: u64,
         (constituency, home): (u32, u32),

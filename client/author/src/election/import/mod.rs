@@ -18,20 +18,22 @@ mod stations;
 mod target;
 mod territories;
 
+#[doc(hidden)]
+pub use crate::table::template::protocol_headings;
 pub use candidates::{Ballots, candidates, read_candidates, read_candidates_for};
 #[doc(hidden)]
 pub use candidates::{parse_is_woman, parse_status};
 pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
+pub(crate) use hidden_counts::JoinedRows;
 #[doc(hidden)]
 pub use hidden_counts::{HiddenCounts, find_missing_ballots, find_other_ballots_line};
 #[doc(hidden)]
 pub use limits::{LimitsAbroad, has_own_seats, read_members, set_seats};
 #[doc(hidden)]
 pub use omitted::{OmittedView, format_skipped_totals, list_rows};
-pub(crate) use protocols::list_line_headings;
 pub use protocols::{TypedProtocol, TypedProtocols, complete, copies, protocols, read_protocols};
 #[doc(hidden)]
-pub use protocols::{check_complete, protocol_headings, read_confirmed_protocols};
+pub use protocols::{check_complete, read_confirmed_protocols};
 #[doc(hidden)]
 pub use scans::{ScanDigest, find_doubtful_rows, find_scans};
 pub use stations::{STATION_HEADINGS, StationList, TerritoryImport, read_stations, read_stations_for, stations};
@@ -335,6 +337,10 @@ pub enum RowFault {
     #[doc(hidden)]
     #[error("“{name}” is not just a candidate's name: delete the row, or move the remark to the column “Статус”")]
     NotACandidate { name: String },
+    /// An error that any table of results can have, with its own code.
+    #[doc(hidden)]
+    #[error("{0}")]
+    Other(tamga_message::Message),
 }
 
 impl Serialize for RowFault {
@@ -351,7 +357,7 @@ impl fmt::Display for RowFaults {
 }
 
 impl RowFaults {
-    fn add(&mut self, line: u64, fault: RowFault) {
+    pub(crate) fn add(&mut self, line: u64, fault: RowFault) {
         self.list.push((line, fault));
     }
 
@@ -369,7 +375,7 @@ impl RowFaults {
         }
     }
 
-    fn into_result<T>(mut self, value: T) -> Result<T, ImportError> {
+    pub(crate) fn into_result<T>(mut self, value: T) -> Result<T, ImportError> {
         if self.list.is_empty() {
             return Ok(value);
         }

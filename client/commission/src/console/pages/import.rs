@@ -90,6 +90,7 @@ fn read_request(mut table: TableInput, form: &mut FormData, basis: Basis) -> Res
     table.mapping.empty_is_zero |= form.has("empty-is-zero");
     table.mapping.no_invalid |= form.has("no-invalid");
     let list = |name: &str| form.text(name).split(',').map(str::trim).filter(|item| !item.is_empty());
+    table.accepted_rows = list("accept-rows").map(str::parse).collect::<Result<_, _>>()?;
     Ok(ImportRequest {
         table,
         basis,
@@ -97,7 +98,6 @@ fn read_request(mut table: TableInput, form: &mut FormData, basis: Basis) -> Res
         reason: form.text("reason").parse().ok().filter(|code| REASONS.contains(code)),
         confirms_zeros: form.has("confirm-zeros"),
         recounted: list("recounted").map(str::to_owned).collect(),
-        accepted_rows: list("accept-rows").map(str::parse).collect::<Result<_, _>>()?,
         added: list("add-stations").map(str::to_owned).collect(),
     })
 }

@@ -98,7 +98,7 @@ pub(crate) fn read_protocol_table(
 ) -> Result<(TypedProtocols, HiddenCounts, SkippedRows), Failure> {
     let mut file = reading.read(table, None, &**disk)?;
     let several = typed_by == TypedBy::Observers;
-    let typed = file.import(output, |input| read_confirmed_protocols(input.open()?, known, form, several, &[]));
+    let typed = file.import(output, |input| read_confirmed_protocols(input, known, form, several));
     let ((typed, hidden), omitted) = typed.map_err(|error| report_unusable_table(table, error, output))?;
     require_figures(table, &typed)?;
     file.save(&**disk, output)?;

@@ -201,12 +201,22 @@ struct ImportOutput {
 }
 
 fn import_official(arguments: &InboxOfficialArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let InboxOfficialArgs { folder, table: path, date, source, reading, empty_is_zero, no_invalid, partial } =
-        arguments;
+    let InboxOfficialArgs {
+        folder,
+        table: path,
+        date,
+        source,
+        reading,
+        empty_is_zero,
+        no_invalid,
+        partial,
+        accept_rows,
+    } = arguments;
     let inbox = open_inbox(folder, disk)?;
     let mut file = reading.read(path, Some(folder.join("official-columns.toml")), &**disk)?;
     file.input.mapping.empty_is_zero |= empty_is_zero;
     file.input.mapping.no_invalid |= no_invalid;
+    file.input.accepted_rows.clone_from(accept_rows);
     let mut session = LedgerSession::open_parallel(&inbox).map_err(filing_failure)?;
     let table =
         file.import(output, |input| OfficialTable::read(input, session.state().definition(), inbox.election().form()));
@@ -292,7 +302,7 @@ impl ImportOutput {
         lines.extend(self.reading.describe_notices(language));
         let rows = [
             (language.say("Imported as published, although the figures contradict each other:"), &self.contradictions),
-            (language.say("Left out, because they cannot be read:"), &self.unreadable),
+            (language.say("Left out, because they cannot be read or are in doubt:"), &self.unreadable),
         ];
         for (title, problems) in rows.into_iter().filter(|(_, problems)| !problems.is_empty()) {
             lines.push(title.to_owned());

@@ -5,6 +5,7 @@ use crate::support::table_args::TableArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_client::author::TypedTime;
+use tamga_workflows::table::RowRange;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum InboxLedgerCommand {
@@ -154,4 +155,7 @@ pub(crate) struct InboxOfficialArgs {
     /// The table is only a part of the figures, so the stations that it lacks have not lost their votes.
     #[arg(long)]
     pub(crate) partial: bool,
+    /// File rows although the table puts them in doubt. Give the rows that the messages name, such as 5,9-12.
+    #[arg(long, value_name = "ROW,…", value_delimiter = ',')]
+    pub(crate) accept_rows: Vec<RowRange>,
 }

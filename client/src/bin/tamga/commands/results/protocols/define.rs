@@ -19,7 +19,6 @@ use tamga_words::{Language, say};
 use tamga_workflows::define::{
     ContestPreview, DefinedElection, ElectionSettings, MAIN_FILE, RealElection, define_election,
 };
-use tamga_workflows::spares::is_spare;
 use tamga_workflows::table::{Mapping, TABLE_BYTES_MAX, TableInput};
 
 const DAY_MS: u64 = 86_400_000;
@@ -75,7 +74,7 @@ fn print_numbered_columns(table: &TableInput, output: &Output) {
 
 fn count_spares(defined: &DefinedElection) -> usize {
     let definition = defined.plan.definition();
-    definition.stations().keys().filter(|station| is_spare(definition, **station)).count()
+    definition.stations().keys().filter(|station| definition.is_spare(**station)).count()
 }
 
 /// Returns the last part of a folder's path, also for `.`.

@@ -112,14 +112,14 @@ fn read_request(
         None => Mapping::from_folder(&**disk, &find_session_folder(&arguments.place.pinned.genesis)?)
             .map_err(library_error)?,
     };
+    let accepted_rows = arguments.waiting.accept_rows.clone();
     Ok(ImportRequest {
-        table: read_table(path, &arguments.reading, mapping, disk)?,
+        table: TableInput { accepted_rows, ..read_table(path, &arguments.reading, mapping, disk)? },
         basis,
         is_remote: arguments.remote,
         reason: arguments.reason.map(|reason| reason as u32),
         confirms_zeros: arguments.confirm_zeros,
         recounted: arguments.recounted.clone(),
-        accepted_rows: arguments.waiting.accept_rows.clone(),
         added: arguments.waiting.add_stations.clone(),
     })
 }

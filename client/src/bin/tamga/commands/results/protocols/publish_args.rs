@@ -3,9 +3,8 @@
 use crate::support::args::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs, parse_pair};
 use clap::{Args, ValueEnum};
 use std::path::PathBuf;
-use tamga_workflows::import::RowRange;
 use tamga_workflows::prepare::election::args::parse_date;
-use tamga_workflows::table::ColumnChoice;
+use tamga_workflows::table::{ColumnChoice, RowRange};
 use toml::value::Date;
 
 #[derive(Debug, Args)]

@@ -25,7 +25,7 @@ use tamga_words::{Language, say};
 use tamga_workflows::filing::lock_folder;
 use tamga_workflows::import::{ImportReport, ImportRequest};
 use tamga_workflows::rehearsal::{ORGANISATIONS, RehearsalFolder, check_plan, submit_definition};
-use tamga_workflows::table::Mapping;
+use tamga_workflows::table::{Mapping, TableInput};
 use tokio::runtime::Runtime;
 
 const CHECK_NODES_EVERY: Duration = Duration::from_secs(1);
@@ -87,11 +87,11 @@ fn start(
         submit_definition(&mut session, &plan, key.signer(), progress)
     })?;
     drop(plan);
+    let accepted_rows = arguments.waiting.accept_rows.clone();
     let request = table.map(|table| ImportRequest {
         confirms_zeros: true,
-        accepted_rows: arguments.waiting.accept_rows.clone(),
         added: arguments.waiting.add_stations.clone(),
-        ..ImportRequest::new(table, Basis::Hand)
+        ..ImportRequest::new(TableInput { accepted_rows, ..table }, Basis::Hand)
     });
     let table = request.map(|request| import_table(&mut session, &request, key.signer(), output)).transpose()?;
     let key = folder.path.join(ORGANISATIONS[0]).join("organisation/record.key").display().to_string();
