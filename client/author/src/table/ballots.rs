@@ -49,6 +49,11 @@ impl<'a> BallotColumns<'a> {
         grid.sum(row, &self.ballots)
     }
 
+    /// Returns whether one of a row's ballot cells holds something other than a number.
+    pub fn is_garbled(&self, grid: &Grid, row: &GridRow) -> bool {
+        grid.read_sum(row, &self.ballots, true).is_err()
+    }
+
     /// Reads a row's counts by ballot position. Returns `None` if it has no figures yet.
     pub fn read_counts(&self, grid: &Grid, row: &GridRow, constituency: u32) -> Result<Option<Vec<u64>>, Problem> {
         let unknown = || Problem::UnknownConstituency { name: constituency.to_string() };

@@ -121,6 +121,16 @@ fn doubt_that_moves_to_another_constituency_is_recorded_before_the_protocols() {
 }
 
 #[test]
+fn row_that_cannot_be_read_keeps_a_whole_station_open() {
+    for row in ["Barracks,,4,1,55O\n", "Barracks,900,4,150,550,0,0\n"] {
+        let mut ledger = found_ledger(ROWS, 0);
+        assert_eq!(ledger.publish(&format!("{HEADING}{row}{ROWS}")).new, 3, "{row}");
+        assert!(ledger.read_export().ends_with(":900"), "{row}: {}", ledger.read_export());
+        assert_eq!(ledger.find_winner(), None, "{row}");
+    }
+}
+
+#[test]
 fn row_that_contradicts_its_electorate_is_filed_with_a_remark() {
     let report = found_ledger(ROWS, 0).publish(&format!("{HEADING}{}", ROWS.replace("2,900", "2,90")));
     assert_eq!(report.new, 3);

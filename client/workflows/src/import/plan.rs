@@ -34,8 +34,17 @@ pub fn plan_import(request: &ImportRequest, checker: &DraftChecker<'_>) -> Resul
         ImportPlan::new(ImportReport::new(grid.to_reading(), export), grid.to_mapping(&request.table.mapping));
     plan.mapping.added.clone_from(&spares.codes);
     let drafter = RowDrafter::new(request, checker, &layout)?;
-    let mut planner =
-        Planner { request, checker, grid: &grid, layout: &layout, drafter, plan, drafted: BTreeSet::new() };
+    let ceiling_max = definition.stations().keys().map(|station| definition.ceiling(*station)).max().unwrap_or(0);
+    let mut planner = Planner {
+        request,
+        checker,
+        grid: &grid,
+        layout: &layout,
+        drafter,
+        plan,
+        drafted: BTreeSet::new(),
+        ceiling_max,
+    };
     planner.plan_rows(scopes, &constituencies);
     planner.hold_unread_ballots();
     planner.close_spares(&spares);
@@ -69,6 +78,8 @@ struct Planner<'a> {
     plan: ImportPlan,
     /// The places that get a record.
     drafted: BTreeSet<Scope>,
+    /// The ceiling of the largest station, which is what a row of unknown size and place may hold.
+    ceiling_max: u64,
 }
 
 impl<'a> Planner<'a> {
@@ -138,15 +149,25 @@ impl<'a> Planner<'a> {
         let state = self.state();
         let definition = state.definition();
         let ballots = self.layout.ballots.add_up(self.grid, row);
+        let is_garbled = self.layout.ballots.is_garbled(self.grid, row);
         let Some(station) = place.and_then(|place| place.station()) else {
             // An added station that has not reported yet may hold its whole electorate.
-            let open = if ballots > 0 { ballots } else { self.layout.sums.read_electorate(self.grid, row) };
+            let electorate = self.layout.sums.read_electorate(self.grid, row);
+            let open = match ballots {
+                _ if is_garbled => ballots.max(electorate).max(self.ceiling_max),
+                0 => electorate,
+                _ => ballots,
+            };
             return self.plan.report.export.add_row(stated, ballots, open);
         };
         let constituency = definition.shown_constituency(station);
         let counts = self.layout.ballots.read_counts(self.grid, row, constituency).ok().flatten();
         let open = match (state.unit(to_unit(station)).and_then(|unit| unit.protocol(self.request.basis)), counts) {
-            _ if self.drafter.legal.is_annulled(to_unit(station)) || ballots == 0 => 0,
+            _ if self.drafter.legal.is_annulled(to_unit(station)) => 0,
+            (Some(published), _) if is_garbled => {
+                ballots.max(definition.ceiling(station)).saturating_add(count_ballots(published))
+            }
+            _ if ballots == 0 => 0,
             (None, _) => ballots.saturating_sub(definition.ceiling(station)),
             (Some(published), Some(counts)) if counts.len() == published.counts.len() => {
                 counts.iter().zip(&published.counts).map(|(new, old)| new.abs_diff(*old)).fold(0, u64::saturating_add)
@@ -160,7 +181,7 @@ impl<'a> Planner<'a> {
     fn hold_unread_ballots(&mut self) {
         let report = &mut self.plan.report;
         for problem in &self.grid.problems {
-            report.export.add_row(ANY_CONSTITUENCY, 0, 0);
+            report.export.add_row(ANY_CONSTITUENCY, 0, self.ceiling_max);
             report.problems.push(problem.clone());
         }
         for doubt in self.grid.doubts.iter().filter(|doubt| matches!(doubt.problem, Problem::WrongTotal { .. })) {
