@@ -175,4 +175,5 @@ fn ceremony_folder_reports_its_stage_and_the_next_command() {
     snapshot::add("The last signature", signed.out.lines().find(|line| line.contains("genesis.cbor")).unwrap());
     step("founded", "tamga-node join round/genesis.cbor");
     fine(&format!("ceremony check round/genesis.cbor --id {id}"));
+    assert!(fine(&format!("verify round/genesis.cbor --genesis {id}")).out.contains("this is the genesis record"));
 }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use std::path::Path;
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
 use tamga_ledger::kinds::{
-    self, ActEffect, AuditCount, AuditPlan, AuditSeed, Basis, CaseState, Issuer, Protocol, ProtocolBasis,
+    self, ActEffect, AuditCount, AuditPlan, AuditSeed, Basis, CaseState, Issuer, Protocol, ProtocolBasis, Stage,
 };
 use tamga_ledger::record::Scope;
 use tamga_ledger::trust::Trust;
@@ -284,6 +284,55 @@ fn station_is_called_non_decisive_only_if_no_recount_could_change_the_outcome() 
 }
 
 #[test]
+fn a_result_is_called_final_only_while_it_is_the_one_that_was_sealed() {
+    let mut case = Case::new([[30, 0, 0, 0, 0], [12, 0, 0, 0, 0], [12, 0, 0, 0, 0]]);
+    let check = |case: &Case, stage: &str, heading: &str| {
+        case.bundle("--station 1");
+        for command in ["results copy", "audit copy", "verify bundle --ledger copy"] {
+            let output: Value = serde_json::from_str(&case.output(&format!("{command} --json"))).unwrap();
+            assert_eq!(output["statuses"][0]["stage"], stage, "{command}");
+        }
+        assert_says(&case.output("results copy"), &[heading], &[]);
+        assert_says(&case.output("audit copy --html audit.html"), &[heading], &[]);
+        let mark = format!("data-stage=\"{stage}\"");
+        assert_says(&std::fs::read_to_string(case.desk.path("audit.html")).unwrap(), &[&mark], &[]);
+        assert_says(&case.first_sheet("--ledger copy"), &[&mark], &[]);
+    };
+    check(&case, "counting", "  Result (preliminary)");
+    assert!(case.world.seal_by(&[1, 2], Stage::Results).is_accepted());
+    check(&case, "sealed", "  Final result (sealed)");
+    case.act("3", Scope::Station(3), ActEffect::Annul);
+    check(&case, "changed-since-seal", "  Result (changed since the seal)");
+}
+
+#[test]
+fn a_protocol_that_its_scanner_contradicts_is_never_shown_alone() {
+    let mut case = Case::close();
+    let first = case.world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
+    case.refile(ProtocolBasis::Hand, [20, 9, 1, 0, 0]);
+    case.bundle("--station 1");
+    let squeeze = |text: String| text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let shown = ["These figures need a second look.", "Scanner: differs", "! K 30 27 20 −10"];
+    let history = ["identifications: 30, up to entry", "vote total published", "K: 27 → 20", "Bishkek time"];
+    assert_says(&squeeze(case.output("unit copy --station 1")), &[&shown[..], &history].concat(), &[]);
+    assert_says(&squeeze(case.output("verify bundle --ledger copy")), &shown, &["SHA-256"]);
+    assert_says(&case.output("verify bundle --verbose"), &["Other counts in this file differ", "SHA-256"], &["Z ·"]);
+
+    let replaced = [&shown[..], &["This protocol is not in force."]].concat();
+    let code = tamga_ledger::summary::paper_code(&first);
+    assert_says(&squeeze(case.output(&format!("verify {code} --ledger copy"))), &replaced, &[]);
+    case.output(&format!("prove copy --record {first} --out receipt"));
+    let page = |options: &str| {
+        case.output(&format!("verify receipt --html receipt.html{options}"));
+        std::fs::read_to_string(case.desk.path("receipt.html")).unwrap()
+    };
+    assert_says(&page(""), &["not compared with other evidence"], &[]);
+    assert_says(&page(" --ledger copy"), &[shown[0], "K: 27"], &["position 1", "class=\"yes\""]);
+    // A ledger that cannot be read does not make the receipt any less valid.
+    assert_says(&page(" --ledger absent"), &["not compared with other evidence"], &[]);
+}
+
+#[test]
 fn commands_mention_no_constituency_or_seat_in_a_presidential_election() {
     let mut case = Case::close();
     case.act("3", Scope::Constituency(1), ActEffect::Withdraw { position: 3 });
@@ -310,7 +359,7 @@ fn commands_mention_no_constituency_or_seat_in_a_presidential_election() {
     let verify = ["verify", "receipt", "--genesis", &genesis, "--lang", "en", "--html", "receipt.html"];
     assert_says(&case.output_with_pins(&verify), &["constituency 1"], &[]);
     case.output_with_pins(&["trust", "add", "president", &genesis, "./copy"]);
-    assert_says(&case.output_with_pins(&verify), &["\n  the election\n"], &["constituency"]);
+    assert_says(&case.output_with_pins(&verify), &["act, the election) was recorded"], &["constituency"]);
     let page = std::fs::read_to_string(case.desk.path("receipt.html")).unwrap();
     assert_says(&page, &[], &["constituency 1", "округ 1"]);
 }

@@ -173,7 +173,7 @@ fn unexpected_keys_signers_and_copies_are_reported_and_the_audit_still_passes() 
 
 #[test]
 fn the_audit_says_when_an_act_changed_the_result_after_the_results_seal() {
-    let changed = ["The result has changed since the Results seal"];
+    let changed = ["This result has changed since the Results seal"];
     let plan = presidential_plan(4);
     let mut world = evening(&plan, [30, 30]);
     count(&mut world, 30);

@@ -232,8 +232,8 @@ async fn late_couriers_admissions_count_once_two_organisations_confirm_them() {
     }
     let unconfirmed = "admissions: 4; possible double votes: 1";
     evening.site.wait_for_page("/en/stations/1", unconfirmed).await;
-    let results = evening.run("results").await;
-    assert!(results.contains(unconfirmed) && results.contains(" 0 offline conflict"), "{results}");
+    let results = evening.run("results --verbose").await;
+    assert!(results.contains(unconfirmed) && results.contains("while offline: 0."), "{results}");
     for console in &evening.consoles {
         console.wait_for_page("/en/stations/1", "/acts/new/confirm-admissions?place=1-1").await;
     }
@@ -242,7 +242,7 @@ async fn late_couriers_admissions_count_once_two_organisations_confirm_them() {
     assert_says(&evening.enact("confirm-admissions", "1", &[("place", "1-1")], 2).await, "also admitted at: 3/1");
     evening.site.wait_for_page("/en/stations/1", "admissions: 4; double votes: 1").await;
     assert_eq!(evening.site.get("/api/v1/constituencies/1").await.json()["certain"]["turnout"]["voters"], 5);
-    assert_says(&evening.run("results").await, " 1 offline conflict");
+    assert_says(&evening.run("results --verbose").await, "while offline: 1.");
     evening.run("audit").await;
 }
 

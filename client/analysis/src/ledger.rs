@@ -72,7 +72,8 @@ impl<'a> LedgerDataset<'a> {
     pub fn build(self) -> Dataset {
         let definition = self.state.definition();
         let election = self.state.election();
-        let stations = definition.stations().values().map(|station| self.read_station(station)).collect();
+        let used = definition.stations().values().filter(|station| !self.state.is_unused_spare(station.number));
+        let stations = used.map(|station| self.read_station(station)).collect();
         Dataset {
             title: election.map_or_else(|| untranslated(""), |election| tamga_labels::parallel::words::title(election)),
             source: Source::Ledger {

@@ -338,7 +338,7 @@ fn commands_print_human_readable_output_by_default() {
     let folder = ledger().folder.path().display().to_string();
     for (command, words) in [
         ("results", "Constituency 1"),
-        ("audit", "this audit does not prove"),
+        ("audit", "not the paper ballots"),
         ("checkpoint", "3 of 3"),
         ("anomalies", "This list accuses nobody"),
     ] {

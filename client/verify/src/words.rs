@@ -358,7 +358,10 @@ pub const fn sealed_in_words(stage: Stage, language: Language) -> &'static str {
         Stage::Roll => language.say("after this, no voter can be removed or moved"),
         Stage::Voting => language
             .say("after it nobody votes anywhere, and the pseudonyms of those who voted are published, but no names"),
-        Stage::Results => language.say("after this, no protocols, totals or tables are accepted"),
+        Stage::Results => language.say(
+            "after this, no protocol is accepted without a recount order, but legal acts and sums of hidden ballots \
+             can still change the result",
+        ),
         Stage::Archive => language.say("after this, no legal acts or complaints are accepted"),
     }
 }

@@ -63,12 +63,12 @@ pub(super) async fn list(State(site): SiteState, uri: Uri) -> Result<Response, P
     let given = parameters(&uri, &["from", "limit", "at", "covering"])?;
     let single = ["at", "covering"].into_iter().filter(|name| given.contains_key(*name)).count();
     if single > 1 || (single == 1 && given.len() > 1) {
-        return Err(Problem::bad_parameter("at and covering stand alone".to_owned()));
+        return Err(Problem::bad_parameter("Use \"at\" or \"covering\" without any other parameter.".to_owned()));
     }
     let no_cache = [(header::CACHE_CONTROL, "no-cache")];
     if let Some(text) = given.get("at") {
         let at_ms = parse_utc(text).ok_or_else(|| {
-            Problem::bad_parameter("at is a time like 2025-11-30T14:15:00Z, or milliseconds since 1970".to_owned())
+            Problem::bad_value("at", "a time such as 2025-11-30T14:15:00Z, or milliseconds since 1970")
         })?;
         let published = site.published_size()?;
         let found = site.read(move |core| published_by(core.store(), at_ms, published)).await;
@@ -85,7 +85,7 @@ pub(super) async fn list(State(site): SiteState, uri: Uri) -> Result<Response, P
     let from = given.get("from").map_or(Ok(0), |text| number("from", text))?;
     let limit = given.get("limit").map_or(Ok(PAGE_MAX as u64), |text| number("limit", text))?;
     if limit == 0 || limit > PAGE_MAX as u64 {
-        return Err(Problem::bad_parameter(format!("limit is 1 to {PAGE_MAX}")));
+        return Err(Problem::bad_value("limit", format!("between 1 and {PAGE_MAX}")));
     }
     let published = site.published_size()?;
     let Ok(from) = TreeSize::new(from) else { return Err(Problem::size_not_published(from, published)) };

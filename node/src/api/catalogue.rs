@@ -40,7 +40,7 @@ pub(super) fn range(uri: &Uri, besides: &[&str]) -> Result<(Range, BTreeMap<Stri
     let from = given.get("from").map_or(Ok(0), |text| number("from", text))?;
     let limit = given.get("limit").map_or(Ok(PAGE_DEFAULT), |text| number("limit", text))?;
     if !(1..=PAGE_MAX).contains(&limit) {
-        return Err(Problem::bad_parameter(format!("limit is a number from 1 to {PAGE_MAX}, not {limit}")));
+        return Err(Problem::bad_value("limit", format!("between 1 and {PAGE_MAX}")));
     }
     // The limit is at most 200, so the cast is safe.
     Ok((Range { from, limit: limit as usize }, given))
@@ -249,7 +249,7 @@ pub(super) async fn station_records(
 /// `GET /api/v1/records?kind=&from=&limit=` lists the published records of one kind.
 pub(super) async fn records(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let (range, given) = range(&uri, &["kind"])?;
-    let name = given.get("kind").ok_or_else(|| Problem::bad_parameter("the parameter kind is missing".to_owned()))?;
+    let name = given.get("kind").ok_or_else(|| Problem::missing_parameter("kind"))?;
     let kind = kind_by_name(name)?;
     list(&site, &headers, &format!("records-{}", kind as u16), range, |lists| lists.kind(kind as u16))
 }
@@ -262,7 +262,7 @@ fn kind_by_name(name: &str) -> Result<RecordKind, Problem> {
     let names: Vec<(String, RecordKind)> = listed.filter_map(|kind| Some((kind_name(kind)?, kind))).collect();
     names.iter().find(|(known, _)| known == name).map(|(_, kind)| *kind).ok_or_else(|| {
         let known: Vec<&str> = names.iter().map(|(name, _)| name.as_str()).collect();
-        Problem::bad_parameter(format!("kind is one of {}", known.join(", ")))
+        Problem::bad_value("kind", format!("one of {}", known.join(", ")))
     })
 }
 

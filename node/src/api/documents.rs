@@ -98,7 +98,7 @@ fn reserve(site: &Site, caller: Option<Caller>, bytes: usize) -> Result<Lease, P
 fn refuse_range(bytes: usize) -> HttpResponse {
     let problem = Problem {
         status: StatusCode::RANGE_NOT_SATISFIABLE,
-        ..Problem::bad_parameter(format!("the range lies outside the file, which has {bytes} bytes"))
+        ..Problem::bad_parameter(format!("The range is outside the file, which has {bytes} bytes."))
     };
     ([(header::CONTENT_RANGE, format!("bytes */{bytes}"))], problem).into_response()
 }
@@ -112,8 +112,8 @@ pub(super) async fn file(
     headers: HeaderMap,
 ) -> Result<HttpResponse, Problem> {
     let parsed = digest.parse::<Digest>().ok().filter(|parsed| parsed.to_string() == digest);
-    let digest =
-        parsed.ok_or_else(|| Problem::bad_parameter("a digest is 64 lower-case hexadecimal digits".to_owned()))?;
+    let digest = parsed
+        .ok_or_else(|| Problem::bad_parameter("The digest must be 64 lower-case hexadecimal digits.".to_owned()))?;
     let (media, bytes) = match check_readable(&site, digest, false).await {
         // A cache keeps its copy of the file until it gets a response that it may store instead.
         Err(problem) if problem.status == StatusCode::UNAVAILABLE_FOR_LEGAL_REASONS => {

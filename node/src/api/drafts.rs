@@ -50,16 +50,16 @@ pub(super) async fn ask(
 ) -> Result<Json<Value>, Problem> {
     let DraftRequest { record, numbers, reservation } = serde_json::from_slice(&body).map_err(|_| {
         Problem::bad_draft(
-            "The body is a JSON object: record, without signatures, in base64; numbers, if it needs one.",
+            "The body must be a JSON object with the unsigned \"record\" in base64, and optionally \"numbers\".",
         )
     })?;
-    let record = BASE64.decode(record).map_err(|_| Problem::bad_draft("The field record is not base64."))?;
+    let record = BASE64.decode(record).map_err(|_| Problem::bad_draft("The field \"record\" is not valid base64."))?;
     let author = codec::decode::<Record>(&record, RECORD_BYTES_MAX).ok().and_then(|record| record.author_key());
     if author.is_none() || author != key.parse::<KeyId>().ok() {
-        return Err(Problem::bad_draft("The address does not name the id of the key that is this draft's author."));
+        return Err(Problem::bad_draft("The key id in the address must be that of the draft's author."));
     }
     let reservation = reservation.map(|signed| BASE64.decode(signed)).transpose();
-    let reservation = reservation.map_err(|_| Problem::bad_draft("The field reservation is not base64."))?;
+    let reservation = reservation.map_err(|_| Problem::bad_draft("The field \"reservation\" is not valid base64."))?;
     let (drafted, detail) =
         site.core.review_draft_in_detail(record.into(), numbers, reservation.map(Bytes::from)).await.map_err(
             |error| match error {

@@ -43,7 +43,7 @@ pub(super) async fn ask(State(site): SiteState, headers: HeaderMap, body: Body) 
         return Err(Problem::media_type());
     }
     let body = to_bytes(body, BODY_BYTES_MAX).await;
-    let body = body.map_err(|_| Problem::bad_inquiry(&format!("the body is longer than {BODY_BYTES_MAX} bytes")))?;
+    let body = body.map_err(|_| Problem::bad_inquiry(&format!("The body is longer than {BODY_BYTES_MAX} bytes.")))?;
     let inquiry = if as_json { decode_json_inquiry(&body)? } else { body };
     let answer = site.core.inquire(inquiry).await.map_err(|error| problem(&error))?;
     let mut response = if as_json {
@@ -61,7 +61,7 @@ fn decode_json_inquiry(body: &[u8]) -> Result<Bytes, Problem> {
     let inquiry = asked.and_then(|asked| BASE64.decode(asked.inquiry).ok());
     inquiry.map(Bytes::from).ok_or_else(|| {
         Problem::bad_inquiry(
-            "the body is not a JSON object whose only field, inquiry, has the signed inquiry in base64",
+            "The body must be a JSON object whose only field, \"inquiry\", is the signed inquiry in base64.",
         )
     })
 }

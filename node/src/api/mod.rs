@@ -572,15 +572,18 @@ async fn index(State(site): SiteState) -> String {
 /// Parses the query parameters, rejecting repeated ones and any that are not in `known`.
 fn parameters(uri: &Uri, known: &[&str]) -> Result<BTreeMap<String, String>, Problem> {
     let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(uri)
-        .map_err(|_| Problem::bad_parameter("the query string cannot be read".to_owned()))?;
+        .map_err(|_| Problem::bad_parameter("The query string is malformed.".to_owned()))?;
     let mut found = BTreeMap::new();
     for (name, value) in pairs {
         if !known.contains(&name.as_str()) {
             let shown: String = name.chars().take(40).collect();
-            return Err(Problem::bad_parameter(format!("unknown parameter {shown:?}; known: {}", known.join(", "))));
+            return Err(Problem::bad_parameter(format!(
+                "Unknown parameter {shown:?}. Allowed here: {}.",
+                known.join(", ")
+            )));
         }
         if found.insert(name.clone(), value).is_some() {
-            return Err(Problem::bad_parameter(format!("parameter {name:?} stands twice")));
+            return Err(Problem::bad_parameter(format!("The parameter {name:?} is given twice.")));
         }
     }
     Ok(found)
@@ -591,6 +594,6 @@ fn number(name: &str, text: &str) -> Result<u64, Problem> {
     let digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|_| digits).ok_or_else(|| {
         let shown: String = text.chars().take(40).collect();
-        Problem::bad_parameter(format!("{name} is a decimal number, not {shown:?}"))
+        Problem::bad_value(name, format!("a decimal number, not {shown:?}"))
     })
 }

@@ -38,46 +38,54 @@ impl Problem {
     }
 
     pub(crate) fn bad_parameter(detail: String) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, "bad-parameter", "A parameter cannot be used", detail)
+        Self::new(StatusCode::BAD_REQUEST, "bad-parameter", "Invalid parameter", detail)
+    }
+
+    /// Creates the error for a parameter whose value is not what `expected` describes.
+    pub(crate) fn bad_value(name: &str, expected: impl Display) -> Self {
+        Self::bad_parameter(format!("The parameter \"{name}\" must be {expected}."))
+    }
+
+    pub(crate) fn missing_parameter(name: &str) -> Self {
+        Self::bad_parameter(format!("The parameter \"{name}\" is missing."))
     }
 
     pub(crate) fn no_such_route(path: &str) -> Self {
         let shown: String = path.chars().take(100).collect();
-        let detail = format!("There is nothing at {shown}; the list of what there is stands at /api/.");
+        let detail = format!("There is nothing at {shown}. See /api/ for a list of addresses.");
         Self::new(StatusCode::NOT_FOUND, "no-such-route", "No such address", detail)
     }
 
     pub(crate) fn wrong_method(method: &Method) -> Self {
         // A few routes use POST, because their requests must not appear in a URL.
         let way = if matches!(*method, Method::GET | Method::HEAD) {
-            "this address takes a POST; /api/openapi.json has its body"
+            "this address takes a POST, whose body is described in /api/openapi.json"
         } else {
-            "HTTP is for reading (GET). Records are submitted over gRPC"
+            "this address is for reading (GET), and records are submitted over gRPC"
         };
-        let detail = format!("{method} is not possible here: {way}.");
-        Self::new(StatusCode::METHOD_NOT_ALLOWED, "wrong-method", "Not a way to use this address", detail)
+        let detail = format!("{method} is not allowed here: {way}.");
+        Self::new(StatusCode::METHOD_NOT_ALLOWED, "wrong-method", "Method not allowed", detail)
     }
 
     /// Creates the error for a request that was rejected before it reached a handler.
     pub(crate) fn unreadable(status: StatusCode) -> Self {
-        let detail =
-            "The request cannot be read: its address is no UTF-8 behind the percent signs, or its body is too long.";
-        Self::new(status, "unreadable", "The request cannot be read", detail)
+        let detail = "The request's address is not valid percent-encoded UTF-8, or its body is too long.";
+        Self::new(status, "unreadable", "Unreadable request", detail)
     }
 
     pub(crate) fn nothing_published() -> Self {
-        let detail = "No checkpoint has been published yet: the organisations have not cosigned one. Ask again soon.";
+        let detail = "The organisations have not cosigned a checkpoint yet. Try again shortly.";
         Self::new(StatusCode::SERVICE_UNAVAILABLE, "nothing-published", "Nothing published yet", detail).retry(1)
     }
 
     pub(crate) fn bad_tile_path(detail: String) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, "bad-tile-path", "Not the path of a tile", detail)
+        Self::new(StatusCode::BAD_REQUEST, "bad-tile-path", "Invalid tile path", detail)
     }
 
     pub(crate) fn no_such_tile(path: &impl Display, published: TreeSize) -> Self {
         let detail = format!(
-            "{path} is not part of the latest published checkpoint, whose size is {published}; ask for the width that \
-             belongs to this size, or again later."
+            "{path} is not part of the latest published checkpoint, whose size is {published}. Request the width for \
+             that size, or try again later."
         );
         Self::new(StatusCode::NOT_FOUND, "no-such-tile", "No such tile yet", detail)
     }
@@ -95,32 +103,32 @@ impl Problem {
 
     pub(crate) fn no_such_checkpoint(size: TreeSize) -> Self {
         let detail = format!(
-            "No checkpoint of exactly {size} entries was published; /api/v1/checkpoints?covering={size} gives the first one \
-             of at least this size."
+            "No checkpoint of exactly {size} entries was published. Use /api/v1/checkpoints?covering={size} \
+             for the first one of at least that size."
         );
         Self::new(StatusCode::NOT_FOUND, "no-such-checkpoint", "No such checkpoint", detail)
     }
 
     pub(crate) fn no_checkpoint_by_then() -> Self {
-        let detail = "This node had published no checkpoint by then.";
+        let detail = "This node had not published a checkpoint by that time.";
         Self::new(StatusCode::NOT_FOUND, "no-such-checkpoint", "No such checkpoint", detail)
     }
 
     pub(crate) fn moment_not_kept() -> Self {
-        let detail = "This node keeps the figures of each full hour, and those before and after each act and seal, since it was \
-                      started. since is an hour of Bishkek like 21:00, a time like 2025-11-30T15:00:00Z, or the size of a \
-                      checkpoint that is kept.";
-        Self::new(StatusCode::NOT_FOUND, "moment-not-kept", "Moment not kept", detail)
+        let detail = "This node has no figures for that moment. Since it started, it has saved them at each full hour, \
+                      and before and after each act and seal. Set \"since\" to a local hour such as 21:00, a time such as \
+                      2025-11-30T15:00:00Z, or the size of a saved checkpoint.";
+        Self::new(StatusCode::NOT_FOUND, "moment-not-kept", "No figures for that moment", detail)
     }
 
     pub(crate) fn no_such_record() -> Self {
         let detail = "This node has no record with this id. If you hold a promise for it, ask the node that signed the \
-                      promise; after its deadline the promise is evidence.";
+                      promise. After its deadline, the promise is evidence against that node.";
         Self::new(StatusCode::NOT_FOUND, "no-such-record", "No such record", detail)
     }
 
     pub(crate) fn no_such_protocol(code: &str) -> Self {
-        let detail = format!("No published protocol has the code {code}. Check the code, or ask again later.");
+        let detail = format!("No published protocol has the code {code}. Check the code, or try again later.");
         Self::new(StatusCode::NOT_FOUND, "no-such-record", "No such record", detail)
     }
 
@@ -131,13 +139,13 @@ impl Problem {
         if read {
             return self;
         }
-        let detail = "This node is still reading the published records, as after each of its starts. Ask again soon, or ask \
+        let detail = "This node has just started, and is still reading the published records. Try again shortly, or use \
                       another node.";
-        Self::new(StatusCode::SERVICE_UNAVAILABLE, "not-read-yet", "Not read yet", detail).retry(2)
+        Self::new(StatusCode::SERVICE_UNAVAILABLE, "not-read-yet", "This node is starting", detail).retry(2)
     }
 
     pub(crate) fn no_such_piece() -> Self {
-        let detail = "Nothing that is published names this serial number. /api/v1/custody lists those that are in the inventory.";
+        let detail = "No published record has this serial number. See /api/v1/custody for the inventory.";
         Self::new(StatusCode::NOT_FOUND, "no-such-piece", "No such piece of equipment", detail)
     }
 
@@ -153,8 +161,8 @@ impl Problem {
 
     pub(crate) fn too_many_requests(after_s: u32) -> Self {
         let detail = format!(
-            "Your address has asked for more than this node gives to one. Ask again in {after_s} s, ask another node, or use \
-             a mirror: all serve the same bytes."
+            "Your address has exceeded this node's rate limit. Try again in {after_s} s, or use another node or a \
+             mirror: they all serve the same data."
         );
         let status = StatusCode::TOO_MANY_REQUESTS;
         Self::new(status, "too-many-requests", "Too many requests", detail).retry(after_s)
@@ -167,8 +175,7 @@ impl Problem {
     }
 
     pub(crate) fn too_many_streams() -> Self {
-        let detail =
-            "This node keeps as many streams open as it may. Ask another node, or ask /checkpoint from time to time.";
+        let detail = "This node has reached its limit of open streams. Use another node, or poll /checkpoint.";
         Self::new(StatusCode::SERVICE_UNAVAILABLE, "too-many-streams", "Too many streams", detail).retry(30)
     }
 
@@ -179,46 +186,45 @@ impl Problem {
     }
 
     pub(crate) fn media_type() -> Self {
-        let detail = "An inquiry is sent as application/cbor, or as application/json with the same bytes in base64.";
-        Self::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "media-type", "Another media type", detail)
+        let detail = "Send the inquiry as application/cbor, or as application/json with the same bytes in base64.";
+        Self::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "media-type", "Unsupported media type", detail)
     }
 
     pub(crate) fn bad_inquiry(detail: &str) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, "bad-inquiry", "Not an inquiry", detail)
+        Self::new(StatusCode::BAD_REQUEST, "bad-inquiry", "Invalid inquiry", detail)
     }
 
     pub(crate) fn bad_draft(detail: &str) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, "bad-draft", "Not a draft", detail)
+        Self::new(StatusCode::BAD_REQUEST, "bad-draft", "Invalid draft", detail)
     }
 
     pub(crate) fn bad_protocol(detail: &str) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, "bad-protocol", "Not a validly signed protocol", detail)
+        Self::new(StatusCode::BAD_REQUEST, "bad-protocol", "Invalid signed protocol", detail)
     }
 
     pub(crate) fn may_not_ask(detail: &str) -> Self {
-        Self::new(StatusCode::FORBIDDEN, "may-not-ask", "Not allowed to ask", detail)
+        Self::new(StatusCode::FORBIDDEN, "may-not-ask", "Inquiry not allowed", detail)
     }
 
     pub(crate) fn no_quorum_now(detail: &str) -> Self {
-        Self::new(StatusCode::SERVICE_UNAVAILABLE, "no-answer-now", "No answer that holds now", detail).retry(2)
+        Self::new(StatusCode::SERVICE_UNAVAILABLE, "no-answer-now", "Temporarily unable to answer", detail).retry(2)
     }
 
     pub(crate) fn damaged() -> Self {
-        let detail =
-            "A part of this node's ledger is damaged. Every other node holds the same ledger: ask another one.";
+        let detail = "Part of this node's ledger is damaged. Use another node: they all hold the same ledger.";
         Self::new(StatusCode::SERVICE_UNAVAILABLE, "damaged", "This node is damaged", detail)
     }
 
     pub(crate) fn too_slow() -> Self {
-        let detail = "The node did not answer in time. Asking again is safe.";
-        Self::new(StatusCode::GATEWAY_TIMEOUT, "too-slow", "Too slow", detail).retry(2)
+        let detail = "The node did not answer in time. It is safe to try again.";
+        Self::new(StatusCode::GATEWAY_TIMEOUT, "too-slow", "Request timed out", detail).retry(2)
     }
 
     /// Logs an internal failure for the operator, and tells the caller to try another node.
     pub(crate) fn internal(reason: &impl Display) -> Self {
         tracing::error!(%reason, request = middleware::request_id(), "internal error in a public request");
-        let detail = "This node cannot read its ledger now. Every other node holds the same ledger: ask another one.";
-        Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", "This node has a problem", detail)
+        let detail = "This node cannot read its ledger now. Use another node: they all hold the same ledger.";
+        Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", "Internal error", detail)
     }
 
     pub(crate) fn receipt(error: &ReceiptError) -> Self {

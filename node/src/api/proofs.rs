@@ -71,10 +71,10 @@ fn parse_inclusion_request(site: &Site, uri: &Uri) -> Result<InclusionRequest, P
         Some(text) => problem::size(number("size", text)?, published)?,
         None => published,
     };
-    let leaf = given.get("leaf").ok_or_else(|| Problem::bad_parameter("the parameter leaf is missing".to_owned()))?;
+    let leaf = given.get("leaf").ok_or_else(|| Problem::missing_parameter("leaf"))?;
     let leaf = problem::leaf(number("leaf", leaf)?, published)?;
     if leaf.within(size).is_err() {
-        return Err(Problem::bad_parameter(format!("leaf {leaf} is not among the first {size} entries")));
+        return Err(Problem::bad_parameter(format!("Leaf {leaf} is not among the first {size} entries.")));
     }
     Ok(InclusionRequest { leaf, size, named: given.contains_key("size"), published })
 }
@@ -172,10 +172,10 @@ pub(super) async fn consistency(State(site): SiteState, uri: Uri) -> Result<Resp
         Some(text) => problem::size(number("to", text)?, published)?,
         None => published,
     };
-    let from = given.get("from").ok_or_else(|| Problem::bad_parameter("the parameter from is missing".to_owned()))?;
+    let from = given.get("from").ok_or_else(|| Problem::missing_parameter("from"))?;
     let from = problem::size(number("from", from)?, published)?;
     if from > to || from.is_empty() {
-        return Err(Problem::bad_parameter(format!("from is a size from 1 to {to}, not {from}")));
+        return Err(Problem::bad_value("from", format!("a size between 1 and {to}")));
     }
     let tiles = Tiles::fetch(&site, [from.get() - 1, from.get(), to.get()], published).await?;
     let proof = consistency_json(&tiles, from, to).map_err(|error| Problem::internal(&error))?;
@@ -230,7 +230,7 @@ pub(super) async fn receipt(
         "json" => return Ok((caching, Json(receipt_json(&receipt))).into_response()),
         "cbor" => receipt.to_bytes(),
         "bundle" => site.read(move |core| encode_bundle(core, &receipt)).await?,
-        _ => return Err(Problem::bad_parameter("format is json, cbor or bundle".to_owned())),
+        _ => return Err(Problem::bad_value("format", "json, cbor or bundle")),
     };
     Ok(([(header::CONTENT_TYPE, "application/cbor")], caching, bytes).into_response())
 }

@@ -63,7 +63,7 @@ pub(crate) async fn blake3(State(site): SiteState, Path(path): Path<String>) -> 
     let published = site.published_size()?;
     let tile = parse(&path, published)?;
     if tile.kind() == TileKind::Entries {
-        let detail = format!("Both trees stand over the same entries: they are at /{tile}.");
+        let detail = format!("Both trees share the same entries, which are at /{tile}.");
         return Err(Problem::bad_tile_path(detail));
     }
     hashes::<Blake3Tree>(&site, &tile, published).await

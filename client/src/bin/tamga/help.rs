@@ -1,4 +1,4 @@
-//! Lays out `tamga --help`: what the program is, its main commands, and the names of the others by role.
+//! Lays out `tamga --help`: what the program is, its main commands, and the others by role.
 
 use crate::commands::args::Arguments;
 use clap::builder::StyledStr;
@@ -11,8 +11,28 @@ use tamga_words::arguments::language;
 /// The column at which help text wraps. It matches the `max_term_width` setting on [`Arguments`].
 const WIDTH_MAX: usize = 100;
 
-/// The commands that are listed with their descriptions.
+/// The commands that the first screen lists.
 const MAIN_COMMANDS: [&str; 7] = ["practice", "start", "trust", "verify", "audit", "results", "bundle"];
+
+/// The examples at the end of a command's help. They need no translation.
+const EXAMPLES: [(&str, &[&str]); 3] = [
+    (
+        "verify",
+        &[
+            "receipt.tamga --genesis DIGEST",
+            "3JMV3-9V001 --ledger https://results.example --genesis DIGEST",
+            "station-12.tamga --ledger kg-2025 --html report.html",
+        ],
+    ),
+    ("audit", &["https://results.example --genesis DIGEST", "kg-2025 --html report.html"]),
+    (
+        "bundle",
+        &[
+            "https://results.example --genesis DIGEST --station 12 --out station-12.tamga",
+            "kg-2025 --constituency 3 --out constituency-3.tamga",
+        ],
+    ),
+];
 
 /// The program's arguments, with the grouped help screen in place of clap's single list of commands.
 pub(crate) struct WithGroupedHelp(pub(crate) Arguments);
@@ -60,22 +80,36 @@ const fn groups(language: Language) -> [(&'static str, &'static [&'static str]);
     ]
 }
 
-/// Sets a top-level help template that lists the commands in groups. This does not affect the commands themselves,
-/// shell completions or man pages.
+/// Lists the commands in groups, sets the global options apart, and adds the examples. This does not affect the
+/// commands themselves, shell completions or man pages.
 fn with_grouped_help(command: clap::Command, language: Language) -> clap::Command {
     let header = *command.get_styles().get_header();
     let heading = |text: &str| format!("{header}{text}{header:#}\n");
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n\n".to_owned();
-    text += &heading(language.say_as("help", "Commands:"));
-    let _ = writeln!(text, "{}", list_commands(&command, &MAIN_COMMANDS, language).ansi());
-    for (title, names) in groups(language) {
-        let _ = writeln!(text, "{header}{title}{header:#} {}", names.join(", "));
+    let main = (language.say_as("help", "Commands:"), &MAIN_COMMANDS[..]);
+    for (title, names) in [main].into_iter().chain(groups(language)) {
+        let _ = writeln!(text, "{}{}", heading(title), list_commands(&command, names, language).ansi());
     }
-    text += "\n";
-    text += &heading(language.say_as("help", "Options:"));
-    text += "{options}\n\n";
+    let global = language.say_as("help", "Global options");
+    let _ = writeln!(text, "{}{}", heading(&format!("{global}:")), list_options(&command, language).ansi());
     text += language.say_as("help", "Run 'tamga help COMMAND' to learn more about a command.");
-    command.help_template(text)
+    // Few commands ever wait, so only the list above mentions that option.
+    let command = command.mut_args(|option| option.help_heading(global)).mut_arg("wait", |option| option.hide(true));
+    EXAMPLES.into_iter().fold(command.help_template(text), |command, (name, examples)| {
+        let lines: String = examples.iter().map(|words| format!("  tamga {name} {words}\n")).collect();
+        let after = heading(language.say_as("help", "Examples:")) + lines.trim_end();
+        command.mut_subcommand(name, |own| own.after_help(after))
+    })
+}
+
+/// Renders the program's own options with their descriptions.
+fn list_options(program: &clap::Command, language: Language) -> StyledStr {
+    let options = program.get_arguments().map(|option| {
+        let help = option.get_help().map(ToString::to_string).unwrap_or_default();
+        option.clone().help(language.say_as("help", &help).to_owned())
+    });
+    let group = clap::Command::new("group").args(options).version("0");
+    group.max_term_width(WIDTH_MAX).help_template("{options}").render_help()
 }
 
 /// Renders the named commands with their descriptions. clap does the alignment and wrapping.
@@ -116,7 +150,24 @@ mod tests {
             let screen = help.lines().take(24).collect::<Vec<_>>().join("\n");
             assert!(MAIN_COMMANDS.iter().all(|name| screen.contains(&format!("\n  {name}  "))), "{screen}");
             for (title, names) in groups(language) {
-                assert!(help.contains(&format!("\n{title} {}\n", names.join(", "))), "{help}");
+                let group = help.split_once(&format!("\n{title}")).unwrap().1.split("\n\n").next().unwrap();
+                assert!(names.iter().all(|name| group.contains(&format!("\n  {name}  "))), "{group}");
+            }
+            assert!(help.contains("--wait <SECONDS>"), "{help}");
+        }
+    }
+
+    #[test]
+    fn a_command_lists_its_own_options_then_the_global_ones_then_examples_that_parse() {
+        let digest = "0f".repeat(32);
+        for (name, examples) in EXAMPLES {
+            let program = with_grouped_help(Arguments::command(), Language::En);
+            let help = program.try_get_matches_from(["tamga", name, "--help"]).unwrap_err().to_string();
+            let places = ["--genesis <DIGEST>  ", "Global options:", "--json", "Examples:"].map(|text| help.find(text));
+            assert!(places[0].is_some() && places.is_sorted() && !help.contains("--wait"), "{help}");
+            for example in examples {
+                let line = format!("tamga {name} {} --genesis {digest}", example.replace(" --genesis DIGEST", ""));
+                Arguments::try_parse_from(line.split(' ')).unwrap();
             }
         }
     }

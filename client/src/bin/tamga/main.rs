@@ -9,7 +9,7 @@
 //! | module | purpose |
 //! |---|---|
 //! | [`command_line`] | parses the arguments and resolves the names of pinned elections |
-//! | [`help`] | lays out the first screen of `--help` |
+//! | [`help`] | lays out `--help`: the groups of commands, the global options and the examples |
 //! | [`commands`] | one folder for each role, with its commands and their arguments |
 //! | [`support`] | files, keys, sources, output and errors; it imports no command |
 //!
@@ -36,12 +36,12 @@ fn main() -> ExitCode {
 
 fn run() -> ExitCode {
     // clap exits with 2 on a usage error, which matches our "could not check".
-    let Arguments { json, lang, wait, command } = parse_command_line();
+    let Arguments { json, verbose, lang, wait, command } = parse_command_line();
     // A mirror runs all night on a small server, and would otherwise take half as much memory again.
     if matches!(command, Command::Mirror(_)) {
         tamga_platform::allocator::restart_with_limits();
     }
-    let output = open_terminal(json, lang);
+    let output = open_terminal(json, lang).with_details(verbose);
     set_first_checkpoint_wait(wait, output.clone());
     support::programs::follow_parent();
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);

@@ -157,6 +157,27 @@ fn export_is_recorded_once_with_the_ballots_that_the_bound_lacks() {
 }
 
 #[test]
+fn spare_station_is_only_listed_and_exported_once_it_has_ballots() {
+    use tamga_client::report::{Stamp, nist_report};
+
+    let mut ledger = found_ledger(ROWS, 2);
+    let table = format!("{HEADING}{ROWS}{ADDED}");
+    assert!(!ledger.publish(&table).is_complete());
+    let list_spares = |ledger: &Ledger| {
+        let state = &ledger.world.state;
+        let view = tamga_client::verify::results(state);
+        assert!(view.without_hand_protocol.is_empty() && view.constituencies[0].missing_by_hand.is_empty());
+        let stamp = Stamp { election: String::new(), size: 1, sha256: String::new(), rehearsal: true };
+        let nist = nist_report(&view, state.definition(), state.election().unwrap(), &stamp, 0).to_string();
+        (view.units.len(), ["spare-1", "spare-2"].map(|code| nist.contains(code)))
+    };
+    assert_eq!(list_spares(&ledger), (3, [false, false]));
+    let request = ImportRequest { added: vec!["Barracks".to_owned()], reason: Some(1), ..ledger.request(&table) };
+    assert!(ledger.file(&request, |_| ()).unwrap().is_complete());
+    assert_eq!(list_spares(&ledger), (4, [true, false]));
+}
+
+#[test]
 fn added_station_keeps_the_result_open_and_never_counts_twice() {
     let mut ledger = found_ledger(ROWS, 2);
     let table = format!("{HEADING}{ROWS}{ADDED}");

@@ -22,7 +22,6 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::AttestationCheck;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{FlagKind, Verdict};
-use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
 /// Renders a verified court bundle as plain text.
@@ -32,11 +31,12 @@ pub fn describe_court_bundle(bundle: &CourtBundle, verified: &VerifiedCourt, lan
     for line in facts(bundle, verified, language) {
         let _ = writeln!(text, "  {}: {}", line.0, line.1);
     }
+    let _ = writeln!(text, "  {}", Zone::new(&verified.definition).describe(language));
     let _ = writeln!(text, "\n{}", heading(Heading::Entries, language));
     for item in verified.items.iter().filter(|item| item.asked) {
         let _ = writeln!(text, "  {}", row(item, &verified.definition, language).join(" · "));
     }
-    for (title, beside) in background_sections(verified, &iso_utc, language) {
+    for (title, beside) in background_sections(verified, language) {
         let _ = writeln!(text, "\n{}", heading(title, language));
         beside.iter().for_each(|row| text += &format!("  {}\n", row.join(" · ")));
     }
@@ -92,7 +92,7 @@ pub(super) fn section(
                 (voters.iter().map(|(verdict, places)| format!("{verdict} – {}", places.len())).collect::<Vec<_>>().join("; "))
                 ". " (language.say("They are listed at the end of the page.")) }
         }
-        @for (title, beside) in background_sections(verified, &|ms| local_time(zone, ms), language) {
+        @for (title, beside) in background_sections(verified, language) {
             h2 { (heading(title, language)) }
             (rows(&[
                 language.say_as("court", "Entry"),
@@ -273,7 +273,9 @@ const fn heading(heading: Heading, language: Language) -> &'static str {
     }
 }
 
-pub(super) fn subject(subject: &Subject, definition: &Definition, language: Language) -> String {
+/// Returns the title of a bundle about this subject.
+#[must_use]
+pub fn subject(subject: &Subject, definition: &Definition, language: Language) -> String {
     match subject {
         Subject::Constituency(number) if TextOptions::for_election(definition, language).omits(*number) => {
             language.say("Court bundle: the whole election").to_owned()
@@ -306,7 +308,7 @@ fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> 
             "{} · SHA-256 {} · {} · {}/{}: {}",
             head.size,
             head.roots.sha256.to_base64(),
-            iso_utc(latest.saturating_mul(1_000)),
+            local_time(Zone::new(&verified.definition), latest.saturating_mul(1_000)),
             names.len(),
             verified.trust.policy_at(head.size).organisations().len(),
             names.join(", ")
@@ -323,11 +325,10 @@ fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> 
 /// Returns the court report's background sections: equipment history and revoked keys. Empty sections are omitted.
 fn background_sections(
     verified: &VerifiedCourt,
-    time: &dyn Fn(u64) -> String,
     language: Language,
 ) -> impl Iterator<Item = (Heading, Vec<Vec<String>>)> + use<> {
-    let equipment = equipment(verified, time, language);
-    let revoked = revocation_rows(verified, time, language);
+    let equipment = equipment(verified, language);
+    let revoked = revocation_rows(verified, language);
     [(Heading::Equipment, equipment), (Heading::Revoked, revoked)].into_iter().filter(|(_, rows)| !rows.is_empty())
 }
 
@@ -344,26 +345,27 @@ fn revocations(verified: &VerifiedCourt) -> Vec<(&VerifiedItem, KeyRevocation)> 
     verified.items.iter().filter_map(|item| Some((item, of_signers(item)?))).collect()
 }
 
-/// Returns one table row for each key revocation. The columns are the leaf, the time (formatted by `time`), and a
-/// description that gives the keys' owners and the reason.
-fn revocation_rows(verified: &VerifiedCourt, time: &dyn Fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
+/// Returns one table row for each key revocation. The columns are the leaf, the time, and a description
+/// that gives the keys' owners and the reason.
+fn revocation_rows(verified: &VerifiedCourt, language: Language) -> Vec<Vec<String>> {
     let signers = Signers::new(verified);
     let to_row = |(item, revocation): (&VerifiedItem, KeyRevocation)| {
         let keys = revocation.keys.iter().map(|key| format!("{} ({key})", signers.name(key, language)));
         let why = language.localize(rotation_word(RotationReason::from_number(revocation.reason), Language::En));
         let what = format!("{}: {why}", keys.collect::<Vec<_>>().join("; "));
-        vec![format!("№ {}", item.leaf), time(item.entry.time_ms), what]
+        vec![format!("№ {}", item.leaf), local_time(Zone::new(&verified.definition), item.entry.time_ms), what]
     };
     revocations(verified).into_iter().map(to_row).collect()
 }
 
 /// Returns the rows of the court report's equipment history, one per custody event. Events that are among the bundle's
-/// requested records are left out. Each row has the leaf, the time (formatted by `time`) and a description.
-fn equipment(verified: &VerifiedCourt, time: &dyn Fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
+/// requested records are left out. Each row has the leaf, the time and a description.
+fn equipment(verified: &VerifiedCourt, language: Language) -> Vec<Vec<String>> {
     let to_row = |item: &VerifiedItem| {
         let record = item.record.as_ref().filter(|record| !item.asked && record.kind == Kind::Custody as u16)?;
         let words = record_in_wording(record, TextOptions::for_election(&verified.definition, language)).ok()??;
-        Some(vec![format!("№ {}", item.leaf), time(item.entry.time_ms), words.replace("\n  ", "; ")])
+        let time = local_time(Zone::new(&verified.definition), item.entry.time_ms);
+        Some(vec![format!("№ {}", item.leaf), time, words.replace("\n  ", "; ")])
     };
     verified.items.iter().filter_map(to_row).collect()
 }
@@ -384,7 +386,7 @@ fn row(item: &VerifiedItem, definition: &Definition, language: Language) -> Vec<
     let verdict = verdict_in_words(&item.entry.verdict, language);
     let mut cells = vec![
         format!("№ {}", item.leaf),
-        iso_utc(item.entry.time_ms),
+        local_time(Zone::new(definition), item.entry.time_ms),
         record_kind_name(kind, language).to_owned(),
         place,
         verdict,

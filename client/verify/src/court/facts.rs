@@ -100,6 +100,11 @@ impl CountEntry {
         }
     }
 
+    fn has_ballots(&self) -> bool {
+        let has_hidden = self.protocol().is_some_and(|protocol| protocol.cells.iter().any(|cell| cell.papers > 0));
+        has_hidden || self.counts().iter().any(|votes| *votes > 0)
+    }
+
     pub(super) const fn audit_finding(&self) -> Option<AuditFinding> {
         match self.body {
             CountBody::Audit(finding, _) => Some(finding),
@@ -155,7 +160,7 @@ pub(super) struct Facts<'a> {
 
 impl<'a> Facts<'a> {
     pub(super) fn new(subject: &'a Subject, verified: &'a VerifiedCourt, ledger: Option<&'a LedgerFindings>) -> Self {
-        let (acts, counts) = match ledger {
+        let (acts, mut counts) = match ledger {
             Some(ledger) => (ledger.acts.clone(), ledger.counts.clone()),
             None => read_bundle(verified),
         };
@@ -163,7 +168,14 @@ impl<'a> Facts<'a> {
         let leaves_in_file = verified.items.iter().map(|item| item.leaf.get()).collect();
         let irregularities =
             ledger.map_or_else(|| read_irregularities(verified), |ledger| ledger.irregularities.clone());
-        let units = subject_units(subject, definition);
+        let mut units = subject_units(subject, definition);
+        if matches!(subject, Subject::Constituency(_)) {
+            // This is `State::is_unused_spare`, as far as the entries at hand show it.
+            let used: BTreeSet<UnitId> = counts.iter().filter(|one| one.has_ballots()).map(|one| one.unit).collect();
+            let is_station = |unit: &UnitId| used.contains(unit) || !definition.is_spare(unit.station);
+            units.retain(is_station);
+            counts.retain(|one| is_station(&one.unit));
+        }
         let unused = read_unused(verified);
         Self { subject, definition, ledger, acts, counts, irregularities, units, unused, leaves_in_file }
     }

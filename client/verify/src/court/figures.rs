@@ -17,7 +17,7 @@ use tamga_ledger::record::{Record, Scope};
 
 /// Describes a record in text, putting each figure on its own line. Returns `None` for record kinds that have no
 /// description.
-pub(super) fn describe_record(record: &Record, definition: &Definition, language: Language) -> Option<String> {
+pub(crate) fn describe_record(record: &Record, definition: &Definition, language: Language) -> Option<String> {
     if record.kind == RecordKind::LegalAct as u16 {
         return Some(describe_act(&LegalAct::from_record(record).ok()?, record.scope, &[], definition, language));
     }

@@ -40,6 +40,9 @@ pub(super) struct Influence {
     pub(super) holds_in_any_recount: bool,
     /// The other constituencies whose outcome could depend on the station's remote ballots.
     pub(super) other_constituencies: Vec<u32>,
+    /// Those of them for which the station has remote ballots, or may still report some.
+    #[serde(skip)]
+    pub(super) with_remote_ballots: Vec<u32>,
 }
 
 impl Influence {
@@ -62,7 +65,8 @@ impl Influence {
         let scenarios = [&annulled, &reinstated, &recounted].map(results_under);
         let own = state.definition().shown_constituency(station);
         let has_ballots = |constituency: u32| {
-            let mut protocols = units.iter().map(|unit| state.unit(*unit)?.protocol(Basis::Hand));
+            let due = units.iter().filter(|unit| state.is_due(**unit, Basis::Hand));
+            let mut protocols = due.map(|unit| state.unit(*unit)?.protocol(Basis::Hand));
             // Without a protocol, a unit may have ballots for any constituency.
             state.definition().has_roll()
                 && protocols.any(|protocol| {
@@ -97,7 +101,8 @@ impl Influence {
             Answer::Possibly
         };
         let holds_in_any_recount = holds_in_any_recount && present.is_some_and(is_exact);
-        Self { answer, if_annulled, if_reinstated, holds_in_any_recount, other_constituencies }
+        let with_remote_ballots = other_constituencies.iter().copied().filter(|number| has_ballots(*number)).collect();
+        Self { answer, if_annulled, if_reinstated, holds_in_any_recount, other_constituencies, with_remote_ballots }
     }
 }
 

@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tamga_labels::assessment::{ContestEvidence, EvidenceSummary};
 use tamga_labels::ballot::BallotKind;
 use tamga_labels::parallel::{Contest, ParallelReport};
+use tamga_labels::status::{ContestStatus, describe_contests};
 use tamga_ledger::assessment::{Standing, UnitAssessment, assess_under};
 use tamga_ledger::court::{Subject, VerifiedCourt, concerns};
 use tamga_ledger::definition::Definition;
@@ -44,6 +45,9 @@ pub struct LedgerFindings {
     pub(super) result: Option<CertainResult>,
     /// The assessment of that result.
     pub(super) assessment: Option<ContestEvidence>,
+    /// The stage, standing and outcome of that result.
+    #[serde(skip)]
+    pub(super) status: Option<ContestStatus>,
     /// The assessments of the subject's units, in ascending order.
     pub(super) units: Vec<UnitAssessment>,
     /// The units that the totals count, but whose figures in force the bundle lacks.
@@ -131,9 +135,12 @@ impl LedgerFindings {
         let mut assessed = assess_under(state, &legal);
         let assessment = constituency.and_then(|one| EvidenceSummary::new(&assessed).contest(one.number).cloned());
         let result = constituency.and_then(|one| Some(assessed.contest(one.number)?.result.clone()));
+        let mut statuses = describe_contests(state, &legal, &assessed.contests).into_iter();
+        let status = constituency.and_then(|one| statuses.find(|status| status.constituency == one.number));
         // The assessment says which units the totals count, independently of how the bundle was selected.
         assessed.units.retain(|one| {
-            *subject == Subject::Station(one.unit.station) || *subject == Subject::Constituency(one.constituency)
+            *subject == Subject::Station(one.unit.station)
+                || (*subject == Subject::Constituency(one.constituency) && !state.is_unused_spare(one.unit.station))
         });
         let is_omitted = |one: &&UnitAssessment| {
             one.in_force().and_then(|account| account.leaf).is_some_and(|leaf| !in_file.contains(&leaf))
@@ -150,6 +157,7 @@ impl LedgerFindings {
             acts_in_force: acts.iter().map(|act| act.leaf).filter(|leaf| legal.in_force.contains(leaf)).collect(),
             result: result.filter(|_| !definition.is_parallel()),
             assessment,
+            status: status.filter(|_| !definition.is_parallel()),
             omitted_units: assessed.units.iter().filter(is_omitted).map(|one| one.unit).collect(),
             units: assessed.units,
             parallel,
@@ -175,6 +183,13 @@ impl LedgerFindings {
     #[must_use]
     pub fn standing(&self) -> Standing {
         self.assessment.as_ref().map_or(Standing::Incomplete, |contest| contest.standing)
+    }
+
+    /// Returns the status of the result that the bundle concerns, if there is one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn statuses(&self) -> &[ContestStatus] {
+        self.status.as_slice()
     }
 
     /// Returns the unit whose accounts differ most, or else the first that has any.

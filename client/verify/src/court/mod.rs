@@ -27,12 +27,15 @@ mod report;
 mod summary;
 
 pub use describe::{describe_court_bundle, kind_name, record_kind_name, verdict_in_words};
+pub(crate) use figures::describe_record;
 pub use ledger::LedgerFindings;
 pub use make::{BundleRequest, MakeError, make};
 pub use report::{court_page, court_report, court_summary};
 
 #[doc(hidden)]
 pub use crate::compat::court::*;
+#[doc(hidden)]
+pub use describe::subject as describe_subject;
 #[doc(hidden)]
 pub use documents::{
     AlteredAttachment, CourtDocument, GatheredFiles, describe_naming_record, gather_files, read_documents,

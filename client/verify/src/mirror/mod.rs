@@ -120,6 +120,16 @@ pub enum MirrorError {
     Tables(String),
 }
 
+/// The reason in a [`SourceError::Malformed`] that only a mirror can find.
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("mirror_source")]
+enum SourceDefect {
+    #[error("it lacks confidential bodies that the mirror has")]
+    BodiesMissing,
+    #[error("it holds a checkpoint of another size")]
+    OtherSize,
+}
+
 fn first_finding(report: &Report) -> &str {
     report.findings.first().map_or("", |finding| finding.text.as_str())
 }
@@ -331,7 +341,7 @@ impl Mirror {
         let audited = audit_new_entries(&ledger, &mut memory, progress)?;
         if let Some(bodies) = erased.filter(|_| audited.state.seal(Stage::Archive).is_none()) {
             // Nodes never erase bodies before the Archive seal, and the mirror would lose the ones it has.
-            let what = "it lacks confidential bodies that the mirror has".to_owned();
+            let what = SourceDefect::BodiesMissing.to_string();
             return Err(SourceError::Malformed { place: ledger.files.place(&bodies), what }.into());
         }
         let mut batch = FileBatch::new(&self.disk, &self.folder);
@@ -409,7 +419,7 @@ impl Mirror {
         let verified = ledger.trust.verify_checkpoint(&staged).map_err(VerifyError::from)?;
         check_extends(ledger, &verified)?;
         if verified.checkpoint().size != size {
-            let what = "it holds a checkpoint of another size".to_owned();
+            let what = SourceDefect::OtherSize.to_string();
             return Err(SourceError::Malformed { place: ledger.files.place(&resource), what }.into());
         }
         Ok(())

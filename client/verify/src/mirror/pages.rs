@@ -119,7 +119,9 @@ impl PlainPage<'_> {
             @if election.is_unofficial() { p { strong { (tamga_labels::parallel::words::notice(self.language)) } } }
             @if let Some(notice) = publication::notice(self.definition, self.language) { p { (notice) } }
             h1 { (title) }
-            @if !self.results.sealed {
+            @if let Some(certain) = self.certain.filter(|certain| !certain.statuses.is_empty()) {
+                p { strong { (crate::report::result_heading(&certain.statuses, self.language)) } }
+            } @else if !self.results.sealed {
                 p { strong { (self.say("Preliminary: the Results stage has not been sealed yet.")) } }
             }
             (main)

@@ -292,7 +292,7 @@ pub fn anomalies<E: AsRef<[u8]>>(
 fn without_hand_protocol(state: &State) -> Vec<String> {
     let has = |id| state.unit(id).is_some_and(|unit| unit.protocol(Basis::Hand).is_some());
     let missing = state.definition().units().filter(|id| !has(*id) && state.is_due(*id, Basis::Hand));
-    missing.map(|id| id.to_string()).collect()
+    missing.filter(|id| !state.is_unused_spare(id.station)).map(|id| id.to_string()).collect()
 }
 
 /// Returns the leaf indexes of the duplicate identifications that explain a flag on a unit. A duplicate arises when two

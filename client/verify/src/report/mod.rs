@@ -15,6 +15,7 @@
 //! | `receipt` | a verified receipt as a page |
 //! | `sheet` | the layout that all pages share |
 //! | `unit` | one unit in full, with every version of its protocols; checks of summary tables |
+//! | `unit_evidence` | a unit's assessment and its table of accounts |
 //! | `labels` | the labels used in results |
 
 mod act_copies;
@@ -33,6 +34,7 @@ mod programs;
 mod receipt;
 pub(crate) mod sheet;
 mod unit;
+mod unit_evidence;
 
 pub use act_copies::{SurvivingCopy, copies_left_by, earlier_copy, surviving_copies};
 pub use anomalies::{Anomalies, AnomalyFinding, AnomalyGroup, AnomalyKind, anomalies};
@@ -46,18 +48,24 @@ pub use labels::explain_withheld;
 pub use labels::{about_word, describe_act_subject, effect_word, issuer_word, withheld_word, withheld_word_v4};
 pub use majority::majority_in_words;
 pub use nist::{NIST_FILE, nist_report, nist_report_with};
-pub(crate) use outcome::winner_lines;
 pub use outcome::{advisory_note, is_single_office, outcome_lines, summary_lines};
 #[doc(hidden)]
-pub use outcome::{describe_outcome, step_lines};
+pub use outcome::{describe_outcome, result_heading, status_lines, step_lines};
+pub(crate) use outcome::{stage_code, winner_lines};
 pub use programs::{Program, programs};
+#[doc(hidden)]
+pub use receipt::render_receipt_with_evidence;
 pub use receipt::{receipt_page, render_receipt};
+#[doc(hidden)]
+pub use sheet::local_time;
 pub use sheet::text_page;
 pub use tamga_tables::write::no_formula;
 pub use unit::{
     CountersignLine, FigureChange, PhaseLine, ProtocolFigure, TableReport, UnitReport, Version, changes,
     correction_reason_word, table_reports, unit_report,
 };
+#[doc(hidden)]
+pub use unit_evidence::UnitEvidence;
 
 #[doc(hidden)]
 pub use crate::compat::report::*;

@@ -13,7 +13,7 @@ mod rules;
 use super::{Stamp, summary_lines};
 use crate::verify::{CertainView, ResultsView};
 use serde_json::{Map, Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tamga_labels::ballot::{BallotKind, omits_against_all};
 use tamga_labels::causes::excludes_recounts;
 use tamga_labels::places::unit_code;
@@ -225,7 +225,9 @@ fn reporting_units(results: &ResultsView, territories: &[TerritoryResult], defin
     };
     let numbers = definition.constituencies().iter().map(|one| district(one.number));
     let mut stations: BTreeMap<u32, Vec<String>> = BTreeMap::new();
-    for number in definition.stations().keys() {
+    let listed: BTreeSet<u32> = results.units.iter().map(|one| one.unit.station).collect();
+    let is_listed = |station: &u32| listed.contains(station) || !definition.is_spare(*station);
+    for number in definition.stations().keys().filter(|number| is_listed(number)) {
         stations.entry(definition.shown_constituency(*number)).or_default().push(station(*number));
     }
     let mut stations_of = |constituency: u32| stations.remove(&constituency).unwrap_or_default();
@@ -249,7 +251,7 @@ fn reporting_units(results: &ResultsView, territories: &[TerritoryResult], defin
         fields["TotalSubUnits"] = json!(row.hand.coverage.of);
         units.push(typed_object("ReportingUnit", fields));
     }
-    for one in definition.stations().values() {
+    for one in definition.stations().values().filter(|one| is_listed(&one.number)) {
         let own = station_units.remove(&one.number).unwrap_or_default();
         let mut fields = part("polling-place", station(one.number), plain(&one.title), own);
         fields["Number"] = json!(definition.station_code(one.number));
@@ -262,14 +264,18 @@ fn reporting_units(results: &ResultsView, territories: &[TerritoryResult], defin
         }
         units.push(typed_object("ReportingUnit", fields));
     }
-    units.extend(territories.iter().filter_map(|result| territory_unit(result, definition)));
+    units.extend(territories.iter().filter_map(|result| territory_unit(result, definition, is_listed)));
     units
 }
 
-fn territory_unit(result: &TerritoryResult, definition: &Definition) -> Option<Value> {
+fn territory_unit(
+    result: &TerritoryResult,
+    definition: &Definition,
+    is_listed: impl Fn(&u32) -> bool,
+) -> Option<Value> {
     let known = definition.territory(result.territory)?;
     let districts = definition.districts_of(known.number).map(|district| territory(district.number));
-    let parts: Vec<String> = districts.chain(known.stations.iter().copied().map(station)).collect();
+    let parts: Vec<String> = districts.chain(known.stations.iter().copied().filter(is_listed).map(station)).collect();
     let mut fields = json!({
         "@id": territory(known.number),
         "Type": "other",

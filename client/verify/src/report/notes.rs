@@ -70,10 +70,6 @@ impl LedgerNotes {
     #[must_use]
     pub fn lines(&self, language: Language) -> Vec<String> {
         let mut lines = Vec::new();
-        if self.changed_since_results_seal {
-            let text = language.say("The result has changed since the Results seal. A recount or an act can do that.");
-            lines.push(text.to_owned());
-        }
         let outcomes = self.stated_outcomes.iter().filter_map(|one| describe_statement(one, language));
         lines.extend(abbreviate(outcomes.collect(), language));
         let definition = &self.definition;

@@ -5,6 +5,7 @@ use crate::verify::CertainView;
 use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter, terms};
 use tamga_labels::names::candidate_name;
 use tamga_labels::parallel::words as parallel;
+use tamga_labels::status::{ContestStage, ContestStatus, earliest_stage};
 use tamga_labels::{ballot, causes, counting, places, publication};
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::definition::Definition;
@@ -88,50 +89,97 @@ fn only_needs_confirmation(result: &CertainResult) -> bool {
     !causes.is_empty() && causes.iter().all(|cause| cause.remedy == Remedy::Confirmation)
 }
 
+/// Returns the heading of an election's result, with its stage. It only says "final" if every contest is final.
+#[doc(hidden)]
+#[must_use]
+pub fn result_heading(statuses: &[ContestStatus], language: Language) -> String {
+    if statuses.is_empty() {
+        return language.say("Result").to_owned();
+    }
+    let is_final = statuses.iter().all(ContestStatus::is_final);
+    let title = if is_final { language.say("Final result") } else { language.say("Result") };
+    format!("{title} ({})", earliest_stage(statuses).label(language))
+}
+
+/// Explains a contest's stage and the effect of the gender rule. Among several contests, a preliminary stage is left to
+/// the [`result_heading`].
+#[doc(hidden)]
+#[must_use]
+pub fn status_lines(status: &ContestStatus, definition: &Definition, language: Language) -> Vec<String> {
+    let has_record = status.seal.or(status.declaration).is_some();
+    let stage = (has_record || definition.constituencies().len() == 1).then(|| status.describe_stage(language));
+    status.describe_reason(definition, language).into_iter().chain(stage).collect()
+}
+
+/// Returns a stage's name in JSON, which pages repeat in `data-stage`.
+pub(crate) fn stage_code(stage: ContestStage) -> Option<String> {
+    serde_json::to_value(stage).ok()?.as_str().map(str::to_owned)
+}
+
 /// Summarises the election's results for the audit report. Returns no lines before the Voting seal.
 ///
 /// In an election with several constituencies, a decided constituency is summarised by its winners alone. A
 /// constituency is decided once uncounted ballots can no longer change its outcome.
 #[must_use]
 pub fn summary_lines(certain: &CertainView, definition: &Definition, language: Language) -> Vec<String> {
+    summarise(certain, definition, language).into_iter().flat_map(|(_, lines)| lines).collect()
+}
+
+/// Returns the [`summary_lines`] in paragraphs. A paragraph about one contest comes with that contest's stage.
+pub(super) fn summarise(
+    certain: &CertainView,
+    definition: &Definition,
+    language: Language,
+) -> Vec<(Option<ContestStage>, Vec<String>)> {
+    let wording = EvidenceFormatter::new(definition, language);
     if let Some(report) = &certain.parallel {
         let contests =
             report.overview.contests.iter().map(|contest| parallel::summarise(contest, definition, language));
-        let evidence = EvidenceFormatter::new(definition, language).describe_all(&certain.assessment, UNITS_NAMED_MAX);
-        return [parallel::notice(language).to_owned()].into_iter().chain(contests).chain(evidence).collect();
+        let evidence = wording.describe_all(&certain.assessment, UNITS_NAMED_MAX);
+        let lines = [parallel::notice(language).to_owned()].into_iter().chain(contests).chain(evidence);
+        return vec![(None, lines.collect())];
     }
     let results = &certain.constituencies;
-    let mut lines = Vec::from_iter(publication::notice(definition, language).map(str::to_owned));
+    let mut notices = Vec::from_iter(publication::notice(definition, language).map(str::to_owned));
     if results.iter().all(|result| matches!(result.outcome, Outcome::Voting | Outcome::NoVote)) {
-        return lines;
+        return vec![(None, notices)];
     }
-    if results.iter().any(|result| result.advisory) {
-        lines.push(advisory_note(language).to_owned());
-    }
-    for result in results {
-        let Some(known) = definition.constituency(result.constituency) else { continue };
+    notices.extend(results.iter().any(|result| result.advisory).then(|| advisory_note(language).to_owned()));
+    let contests = results.iter().filter_map(|result| {
+        let status = certain.status(result.constituency)?;
         let evidence = certain.assessment.contest(result.constituency);
-        if definition.constituencies().len() == 1 {
-            lines.extend(describe_outcome(definition, known, result, evidence, language));
-            continue;
-        }
-        let label = match places::has_codes(definition) {
-            true => language.select(&known.title.ky, &known.title.ru, &known.title.en).to_owned(),
-            false => format!("{} {}", language.say("Constituency"), result.constituency),
-        };
-        let is_brief =
-            result.is_decided() && !result.remote_unproven && !evidence.is_some_and(ContestEvidence::is_notable);
-        let mut own = match is_brief {
-            true => winner_lines(definition, known, result, language).into_iter(),
-            false => describe_outcome(definition, known, result, evidence, language).into_iter(),
-        };
-        lines.extend(own.next().map(|first| format!("{label}. {first}")));
-        lines.extend(own.map(|line| format!("  {line}")));
+        Some((Some(status.stage), summarise_contest(wording, result, status, evidence)?))
+    });
+    let mut closing = wording.describe_attention(&certain.assessment, UNITS_NAMED_MAX);
+    closing.extend(counting::national_headline(definition, results, language).filter(|_| results.len() > 1));
+    closing.extend(results.first().and_then(|result| ballot::describe_revision(result, language)));
+    [(None, notices)].into_iter().chain(contests).chain([(None, closing)]).collect()
+}
+
+fn summarise_contest(
+    wording: EvidenceFormatter<'_>,
+    result: &CertainResult,
+    status: &ContestStatus,
+    evidence: Option<&ContestEvidence>,
+) -> Option<Vec<String>> {
+    let EvidenceFormatter { definition, language } = wording;
+    let known = definition.constituency(result.constituency)?;
+    let is_alone = definition.constituencies().len() == 1;
+    let is_plain = result.is_decided() && !result.remote_unproven && !evidence.is_some_and(ContestEvidence::is_notable);
+    let mut lines = match is_plain && !is_alone {
+        true => winner_lines(definition, known, result, language),
+        false => describe_outcome(definition, known, result, evidence, language),
+    };
+    lines.extend(status_lines(status, definition, language));
+    if is_alone {
+        return Some(lines);
     }
-    lines.extend(EvidenceFormatter::new(definition, language).describe_attention(&certain.assessment, UNITS_NAMED_MAX));
-    lines.extend(counting::national_headline(definition, results, language).filter(|_| results.len() > 1));
-    lines.extend(results.first().and_then(|result| ballot::describe_revision(result, language)));
-    lines
+    let label = match places::has_codes(definition) {
+        true => language.select(&known.title.ky, &known.title.ru, &known.title.en).to_owned(),
+        false => format!("{} {}", language.say("Constituency"), result.constituency),
+    };
+    let (first, others) = lines.split_first()?;
+    Some([format!("{label}. {first}")].into_iter().chain(others.iter().map(|line| format!("  {line}"))).collect())
 }
 
 /// Returns the note that labels a constituency's certain result as advisory. The note is used under rules versions 1 to

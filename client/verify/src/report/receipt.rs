@@ -1,12 +1,16 @@
 //! Renders a verified receipt as a human-readable page.
 
-use super::sheet::{details, facts, head, list, local_time, sheet, signers_table, verify_command, without_ids};
-use crate::court::{record_kind_name, verdict_in_words};
+use super::UnitEvidence;
+use super::sheet::{
+    details, document, facts, head, languages_from, list, local_time, signers_table, verify_command, without_ids,
+};
+use crate::court::{describe_record, record_kind_name, verdict_in_words};
 use crate::evidence::Language;
-use crate::words::{TextOptions, record_in_wording};
+use crate::words::{TextOptions, name_place, record_in_wording};
 use maud::{Markup, html};
 use tamga_labels::parallel::words::title;
 use tamga_labels::zone::Zone;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::RecordKind;
 use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::submission::record_of;
@@ -22,18 +26,51 @@ pub fn receipt_page(receipt: &VerifiedReceipt, trust: &Trust) -> String {
 /// the election's definition, so the caller has to know this from elsewhere.
 #[must_use]
 pub fn render_receipt(receipt: &VerifiedReceipt, trust: &Trust, is_single_office: bool) -> String {
-    sheet(&title(trust.election()).ky, |language| section(receipt, trust, TextOptions { language, is_single_office }))
+    render_receipt_with_evidence(receipt, trust, is_single_office, None)
 }
 
-fn section(receipt: &VerifiedReceipt, trust: &Trust, wording: TextOptions) -> Markup {
+/// Like [`render_receipt`], with what the whole ledger says about the record's unit.
+#[must_use]
+pub fn render_receipt_with_evidence(
+    receipt: &VerifiedReceipt,
+    trust: &Trust,
+    is_single_office: bool,
+    evidence: Option<&UnitEvidence<'_>>,
+) -> String {
+    let sections = html! {
+        @for (language, code, _) in languages_from(Language::Ky) {
+            section id=(code) lang=(code) {
+                (section(receipt, trust, evidence, TextOptions { language, is_single_office }))
+            }
+        }
+    };
+    document(&title(trust.election()).ky, Language::Ky, tamga_labels::accounts_css!(), &sections)
+}
+
+fn section(
+    receipt: &VerifiedReceipt,
+    trust: &Trust,
+    evidence: Option<&UnitEvidence<'_>>,
+    wording: TextOptions,
+) -> Markup {
     let language = wording.language;
     let election = trust.election();
+    let definition = evidence.map(UnitEvidence::definition);
+    let zone = definition.map(Zone::new).unwrap_or_default();
+    let is_alarming = evidence.is_some_and(UnitEvidence::is_alarming);
+    let is_protocol = record_of(receipt.entry()).is_some_and(|record| record.kind == RecordKind::Protocol as u16);
     html! {
         (head(language.say("Receipt"), &title(election), election.real == 0, language))
-        p.yes { (language.say("Verified: the record is in the published ledger.")) }
+        p.no[is_alarming].yes[!is_alarming] { (language.say("Verified: the record is in the published ledger.")) }
+        @if let Some(evidence) = evidence {
+            ul { @for line in evidence.describe(language) { li { (line) } } }
+            (evidence.build_table(language).render())
+        } @else if is_protocol {
+            p { (UnitEvidence::describe_absence(language)) }
+        }
         h2 { (language.say("What is claimed")) }
-        (facts(&claim_rows(receipt, wording)))
-        p { (Zone::default().describe(language)) }
+        (facts(&claim_rows(receipt, definition, zone, wording)))
+        p { (zone.describe(language)) }
         h2 { (language.say("What was checked")) }
         (list(&[
             language.say("The record is in the ledger under the stated entry number, as computed from the signed checkpoint."),
@@ -42,7 +79,7 @@ fn section(receipt: &VerifiedReceipt, trust: &Trust, wording: TextOptions) -> Ma
                           their decision."),
         ]))
         h2 { (language.say("Who signed")) }
-        (signers_table(receipt.checkpoint(), trust, Zone::default(), language))
+        (signers_table(receipt.checkpoint(), trust, zone, language))
         h2 { (language.say("What is not proven")) }
         (list(&[
             language.say("That what the record says is true."),
@@ -54,19 +91,27 @@ fn section(receipt: &VerifiedReceipt, trust: &Trust, wording: TextOptions) -> Ma
     }
 }
 
-fn claim_rows(receipt: &VerifiedReceipt, wording: TextOptions) -> Vec<(&'static str, String)> {
+fn claim_rows(
+    receipt: &VerifiedReceipt,
+    definition: Option<&Definition>,
+    zone: Zone,
+    wording: TextOptions,
+) -> Vec<(&'static str, String)> {
     let language = wording.language;
     let entry = receipt.entry();
     let record = record_of(entry);
     let kind = record.as_ref().and_then(|record| RecordKind::from_number(record.kind));
     let mut claimed = vec![(language.say("Description"), record_kind_name(kind, language).to_owned())];
     if let Some(record) = &record {
-        claimed.push((language.say("Where"), wording.describe_place(record.scope)));
-        if let Ok(Some(said)) = record_in_wording(record, wording) {
-            claimed.push((language.say("Record content"), without_ids(&said.replace("\n  ", "; "))));
-        }
+        let (place, content) = match definition {
+            Some(names) => (name_place(names, record.scope, language), describe_record(record, names, language)),
+            None => (wording.describe_place(record.scope), record_in_wording(record, wording).ok().flatten()),
+        };
+        claimed.push((language.say("Where"), place));
+        let join = |text: String| without_ids(&text.lines().map(str::trim).collect::<Vec<_>>().join("; "));
+        claimed.extend(content.map(|text| (language.say("Record content"), join(text))));
     }
-    claimed.push((language.say("Recorded at"), local_time(Zone::default(), entry.time_ms)));
+    claimed.push((language.say("Recorded at"), local_time(zone, entry.time_ms)));
     claimed.push((language.say_as("court", "Verdict"), verdict_in_words(&entry.verdict, language)));
     claimed.push((language.say("Entry number"), receipt.leaf().to_string()));
     claimed

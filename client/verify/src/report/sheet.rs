@@ -145,7 +145,8 @@ pub(crate) fn without_ids(text: &str) -> String {
 }
 
 /// Formats a time in `zone`, such as `30.11.2025, 14:05:12`.
-pub(crate) fn local_time(zone: Zone, ms: u64) -> String {
+#[must_use]
+pub fn local_time(zone: Zone, ms: u64) -> String {
     let local = zone.local(ms);
     format!("{}, {}", local.dotted_date(), local.hour_minute_second())
 }

@@ -3,6 +3,7 @@
 use serde::Serialize;
 use tamga_labels::assessment::EvidenceSummary;
 use tamga_labels::parallel::ParallelReport;
+use tamga_labels::status::{ContestStatus, describe_contests};
 use tamga_ledger::assessment::assess_under;
 use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
 use tamga_ledger::state::State;
@@ -21,6 +22,10 @@ pub struct CertainView {
     #[doc(hidden)]
     #[serde(skip)]
     pub assessment: EvidenceSummary,
+    /// The stage, standing and outcome of each of those results.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub statuses: Vec<ContestStatus>,
     /// The status of the paper audit, for the exported tables.
     #[doc(hidden)]
     #[serde(skip)]
@@ -42,12 +47,14 @@ impl CertainView {
         let legal = state.legal();
         let assessed = assess_under(state, &legal);
         let assessment = EvidenceSummary::new(&assessed);
+        let statuses = describe_contests(state, &legal, &assessed.contests);
         let constituencies: Vec<_> = assessed.contests.into_iter().map(|contest| contest.result).collect();
         if let Some(report) = ParallelReport::new(state, &constituencies) {
             return Self {
                 constituencies: Vec::new(),
                 territories: Vec::new(),
                 assessment,
+                statuses: Vec::new(),
                 paper_audit: None,
                 parallel: Some(report),
                 balances: None,
@@ -58,6 +65,7 @@ impl CertainView {
             constituencies,
             territories: territory_results(state, &legal),
             assessment,
+            statuses,
             paper_audit,
             parallel: None,
             balances: state.definition().is_protocols_only().then(|| ballot_balances(state)),
@@ -82,6 +90,13 @@ impl CertainView {
     #[must_use]
     pub fn constituency(&self, number: u32) -> Option<&CertainResult> {
         self.constituencies.iter().find(|result| result.constituency == number)
+    }
+
+    /// Looks up a constituency's status.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn status(&self, number: u32) -> Option<&ContestStatus> {
+        self.statuses.iter().find(|status| status.constituency == number)
     }
 
     /// Returns a constituency's certain result, or `None` if that result is only advisory (rules versions 1 to 3).

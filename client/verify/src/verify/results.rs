@@ -46,13 +46,13 @@ pub struct ResultsView {
     pub papers: u64,
     /// Turnout at each official reporting time.
     pub turnout: Vec<HourTurnout>,
-    /// Whether the Results seal has been recorded. Until then, all results are preliminary.
+    /// Whether the Results seal has been recorded. The results may have changed since.
     pub sealed: bool,
     /// The vote counts and seats.
     pub tally: Tally,
     /// Figures derived from the tally, by constituency.
     pub constituencies: Vec<ConstituencyView>,
-    /// Each unit's result for its own constituency.
+    /// Each unit's result for its own constituency. Here and in the other lists, unused spare stations are left out.
     pub units: Vec<UnitResult>,
     /// Units whose machine and hand counts differ, largest difference first.
     pub differences: Vec<Difference>,
@@ -172,14 +172,18 @@ fn act_view(act: &RecordedAct, in_force: &[u64]) -> ActView {
 
 fn constituencies(state: &State, tally: &Tally, certain: &[CertainResult]) -> Vec<ConstituencyView> {
     let legal = state.legal();
+    let list_missing = |constituency, basis| {
+        let units = units_missing(state, constituency, basis, &legal).into_iter();
+        units.filter(|unit| !state.is_unused_spare(unit.station)).collect()
+    };
     let view = |(place, result): (usize, &tamga_ledger::tally::ConstituencyResult)| ConstituencyView {
         constituency: result.constituency,
         shares: certain.get(place).map_or_else(|| shares(&result.valid()), |certain| certain.shares.clone()),
         coverage: result.hand.coverage,
         margins: margins(state.definition(), result),
         flips: if state.definition().is_parallel() { Vec::new() } else { flips(state, result, &legal) },
-        missing_by_hand: units_missing(state, result.constituency, Basis::Hand, &legal),
-        missing_by_machine: units_missing(state, result.constituency, Basis::Machine, &legal),
+        missing_by_hand: list_missing(result.constituency, Basis::Hand),
+        missing_by_machine: list_missing(result.constituency, Basis::Machine),
     };
     tally.constituencies.iter().enumerate().map(view).collect()
 }
@@ -199,6 +203,8 @@ pub fn results(state: &State) -> ResultsView {
     } else {
         (counts.roll, turnout(state))
     };
+    let mut units = unit_results(state, &state.legal());
+    units.retain(|one| !state.is_unused_spare(one.unit.station));
     ResultsView {
         roll,
         second_attempts: counts.second_attempts,
@@ -208,7 +214,7 @@ pub fn results(state: &State) -> ResultsView {
         turnout,
         sealed: state.seal(Stage::Results).is_some(),
         constituencies: constituencies(state, &tally, &certain),
-        units: unit_results(state, &state.legal()),
+        units,
         differences,
         compared,
         acts: state.acts().iter().map(|act| act_view(act, &tally.acts_in_force)).collect(),
@@ -228,7 +234,7 @@ fn without_protocol(state: &State, basis: Basis) -> Vec<UnitId> {
         }
         state.unit(*unit).and_then(|unit| unit.protocol(basis)).is_some_and(|protocol| !protocol.blocked)
     };
-    due.filter(|unit| !counted(unit)).collect()
+    due.filter(|unit| !counted(unit) && !state.is_unused_spare(unit.station)).collect()
 }
 
 fn turnout(state: &State) -> Vec<HourTurnout> {

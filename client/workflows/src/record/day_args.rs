@@ -249,6 +249,8 @@ pub enum DayRecord {
         part: PathBuf,
     },
     /// Open the national total of a constituency's hidden cells. The commission signs. Audits the ledger first.
+    // Since rules version 4, `holders release` opens the totals.
+    #[command(hide = true)]
     Total {
         /// The count to add up: ballot batches or hand protocols.
         #[arg(long, value_enum)]

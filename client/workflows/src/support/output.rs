@@ -76,6 +76,7 @@ impl ProgressBar {
 #[derive(Clone)]
 pub struct Output {
     json: bool,
+    is_verbose: bool,
     language: Language,
     frontend: Arc<dyn Frontend>,
 }
@@ -91,7 +92,17 @@ struct JsonEnvelope<'a, T> {
 
 impl Output {
     pub fn new(json: bool, language: Language, frontend: Arc<dyn Frontend>) -> Self {
-        Self { json, language, frontend }
+        Self { json, is_verbose: false, language, frontend }
+    }
+
+    /// Sets whether reports include the details that most readers do not need.
+    #[must_use]
+    pub fn with_details(self, is_verbose: bool) -> Self {
+        Self { is_verbose, ..self }
+    }
+
+    pub const fn is_verbose(&self) -> bool {
+        self.is_verbose
     }
 
     /// Returns an output for background reading, which shows no progress.

@@ -78,8 +78,8 @@ pub struct VerifyArgs {
     #[arg(long, value_name = "LEDGER", hide = true)]
     pub source: Option<String>,
     /// A pinned name, an address or a copy's folder. It supplies the keys and entries that the file lacks, and is
-    /// searched for a scan or another document. For a court bundle it is audited, to report which acts are in force,
-    /// whether the bundle is complete, and whether the station can change the outcome.
+    /// searched for a scan or another document. For a protocol or a court bundle it is audited, to report what the
+    /// other evidence says and what is in force.
     #[arg(long, value_name = "LEDGER")]
     pub ledger: Option<String>,
     /// A scan or another document, to compare with the records in the receipt or court bundle.

@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_labels::assessment::{EvidenceSummary, terms};
+use tamga_labels::status::ContestStatus;
 use tamga_ledger::audit::{NotProven, Report};
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
 use tamga_ledger::state::RecordedRelease;
@@ -27,9 +28,9 @@ use tamga_verify::report::audit::{
     AuditPage, page_with_notes, paper_audit_summary, program_word, sentence, step_back_sentence,
 };
 use tamga_verify::report::notes::LedgerNotes;
-use tamga_verify::report::{Program, programs, summary_lines};
+use tamga_verify::report::{Program, programs, result_heading, summary_lines};
 use tamga_verify::verify::{CertainView, Refutation, VerifyError, open_for_audit};
-use tamga_words::{Language, source_english};
+use tamga_words::{Language, say, source_english};
 
 #[derive(Serialize)]
 struct AuditOutput {
@@ -52,6 +53,8 @@ struct AuditOutput {
     certain: Vec<CertainResult>,
     /// The assessment of those results. Empty unless the audit passed.
     assessment: EvidenceSummary,
+    /// The stage, standing and outcome of each contest. Empty unless the audit passed.
+    statuses: Vec<ContestStatus>,
     /// The paper audit's sample, discrepancies and risk, if one was planned and the ledger passed its audit.
     #[serde(skip_serializing_if = "Option::is_none")]
     paper_audit: Option<AuditStatus>,
@@ -130,8 +133,9 @@ pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
     let result = if report.ok { summary_lines(&certain, definition, output.language()) } else { Vec::new() };
     let paper_audit = tamga_paper_audit::status(&audited.state).filter(|_| report.ok);
     let paper = paper_audit.as_ref().map(|status| paper_audit_summary(status, definition, output.language()));
+    let heading = result_heading(&certain.statuses, output.language());
     let sections = [
-        (output.language().say("Result"), result),
+        (heading.as_str(), result),
         (output.language().say("Paper audit"), paper.unwrap_or_default()),
         (
             output.language().say("Documents"),
@@ -151,12 +155,13 @@ pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
         steps_back: audited.state.steps_back().to_vec(),
         certain: if report.ok { certain.constituencies } else { Vec::new() },
         assessment: if report.ok { certain.assessment } else { EvidenceSummary::default() },
+        statuses: if report.ok { certain.statuses } else { Vec::new() },
         paper_audit,
         notes,
         documents,
         audit: report_to_json(report),
     };
-    let text = || format_audit(&content, report, &sections, arguments.findings, output.language());
+    let text = || format_audit(&content, report, &sections, arguments.findings, output);
     if !report.ok {
         return Err(output.report_failed_check("audit", Refutation::from_report(report), &content, text));
     }
@@ -187,25 +192,48 @@ fn format_audit(
     report: &Report,
     sections: &[(&str, Vec<String>)],
     listed: usize,
-    language: Language,
+    output: &Output,
 ) -> String {
+    let language = output.language();
     let first = format!("{}  {}: {}", audit_headline(report, language), language.say("entries"), report.entries);
     let mut lines =
         vec![terms::qualify(&first, content.assessment.standing(), language), content.checkpoint.describe(language)];
-    let fit = language.say("published checkpoints that match");
-    let looked_at = language.say("checked in the archive");
-    lines.push(match report.checkpoints_archived {
-        0 => format!("{fit}: {}", report.checkpoints_confirmed),
-        all => format!("{fit}: {}; {looked_at}: {all}", report.checkpoints_confirmed),
-    });
     lines.extend(content.memory_unused.as_ref().map(|why| language.translate_error(why)));
     lines.extend(finding_lines(report, listed, language));
     lines.extend(content.steps_back.iter().map(|step| step_back_sentence(step, language)));
+    for (title, section) in sections.iter().filter(|(_, section)| !section.is_empty()) {
+        lines.push(format!("{title}:"));
+        lines.extend(section.iter().map(|line| format!("  {line}")));
+    }
     if report.verdicts_not_rederived > 0 {
         let what = language
             .say("verdicts on identifications taken on trust, because their confidential bodies are not public (yet)");
         lines.push(format!("{what}: {}", report.verdicts_not_rederived));
     }
+    // Until a release is approved, no node can run one.
+    let unapproved = content.programs.iter().filter(|one| one.sha256.is_some() && one.release.is_none());
+    let nodes: Vec<String> = unapproved.map(|one| format!("{} ({})", one.node, one.organisation)).collect();
+    if !nodes.is_empty() && !content.releases.is_empty() {
+        lines.push(say!(language, "These nodes do not report an approved release: {nodes}.", nodes = nodes.join(", ")));
+    }
+    if output.is_verbose() {
+        lines.extend(list_details(content, report, language));
+    } else {
+        let limit =
+            language.say("An audit checks the records, not the paper ballots. Add --verbose for its other limits.");
+        lines.push(limit.to_owned());
+    }
+    lines.join("\n  ")
+}
+
+/// Lists what was checked, the nodes' software, and what the audit does not prove.
+fn list_details(content: &AuditOutput, report: &Report, language: Language) -> Vec<String> {
+    let fit = language.say("published checkpoints that match");
+    let looked_at = language.say("checked in the archive");
+    let mut lines = vec![match report.checkpoints_archived {
+        0 => format!("{fit}: {}", report.checkpoints_confirmed),
+        all => format!("{fit}: {}; {looked_at}: {all}", report.checkpoints_confirmed),
+    }];
     if report.stubs > 0 {
         let what = language.say("rejected records whose content must not be shown");
         lines.push(format!("{what}: {}", report.stubs));
@@ -219,11 +247,7 @@ fn format_audit(
             format!("  - {} {}: {description} {digest}", program.node, program.organisation).trim_end().to_owned()
         }));
     }
-    for (title, section) in sections.iter().filter(|(_, section)| !section.is_empty()) {
-        lines.push(format!("{title}:"));
-        lines.extend(section.iter().map(|line| format!("  {line}")));
-    }
     lines.push(format!("{}:", language.say("this audit does not prove")));
     lines.extend(report.not_proven.iter().map(|what| format!("  - {}", language.localize(what.text()))));
-    lines.join("\n  ")
+    lines
 }

@@ -14,6 +14,8 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_labels::assessment::terms;
+use tamga_labels::status::ContestStatus;
+use tamga_ledger::assessment::Standing;
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle, Subject, VerifiedCourt};
 use tamga_ledger::documents::{attach_files, read_attachments};
 use tamga_ledger::ids::ElectionId;
@@ -21,7 +23,7 @@ use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, RecordKind};
 use tamga_platform::disk::Disk;
 use tamga_verify::court::{
     BundleRequest, CourtDocument, GatheredFiles, LedgerFindings, MakeError, court_report_with_documents, court_summary,
-    describe_court_bundle, gather_files, make, read_documents,
+    describe_court_bundle, describe_subject, gather_files, make, read_documents,
 };
 use tamga_verify::verify::{Refutation, VerifiedSource, VerifyError, trust_of};
 use tamga_words::{Language, frozen_text, say};
@@ -166,6 +168,8 @@ struct BundleListing<'a> {
     documents: &'a [CourtDocument<'a>],
     #[serde(skip_serializing_if = "Option::is_none")]
     ledger: Option<&'a LedgerFindings>,
+    /// The stage, standing and outcome of the subject's contest. Empty unless the ledger was audited.
+    statuses: &'a [ContestStatus],
 }
 
 #[derive(Serialize)]
@@ -312,19 +316,30 @@ fn print_bundle(
         entries: verified.items.iter().map(entry).collect(),
         documents,
         ledger,
+        statuses: ledger.map(LedgerFindings::statuses).unwrap_or_default(),
     };
     output.print_verified(command, &content, || {
-        // The summary comes last, because a terminal shows the end of a long list of entries.
-        let summary = court_summary(bundle, verified, ledger, language).map(|text| format!("\n{text}"));
-        let mut entries = describe_court_bundle(bundle, verified, language);
+        let details = || describe_court_bundle(bundle, verified, language);
+        let mut text = match court_summary(bundle, verified, ledger, language) {
+            None => format!("{}  {}", headline(true, language), details()),
+            Some(summary) => {
+                let title = describe_subject(&bundle.subject, &verified.definition, language);
+                let standing = ledger.map_or(Standing::Incomplete, LedgerFindings::standing);
+                let first = terms::qualify(&format!("{}  {title}", headline(true, language)), standing, language);
+                let rest = match output.is_verbose() {
+                    true => details(),
+                    false => language
+                        .say("Add --verbose to list the entries, or --html FILE for the full report.\n")
+                        .to_owned(),
+                };
+                format!("{first}\n  {}\n\n{summary}\n{rest}", content.checkpoint.describe(language))
+            }
+        };
         if !documents.is_empty() {
             let lines: Vec<String> = documents.iter().map(|document| document.describe(language)).collect();
-            entries += &format!("\n{}:\n  {}\n", language.say("Documents"), lines.join("\n  "));
+            text += &format!("\n{}:\n  {}\n", language.say("Documents"), lines.join("\n  "));
         }
-        let verified = headline(true, language);
-        let first =
-            ledger.map_or_else(|| verified.to_owned(), |one| terms::qualify(verified, one.standing(), language));
-        format!("{first}  {entries}{}", summary.unwrap_or_default())
+        text
     });
     Ok(())
 }

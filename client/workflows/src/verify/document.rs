@@ -14,7 +14,7 @@ use tamga_pictures::{PictureError, prepare_pages, rewrite_pdf};
 use tamga_platform::disk::Disk;
 use tamga_verify::court::describe_naming_record;
 use tamga_verify::documents::{FileMatch, FileSearch, NamingRecord, find_file, read_naming_records};
-use tamga_verify::verify::{FailureKind, VerifiedSource};
+use tamga_verify::verify::{FailureKind, Refutation, VerifiedSource};
 use tamga_words::{Language, say};
 
 #[derive(Serialize)]
@@ -22,8 +22,7 @@ struct DocumentOutput {
     checkpoint: CheckpointView,
     #[serde(flatten)]
     search: FileSearch,
-    /// Whether the file is converted before it is published. Another version may convert it to other bytes, so a search
-    /// that finds nothing proves nothing.
+    /// Whether the file is converted before it is published.
     #[serde(skip)]
     is_converted: bool,
 }
@@ -48,9 +47,7 @@ pub(super) fn compare_with_proof(
     let source = place.map(|place| open_source(place, disk)).transpose()?;
     let find = |file: &[u8]| find_file(file, &proven.records, &proven.attached, source.as_deref());
     let (search, is_converted) = find_as_published(&read_document_file(disk, path)?, find)?;
-    // Without its page list, a genuine page looks the same as a false one.
-    let failure = if search.unread > 0 || is_converted { FailureKind::Unchecked } else { FailureKind::Refuted };
-    report(&DocumentOutput { checkpoint: proven.checkpoint, search, is_converted }, failure, output)
+    report(&DocumentOutput { checkpoint: proven.checkpoint, search, is_converted }, output)
 }
 
 /// Looks for a file among all the documents of the ledger at `place`.
@@ -61,8 +58,7 @@ pub(super) fn search_ledger(place: &str, arguments: &VerifyArgs, disk: &Arc<dyn 
     let records = read_naming_records(&opened)?;
     let (search, is_converted) = find_as_published(&file, |file| find_file(file, &records, &[], Some(&*source)))?;
     let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
-    let failure = if is_converted { FailureKind::Unchecked } else { FailureKind::Refuted };
-    report(&DocumentOutput { checkpoint, search, is_converted }, failure, output)
+    report(&DocumentOutput { checkpoint, search, is_converted }, output)
 }
 
 /// Looks for a file, and then for the form in which it would have been published. One document must have all its pages.
@@ -89,8 +85,8 @@ fn find_as_published<E>(file: &[u8], find: impl Fn(&[u8]) -> Result<FileSearch, 
     Ok((search, is_converted))
 }
 
-/// Prints the outcome. `failure` applies if nothing matches.
-fn report(content: &DocumentOutput, failure: FailureKind, output: &Output) -> CliResult {
+fn report(content: &DocumentOutput, output: &Output) -> CliResult {
+    let failure = FailureKind::from_refutation(Refutation::from_file_search(&content.search, content.is_converted));
     let language = output.language();
     let FileSearch { matches, unread } = &content.search;
     let (outcome, word) = match failure {

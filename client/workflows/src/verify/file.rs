@@ -5,50 +5,37 @@
 use super::args::VerifyArgs;
 use super::bundle::{load_documents, verify_bundle_with_ledger};
 use super::checkpoint::restore_note;
-use super::document::{ProvenRecords, compare_with_proof, search_ledger};
+use super::document::search_ledger;
 use super::evidence::verify_evidence;
 use super::lookup::{RecordName, find_paper_code, prove_named};
+use super::receipt::{ProvenReceipt, find_counted_unit};
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, saved_checkpoint_error, usage_error};
 use crate::support::files::{companion_path, write_file};
 use crate::support::output::{Output, headline};
-use crate::support::pins::{pinned_name, pinned_wording};
+use crate::support::pins::pinned_name;
 use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_ledger::court::COURT_BYTES_MAX;
-use tamga_ledger::entry::{ENTRY_BYTES_MAX, Entry};
+use tamga_ledger::entry::{ENTRY_BYTES_MAX, Entry, Payload};
 use tamga_ledger::history::HISTORY_BYTES_MAX;
-use tamga_ledger::ids::{ElectionId, RecordId};
+use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::RecordKind;
-use tamga_ledger::receipt::{ReceiptError, VerifiedReceipt};
-use tamga_ledger::submission::record_of;
-use tamga_ledger::trust::{Trust, TrustError};
-use tamga_platform::calendar::iso_utc;
+use tamga_ledger::receipt::ReceiptError;
+use tamga_ledger::submission::{Submission, record_of};
+use tamga_ledger::trust::Trust;
+use tamga_ledger::verdict::Verdict;
 use tamga_platform::disk::Disk;
-use tamga_verify::court::{record_kind_name, verdict_in_words};
-use tamga_verify::documents::NamingRecord;
-use tamga_verify::report::{render_receipt, text_page};
+use tamga_verify::report::text_page;
 use tamga_verify::source::{LedgerFiles, Source, SourceError};
 use tamga_verify::stored::StoredFile;
 use tamga_verify::verify::{
     NoReceipt, ProofFile, Refutation, TransitChange, UnsignedProof, VerifiedSource, VerifyError, follow_history,
     read_proof, trust_of,
 };
-use tamga_verify::words::TextOptions;
 use tamga_words::{Language, say};
-
-#[derive(Serialize)]
-struct ReceiptOutput {
-    record: RecordId,
-    leaf: u64,
-    kind: Option<RecordKind>,
-    scope: Option<String>,
-    verdict: String,
-    time_ms: u64,
-    checkpoint: CheckpointView,
-}
 
 pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let bytes = match read_input(&**disk, &arguments.file, COURT_BYTES_MAX) {
@@ -61,7 +48,9 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
     let is_utf16 = matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
     let decoded = is_utf16.then(|| tamga_keys::decode_text(&bytes)).flatten();
     let bytes = decoded.map_or(bytes, |text| text.as_bytes().to_vec());
+    let bytes = wrap_genesis_file(bytes);
     let pinned = &arguments.pinned.genesis;
+    let ledger = arguments.ledger.as_deref();
     let proof = read_proof(&bytes);
     if proof == Err(NoReceipt::Text)
         && let Some(code) = find_paper_code(&String::from_utf8_lossy(&bytes))
@@ -73,24 +62,33 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         let place = find_ledger(arguments, disk).ok_or(NoReceipt::UnsignedProof)?;
         let source = open_source(&place, disk)?;
         let opened = VerifiedSource::open(&*source, pinned)?;
-        return report_receipt(&unsigned.verify(&opened)?, &opened.trust, None, arguments, disk, output);
+        let verified = unsigned.verify(&opened)?;
+        let receipt = ProvenReceipt { verified: &verified, trust: &opened.trust, ledger, note: None };
+        return receipt.report(arguments, disk, output);
     }
-    if let (Some(place), Err(NoReceipt::Everyday(_) | NoReceipt::Text)) = (&arguments.ledger, &proof) {
+    if let (Some(place), Err(NoReceipt::Everyday(_) | NoReceipt::Text)) = (ledger, &proof) {
         return search_ledger(place, arguments, disk, output);
     }
     if arguments.document.is_some() {
         // Only receipts and bundles have records. Any other file would verify, and seem to vouch for the document.
         proof.as_ref().map_err(|fault| VerifyError::from(fault.clone()))?;
-    } else if arguments.ledger.is_some() && matches!(proof, Ok((ProofFile::Bundle(_), _)) | Err(NoReceipt::Entry)) {
-        output.print_notice(output.language().say("--ledger is ignored, because this file can be verified alone"));
     }
+    let is_self_contained = matches!(proof, Ok((ProofFile::Bundle(_), _)) | Err(NoReceipt::Entry));
+    let warn_of_unused_ledger = || {
+        if is_self_contained && ledger.is_some() && arguments.document.is_none() {
+            output.print_notice(output.language().say("--ledger is ignored, because this file can be verified alone"));
+        }
+    };
     let (file, changes) = match proof {
         Ok(file) => file,
         Err(NoReceipt::Evidence) => {
             let page = arguments.html.as_deref();
             return verify_evidence("verify", &bytes, pinned, named_ledger(arguments), page, disk, output);
         }
-        Err(NoReceipt::Entry) => return verify_genesis(&bytes, arguments, disk, output),
+        Err(NoReceipt::Entry) => {
+            warn_of_unused_ledger();
+            return verify_genesis(&bytes, arguments, disk, output);
+        }
         Err(NoReceipt::Checkpoint) if has_source(arguments, disk) => {
             return verify_saved_checkpoint(&bytes, arguments, disk, output);
         }
@@ -137,7 +135,25 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
     };
     let verified = verified.map_err(|error| unless_damaged(error.into(), &bytes, &arguments.file))?;
     let note = (!changes.is_empty()).then(|| describe_repairs(&changes, output.language()));
-    report_receipt(&verified, &trust, note, arguments, disk, output)
+    if find_counted_unit(&verified).is_none() {
+        warn_of_unused_ledger();
+    }
+    ProvenReceipt { verified: &verified, trust: &trust, ledger, note }.report(arguments, disk, output)
+}
+
+/// Turns a ceremony's `genesis.cbor`, which is a signed record, into the entry that it becomes. The genesis digest
+/// covers only the record. Returns any other file unchanged.
+fn wrap_genesis_file(bytes: Vec<u8>) -> Vec<u8> {
+    let wrap = |file: Submission| Entry {
+        time_ms: 0,
+        verdict: Verdict::Accepted(Vec::new()),
+        payload: Payload::Full(file.signed),
+    };
+    Submission::from_bytes(&bytes).ok().map(wrap).filter(is_genesis).map_or(bytes, |entry| entry.to_bytes())
+}
+
+fn is_genesis(entry: &Entry) -> bool {
+    record_of(entry).is_some_and(|record| record.kind == RecordKind::Election as u16)
 }
 
 /// Handles an argument that is not a readable file: it may be a paper protocol's code, a folder or an address.
@@ -172,42 +188,13 @@ fn verify_paper_code(
     let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
     let note = say!(
         output.language(),
-        "only the code {code} was checked, not the figures on the paper or in its QR code. `tamga unit` shows the \
-         recorded figures and any later version",
+        "Only the code {code} was checked. Compare the figures on the paper yourself: `tamga unit` lists every version.",
         code
     );
     let (_, verified) = prove_named(&opened, &RecordName::PaperCode(code), output)?;
-    report_receipt(&verified, &opened.trust, Some(note), arguments, disk, output)
-}
-
-/// Prints a verified receipt with a closing `note`, or compares it with `--document`.
-fn report_receipt(
-    verified: &VerifiedReceipt,
-    trust: &Trust,
-    note: Option<String>,
-    arguments: &VerifyArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
-    if let Some(path) = &arguments.document {
-        let checkpoint = CheckpointView::new(verified.checkpoint(), trust);
-        let records = Vec::from_iter(NamingRecord::from_entry(verified.leaf().get(), verified.entry()));
-        let proven = ProvenRecords { checkpoint, records, attached: Vec::new() };
-        return compare_with_proof(path, proven, arguments, disk, output);
-    }
-    let wording = pinned_wording(trust.election_id(), &**disk, output.language());
-    if let Some(path) = &arguments.html {
-        write_file(disk, path, render_receipt(verified, trust, wording.is_single_office).as_bytes())?;
-    }
-    let content = build_output(verified, trust);
-    output.print_verified("verify", &content, || {
-        let mut text = format_receipt(&content, verified, trust, wording);
-        if let Some(note) = &note {
-            text += &format!("\n  {note}");
-        }
-        text
-    });
-    Ok(())
+    let ledger = arguments.source.is_none().then_some(place.as_str());
+    ProvenReceipt { verified: &verified, trust: &opened.trust, ledger, note: Some(note) }
+        .report(arguments, disk, output)
 }
 
 #[derive(Serialize)]
@@ -222,14 +209,11 @@ struct GenesisEntryOutput {
 
 /// Verifies that a ledger's first entry is the genesis record with the pinned digest.
 fn verify_genesis(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let trust = match trust_of(bytes, &arguments.pinned.genesis) {
-        Ok(trust) => trust,
-        // The file is a ledger entry, but not a genesis record.
-        Err(VerifyError::Trust(error)) if !matches!(error, TrustError::OtherElection { .. }) => {
-            return Err(VerifyError::NoReceipt(NoReceipt::Entry).into());
-        }
-        Err(error) => return Err(error.into()),
-    };
+    if !Entry::from_bytes(bytes).is_ok_and(|entry| entry.verdict.is_accepted() && is_genesis(&entry)) {
+        return Err(VerifyError::NoReceipt(NoReceipt::Entry).into());
+    }
+    let trust = trust_of(bytes, &arguments.pinned.genesis)
+        .map_err(|error| error.unless_zero_filled(bytes, &arguments.file.display().to_string()))?;
     let election = trust.election();
     let title = tamga_labels::parallel::words::title(election);
     let content = GenesisEntryOutput {
@@ -301,7 +285,7 @@ fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Dis
     let place = named_ledger(arguments).map(str::to_owned).or_else(pinned);
     let mut source: Option<Box<dyn Source>> = None;
     let (entry, mut history) = match (&arguments.genesis_file, &place, genesis) {
-        (Some(path), ..) => (read_input(&**disk, path, ENTRY_BYTES_MAX)?, None),
+        (Some(path), ..) => (wrap_genesis_file(read_input(&**disk, path, ENTRY_BYTES_MAX)?), None),
         (None, Some(place), _) => {
             let files = LedgerFiles::new(&**source.insert(open_source(place, disk)?));
             (files.genesis(None)?, files.history()?)
@@ -341,43 +325,6 @@ fn read_input(disk: &dyn Disk, path: &Path, max: usize) -> Result<Vec<u8>, Sourc
     let fault =
         |error: std::io::Error| SourceError::Unreadable { place: path.display().to_string(), what: error.to_string() };
     disk.read(path, max as u64).map_err(fault)
-}
-
-fn build_output(verified: &VerifiedReceipt, trust: &Trust) -> ReceiptOutput {
-    let entry = verified.entry();
-    let record = record_of(entry);
-    ReceiptOutput {
-        record: verified.record_id(),
-        leaf: verified.leaf().get(),
-        kind: record.as_ref().and_then(|record| RecordKind::from_number(record.kind)),
-        scope: record.as_ref().map(|record| format!("{:?}", record.scope)),
-        verdict: entry.verdict.to_string(),
-        time_ms: entry.time_ms,
-        checkpoint: CheckpointView::new(verified.checkpoint(), trust),
-    }
-}
-
-fn format_receipt(content: &ReceiptOutput, verified: &VerifiedReceipt, trust: &Trust, wording: TextOptions) -> String {
-    let language = wording.language;
-    let entry = verified.entry();
-    let title = &trust.election().title;
-    let mut lines = vec![
-        format!("{}  {}", headline(true, language), language.select(&title.ky, &title.ru, &title.en)),
-        format!("{} {} ({})", language.say("record"), content.record, record_kind_name(content.kind, language)),
-    ];
-    if let Some(record) = record_of(entry) {
-        lines.push(wording.describe_place(record.scope));
-    }
-    let place = language.say("is entry");
-    lines.push(format!(
-        "{place} {}, {}, {}",
-        content.leaf,
-        verdict_in_words(&entry.verdict, language),
-        iso_utc(entry.time_ms)
-    ));
-    lines.push(content.checkpoint.describe(language));
-    lines.push(content.checkpoint.origin.clone());
-    lines.join("\n  ")
 }
 
 /// Describes the changes made in transit that had to be undone before a file could be read.

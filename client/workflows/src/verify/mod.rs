@@ -10,4 +10,5 @@ pub mod evidence;
 pub mod file;
 pub mod lookup;
 pub mod prove;
+mod receipt;
 pub mod trust;

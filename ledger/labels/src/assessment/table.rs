@@ -1,11 +1,12 @@
-//! The one table that shows accounts of the same ballots side by side: on the site, in the console and for a court.
+//! The one table that shows accounts of the same ballots side by side: on the site, in the console, in a terminal and
+//! for a court.
 
 use std::cmp::Reverse;
 
 use maud::{Markup, html};
 use tamga_ledger::assessment::{Account, AccountStatus, Source, SummedDifference, UnitAssessment};
 use tamga_ledger::kinds::{FormLine, LineValue};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 use super::{EvidenceFormatter, terms};
 use crate::zone::Zone;
@@ -13,6 +14,8 @@ use crate::{ballot, number};
 
 /// The most accounts that fit side by side on a phone. The sentences beside the table name every one that differs.
 const COLUMNS_MAX: usize = 5;
+/// The widest label that shares a line of text with its figures.
+const LABEL_WIDTH_MAX: usize = 48;
 
 /// Expands to the table's CSS, for use in `concat!`. On a phone, each name gets a line of its own above its figures.
 #[macro_export]
@@ -219,7 +222,7 @@ impl<'a> AccountTable<'a> {
                             tr.differs[row.differs] {
                                 th scope="row" { (row.label) }
                                 @for figure in &row.figures {
-                                    td.n { (figure.map_or_else(|| "–".to_owned(), |figure| number(figure, language))) }
+                                    td.n { (format_figure(*figure, language)) }
                                 }
                                 @if has_gain {
                                     td.n { @if let Some(gain) = row.gain() { (terms::signed(gain, language)) } }
@@ -231,6 +234,38 @@ impl<'a> AccountTable<'a> {
                 }
             }
         }
+    }
+
+    /// Renders the table as lines of text. An exclamation mark starts each row that differs.
+    #[must_use]
+    pub fn render_text(&self) -> Vec<String> {
+        let language = self.wording.language;
+        let rows = self.build_rows();
+        let has_gain = rows.iter().any(|row| row.differs);
+        let mut grid = if rows.is_empty() { Vec::new() } else { self.build_text_headings(has_gain) };
+        for row in &rows {
+            let figures = row.figures.iter().map(|figure| format_figure(*figure, language));
+            let gain = row.gain().filter(|_| has_gain).map(|gain| terms::signed(gain, language));
+            grid.push(TextRow::new(&row.label, row.differs, figures.chain(gain)));
+        }
+        for account in &self.totals {
+            let mut label = terms::source(account.source, language).to_owned();
+            label.extend(describe_remote(account, language).map(|remote| format!(" ({remote})")));
+            let blanks = (1..self.columns.len()).map(|_| String::new());
+            let cells = blanks.chain([number(account.ballots.unwrap_or(0), language)]);
+            grid.push(TextRow::new(&label, account.status == AccountStatus::Differs, cells));
+        }
+        self.caption.iter().filter(|_| !grid.is_empty()).cloned().chain(align_rows(&grid)).collect()
+    }
+
+    fn build_text_headings(&self, has_gain: bool) -> Vec<TextRow> {
+        let titles = self.columns.iter().map(|column| column.title.clone()).chain(has_gain.then(|| "±".to_owned()));
+        let depth = self.columns.iter().map(|column| column.details.len()).max().unwrap_or(0);
+        let details = (0..depth).map(|line| {
+            let cells = self.columns.iter().map(|column| column.details.get(line).cloned().unwrap_or_default());
+            TextRow::new("", false, cells)
+        });
+        std::iter::once(TextRow::new("", false, titles)).chain(details).collect()
     }
 
     fn render_headings(&self, has_gain: bool) -> Markup {
@@ -258,9 +293,7 @@ impl<'a> AccountTable<'a> {
             tr.differs[account.status == AccountStatus::Differs] {
                 th scope="row" {
                     (terms::source(account.source, language))
-                    @if let Some(count) = account.remote_ballots.filter(|count| *count > 0) {
-                        " " small { (say!(language, "and {count} remote", count)) }
-                    }
+                    @if let Some(remote) = describe_remote(account, language) { " " small { (remote) } }
                 }
                 @for _ in 1..self.columns.len() { td.n {} }
                 td.n { (number(account.ballots.unwrap_or(0), language)) }
@@ -268,6 +301,44 @@ impl<'a> AccountTable<'a> {
             }
         }
     }
+}
+
+/// A row of the table as text, before its cells are aligned.
+struct TextRow {
+    label: String,
+    cells: Vec<String>,
+}
+
+impl TextRow {
+    fn new(label: &str, differs: bool, cells: impl Iterator<Item = String>) -> Self {
+        Self { label: format!("{} {label}", if differs { '!' } else { ' ' }), cells: cells.collect() }
+    }
+}
+
+/// Aligns the cells to the right. A long label gets a line of its own above its figures.
+fn align_rows(rows: &[TextRow]) -> Vec<String> {
+    let measure = |text: &String| text.chars().count();
+    let labels = rows.iter().map(|row| measure(&row.label));
+    let label_width = labels.filter(|width| *width <= LABEL_WIDTH_MAX).max().unwrap_or(0);
+    let column_width = |column| rows.iter().filter_map(|row| row.cells.get(column)).map(measure).max();
+    let widths: Vec<usize> = (0..).map_while(column_width).collect();
+    let mut lines = Vec::new();
+    for TextRow { label, cells } in rows {
+        let fits = measure(label) <= label_width;
+        lines.extend((!fits).then(|| label.clone()));
+        let cells: Vec<String> = cells.iter().zip(&widths).map(|(cell, width)| format!("{cell:>width$}")).collect();
+        let label = if fits { label.as_str() } else { "" };
+        lines.push(format!("{label:<label_width$}  {}", cells.join("  ")).trim_end().to_owned());
+    }
+    lines
+}
+
+fn format_figure(figure: Option<u64>, language: Language) -> String {
+    figure.map_or_else(|| "–".to_owned(), |figure| number(figure, language))
+}
+
+fn describe_remote(account: &Account, language: Language) -> Option<String> {
+    account.remote_ballots.filter(|count| *count > 0).map(|count| say!(language, "and {count} remote", count))
 }
 
 fn build_column(wording: EvidenceFormatter<'_>, account: &Account) -> FigureColumn {

@@ -38,6 +38,9 @@ pub(crate) struct Arguments {
     /// Print one JSON object instead of text.
     #[arg(long, global = true)]
     pub(crate) json: bool,
+    /// Also print technical details.
+    #[arg(long, global = true)]
+    pub(crate) verbose: bool,
     /// The language of messages. Codes and JSON field names are the same in every language.
     #[arg(long, global = true, value_enum, default_value = "en", env = "TAMGA_LANG")]
     pub(crate) lang: Language,
@@ -63,7 +66,7 @@ pub(crate) enum Command {
     Audit(AuditArgs),
     /// Show turnout and results, computed from the audited ledger.
     Results(ResultsArgs),
-    /// Show one unit: its balance, every version of its protocols with the changes, and observers' statements.
+    /// Show a polling station's votes beside the other counts of its ballots, and list its entries.
     Unit(UnitArgs),
     /// Check every summary table in force against its sources, line by line.
     Tables(TablesArgs),

@@ -2,7 +2,7 @@
 
 use super::counts::POSITIONS_MAX;
 use super::{Section, from_ledger};
-use crate::court::facts::Facts;
+use crate::court::facts::{AuditFinding, CountEntry, Facts};
 use crate::evidence::Language;
 use tamga_labels::assessment::table::AccountTable;
 use tamga_labels::assessment::{EvidenceFormatter, terms};
@@ -11,7 +11,10 @@ use tamga_ledger::court::Subject;
 
 /// Returns the sentences that must be read before anything else, if the evidence is against the figures.
 pub(super) fn alarm(facts: &Facts<'_>, language: Language) -> Option<String> {
-    let ledger = facts.ledger?;
+    let Some(ledger) = facts.ledger else {
+        let is_contradicted = matches!(facts.subject, Subject::Station(_)) && has_differing_counts(facts);
+        return is_contradicted.then(|| language.say("Other counts in this file differ from the protocol.").to_owned());
+    };
     let wording = EvidenceFormatter::new(facts.definition, language);
     let contest = ledger.assessment.as_ref();
     let sentences: Vec<String> = match facts.subject {
@@ -23,6 +26,18 @@ pub(super) fn alarm(facts: &Facts<'_>, language: Language) -> Option<String> {
         _ => contest.and_then(|contest| wording.heading(contest)).into_iter().collect(),
     };
     (!sentences.is_empty()).then(|| from_ledger(&sentences.join(" ")))
+}
+
+/// Returns whether a scanner, or an audit board that came after it, differs from a unit's latest hand protocol.
+fn has_differing_counts(facts: &Facts<'_>) -> bool {
+    facts.latest_counts().values().any(|counts| {
+        let Some(hand) = counts.hand else { return false };
+        let is_objection = |one: &CountEntry| {
+            one.unit == hand.unit && one.leaf > hand.leaf && matches!(one.audit_finding(), Some(AuditFinding::Differs))
+        };
+        counts.comparable().is_some_and(|(machine, _)| machine.counts() != hand.counts())
+            || facts.counts.iter().any(is_objection)
+    })
 }
 
 /// Adds up the differences in the subject's constituency, and sets them against the margin.

@@ -26,9 +26,10 @@ use super::facts::Facts;
 use super::ledger::LedgerFindings;
 use crate::evidence::Language;
 use crate::report::sheet::local_time;
-use maud::Markup;
 use std::collections::BTreeSet;
+use tamga_labels::assessment::table::AccountTable;
 use tamga_labels::places::unit_codes;
+use tamga_labels::status::ContestStage;
 use tamga_labels::zone::Zone;
 use tamga_ledger::court::{Subject, VerifiedCourt};
 use tamga_words::say;
@@ -45,13 +46,27 @@ pub(super) struct Summary {
     evidence: Section,
     acts: Section,
     irregularities: Section,
-    table: Option<Markup>,
+    table: Option<RenderedTable>,
     comparison: Section,
     corrections: Section,
     recounts: Section,
     outcome: Section,
+    /// The stage of the result, if the ledger was audited.
+    stage: Option<ContestStage>,
     calculation: calculation::Calculation,
     sources: Section,
+}
+
+/// The table of accounts, for the sheet and for a terminal.
+struct RenderedTable {
+    html: maud::Markup,
+    text: Vec<String>,
+}
+
+impl RenderedTable {
+    fn new(table: &AccountTable<'_>) -> Self {
+        Self { html: table.render(), text: table.render_text() }
+    }
 }
 
 /// A one-sentence summary of the legal status of the vote at the bundle's station or in its constituency.
@@ -99,11 +114,12 @@ impl Summary {
             irregularities: irregularities::section(&facts, language),
             table: evidence::table(&facts, language)
                 .or_else(|| counts::table(&facts, language))
-                .map(|one| one.render()),
+                .map(|table| RenderedTable::new(&table)),
             comparison: counts::comparison(&facts, language),
             corrections: counts::corrections(&facts, language),
             recounts: counts::recounts(&facts, language),
             outcome: outcome::section(&facts, language),
+            stage: ledger.and_then(|ledger| ledger.status.as_ref()).map(|status| status.stage),
             calculation: calculation::Calculation::new(&facts, language),
             sources: sources(&facts, verified, language),
         })

@@ -7,6 +7,7 @@ use crate::evidence::Language;
 use crate::report::{advisory_note, winner_lines};
 use tamga_labels::assessment::terms;
 use tamga_labels::{ballot, publication};
+use tamga_ledger::assessment::Standing;
 use tamga_ledger::court::Subject;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{CertainResult, Outcome};
@@ -23,10 +24,16 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
         let text = language.say("This file cannot show it: the outcome depends on the whole ledger.");
         return Section { title, lines: vec![text.to_owned()], first_sheet_max: usize::MAX };
     };
-    let mut lines = Vec::from_iter(ledger.influence.as_ref().map(|one| answer(one.answer, language).to_owned()));
+    let mut lines =
+        Vec::from_iter(ledger.influence.as_ref().map(|one| answer(one.answer, ledger.standing(), language).to_owned()));
     if let Some((known, result)) = facts.constituency().zip(ledger.result.as_ref()) {
         let current = terms::mark(&describe_result(facts, known, result, language), ledger.standing(), language);
-        lines.push(say!(language, "As it stands. {result}.", result = current));
+        let mut sentences = vec![say!(language, "As it stands. {result}.", result = current)];
+        if let Some(status) = &ledger.status {
+            sentences.extend(status.describe_reason(facts.definition, language));
+            sentences.push(status.describe_stage(language));
+        }
+        lines.push(sentences.join(" "));
         if let Some(influence) = ledger.influence.as_ref().filter(|_| result.outcome != Outcome::Voting) {
             lines.extend(scenarios(facts, known, result, influence, language));
         }
@@ -35,24 +42,40 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
         );
         lines.extend(ballot::describe_revision(result, language));
     }
-    if let Some(influence) = ledger.influence.as_ref().filter(|one| !one.other_constituencies.is_empty()) {
-        let numbers = abbreviate(&influence.other_constituencies, CONSTITUENCIES_LISTED_MAX);
-        lines.push(match facts.definition.has_roll() {
-            true => say!(language, "Its remote ballots could affect these constituencies: {numbers}.", numbers),
-            false => {
-                say!(language, "Through a threshold, its votes could affect these constituencies: {numbers}.", numbers)
-            }
-        });
-    }
+    lines.extend(ledger.influence.as_ref().and_then(|influence| describe_elsewhere(facts, influence, language)));
     if ledger.is_advisory {
         lines.push(format!("{}.", advisory_note(language)));
     }
     Section { title, lines: lines.iter().map(|line| from_ledger(line)).collect(), first_sheet_max: usize::MAX }
 }
 
-const fn answer(answer: Answer, language: Language) -> &'static str {
+/// Says which other constituencies the station could affect, and how.
+fn describe_elsewhere(facts: &Facts<'_>, influence: &Influence, language: Language) -> Option<String> {
+    let list = |numbers: &[u32]| (!numbers.is_empty()).then(|| abbreviate(numbers, CONSTITUENCIES_LISTED_MAX));
+    if let Some(numbers) = list(&influence.with_remote_ballots) {
+        return Some(say!(language, "Its remote ballots could affect these constituencies: {numbers}.", numbers));
+    }
+    let numbers = list(&influence.other_constituencies)?;
+    if !facts.definition.has_roll() {
+        return Some(say!(
+            language,
+            "Through a threshold, its votes could affect these constituencies: {numbers}.",
+            numbers
+        ));
+    }
+    // Without this, nothing would explain why the answer is not "no".
+    influence.holds_in_any_recount.then(|| {
+        say!(language, "It has no ballots for these constituencies, but a recount might find some: {numbers}.", numbers)
+    })
+}
+
+const fn answer(answer: Answer, standing: Standing, language: Language) -> &'static str {
     match answer {
         Answer::Yes => language.say("Yes. The outcome depends on whether this station's ballots count."),
+        // The assessment only weighs recorded differences, whereas a recount is assumed to be able to find anything.
+        Answer::Possibly if matches!(standing, Standing::Settled) => {
+            language.say("Only through an annulment or a recount. No difference recorded so far can change it.")
+        }
         Answer::Possibly => language.say("Possibly. A change cannot be ruled out from the public figures."),
         Answer::No => {
             language.say("No, not on its own, while the other stations' figures and the acts stay as they are.")

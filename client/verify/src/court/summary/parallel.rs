@@ -93,12 +93,13 @@ pub(super) fn summarise(facts: &Facts<'_>, verified: &VerifiedCourt, language: L
             first_sheet_max: 4,
         },
         irregularities: irregularities::section(facts, language),
-        table: evidence::table(facts, language).map(|table| table.render()),
+        table: evidence::table(facts, language).map(|table| super::RenderedTable::new(&table)),
         calculation: super::calculation::Calculation::new(facts, language),
         comparison: Section { title: language.say("Copies by station"), lines: copies, first_sheet_max: 2 },
         corrections: Section::OMITTED,
         recounts: Section::OMITTED,
         outcome: Section { title: language.say("Who leads"), lines: vec![lead], first_sheet_max: usize::MAX },
+        stage: None,
         sources: sources(facts, verified, language),
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{Section, Summary};
 use crate::evidence::Language;
+use crate::report::stage_code;
 use maud::{Markup, html};
 use std::fmt::Write as _;
 use tamga_words::say;
@@ -20,7 +21,7 @@ impl Summary {
             div.columns {
                 div {
                     h2 { (self.comparison.title) }
-                    @if let Some(table) = &self.table { (table) }
+                    @if let Some(table) = &self.table { (table.html) }
                     (self.comparison.first_lines(language))
                 }
                 div {
@@ -29,7 +30,7 @@ impl Summary {
                     (self.recounts.first_sheet(language))
                 }
             }
-            div.outcome { (self.outcome.first_sheet(language)) }
+            div.outcome data-stage=[self.stage.and_then(stage_code)] { (self.outcome.first_sheet(language)) }
             div.sources { (self.sources.first_sheet(language)) }
         }
     }
@@ -49,6 +50,9 @@ impl Summary {
     pub(in crate::court) fn text(&self) -> String {
         let mut text = self.alarm.as_ref().map(|alarm| format!("{alarm}\n")).unwrap_or_default();
         let _ = writeln!(text, "{}", self.headline.text);
+        if let Some(table) = &self.table {
+            let _ = writeln!(text, "\n{}", table.text.join("\n"));
+        }
         for section in self.sections().into_iter().filter(|section| !section.title.is_empty()) {
             let _ = writeln!(text, "\n{}", section.title);
             for line in &section.lines {

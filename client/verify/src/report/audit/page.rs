@@ -4,9 +4,10 @@ use super::describe::{check_name, class_name, sentence, step_back_sentence};
 use crate::documents::DocumentReport;
 use crate::evidence::Language;
 use crate::report::notes::LedgerNotes;
+use crate::report::outcome::summarise;
 use crate::report::programs::{Program, programs};
 use crate::report::sheet::{details, facts, head, sheet, verify_command};
-use crate::report::summary_lines;
+use crate::report::{result_heading, stage_code};
 use crate::verify::CertainView;
 use crate::verify::Refutation;
 use maud::{Markup, html};
@@ -55,7 +56,7 @@ pub fn page_with(about: &AuditPage<'_>, programs: &[Program]) -> String {
 /// version), and any entries that are dated before the previous entry.
 #[must_use]
 pub fn page_with_steps(about: &AuditPage<'_>, programs: &[Program], steps_back: &[StepBack]) -> String {
-    sheet(&about.title.ky, |language| section(about, programs, steps_back, &[], None, language))
+    sheet(&about.title.ky, |language| section(about, programs, steps_back, &html! {}, None, language))
 }
 
 /// Renders the full audit page from the audited state. The election's result is included only if the audit passed.
@@ -77,14 +78,22 @@ pub fn page_with_notes(
     let programs = programs(state);
     let paper_audit = tamga_paper_audit::status(state).filter(|_| about.report.ok);
     sheet(&about.title.ky, |language| {
-        let result = if about.report.ok { summary_lines(certain, state.definition(), language) } else { Vec::new() };
+        let result = if about.report.ok { summarise(certain, state.definition(), language) } else { Vec::new() };
+        let result: Vec<_> = result.into_iter().filter(|(_, lines)| !lines.is_empty()).collect();
         let paper = paper_audit.as_ref().map(|status| super::paper_audit_summary(status, state.definition(), language));
         let texts = [
-            (language.say("Result"), result),
             (language.say("Paper audit"), paper.unwrap_or_default()),
             (language.say("Documents"), documents.map(|report| report.lines(usize::MAX, language)).unwrap_or_default()),
             (language.say("Worth checking"), notes.map(|notes| notes.lines(language)).unwrap_or_default()),
         ];
+        let texts = html! {
+            @if !result.is_empty() { h2 { (result_heading(&certain.statuses, language)) } }
+            @for (stage, lines) in &result { p.text data-stage=[stage.and_then(stage_code)] { (lines.join("\n")) } }
+            @for (title, lines) in texts.iter().filter(|(_, lines)| !lines.is_empty()) {
+                h2 { (title) }
+                p.text { (lines.join("\n")) }
+            }
+        };
         let limit = terms::verification_limit(certain.assessment.standing(), language);
         section(about, &programs, state.steps_back(), &texts, limit, language)
     })
@@ -119,7 +128,7 @@ fn section(
     about: &AuditPage<'_>,
     programs: &[Program],
     steps_back: &[StepBack],
-    texts: &[(&str, Vec<String>)],
+    texts: &Markup,
     limit: Option<&str>,
     language: Language,
 ) -> Markup {
@@ -144,10 +153,7 @@ fn section(
         h2 { (language.say("What was found")) }
         (findings(report, language))
         @for step in steps_back { p { (step_back_sentence(step, language)) } }
-        @for (title, lines) in texts.iter().filter(|(_, lines)| !lines.is_empty()) {
-            h2 { (title) }
-            p.text { (lines.join("\n")) }
-        }
+        (texts)
         h2 { (language.say("What was checked")) }
         @let names = ["№", language.say("Class"), language.say("Check"), language.say("Findings")];
         table.rows {

@@ -1,6 +1,8 @@
 //! Describes the paper audit in lines of text.
 
 use crate::report::outcome::candidate_names;
+use tamga_labels::assessment::{EvidenceFormatter, terms};
+use tamga_labels::places::unit_code;
 use tamga_ledger::definition::Definition;
 use tamga_paper_audit::{AuditStatus, ConstituencyAudit, SampledUnit, UnitCount, words};
 use tamga_words::{Language, say};
@@ -8,9 +10,10 @@ use tamga_words::{Language, say};
 /// Summarises the paper audit: the decision, what it covers, each constituency's risk, and every discrepancy.
 #[must_use]
 pub fn paper_audit_summary(status: &AuditStatus, definition: &Definition, language: Language) -> Vec<String> {
+    let wording = EvidenceFormatter::new(definition, language);
     describe(status, definition, language, |audit| {
         let impossible = audit.sample.iter().filter(|unit| unit.needs_second_count);
-        audit.discrepancies().chain(impossible).map(|unit| describe_unit(unit, language)).collect()
+        audit.discrepancies().chain(impossible).map(|unit| describe_unit(wording, audit.constituency, unit)).collect()
     })
 }
 
@@ -18,6 +21,7 @@ pub fn paper_audit_summary(status: &AuditStatus, definition: &Definition, langua
 /// unit.
 #[must_use]
 pub fn paper_audit_details(status: &AuditStatus, definition: &Definition, language: Language) -> Vec<String> {
+    let wording = EvidenceFormatter::new(definition, language);
     describe(status, definition, language, |audit| {
         let mut lines = vec![match &audit.seed {
             Some(dice) => say!(language, "Plan: entry {leaf}. Dice: {dice}", leaf = audit.plan_leaf, dice),
@@ -29,7 +33,7 @@ pub fn paper_audit_details(status: &AuditStatus, definition: &Definition, langua
             let claim = words::claim(language, closest.claim, &name);
             lines.push(say!(language, "Smallest margin: {margin} ({claim})", margin = closest.margin, claim));
         }
-        lines.extend(audit.sample.iter().map(|unit| describe_unit(unit, language)));
+        lines.extend(audit.sample.iter().map(|unit| describe_unit(wording, audit.constituency, unit)));
         lines
     })
 }
@@ -63,27 +67,29 @@ fn describe(
     lines
 }
 
-fn describe_unit(sampled: &SampledUnit, language: Language) -> String {
-    let differences = sampled.count.as_ref().map(|count| describe_differences(count, language)).unwrap_or_default();
-    let line = format!("- {}: {}{differences}", sampled.unit, words::unit_finding(language, sampled));
+fn describe_unit(wording: EvidenceFormatter<'_>, constituency: u32, sampled: &SampledUnit) -> String {
+    let EvidenceFormatter { definition, language } = wording;
+    let list = |count: &UnitCount| describe_differences(wording, constituency, count);
+    let differences = sampled.count.as_ref().map(list).unwrap_or_default();
+    let unit = unit_code(definition, sampled.unit);
+    let line = format!("- {unit}: {}{differences}", words::unit_finding(language, sampled));
     let Some(other) = &sampled.other_count else { return line };
-    let finding = format!("{}{}", words::finding(language, Some(other.finding)), describe_differences(other, language));
+    let finding = format!("{}{}", words::finding(language, Some(other.finding)), list(other));
     format!("{line}. {}: {finding}", language.say("The other board's count, which does not stand"))
 }
 
-/// Lists a count's differences in brackets, after a space. Returns an empty string if it has none.
-fn describe_differences(count: &UnitCount, language: Language) -> String {
-    let positions = count.differences.len();
-    let label = |position: usize| match positions - position {
-        0 => language.say("Invalid ballots").to_owned(),
-        1 => language.say("Against all").to_owned(),
-        _ => say!(language, "Candidate {position}", position),
-    };
-    let differing = (1..).zip(&count.differences).filter(|(_, difference)| **difference != 0);
-    let mut parts: Vec<String> =
-        differing.map(|(position, difference)| format!("{}: {difference:+}", label(position))).collect();
-    if count.line_difference != 0 {
-        parts.push(format!("{}: {:+}", language.say("Voters who took part"), count.line_difference));
+/// Lists a count's differences in brackets, after a space. Returns an empty string if it has none. As in the
+/// assessment, a plus sign means that the protocol has more.
+fn describe_differences(wording: EvidenceFormatter<'_>, constituency: u32, count: &UnitCount) -> String {
+    let language = wording.language;
+    let votes = count.differences.iter().enumerate().map(|(place, one)| (wording.choice(constituency, place), *one));
+    let all = votes.chain([(language.say("Voters who took part").to_owned(), count.line_difference)]);
+    let gains: Vec<String> = all
+        .filter(|(_, difference)| *difference != 0)
+        .map(|(label, difference)| format!("{label} {}", terms::signed(-i128::from(difference), language)))
+        .collect();
+    if gains.is_empty() {
+        return String::new();
     }
-    if parts.is_empty() { String::new() } else { format!(" ({})", parts.join("; ")) }
+    format!(" ({})", say!(language, "in the protocol: {gains}", gains = gains.join("; ")))
 }

@@ -22,7 +22,7 @@ use show::{DefinitionDetails, DefinitionSummary};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::RecordBuilder;
-use tamga_author::election::{shipped_election, shipped_elections};
+use tamga_author::election::{ElectionPlan, shipped_election, shipped_elections};
 use tamga_ledger::definition::part_digest;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::{Body as _, DefinitionPart};
@@ -32,16 +32,6 @@ use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 
 const NAME: &str = "election";
-/// The built-in definitions for rules versions 1 to 4. Every command accepts them, but only `--json` lists them.
-const SUPERSEDED: [&str; 7] = [
-    "kg-2025-11-30",
-    "kg-2027-president",
-    "example-small",
-    "example-small-v4",
-    "example-president",
-    "example-president-small",
-    "example-local",
-];
 
 pub fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match arguments {
@@ -71,12 +61,25 @@ pub fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Output) -
             struct Codes<'a> {
                 elections: &'a [&'a str],
             }
-            output.print(NAME, "shown", &Codes { elections: &codes }, || {
-                codes.iter().copied().filter(|code| !SUPERSEDED.contains(code)).collect::<Vec<_>>().join("\n")
-            });
+            output.print(NAME, "shown", &Codes { elections: &codes }, || format_shipped(&codes, output));
             Ok(())
         }
     }
+}
+
+/// Lists the built-in definitions with their titles, newest rules first. Only `--verbose` lists those for older rules.
+fn format_shipped(codes: &[&str], output: &Output) -> String {
+    let plans = codes.iter().filter_map(|code| Some((code, ElectionPlan::from_shipped(code).ok()?)));
+    let mut plans: Vec<_> = plans.collect();
+    plans.sort_by_key(|(_, plan)| std::cmp::Reverse(plan.rules_version()));
+    let newest = plans.first().map(|(_, plan)| plan.rules_version());
+    let width = codes.iter().map(|code| code.len()).max().unwrap_or(0);
+    let listed = plans.iter().filter(|(_, plan)| output.is_verbose() || Some(plan.rules_version()) == newest);
+    let lines = listed.map(|(code, plan)| {
+        let title = &plan.file().title;
+        format!("{code:<width$}  {}\n", output.language().select(&title.ky, &title.ru, &title.en))
+    });
+    lines.collect()
 }
 
 #[derive(Serialize)]

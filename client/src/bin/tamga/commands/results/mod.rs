@@ -11,3 +11,4 @@ pub(super) mod tables;
 pub(super) mod tally;
 pub(super) mod unit;
 mod unit_details;
+mod unit_history;

@@ -1,13 +1,15 @@
-//! Prints one constituency: its counts, its winners, and what could still change them.
+//! Prints one constituency: its winners and their stage, then its counts.
 
 use super::{HeldScanner, format_coverage, format_missing_units, join_list};
 use crate::support::labels::abbreviate_list;
 use std::cmp::Reverse;
-use std::fmt::Write as _;
 use tamga_client::report::notes::ScannerHold;
-use tamga_client::report::{advisory_note, describe_outcome, is_single_office, majority_in_words, step_lines};
+use tamga_client::report::{
+    advisory_note, describe_outcome, is_single_office, majority_in_words, status_lines, step_lines,
+};
 use tamga_client::verify::ConstituencyView;
-use tamga_labels::assessment::ContestEvidence;
+use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter};
+use tamga_labels::status::ContestStatus;
 use tamga_labels::{ballot, counting, places};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
@@ -17,13 +19,15 @@ use tamga_ledger::tally::{
 };
 use tamga_words::{Language, say};
 
-/// Returns the heading for a constituency's results. If the election fills a single office, the heading omits the word
-/// "Constituency" and the number.
+/// Returns the heading for a constituency's results. The number is left out of a single contest's heading, and if the
+/// title already has it.
 pub(super) fn constituency_heading(constituency: &Constituency, definition: &Definition, language: Language) -> String {
     let title = language.select(&constituency.title.ky, &constituency.title.ru, &constituency.title.en);
-    match is_single_office(definition) {
+    let number = constituency.number.to_string();
+    let has_number = title.split(|sign: char| !sign.is_ascii_digit()).any(|digits| digits == number);
+    match is_single_office(definition) || has_number {
         true => title.to_owned(),
-        false => format!("{} {} {title}", language.say("Constituency"), constituency.number),
+        false => format!("{} {number}: {title}", language.say("Constituency")),
     }
 }
 
@@ -34,15 +38,33 @@ pub(super) struct ConstituencySection<'a> {
     pub(super) row: &'a ConstituencyResult,
     pub(super) view: &'a ConstituencyView,
     pub(super) certain: &'a CertainResult,
+    pub(super) status: &'a ContestStatus,
     pub(super) evidence: Option<&'a ContestEvidence>,
     pub(super) held_scanners: &'a [HeldScanner],
     pub(super) language: Language,
+    pub(super) is_verbose: bool,
 }
 
 impl ConstituencySection<'_> {
     pub(super) fn text(&self) -> String {
-        let Self { definition, known, row, view, certain, held_scanners, language, .. } = *self;
+        let Self { definition, known, certain, status, language, .. } = *self;
         let mut lines = vec![constituency_heading(known, definition, language)];
+        lines.extend(match certain.advisory {
+            true => self.tallied_outcome_lines(),
+            false => describe_outcome(definition, known, certain, self.evidence, language),
+        });
+        lines.extend(status_lines(status, definition, language));
+        lines.extend(self.seat_holder_lines());
+        let mut counts = self.coverage_lines();
+        counts.extend(if certain.advisory { self.tally_lines() } else { self.certain_lines() });
+        counts.extend(self.describe_flips().filter(|_| self.is_verbose));
+        format!("{}\n\n  {}\n\n", lines.join("\n  "), counts.join("\n  "))
+    }
+
+    /// Says how many units have reported each count, and which have not.
+    fn coverage_lines(&self) -> Vec<String> {
+        let Self { definition, row, view, certain, held_scanners, language, .. } = *self;
+        let mut lines = Vec::new();
         let reported = |result: &BasisResult| match certain.advisory {
             true => format_basis(result, language),
             // Version 4 opens no machine total, and its bound says whether the hand total is outstanding.
@@ -60,7 +82,7 @@ impl ConstituencySection<'_> {
         };
         let lacking = format_missing_units(definition, &units_with(None), "; ", language);
         let preliminary = language.say("preliminary");
-        if self.has_machine_counts() {
+        if self.has_machine_counts() || (definition.has_roll() && row.machine.coverage.of > 0) {
             lines.push(format!("{:<10} {machine} ({preliminary}){lacking}", language.say("by machine")));
         }
         for hold in [ScannerHold::Withheld, ScannerHold::Waiting] {
@@ -69,17 +91,16 @@ impl ConstituencySection<'_> {
                 lines.push(format!("{:<10} {}: {}", "", abbreviate_list(&units), hold.describe(language)));
             }
         }
-        lines.extend(if certain.advisory { self.tally_lines() } else { self.certain_lines() });
-        format!("{}\n\n{}", lines.join("\n  "), format_seat_holders(definition, row, view, certain, language))
+        lines
     }
 
-    const fn has_machine_counts(&self) -> bool {
-        self.definition.has_roll() || self.row.machine.coverage.n > 0
+    fn has_machine_counts(&self) -> bool {
+        self.row.machine.coverage.n > 0 || self.row.machine.counts.iter().any(|votes| *votes > 0)
     }
 
-    /// Formats the result since rules version 4.
+    /// Formats the counts since rules version 4.
     fn certain_lines(&self) -> Vec<String> {
-        let Self { definition, known, certain, language, .. } = *self;
+        let Self { definition, certain, language, .. } = *self;
         let mut lines = vec![turnout_line(&certain.turnout, language)];
         if matches!(certain.shares, Shares::Shown { .. }) {
             let base = ballot::base(definition, certain.base.kind, language);
@@ -91,7 +112,6 @@ impl ConstituencySection<'_> {
             false => lines.extend(rows),
         }
         lines.extend(step_lines(&counting::explain(definition, certain, language)));
-        lines.extend(describe_outcome(definition, known, certain, self.evidence, language));
         if certain.cancelled > 0 {
             lines.push(format!("{}: {}", language.say("Cancelled votes"), certain.cancelled));
         }
@@ -113,9 +133,9 @@ impl ConstituencySection<'_> {
         lines
     }
 
-    /// Formats a constituency's result under rules versions 1 to 3, followed by its advisory result.
+    /// Formats the counts under rules versions 1 to 3.
     fn tally_lines(&self) -> Vec<String> {
-        let Self { definition, known, row, view, certain, language, .. } = *self;
+        let Self { definition, row, view, language, .. } = *self;
         let (shares, base) = shares_with_base(row, view, definition, language);
         let mut lines = Vec::from_iter(matches!(shares, Shares::Shown { .. }).then_some(base));
         let elected = match &row.seats {
@@ -123,7 +143,20 @@ impl ConstituencySection<'_> {
             _ => &[],
         };
         lines.extend(self.count_lines(&shares, elected));
-        lines.push(format_seats(row, view, known.seats, language));
+        if row.hand.remote_uncertain > 0 {
+            lines.push(say!(
+                language,
+                "remote ballots of annulled units that are still wrongly included or missing: {papers}",
+                papers = row.hand.remote_uncertain
+            ));
+        }
+        lines
+    }
+
+    /// Formats the outcome under rules versions 1 to 3, followed by the advisory result.
+    fn tallied_outcome_lines(&self) -> Vec<String> {
+        let Self { definition, known, row, view, certain, language, .. } = *self;
+        let mut lines = vec![format_seats(row, view, known.seats, language)];
         if definition.needs_majority() && row.recounts().is_empty() {
             lines.extend(majority_in_words(known, row, language));
         }
@@ -142,6 +175,44 @@ impl ConstituencySection<'_> {
         lines
     }
 
+    /// Names those who were declared elected or hold the seats, where they are not the computed winners.
+    fn seat_holder_lines(&self) -> Vec<String> {
+        let Self { definition, row, certain, language, .. } = *self;
+        let wording = EvidenceFormatter::new(definition, language);
+        let name = |position: &u32| wording.choice(row.constituency, (*position as usize).saturating_sub(1));
+        let names = |positions: &[u32]| join_list(positions.iter().map(name));
+        let mut lines = Vec::new();
+        if let Some(declared) = row.standing.declared.as_ref().filter(|declared| !declared.as_computed) {
+            let fits = match !certain.advisory && certain.is_consistent_with(definition, &declared.positions) {
+                true => language.say("consistent with the ledger"),
+                false => language.say("NOT as computed"),
+            };
+            let what = language.say("declared elected by the act in entry");
+            lines.push(format!("{what} {}: {} ({fits})", declared.leaf, names(&declared.positions)));
+        }
+        if row.elected().is_some_and(|elected| elected != row.standing.seated) {
+            lines.push(format!("{}: {}", language.say("seats are held by"), names(&row.standing.seated)));
+        }
+        if !row.standing.vacant.is_empty() {
+            lines.push(format!("{}: {}", language.say("seat vacated, no successor yet"), names(&row.standing.vacant)));
+        }
+        lines
+    }
+
+    /// Lists the stations and units that each decide the outcome.
+    fn describe_flips(&self) -> Option<String> {
+        let Self { definition, view, language, .. } = *self;
+        let describe = |flip: &Flip| {
+            let place = flip.unit.map_or_else(
+                || format!("{} {}", language.say("station"), definition.station_code(flip.station)),
+                |unit| places::unit_code(definition, UnitId { station: flip.station, unit }),
+            );
+            if flip.annulled_now { format!("{place} ({})", language.say("if reinstated")) } else { place }
+        };
+        let what = language.say("the outcome would differ without any one of these");
+        (!view.flips.is_empty()).then(|| format!("{what}: {}", join_list(view.flips.iter().map(describe))))
+    }
+
     /// Formats one line for each ballot position. An asterisk marks the elected candidates.
     fn count_lines(&self, shares: &Shares, elected: &[ElectedCandidate]) -> Vec<String> {
         let Self { definition, known, row, language, .. } = *self;
@@ -158,7 +229,8 @@ impl ConstituencySection<'_> {
             let number = ballot::number(definition, known, place).map(|number| number.to_string()).unwrap_or_default();
             let machine =
                 if self.has_machine_counts() { format!("  {by_machine} {machine:>8}") } else { String::new() };
-            format!("{mark} {number:>3}  {name:<32}  {by_hand} {hand:>8} {share:>8}{machine}{struck}")
+            let line = format!("{mark} {number:>3}  {name:<32}  {by_hand} {hand:>8} {share:>8}{machine}{struck}");
+            line.trim_end().to_owned()
         };
         tamga_labels::positions(known, language)
             .into_iter()
@@ -197,68 +269,6 @@ fn format_seats(row: &ConstituencyResult, view: &ConstituencyView, seats: u32, l
             say!(language, "positions {tied} are tied for a seat: to be decided by lot", tied)
         }
     }
-}
-
-/// Describes the current seat holders, and what could still change the allocation of seats.
-fn format_seat_holders(
-    definition: &Definition,
-    row: &ConstituencyResult,
-    view: &ConstituencyView,
-    certain: &CertainResult,
-    language: Language,
-) -> String {
-    let mut text = String::new();
-    let numbers = |positions: &[u32]| {
-        join_list(positions.iter().map(|position| definition.ballot_number(row.constituency, *position)))
-    };
-    if let Some(declared) = &row.standing.declared {
-        let fits = if declared.as_computed {
-            language.say("as computed")
-        } else if !certain.advisory && certain.is_consistent_with(definition, &declared.positions) {
-            language.say("consistent with the ledger")
-        } else {
-            language.say("NOT as computed")
-        };
-        let what = language.say("declared elected by the act in entry");
-        let _ = writeln!(text, "  {what} {}: {} ({fits})", declared.leaf, numbers(&declared.positions));
-    }
-    if row.elected().is_some_and(|elected| elected != row.standing.seated) {
-        let what = language.say("seats are held by");
-        let _ = writeln!(text, "  {what}: {}", numbers(&row.standing.seated));
-    }
-    if !row.standing.vacant.is_empty() {
-        let what = language.say("seat vacated, no successor yet");
-        let _ = writeln!(text, "  {what}: {}", numbers(&row.standing.vacant));
-    }
-    if certain.advisory && row.hand.remote_uncertain > 0 {
-        let papers = row.hand.remote_uncertain;
-        let _ = writeln!(
-            text,
-            "  {}",
-            say!(
-                language,
-                "remote ballots of annulled units that are still wrongly included or missing: {papers}",
-                papers
-            )
-        );
-    }
-    if !view.flips.is_empty() {
-        let station = language.say("station");
-        let back = language.say("if reinstated");
-        let describe_flip = |flip: &Flip| {
-            let place = flip.unit.map_or_else(
-                || format!("{station} {}", definition.station_code(flip.station)),
-                |unit| places::unit_code(definition, UnitId { station: flip.station, unit }),
-            );
-            if flip.annulled_now { format!("{place} ({back})") } else { place }
-        };
-        let what = language.say("the outcome would differ without any one of these");
-        let _ = writeln!(text, "  {what}: {}", join_list(view.flips.iter().map(describe_flip)));
-    }
-    if !text.is_empty() {
-        text.push('\n');
-    }
-    text
 }
 
 /// Says which elected candidate has the narrowest winning margin, and how many votes that margin is.

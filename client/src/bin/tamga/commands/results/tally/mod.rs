@@ -20,12 +20,13 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::report::notes::{ScannerHold, describe_note, hides_large_cell};
 use tamga_client::report::{
-    Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, explain_withheld, is_single_office,
-    issuer_word, step_lines, surviving_copies,
+    Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, explain_withheld, issuer_word,
+    result_heading, step_lines, surviving_copies,
 };
 use tamga_client::verify::{CertainView, ResultsView, VerifiedSource, cited_checkpoint, results};
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::places::{unit_code, unit_codes};
+use tamga_labels::status::ContestStatus;
 use tamga_labels::{ballot, counting, publication};
 use tamga_ledger::definition::{Definition, StationLabel};
 use tamga_ledger::irregularities::{UnitNote, late_admission_notes};
@@ -47,6 +48,8 @@ struct ResultsOutput {
     certain: CertainView,
     /// The assessment of the results.
     assessment: EvidenceSummary,
+    /// The stage, standing and outcome of each contest.
+    statuses: Vec<ContestStatus>,
     /// The vote shares that decide each seat. Empty unless the election requires a majority.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     deciding_shares: Vec<DecidingShares>,
@@ -186,6 +189,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
         size,
         results,
         assessment: certain.assessment.clone(),
+        statuses: certain.statuses.clone(),
         certain,
         deciding_shares,
         surviving_copies,
@@ -194,9 +198,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
         late_admissions,
         stations: state.definition().station_labels().to_vec(),
     };
-    output.print_verified("results", &content, || {
-        format_results(&content, state.definition(), arguments, output.language())
-    });
+    output.print_verified("results", &content, || format_results(&content, state.definition(), arguments, output));
     Ok(())
 }
 
@@ -204,6 +206,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
 fn keep_constituency(results: &mut ResultsView, certain: &mut CertainView, number: u32) {
     certain.assessment.retain_constituency(number);
     certain.constituencies.retain(|result| result.constituency == number);
+    certain.statuses.retain(|status| status.constituency == number);
     for territory in &mut certain.territories {
         territory.constituencies.retain(|shown| shown.constituency == number);
     }
@@ -227,11 +230,12 @@ fn format_results(
     content: &ResultsOutput,
     definition: &Definition,
     arguments: &ResultsArgs,
-    language: Language,
+    output: &Output,
 ) -> String {
+    let language = output.language();
+    let is_verbose = output.is_verbose();
     let ResultsOutput { checkpoint, size, results, certain, surviving_copies, held_scanners, .. } = content;
-    let final_or_not = if results.sealed { language.say("final (Results seal)") } else { language.say("PRELIMINARY") };
-    let first = format!("{}  {final_or_not}", headline(true, language));
+    let first = format!("{}  {}", headline(true, language), result_heading(&content.statuses, language));
     let first = terms::qualify(&first, content.assessment.standing(), language);
     let mut text = format!("{first}\n  {}\n", checkpoint.describe(language));
     let revision = certain.constituencies.first().and_then(|result| ballot::describe_revision(result, language));
@@ -245,54 +249,47 @@ fn format_results(
         let details = format_territory(&certain.territories, number, definition, language);
         return format!("{text}\n{details}{}", format_units(content, definition, language));
     }
+    text.push('\n');
+    let chamber = counting::national_seats(definition, &certain.constituencies);
+    if let Some(chamber) = chamber.filter(|_| certain.constituencies.len() > 1) {
+        let _ = writeln!(text, "{}\n", step_lines(&[chamber.summary(language)]).join("\n"));
+    }
+    let tally = &results.tally;
+    let sections = tally.constituencies.iter().zip(&results.constituencies).filter_map(|(row, view)| {
+        Some(ConstituencySection {
+            definition,
+            known: definition.constituency(row.constituency)?,
+            row,
+            view,
+            certain: certain.constituency(row.constituency)?,
+            status: certain.status(row.constituency)?,
+            evidence: content.assessment.contest(row.constituency),
+            held_scanners,
+            language,
+            is_verbose,
+        })
+    });
+    text.extend(sections.map(|section| section.text()));
+    text += &format_legal(results, &certain.constituencies, surviving_copies, definition, language);
     text += &if definition.has_roll() {
-        format_turnout(results, language)
+        format_turnout(results, is_verbose, language)
     } else {
         super::published::format_turnout(results, language)
     };
     for LateUnit { unit, note } in &content.late_admissions {
-        let _ = writeln!(text, "{}: {}\n", unit_code(definition, *unit), describe_note(definition, *note, language));
+        let _ = writeln!(text, "{}: {}", unit_code(definition, *unit), describe_note(definition, *note, language));
     }
-    let tally = &results.tally;
-    let blocked = match tally.blocked.len() {
-        0 => String::new(),
-        blocked => format!(", {} {blocked}", language.say("blocked")),
+    text += &format_protocols(results, definition, language);
+    text += &match arguments.constituency {
+        Some(_) => format_units(content, definition, language),
+        None => format_territory_overview(&certain.territories, 0, definition, language),
     };
-    let _ = writeln!(
-        text,
-        "{}: {} {}, {} {}{blocked}{}\n",
-        language.say("Protocols"),
-        language.say_as("results", "machine"),
-        format_coverage(tally.machine_protocols),
-        language.say_as("results", "hand"),
-        format_coverage(tally.hand_protocols),
-        format_missing_units(definition, &results.without_hand_protocol, "\n  ", language),
-    );
-    text += &format_legal(results, &certain.constituencies, surviving_copies, definition, language);
-    for (row, view) in tally.constituencies.iter().zip(&results.constituencies) {
-        let number = row.constituency;
-        if let Some((known, certain)) = definition.constituency(number).zip(certain.constituency(number)) {
-            let evidence = content.assessment.contest(number);
-            text += &ConstituencySection { definition, known, row, view, certain, evidence, held_scanners, language }
-                .text();
-        }
-    }
-    if arguments.constituency.is_some() {
-        text += &format_units(content, definition, language);
-    } else {
-        if let Some(chamber) =
-            counting::national_seats(definition, &certain.constituencies).filter(|_| certain.constituencies.len() > 1)
-        {
-            let _ = writeln!(text, "{}\n", step_lines(&[chamber.summary(language)]).join("\n"));
-        }
-        text += &format_territory_overview(&certain.territories, 0, definition, language);
-    }
     if !content.assessment.attention.is_empty() {
         let lines =
             EvidenceFormatter::new(definition, language).describe_attention(&content.assessment, arguments.differences);
         let _ = writeln!(text, "{}\n  {}\n", language.say("Need attention"), lines.join("\n  "));
     }
-    if definition.has_roll() || tally.machine_protocols.n > 0 {
+    if results.compared.n > 0 {
         text += &format_differences(content, definition, arguments.differences, language);
     }
     for balances in certain.balances.iter().filter(|_| arguments.constituency.is_none()) {
@@ -301,25 +298,40 @@ fn format_results(
     text
 }
 
-/// Formats the identified voters at each official hour, and the rejected identifications.
-fn format_turnout(results: &ResultsView, language: Language) -> String {
-    let mut text =
-        format!("\n{} ({}: {})\n", language.say("Turnout"), language.say("voters on the roll"), results.roll);
+/// Formats the turnout. The details add each official hour, and the rejected identifications.
+fn format_turnout(results: &ResultsView, is_verbose: bool, language: Language) -> String {
+    let mut text = format!("{} ({}: {})\n", language.say("Turnout"), language.say("voters on the roll"), results.roll);
     let remotely = language.say("of which remote");
-    for hour in results.turnout.iter().filter(|hour| !hour.to_come) {
+    for hour in results.turnout.iter().filter(|hour| !hour.to_come && (is_verbose || hour.label == "final")) {
         let voted = hour.local + hour.remote;
         let share = hour.hundredths.map_or_else(String::new, |share| language.share(share));
         let label = if hour.label == "final" { language.say("total") } else { &hour.label };
         let _ = writeln!(text, "  {label:>6}  {voted:>9}  {remotely} {:>8}  {share:>7}", hour.remote);
     }
-    let rejected = say!(
-        language,
-        "rejected: {again} second attempts, {elsewhere} at the wrong station; {collided} offline conflicts\n",
-        again = results.second_attempts,
-        elsewhere = results.wrong_station,
-        collided = results.conflicts
-    );
-    format!("{text}  {rejected}\n")
+    if is_verbose {
+        let rejected = say!(
+            language,
+            "Rejected attempts to vote again: {again}; at the wrong station: {elsewhere}. Voters admitted twice while \
+             offline: {collided}.",
+            again = results.second_attempts,
+            elsewhere = results.wrong_station,
+            collided = results.conflicts
+        );
+        let _ = writeln!(text, "  {rejected}");
+    }
+    text
+}
+
+/// Says how many protocols have arrived, and which are missing.
+fn format_protocols(results: &ResultsView, definition: &Definition, language: Language) -> String {
+    let tally = &results.tally;
+    let mut counts = vec![format!("{} {}", language.say_as("results", "hand"), format_coverage(tally.hand_protocols))];
+    if tally.machine_protocols.of > 0 {
+        counts.push(format!("{} {}", language.say_as("results", "machine"), format_coverage(tally.machine_protocols)));
+    }
+    counts.extend((!tally.blocked.is_empty()).then(|| format!("{} {}", language.say("blocked"), tally.blocked.len())));
+    let missing = format_missing_units(definition, &results.without_hand_protocol, "\n  ", language);
+    format!("{}: {}{missing}\n\n", language.say("Protocols"), counts.join(", "))
 }
 
 /// Formats the legal acts, and anything pending that could still change the results.
@@ -336,7 +348,7 @@ fn format_legal(
         let standing = match (act.in_force, act.final_act) {
             (false, _) => language.say("not in force"),
             (true, false) => language.say("in force, open to appeal"),
-            (true, true) => language.say("in force, final"),
+            (true, true) => language.say("in force, not open to appeal"),
         };
         let issuer = act.issuer.map_or(language.say("unknown"), |issuer| issuer_word(issuer, language));
         let leaf = act.leaf;
@@ -420,19 +432,10 @@ fn format_units(content: &ResultsOutput, definition: &Definition, language: Lang
 fn format_differences(content: &ResultsOutput, definition: &Definition, most: usize, language: Language) -> String {
     let ResultsOutput { results, assessment, .. } = content;
     let differ = results.differences.len();
-    let Coverage { n, of: all } = results.compared;
-    let mut text = if is_single_office(definition) {
-        say!(language, "Machine and hand counts differ in {differ} of the {n} units that could be compared", differ, n)
-            + "\n"
-    } else {
-        say!(
-            language,
-            "Machine versus hand count: {differ} of {n} comparable units differ ({all} have a home constituency)\n",
-            differ,
-            n,
-            all
-        )
-    };
+    let n = results.compared.n;
+    let mut text =
+        say!(language, "Machine and hand counts differ in {differ} of the {n} units that could be compared", differ, n);
+    text.push('\n');
     for one in results.differences.iter().take(most) {
         let swap = match one.swap {
             true => language.say(", moved between positions"),
