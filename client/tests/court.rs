@@ -287,9 +287,10 @@ fn station_bundle_includes_the_custody_history_of_its_equipment() {
         assert!(text.contains("D-1") && !text.contains("D-2") && text.contains(words), "{text}");
         assert!(court_page(&bundle, &verified).contains(words));
     }
-    // The page says that it uses Bishkek time. Only the checkpoints, which experts compare, use another.
-    let page = court_page(&bundle, &verified);
-    assert_eq!(page.matches("1970-01-01T").count(), 3 * verified.checkpoints.len(), "{page}");
+    // The report says that it uses Bishkek time, so it has no time in UTC.
+    for report in [court_page(&bundle, &verified), describe_court_bundle(&bundle, &verified, Language::En)] {
+        assert!(report.contains("01.01.1970, 06:") && !report.contains("1970-01-01T"), "{report}");
+    }
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! What the whole ledger says about one unit, for every output that shows the unit or one of its protocols.
+//! A unit's assessment and table of accounts, for every output that shows the unit or one of its protocols.
 
 use tamga_labels::assessment::table::AccountTable;
 use tamga_labels::assessment::{EvidenceFormatter, terms};

@@ -96,7 +96,10 @@ fn format_unit(
     let definition = state.definition();
     let UnitOutput { checkpoint, report, details, notes, held_scanner, entries, .. } = content;
     let mut title = places::unit_title(definition, unit, language);
-    title.extend(places::distinct_title(definition, unit.station).map(|name| format!(" ({name})")));
+    // Most stations are only named after their number.
+    let name =
+        places::distinct_title(definition, unit.station).filter(|name| !name.ends_with(&unit.station.to_string()));
+    title.extend(name.map(|name| format!(" ({name})")));
     if definition.has_roll() {
         let offline = if report.offline { language.say(", offline") } else { "" };
         let out = if report.box_out { language.say(", the mobile box is out") } else { "" };
