@@ -104,6 +104,8 @@ pub mod witnesses;
 
 pub use api as public;
 pub use api::peer;
+#[doc(hidden)]
+pub use maintenance::startable;
 pub use maintenance::{erase, recovery, repair};
 pub use server as listeners;
 pub use server::{certificates, tls};

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that fails here has found something")]
 
+mod doctor;
 mod support;
 
 use std::os::unix::fs::FileExt as _;

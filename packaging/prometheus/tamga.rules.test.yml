@@ -57,6 +57,37 @@ tests:
               summary: "cec has not cosigned for five minutes"
               description: "Ask the operator of that organisation's node to run `tamga-node doctor`."
   - interval: 1m
+    name: a replacement is left unfinished
+    input_series:
+      - {series: 'tamga_not_cosigning{instance="a"}', values: "0 1 1 0x10 1x20"}
+      - {series: 'tamga_withdrawn_keys{instance="a"}', values: "0 1 1 0x10 1x20"}
+      - {series: 'tamga_spent_standby_keys{instance="a"}', values: "0 1 1 0x10 1x20"}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: TamgaNodeNotCosigning, exp_alerts: []}
+      - eval_time: 25m
+        alertname: TamgaNodeNotCosigning
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: "a is not cosigning"
+              description: "Run `tamga-node doctor` on it. Its organisation may no longer count towards the quorum."
+      - {eval_time: 2m, alertname: TamgaWithdrawnKeyCounts, exp_alerts: []}
+      - eval_time: 25m
+        alertname: TamgaWithdrawnKeyCounts
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "The trust policy still lists a removed or replaced key"
+              description: "`tamga-node doctor` names it. The organisations must sign a new trust policy."
+      - {eval_time: 2m, alertname: TamgaStandbyKeySpent, exp_alerts: []}
+      - eval_time: 25m
+        alertname: TamgaStandbyKeySpent
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "A node has held an organisation's standby key"
+              description: "`tamga-node doctor` names the organisation, which needs a new standby key."
+  - interval: 1m
     name: the disk will be full tomorrow
     input_series:
       - {series: 'tamga_disk_full_in_seconds{instance="a"}', values: "86400x60"}

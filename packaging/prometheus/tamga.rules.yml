@@ -77,6 +77,27 @@ groups:
         annotations:
           summary: "{{ $labels.organisation }} has not cosigned for five minutes"
           description: "Ask the operator of that organisation's node to run `tamga-node doctor`."
+      - alert: TamgaNodeNotCosigning
+        expr: tamga_not_cosigning == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is not cosigning"
+          description: "Run `tamga-node doctor` on it. Its organisation may no longer count towards the quorum."
+      - alert: TamgaWithdrawnKeyCounts
+        expr: max(tamga_withdrawn_keys) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The trust policy still lists a removed or replaced key"
+          description: "`tamga-node doctor` names it. The organisations must sign a new trust policy."
+      - alert: TamgaStandbyKeySpent
+        expr: max(tamga_spent_standby_keys) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A node has held an organisation's standby key"
+          description: "`tamga-node doctor` names the organisation, which needs a new standby key."
       - alert: TamgaDiskFillsUp
         expr: tamga_disk_low == 1 or tamga_disk_full_in_seconds < 48 * 3600
         for: 5m

@@ -391,7 +391,9 @@ async fn the_doctor_comes(one: &Organisation, running: &mut [(Process, PathBuf)]
     running[0].0.kill();
     let stopped = doctor(&["--json"]).await.ended_with(1).json();
     assert_eq!(stopped["running"], false);
-    assert!(check(&stopped, "process").1.contains("tamga-node run"), "{stopped:#}");
+    assert!(check(&stopped, "process").1.contains("--passphrase-file"), "{stopped:#}");
+    let unlocked = doctor(&["--json", "--passphrase-file", &one.passphrase]).await.ended_with(1).json();
+    assert!(check(&unlocked, "process").1.contains("start it: tamga-node run"), "{unlocked:#}");
     assert!(check(&stopped, "peers").1.contains("node 5 at"), "{stopped:#}");
     std::fs::set_permissions(one.secret("node/keys/log.key"), std::os::unix::fs::PermissionsExt::from_mode(0o644))
         .unwrap();

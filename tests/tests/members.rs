@@ -257,6 +257,11 @@ async fn a_node_whose_disk_is_lost_never_comes_back_under_its_id_and_is_replaced
         .await;
     }
 
+    // The policy was not renewed, and the successor has used up the standby key.
+    let publication = rehearsal.status(1).await.unwrap()["publication"].take();
+    assert_eq!(publication["withdrawn_keys"], serde_json::json!(["org-3/node-3"]));
+    assert_eq!(publication["spent_standby_keys"], serde_json::json!(["org-3"]));
+
     // Of nodes 1, 2 and 4, two continue without the third. All three cosign.
     rehearsal.node_mut(2).kill().await;
     load.more(SOME).await;

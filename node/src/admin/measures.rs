@@ -43,6 +43,7 @@ const GAUGES: &Described = &[
     ("tamga_diverged", Unit::Count, "1 if this node's roots differ from those of a quorum of organisations."),
     ("tamga_keys_in_the_clear", Unit::Count, "Secret key files that are not encrypted."),
     ("tamga_nodes", Unit::Count, "Nodes that are currently registered."),
+    ("tamga_not_cosigning", Unit::Count, "1 while this node should cosign but does not. /status says why."),
     ("tamga_open_files_max", Unit::Count, "The system's limit on this node's open files and connections."),
     ("tamga_outbox_bytes", Unit::Bytes, "Size of the records that this node has promised but not yet delivered."),
     ("tamga_outbox_oldest_seconds", Unit::Seconds, "Age of the oldest record in the outbox."),
@@ -58,10 +59,12 @@ const GAUGES: &Described = &[
     ("tamga_ready", Unit::Count, "1 while this node accepts records, as reported by /readyz."),
     ("tamga_removed", Unit::Count, "1 if the organisations have removed this node."),
     ("tamga_roll_not_sealed", Unit::Count, "1 if polling stations open within 48 hours and the roll is not sealed."),
+    ("tamga_spent_standby_keys", Unit::Count, "Organisations whose standby key a node has held."),
     ("tamga_stalled", Unit::Count, "1 while the disk hangs or the node is cut off from its peers. /readyz says which."),
     ("tamga_starved_seconds", Unit::Seconds, "How long this node's oldest record has waited under the current leader."),
     ("tamga_state_saved_size", Unit::Count, "Entries covered by the saved state, which a restart need not replay."),
     ("tamga_unborn", Unit::Count, "1 while a new node waits for the other nodes to witness its first start."),
+    ("tamga_withdrawn_keys", Unit::Count, "Removed or replaced cosigner keys that the trust policy still lists."),
     ("tamga_witnessed_size", Unit::Count, "Size of the largest checkpoint that enough outside witnesses have signed."),
 ];
 

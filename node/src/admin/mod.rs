@@ -36,6 +36,7 @@ use self::measures::DiskUse;
 use crate::certificates::Certificates;
 use crate::core::{Core, MissingCosigner, NodeStatus, Stall};
 use crate::listeners::{Handler, HttpServer, Stop};
+use crate::publish::PublicationStatus;
 use crate::witnesses::Witnesses;
 
 /// The interval at which buffered samples are drained from the metrics histograms.
@@ -141,11 +142,12 @@ struct StatusReport {
     #[serde(flatten)]
     status: NodeStatus,
     stalled: Option<Stall>,
+    publication: PublicationStatus,
 }
 
 impl StatusReport {
     fn new(core: &Core) -> Self {
-        Self { status: core.status(), stalled: core.stall() }
+        Self { status: core.status(), stalled: core.stall(), publication: core.publication_status() }
     }
 
     fn is_ready(&self) -> bool {
@@ -187,7 +189,7 @@ const fn roll(status: &NodeStatus) -> &'static str {
     if status.roll_not_sealed { "roll not sealed: no polling station can open before it is\n" } else { "" }
 }
 
-fn hindrances(StatusReport { status, stalled }: &StatusReport) -> Vec<String> {
+fn hindrances(StatusReport { status, stalled, .. }: &StatusReport) -> Vec<String> {
     let mut reasons = Vec::new();
     if let Some(fatal) = &status.fatal {
         reasons.push(format!("must stop: {}", frozen_text(fatal)));
@@ -281,6 +283,10 @@ fn record(report: &StatusReport) {
     set("tamga_roll_not_sealed", f64::from(u8::from(status.roll_not_sealed)));
     set("tamga_removed", f64::from(u8::from(status.removed)));
     set("tamga_unborn", f64::from(u8::from(status.unborn.is_some())));
+    let publication = &report.publication;
+    set("tamga_not_cosigning", f64::from(u8::from(publication.must_cosign && status.cosigner != "signing")));
+    set("tamga_spent_standby_keys", publication.spent_standby_keys.len() as f64);
+    set("tamga_withdrawn_keys", publication.withdrawn_keys.len() as f64);
 }
 
 /// Serves the admin routes.

@@ -155,9 +155,11 @@ impl Peer for PeerService {
 
     async fn birth(&self, request: Request<BirthRequest>) -> Result<Response<BirthReply>, Status> {
         let from = caller(&request)?;
-        let birth = Birth::from_slice(&request.get_ref().birth);
-        let birth = birth.ok_or_else(|| Status::invalid_argument("a birth has 16 bytes"))?;
-        let reply = self.core.witness(from, birth).await;
+        let reply = match Birth::from_slice(&request.get_ref().birth) {
+            Some(birth) => self.core.witness(from, birth).await,
+            None if request.get_ref().birth.is_empty() => self.core.look_up_incarnation(from).await,
+            None => return Err(Status::invalid_argument("a birth has 16 bytes")),
+        };
         reply
             .map(Response::new)
             .ok_or_else(|| Status::unavailable("this node can witness nothing now; ask another one"))

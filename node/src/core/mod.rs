@@ -26,7 +26,7 @@
 
 mod health;
 mod parts;
-mod start;
+pub(crate) mod start;
 mod status;
 mod tasks;
 mod wiring;
@@ -307,6 +307,10 @@ impl Core {
         self.parts.status()
     }
 
+    pub(crate) fn publication_status(&self) -> crate::publish::PublicationStatus {
+        self.parts.checkpoints.publication_status()
+    }
+
     /// Returns the reason why this node is stalled (running but unable to do its work), or `None` if it is not.
     #[must_use]
     pub fn stall(&self) -> Option<Stall> {
@@ -514,7 +518,18 @@ impl Core {
     /// Peer service: handles node `from`'s request to confirm its [incarnation](Birth), the random id of its data
     /// folder. Returns `None` if this node cannot answer at the moment.
     pub async fn witness(&self, from: u32, birth: Birth) -> Option<BirthReply> {
-        self.parts.incarnation.witness(from, birth).await
+        self.parts.incarnation.witness(from, Some(birth)).await
+    }
+
+    /// Peer service: like [`witness`](Self::witness), but only reports which incarnation of node `from` is known.
+    pub(crate) async fn look_up_incarnation(&self, from: u32) -> Option<BirthReply> {
+        self.parts.incarnation.witness(from, None).await
+    }
+
+    /// Asks each peer once what it remembers of this node, and fails the core if its folder was wiped or rolled back.
+    /// This is for a dry run: it changes nothing on the peers.
+    pub(crate) async fn ask_peers_about_folder(&self) {
+        tokio::join!(self.parts.incarnation.compare_with_peers(), self.parts.checkpoints.compare_with_peers());
     }
 
     /// Returns whether this node must stop because its id has been used before: its disk was lost or restored from a

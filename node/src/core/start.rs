@@ -4,31 +4,83 @@
 //! interrupted → consensus (applies what the store lacks) → tasks → incarnation confirmed, if the node is new → caught
 //! up
 
+use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
-use tamga_consensus::{Config, Consensus, ConsensusDeps, LogPlace, Member, NodeId, StartError, WalError, examine_log};
+use async_trait::async_trait;
+use tamga_consensus::{
+    Config, Consensus, ConsensusDeps, Dialer, LogPlace, Member, NodeId, StartError, Stream, WalError, examine_log,
+};
 use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
-use tamga_platform::disk::LockGuard;
+use tamga_platform::disk::{Disk, LockGuard, Open};
 use tokio::runtime::Handle;
 use tokio::task::JoinHandle;
 
 use super::parts::{self, Background, Parts};
 use super::{Core, CoreDeps, CoreError, CoreSetup, tasks};
+use crate::apply::catchup;
 use crate::apply::judge::Machine;
 use crate::apply::observer::PrepareAhead;
 use crate::apply::open::open_ledger;
 use crate::maintenance::files::remove_files;
-use crate::maintenance::startable::{check_log_covers_ledger, check_own_files, log_gone_error};
+use crate::maintenance::recovery;
+use crate::publish::check_last_signed;
 use crate::roster::addresses::{Addresses, RotatingDialer};
 use crate::roster::epoch::{self, NewEpoch};
-use crate::roster::incarnation::begin_log;
+use crate::roster::incarnation::{Incarnations, begin_log, rollback};
 use crate::shared::supervisor::Supervisor;
 
+/// How long to wait before trying a folder's lock once more. [`is_in_use`] holds it for much less.
+const LOCK_RETRY: Duration = Duration::from_millis(200);
+
 pub(super) async fn start(setup: CoreSetup, deps: CoreDeps, supervisor: Supervisor) -> Result<Core, CoreError> {
-    let lock = lock_folder(&deps, &setup.data_dir)?;
+    let known = setup.members.clone();
+    let (lock, parts, background) = open_folder(setup, deps, supervisor).await?;
+    // This must precede consensus, because the log must not be applied to a ledger that is ahead of its position.
+    parts.catchup.finish_catch_up().await?;
+    let dialer = Arc::clone(&parts.context.deps.dialer);
+    let (consensus, first) = start_consensus(&parts, &background, &known, dialer).await?;
+    // From here on apply knows the end of the log.
+    let _first = parts.context.consensus.set(consensus.clone());
+    let tasks = tasks::spawn(&parts, &consensus, background, first);
+    Ok(Core { parts: Box::new(Box::new(parts)), running: tokio::sync::Mutex::new(Some(CoreResources { tasks, lock })) })
+}
+
+/// Takes the steps of [`start`] without contacting any node, and returns a core that has no tasks and no consensus.
+/// Returns `None` if a catch-up has to be finished first. The disk in `deps` must discard what is written.
+pub(crate) async fn start_dry(setup: CoreSetup, deps: CoreDeps) -> Result<Option<Core>, CoreError> {
+    let known = setup.members.clone();
+    let (_lock, parts, background) = open_folder(setup, deps, Supervisor::default()).await?;
+    if catchup::is_unfinished(parts.context.deps.disk.as_ref(), &parts.context.data_dir)? {
+        return Ok(None);
+    }
+    let (consensus, _) = start_consensus(&parts, &background, &known, Arc::new(Offline)).await?;
+    consensus.shutdown().await;
+    Ok(Some(Core { parts: Box::new(Box::new(parts)), running: tokio::sync::Mutex::new(None) }))
+}
+
+/// The dialer of a dry run's consensus, which must never ask for a vote: it would forget that it has.
+#[derive(Debug)]
+struct Offline;
+
+#[async_trait]
+impl Dialer for Offline {
+    async fn dial(&self, _node: NodeId, _address: &str) -> io::Result<Box<dyn Stream>> {
+        Err(io::ErrorKind::NotConnected.into())
+    }
+}
+
+/// Locks the data folder, and opens everything in it except the Raft log.
+async fn open_folder(
+    setup: CoreSetup,
+    deps: CoreDeps,
+    supervisor: Supervisor,
+) -> Result<(LockGuard, Parts, Background), CoreError> {
+    let lock = lock_folder(&deps, &setup.data_dir).await?;
     let trust = Arc::new(Trust::from_submission(setup.genesis.clone(), None)?);
     check_setup(&setup, &trust)?;
     let addresses = Arc::new(Addresses::new(&setup.members));
@@ -37,26 +89,47 @@ pub(super) async fn start(setup: CoreSetup, deps: CoreDeps, supervisor: Supervis
     check_own_files(deps.disk.as_ref(), &setup.data_dir, setup.node)?;
     let kept = NewEpoch::read(deps.disk.as_ref(), &setup.data_dir, &trust)?;
     let opened = open_ledger(&setup, &deps, &trust).await?;
-    let known = setup.members.clone();
     let (parts, background) = parts::assemble(setup, deps, supervisor, trust, opened, addresses, kept).await?;
-    // This must precede consensus, because the log must not be applied to a ledger that is ahead of its position.
-    parts.catchup.finish_catch_up().await?;
-    parts.members.follow_ledger();
-    parts.disk_space.measure_space().await;
-    let (consensus, first) = start_consensus(&parts, &background, &known).await?;
-    // From here on apply knows the end of the log.
-    let _first = parts.context.consensus.set(consensus.clone());
-    let tasks = tasks::spawn(&parts, &consensus, background, first);
-    Ok(Core { parts: Box::new(Box::new(parts)), running: tokio::sync::Mutex::new(Some(CoreResources { tasks, lock })) })
+    Ok((lock, parts, background))
 }
 
-fn lock_folder(deps: &CoreDeps, folder: &Path) -> Result<LockGuard, CoreError> {
+async fn lock_folder(deps: &CoreDeps, folder: &Path) -> Result<LockGuard, CoreError> {
     let io = |action| move |source| CoreError::Io { action, path: folder.to_owned(), source };
     deps.disk.create_dir_all(folder).map_err(io("create"))?;
-    deps.disk.lock(&folder.join("LOCK")).map_err(|error| match error.kind() {
-        std::io::ErrorKind::WouldBlock => CoreError::Locked(folder.to_owned()),
-        _ => io("lock")(error),
-    })
+    let lock = || {
+        deps.disk.lock(&folder.join("LOCK")).map_err(|error| match error.kind() {
+            io::ErrorKind::WouldBlock => CoreError::Locked(folder.to_owned()),
+            _ => io("lock")(error),
+        })
+    };
+    match lock() {
+        Err(CoreError::Locked(_)) => tokio::time::sleep(LOCK_RETRY).await,
+        locked => return locked,
+    }
+    lock()
+}
+
+/// Returns whether a process holds the lock of a data folder. This creates no file.
+#[must_use]
+pub fn is_in_use(disk: &dyn Disk, data_dir: &Path) -> bool {
+    let path = data_dir.join("LOCK");
+    disk.open(&path, Open::Read).is_ok()
+        && disk.lock(&path).is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock)
+}
+
+/// Checks the files that no other node can restore. This comes first, so that a node which needs a new id is not sent
+/// to `repair` for other damage.
+fn check_own_files(disk: &dyn Disk, data_dir: &Path, node: u32) -> Result<(), CoreError> {
+    let path = || data_dir.to_owned();
+    rollback::refuse_if_marked(disk, data_dir, node)?;
+    let is_half_recovered = recovery::is_unfinished(disk, data_dir);
+    if is_half_recovered.map_err(|source| CoreError::Io { action: "look into", path: path(), source })? {
+        let what = "a recovery was interrupted: run `tamga-node recover` with the same decision again".to_owned();
+        return Err(CoreError::Damaged { path: path(), what });
+    }
+    check_last_signed(disk, data_dir)?;
+    Incarnations::check(disk, data_dir, node)?;
+    catchup::is_unfinished(disk, data_dir).map(drop)
 }
 
 /// Checks the configuration against the genesis record. A node that joins later is checked against the ledger instead.
@@ -101,7 +174,10 @@ async fn start_consensus(
     parts: &Parts,
     background: &Background,
     members: &[Member],
+    dialer: Arc<dyn Dialer>,
 ) -> Result<(Consensus, Option<Vec<Member>>), CoreError> {
+    parts.members.follow_ledger();
+    parts.disk_space.measure_space().await;
     let cluster = epoch::cluster_id(&parts.context.trust, background.sequencer.epoch.number());
     let tuning = &parts.context.tuning;
     let folder = parts.context.data_dir.join("raft");
@@ -125,7 +201,7 @@ async fn start_consensus(
         clock: Arc::clone(&parts.context.deps.clock),
         entropy: Arc::clone(&parts.context.deps.entropy),
         blocking: Arc::clone(&parts.context.deps.blocking),
-        dialer: Arc::clone(&parts.context.deps.dialer),
+        dialer,
     };
     let start = || Consensus::start(config.clone(), deps.clone(), Machine::new(Arc::clone(&background.apply)));
     let mut started = start().await;
@@ -154,14 +230,18 @@ async fn start_consensus(
 async fn explain_start_error(parts: &Parts, place: LogPlace, error: &StartError) -> CoreError {
     let node = parts.context.node;
     if let StartError::Log(WalError::Gone { path }) = error {
-        return log_gone_error(node, path);
+        return CoreError::LivedBefore { node, what: format!("its Raft log is gone from {}", path.display()) };
     }
     let disk = Arc::clone(&parts.context.deps.disk);
     let log = parts.context.deps.blocking.run(move || examine_log(disk.as_ref(), &place)).await;
     // A damaged log is for `repair` to judge.
     let log = log.ok().filter(|log| log.damages().is_empty());
-    let gap = log.and_then(|log| check_log_covers_ledger(node, &log, parts.ledger.store.position()).err());
-    gap.unwrap_or_else(|| CoreError::Consensus(error.to_string()))
+    let purged = log.and_then(|log| log.purged()).map(|purged| purged.index);
+    if purged > parts.ledger.store.position().map(|applied| applied.index) {
+        let what = "its ledger has lost entries that its Raft log no longer holds".to_owned();
+        return CoreError::LivedBefore { node, what };
+    }
+    CoreError::Consensus(error.to_string())
 }
 
 /// Initialises the Raft log if needed. Initialisation is deferred if peers have not yet confirmed this node's

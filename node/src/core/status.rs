@@ -57,7 +57,8 @@ pub struct NodeStatus {
     /// This node's clock minus the cluster's time, in ms. If the difference is too large, the node does not act as
     /// leader.
     pub clock_off_ms: i64,
-    /// The cosigner's state: `signing`, `withholding: …` or `stopped: …`.
+    /// The cosigner's state: `signing`, `withholding: …` or `stopped: …`. It is `signing` only if the trust policy
+    /// lists this node's key, and the key has signed what it was asked to.
     pub cosigner: String,
     /// The largest checkpoint size that this node has cosigned.
     pub cosigned_size: u64,
@@ -161,6 +162,12 @@ impl Parts {
             (Some(fatal), _) => format!("stopped: {fatal}"),
             _ if damage.is_some() => "withholding: this node's ledger is damaged".to_owned(),
             (None, Some(why)) => format!("withholding: {why}"),
+            (None, None) if !self.checkpoints.is_listed() => {
+                "withholding: the trust policy does not list this node's cosigner key".to_owned()
+            }
+            (None, None) if self.context.removed.load(Ordering::Relaxed) => {
+                "withholding: the organisations have removed this node".to_owned()
+            }
             (None, None) if !standing.confirmed => {
                 "withholding: asking the other nodes what this node's key has signed before".to_owned()
             }
@@ -168,7 +175,8 @@ impl Parts {
             (None, None) if standing.lacks_promised && outbox.records > 0 => {
                 "withholding: records that this node has promised are not in the ledger yet".to_owned()
             }
-            (None, None) => "signing".to_owned(),
+            (None, None) if standing.is_cosigning() => "signing".to_owned(),
+            (None, None) => "withholding: the newest checkpoint has no signature of this node; see its log".to_owned(),
         };
         let lag = |status: &tamga_consensus::Status| {
             let index = |position: Option<tamga_consensus::LogPosition>| position.map_or(0, |at| at.index + 1);

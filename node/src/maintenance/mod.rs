@@ -1,8 +1,10 @@
 //! Operations on a stopped node: [`repair`] restores damaged files from other nodes, [`recovery`] restarts a cluster
-//! that has permanently lost its majority, and [`erase`] deletes data that may no longer be kept.
+//! that has permanently lost its majority, and [`erase`] deletes data that may no longer be kept. [`startable`]
+//! finds out whether the node would start.
 
+mod dry_run_disk;
 pub mod erase;
 pub(crate) mod files;
 pub mod recovery;
 pub mod repair;
-pub(crate) mod startable;
+pub mod startable;

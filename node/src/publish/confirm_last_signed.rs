@@ -76,6 +76,13 @@ impl Checkpoints {
         }
     }
 
+    /// Asks each peer once what this node's keys last signed, and draws the same conclusions.
+    pub(crate) async fn compare_with_peers(self: &Arc<Self>) {
+        let size = self.ledger.store.size().get();
+        futures::future::join_all(self.members.peers.ids().into_iter().map(|peer| self.ask_last_signed(peer, size)))
+            .await;
+    }
+
     /// Returns whether the organisations of the nodes in `heard`, together with this node's own, satisfy the trust
     /// policy.
     fn are_enough(&self, heard: &BTreeSet<u32>) -> bool {

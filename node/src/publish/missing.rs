@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use tamga_ledger::note::SignedNote;
 use tamga_ledger::policy::Policy;
+use tamga_ledger::tree::TreeSize;
 
 use super::{CheckpointSigner, SigningState};
 use crate::shared::answer::MissingCosigner;
@@ -26,7 +27,16 @@ impl CheckpointSigner {
             self.ledger.published.borrow().clone().filter(|published| published.checkpoint == *pending.note.claimed());
         signed.extend(published.iter().flat_map(|published| published.organisations.iter().cloned()));
         let all = policy.organisations().iter().map(|organisation| organisation.name.to_string());
-        let missing: Vec<String> = all.filter(|name| !signed.contains(name)).collect();
+        let mut missing: Vec<String> = all.filter(|name| !signed.contains(name)).collect();
+        // A changeover also waits for the earlier policies, under which a new key does not count.
+        for earlier in trust.policies_due(TreeSize::new(inner.published).unwrap_or(TreeSize::ZERO), size) {
+            let signed = organisations_under(pending.note.note(), earlier);
+            if published.is_none() && !earlier.satisfied_by_organisations(signed.iter().map(String::as_str)) {
+                let all = earlier.organisations().iter().map(|organisation| organisation.name.to_string());
+                let more: Vec<String> = all.filter(|name| !signed.contains(name) && !missing.contains(name)).collect();
+                missing.extend(more);
+            }
+        }
         let now_ms = self.context.now_ms();
         let mut standing = self.cosigning.standing.write();
         let before = std::mem::take(&mut standing.missing);

@@ -21,6 +21,7 @@
 //! | `exchange` | exchanges signatures with peers, and detects divergence |
 //! | `publisher` | publishes once the policy is satisfied; adds late and outside signatures |
 //! | `missing` | tracks whose signature the newest pending checkpoint lacks |
+//! | `progress` | tells operators whether publication keeps up, and which keys need a decision |
 //!
 //! All nodes have the same pending checkpoints, so they all sign the same texts. If one is never published, a later one
 //! covers its entries.
@@ -35,12 +36,14 @@ mod exchange;
 mod last_signed;
 mod missing;
 mod pending;
+mod progress;
 mod publisher;
 mod retired;
 mod sign;
 
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::note::{Checkpoint, UnverifiedCheckpoint};
@@ -55,6 +58,8 @@ use self::backdating::SignedTime;
 pub(crate) use self::contact::{PeerContact, record_skew};
 pub(crate) use self::last_signed::{LastSignedState, check_last_signed, cosigned_sizes};
 use self::pending::{PendingNote, PendingNotes, Permission};
+use self::progress::ProgressWatch;
+pub use self::progress::{Progress, PublicationStatus};
 pub(crate) use self::publisher::Publisher;
 pub(crate) use self::retired::{retire, retired_since};
 pub(crate) use self::sign::CheckpointSigner;
@@ -67,6 +72,9 @@ use crate::shared::ledger::Ledger;
 use crate::shared::lock::Lock;
 use crate::shared::settings::NodeSigner;
 use crate::view::View;
+
+/// How long this node may take to sign a checkpoint before its status stops saying that it cosigns.
+const SIGNED_WITHIN: Duration = Duration::from_secs(5);
 
 /// A pending checkpoint, as produced when a batch is applied.
 #[derive(Debug, Clone)]
@@ -95,6 +103,7 @@ pub(crate) struct CosignerState {
     /// The signing state. The lock serialises signing and publishing, so that their file writes happen in order.
     inner: Mutex<SigningState>,
     standing: Lock<CosigningStatus>,
+    progress: Lock<ProgressWatch>,
     /// When this process first started waiting to compare its clock with a peer's.
     time_first_needed: OnceLock<Instant>,
 }
@@ -129,6 +138,15 @@ pub(crate) struct CosigningStatus {
     pub(crate) lacks_promised: bool,
     /// The cosigners that have not signed the newest pending checkpoint.
     pub(crate) missing: Vec<MissingCosigner>,
+    /// When this node first tried to sign a checkpoint, if it has signed none since.
+    unsigned_since: Option<Instant>,
+}
+
+impl CosigningStatus {
+    /// Returns whether this node has cosigned, and owes no signature that is overdue.
+    pub(crate) fn is_cosigning(&self) -> bool {
+        self.cosigned_size > 0 && self.unsigned_since.is_none_or(|since| since.elapsed() < SIGNED_WITHIN)
+    }
 }
 
 impl SigningState {
@@ -159,7 +177,8 @@ impl CosignerState {
         let standing = CosigningStatus { cosigned_size: inner.highest(), confirmed, ..CosigningStatus::default() };
         let inner = Mutex::new(inner);
         let standing = Lock::new(standing);
-        Self { keys, logs, inner, standing, time_first_needed: OnceLock::new() }
+        let progress = Lock::new(ProgressWatch::new(published));
+        Self { keys, logs, inner, standing, progress, time_first_needed: OnceLock::new() }
     }
 
     /// Shows in the log and the status that a recovery has retired this node's only cosigner key.
@@ -226,6 +245,7 @@ impl Checkpoints {
                     self.sign_newest().await;
                 }
                 _ = retry.tick() => {
+                    self.watch_progress();
                     self.contact.check_contact();
                     self.offer_again().await;
                     if let Some((missing, size)) = self.publisher.complete().await {

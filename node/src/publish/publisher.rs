@@ -137,6 +137,7 @@ impl Publisher {
                 self.archive(verified, None).await;
                 inner.published = size.get();
             }
+            self.signer.update_missing_cosigners(&inner);
             if let Some(newest) = inner.pending_checkpoints.newest() {
                 self.publish_if_satisfied(&mut inner, newest).await;
             }

@@ -9,6 +9,7 @@ use tamga_ledger::policy::Policy;
 use tamga_ledger::sign::{Signer, SignerError};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
+use tokio::time::Instant;
 
 use super::last_signed::{CheckpointSummary, LastSignedState};
 use super::{CosignerState, SigningState};
@@ -47,6 +48,9 @@ impl CheckpointSigner {
         if inner.stopped.is_some() || self.context.removed.load(Ordering::Relaxed) || !self.cosigning.is_confirmed() {
             return false;
         }
+        if size > inner.highest() {
+            self.cosigning.standing.write().unsigned_since.get_or_insert_with(Instant::now);
+        }
         if self.ledger.damage.is_known() || self.context.fatal.borrow().is_some() {
             return false;
         }
@@ -76,6 +80,7 @@ impl CheckpointSigner {
         inner.signed_time.observe(size, pending.time_ms, now_ms);
         self.update_missing_cosigners(inner);
         self.cosigning.standing.write().cosigned_size = inner.highest();
+        self.cosigning.standing.write().unsigned_since = None;
         metrics::counter!("tamga_cosignatures_total").increment(1);
         true
     }

@@ -7,7 +7,7 @@
 //!     ─► peer listener, admin ─► end
 //! ```
 
-mod prepare;
+pub(crate) mod prepare;
 mod serve;
 mod sockets;
 
@@ -35,7 +35,7 @@ use self::sockets::{AddressesFile, Sockets};
 use crate::admin::Admin;
 use crate::config::{Config, PublicAddress};
 use crate::core::{Core, CoreError, Roster};
-use crate::keys::{KeyError, Passphrases};
+use crate::keys::{KeyError, LoadedIdentity, Passphrases};
 use crate::provision::ProvisionError;
 use crate::server::tls::{LivePins, Pins, TlsError};
 use crate::server::{Network, Stop, Stopper};
@@ -159,6 +159,15 @@ pub enum RunError {
     Fatal(String),
 }
 
+impl RunError {
+    /// Returns whether the node must be set up again under a new id.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn needs_new_id(&self) -> bool {
+        matches!(self, Self::LivedBefore(_) | Self::Core(CoreError::LivedBefore { .. } | CoreError::Irreparable { .. }))
+    }
+}
+
 /// Runs a node until `shutdown` resolves.
 ///
 /// # Errors
@@ -177,7 +186,8 @@ pub async fn run_with_address(
     deps: NodeDeps,
     shutdown: impl Future<Output = ()> + Send,
 ) -> Result<(), RunError> {
-    let inputs = NodeInputs::new(&config, &deps)?;
+    let unlock_keys = || LoadedIdentity::load(deps.disk.as_ref(), &config.keys_dir, &deps.passphrases);
+    let inputs = NodeInputs::new(&config, &deps, unlock_keys)?;
     let supervisor = Supervisor::default();
     let (admin_stopper, admin_stop) = Stopper::new();
     let admin = Admin::new(deps.metrics.clone());
@@ -239,6 +249,11 @@ pub async fn run_with_address(
     tracing::info!("stopped");
     written?;
     // Also report failures during shutdown, after which some data may not be durable or its state may be unknown.
+    check_not_failed(&core)
+}
+
+/// Fails if the core has reported a fatal error.
+pub(crate) fn check_not_failed(core: &Core) -> Result<(), RunError> {
     let fatal = core.watch_fatal().borrow().clone();
     match fatal {
         None => Ok(()),

@@ -12,32 +12,40 @@ use tamga_ledger::trust::Trust;
 use super::sockets::AddressesFile;
 use super::{DIAL_TIMEOUT, NodeDeps, RunError, disk_error};
 use crate::config::Config;
+use crate::core::start::is_in_use;
 use crate::core::{CoreDeps, CoreSetup};
-use crate::keys::LoadedIdentity;
+use crate::keys::{KeyError, LoadedIdentity};
 use crate::provision::read_genesis;
 use crate::server::certificates::Certificates;
 use crate::server::tls::{LivePins, Pins, TlsDialer};
 use crate::witnesses::Witnesses;
 
 /// The validated inputs for starting a node.
-pub(super) struct NodeInputs {
+pub(crate) struct NodeInputs {
     genesis: Submission,
     pub(super) trust: Trust,
     pub(super) identity: LoadedIdentity,
-    pub(super) pins: LivePins,
+    pub(crate) pins: LivePins,
     pub(super) witnesses: Option<Witnesses>,
     pub(super) certificates: Certificates,
 }
 
 impl NodeInputs {
-    pub(super) fn new(config: &Config, deps: &NodeDeps) -> Result<Self, RunError> {
+    pub(crate) fn new(
+        config: &Config,
+        deps: &NodeDeps,
+        load_keys: impl FnOnce() -> Result<LoadedIdentity, KeyError>,
+    ) -> Result<Self, RunError> {
         let disk = deps.disk.as_ref();
         disk.create_dir_all(&config.data_dir).map_err(disk_error("create", &config.data_dir))?;
-        AddressesFile::new(&config.data_dir).remove(disk);
+        // The file of a running node must stay, or its doctor could not find it.
+        if !is_in_use(disk, &config.data_dir) {
+            AddressesFile::new(&config.data_dir).remove(disk);
+        }
         let genesis = read_genesis(disk, &config.genesis)?;
         let trust = Trust::from_submission(genesis.clone(), None)
             .map_err(|source| RunError::Trust { path: config.genesis.clone(), source })?;
-        let identity = LoadedIdentity::load(disk, &config.keys_dir, &deps.passphrases)?;
+        let identity = load_keys()?;
         identity.check_clear(trust.election().real != 0)?;
         match trust.node(config.node) {
             Some(registered) => identity.check(&registered.keys, &config.keys_dir)?,
@@ -51,7 +59,7 @@ impl NodeInputs {
         Ok(Self { genesis, trust, identity, pins, witnesses, certificates })
     }
 
-    pub(super) fn setup(&self, config: &Config, own: SocketAddr) -> CoreSetup {
+    pub(crate) fn setup(&self, config: &Config, own: SocketAddr) -> CoreSetup {
         CoreSetup {
             node: config.node,
             genesis: self.genesis.clone(),
@@ -63,7 +71,7 @@ impl NodeInputs {
         }
     }
 
-    pub(super) fn core_deps(&self, deps: &NodeDeps) -> Result<CoreDeps, RunError> {
+    pub(crate) fn core_deps(&self, deps: &NodeDeps) -> Result<CoreDeps, RunError> {
         let dialer = TlsDialer::new(&self.certificates.peer(), &self.pins, Arc::clone(&deps.dialer), DIAL_TIMEOUT)?;
         Ok(CoreDeps {
             disk: Arc::clone(&deps.disk),

@@ -4,8 +4,8 @@
 //! fields are rejected, so that a misspelt limit does not silently fall back to its default.
 
 mod address;
+mod check;
 
-use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -16,12 +16,12 @@ use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
 
 pub use crate::config::address::PublicAddress;
+#[doc(hidden)]
+pub use crate::config::check::Settings;
 use crate::core::Tuning;
 
 /// The maximum size of the configuration file.
 const CONFIG_BYTES_MAX: u64 = 1 << 20;
-/// The maximum number of peers that the file may list.
-const PEERS_MAX: usize = 64;
 
 /// The configuration of one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,6 +77,13 @@ pub struct Listen {
     pub public: SocketAddr,
     /// The loopback address that serves health checks and metrics to the operator.
     pub admin: SocketAddr,
+}
+
+impl Listen {
+    /// Returns each address with the name of its setting.
+    pub(crate) const fn by_field(&self) -> [(&'static str, SocketAddr); 3] {
+        [("listen.peer", self.peer), ("listen.public", self.public), ("listen.admin", self.admin)]
+    }
 }
 
 /// Settings for the public listener. The `address` key in the same TOML table is read by [`PublicAddress::load`].
@@ -394,7 +401,7 @@ impl Config {
             witnesses.policy = folder.join(&witnesses.policy);
             witnesses.ca_file = witnesses.ca_file.as_ref().map(|path| folder.join(path));
         }
-        config.check().map_err(|(field, what)| ConfigError::Field { path: path.to_owned(), field, what })?;
+        config.check().map_err(|problem| problem.into_error(text, path))?;
         Ok(config)
     }
 
@@ -438,70 +445,6 @@ impl Config {
             todo: "raise the hard limit before the node starts: LimitNOFILE=65536 in its service, or `ulimit -n 65536` as root"
                 .to_owned(),
         })
-    }
-
-    fn check(&self) -> Result<(), (String, String)> {
-        let refuse = |field: &str, what: &str| Err((field.to_owned(), what.to_owned()));
-        if self.node == 0 {
-            return refuse("node", "node ids start at 1; use the id under which the genesis record lists this node");
-        }
-        if !self.listen.admin.ip().is_loopback() {
-            return refuse(
-                "listen.admin",
-                "must be a loopback address (127.0.0.1 or [::1]): it answers without asking who is there",
-            );
-        }
-        if let Some(witnesses) = &self.witnesses
-            && (witnesses.interval_s == 0 || !(100..=60_000).contains(&witnesses.timeout_ms))
-        {
-            return refuse("witnesses", "interval_s is at least 1, timeout_ms 100 to 60000");
-        }
-        self.check_limits()?;
-        self.check_peers()
-    }
-
-    fn check_limits(&self) -> Result<(), (String, String)> {
-        let Limits { public_connections_max, public_connections_per_address_max, peer_connections_max, .. } =
-            self.limits;
-        let limits = [
-            ("public_connections_max", u64::from(public_connections_max)),
-            ("public_connections_per_address_max", u64::from(public_connections_per_address_max)),
-            ("peer_connections_max", u64::from(peer_connections_max)),
-            ("concurrent_streams_max", u64::from(self.limits.concurrent_streams_max)),
-            ("stream_submissions_max", u64::from(self.limits.stream_submissions_max)),
-            ("header_timeout_ms", self.limits.header_timeout_ms),
-            ("write_stall_ms_max", self.limits.write_stall_ms_max),
-            ("request_timeout_ms", self.limits.request_timeout_ms),
-        ];
-        match limits.into_iter().find(|(_, value)| *value == 0) {
-            Some((name, _)) => Err((format!("limits.{name}"), "0 would refuse everybody; use at least 1".to_owned())),
-            None => Ok(()),
-        }
-    }
-
-    fn check_peers(&self) -> Result<(), (String, String)> {
-        if self.peers.len() > PEERS_MAX {
-            return Err(("peers".to_owned(), format!("more than {PEERS_MAX} nodes")));
-        }
-        let mut seen = BTreeMap::new();
-        for (place, peer) in self.peers.iter().enumerate() {
-            let field = |name: &str| format!("peers[{place}].{name}");
-            if peer.id == 0 {
-                return Err((field("id"), "node ids start at 1".to_owned()));
-            }
-            if let Some(first) = seen.insert(peer.id, place) {
-                return Err((field("id"), format!("node {} is already peers[{first}]", peer.id)));
-            }
-            let port = peer.address.rsplit_once(':').and_then(|(host, port)| {
-                let port: u16 = port.parse().ok()?;
-                (!host.is_empty() && port != 0).then_some(port)
-            });
-            if port.is_none() || peer.address.len() > 255 {
-                let what = format!("{:?} is not host:port with a port above 0", peer.address);
-                return Err((field("address"), what));
-            }
-        }
-        Ok(())
     }
 }
 
@@ -607,9 +550,6 @@ mod tests {
         assert!(with("node = 2", "").contains("missing field `node`"));
         assert!(with("[::1]:9000", "0.0.0.0:9000").contains("listen.admin"));
         assert!(with("node-1.example:7000", "node-1.example").contains("peers[0].address"));
-        assert!(with("[listen]", "[limits]\nheader_timeout_ms = 0\n[listen]").contains("limits.header_timeout_ms"));
         assert!(with("[listen]", "[limits]\nheadertimeout = 1\n[listen]").contains("unknown field `headertimeout`"));
-        let twice = GOOD.to_owned() + "[[peers]]\nid = 1\naddress = \"b:1\"\n";
-        assert!(refused(&twice).contains("peers[1].id: node 1 is already peers[0]"));
     }
 }

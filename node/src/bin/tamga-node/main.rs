@@ -25,6 +25,7 @@ macro_rules! eprintln {
 
 mod arguments;
 mod commands;
+mod log_filter;
 
 use std::io::{IsTerminal as _, Write as _};
 use std::path::Path;
@@ -44,8 +45,7 @@ use tamga_ledger::store::fsck;
 use tamga_ledger::store::repair::RepairStep;
 use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
 use tamga_ledger::trust::Trust;
-use tamga_node::config::{Config, Log, LogFormat};
-use tamga_node::core::CoreError;
+use tamga_node::config::{Config, Log, LogFormat, Settings};
 use tamga_node::erase::{erase, erase_shares, holds_shares, not_erased};
 use tamga_node::keys::{LoadedIdentity, Passphrases, PublicNode, Purpose, check_modes, read_key};
 use tamga_node::listeners::TcpNetwork;
@@ -205,11 +205,14 @@ fn receive_passphrase() -> Passphrases {
     line.map_or_else(Passphrases::nowhere, |line| Passphrases::fixed(&zeroize::Zeroizing::new(line)))
 }
 
+fn load_settings(path: &Path) -> Result<Settings, Failure> {
+    Settings::load(&OsDisk, path, log_filter::check).map_err(|error| failure(MISUSED)(&error))
+}
+
 fn run_node(path: &Path, until_input_ends: bool, passphrases: Passphrases) -> Result<(), Failure> {
-    let mut config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
+    let Settings { mut config, address, remarks } = load_settings(path)?;
     start_logging(&config.log)?;
-    let address = tamga_node::config::PublicAddress::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
-    if let Some(remark) = config.unreachable_address() {
+    for remark in remarks.into_iter().chain(config.unreachable_address()) {
         tracing::warn!(remedy = remark.todo, "{}", remark.found);
     }
     let open_files = raise_open_files();
@@ -273,12 +276,7 @@ fn own_sha256() -> std::io::Result<Digest> {
 }
 
 const fn code_of(error: &RunError) -> u8 {
-    match error {
-        RunError::LivedBefore(_) | RunError::Core(CoreError::LivedBefore { .. } | CoreError::Irreparable { .. }) => {
-            NEW_ID
-        }
-        _ => FAILED,
-    }
+    if error.needs_new_id() { NEW_ID } else { FAILED }
 }
 
 /// Returns the production implementations of the node's dependencies, such as the real disk, clock and network.
@@ -297,10 +295,7 @@ fn deps(passphrases: Passphrases, metrics: Option<PrometheusHandle>) -> NodeDeps
 }
 
 fn repair_node(path: &Path, dry_run: bool, json: bool, passphrases: Passphrases) -> Result<(), Failure> {
-    let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
-    check_modes(&config.keys_dir).map_err(|error| failure(MISUSED)(&error))?;
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| failure(FAILED)(&error))?;
+    let (config, runtime) = offline(path)?;
     let progress = repair_progress(json);
     let bar = progress.clone();
     let shown = Box::new(move |step| show_step(&bar, step));
@@ -322,7 +317,7 @@ fn repair_node(path: &Path, dry_run: bool, json: bool, passphrases: Passphrases)
 
 /// Loads a stopped node's configuration, and creates a Tokio runtime for commands that work on its files.
 fn offline(path: &Path) -> Result<(Config, tokio::runtime::Runtime), Failure> {
-    let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
+    let config = load_settings(path)?.config;
     check_modes(&config.keys_dir).map_err(|error| failure(MISUSED)(&error))?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     Ok((config, runtime.map_err(|error| failure(FAILED)(&error))?))
@@ -436,8 +431,13 @@ async fn input_ended() {
 }
 
 fn start_logging(log: &Log) -> Result<(), Failure> {
-    let filter = std::env::var("TAMGA_LOG").unwrap_or_else(|_| log.filter.clone());
-    let filter = EnvFilter::try_new(&filter).map_err(|error| (MISUSED, format!("log filter {filter:?}: {error}")))?;
+    let filter = match std::env::var("TAMGA_LOG") {
+        Ok(filter) => {
+            EnvFilter::try_new(&filter).map_err(|error| (MISUSED, format!("log filter {filter:?}: {error}")))?;
+            log_filter::build(&filter)
+        }
+        Err(_) => log_filter::build(&log.filter),
+    };
     // Drop log lines that cannot be written. By default the failure is printed to standard error, which panics if that
     // fails too. Logging to a full disk would then kill the task that is reporting the full disk.
     let builder = tracing_subscriber::fmt().log_internal_errors(false);

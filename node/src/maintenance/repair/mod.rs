@@ -1,8 +1,8 @@
 //! `tamga-node repair`: repairs a stopped node's damaged files with data from the other nodes.
 //!
 //! ```text
-//! folder locked ─► log examined ─► ledger repaired (proven by a published checkpoint) ─► ledger opened: position
-//!      ─► log repaired, or this node needs a new id ─► everything checked once more ─► report
+//! folder locked ─► diagnosis ─► log examined ─► ledger repaired (proven by a published checkpoint)
+//!      ─► log repaired, or this node needs a new id ─► outbox repaired ─► diagnosis ─► report
 //! ```
 //!
 //! | file | contents |
@@ -17,8 +17,8 @@
 //! which the log continues. So the log is read first, then the ledger is repaired, and the log is repaired last.
 //!
 //! Readable outbox records are kept and unreadable ones are reported, because no other node has them. For the same
-//! reason, the last-signed state and the incarnation table cannot be repaired. They get the same checks as at startup
-//! (`startable.rs`), and damage there means that the node needs a new id.
+//! reason, the last-signed state and the incarnation table cannot be repaired. The diagnosis (`startable.rs`) decides
+//! whether the node needs a new id, and whether it can start after the repair.
 
 mod ask;
 mod discovery;
@@ -32,7 +32,6 @@ use std::sync::Arc;
 use tamga_consensus::{
     LogPlace, LogRemedy, LogRepair, LogRepairError, LogReport, NewIdentity, NodeId, WalError, examine_log, repair_log,
 };
-use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::store::repair::{
     self as ledger_repair, Job, Peers as _, Proofs, ProvenHead, RepairError, RepairStep,
 };
@@ -41,15 +40,12 @@ use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::{Disk, LockGuard};
-use tamga_platform::entropy::Entropy;
 use tokio::runtime::Handle;
 
 use crate::config::Config;
 use crate::core::CoreError;
-use crate::maintenance::startable::{OwnFiles, check_own_files};
-use crate::publish::cosigned_sizes;
+use crate::maintenance::startable::{Diagnosis, diagnose};
 use crate::roster::epoch::{NewEpoch, cluster_id};
-use crate::roster::incarnation::rollback::{self, FolderProgress, has_signed};
 use crate::run::{NodeDeps, RunError};
 use crate::shared::{damage, outbox};
 
@@ -90,19 +86,19 @@ pub enum RepairCommandError {
 /// The inputs of a repair. The struct owns them, so that the repair can be moved to a blocking thread.
 struct Repair {
     options: RepairOptions,
-    node: u32,
-    data: PathBuf,
+    config: Config,
+    deps: NodeDeps,
+    runtime: Handle,
     ledger: PathBuf,
     quarantine: PathBuf,
     trust: Trust,
     /// The cluster epoch that this node's Raft log belongs to.
     epoch: u32,
     peers: GrpcPeers,
-    disk: Arc<dyn Disk>,
-    entropy: Arc<dyn Entropy>,
     now_ms: u64,
     progress: Box<dyn Fn(RepairStep) + Send>,
-    _lock: LockGuard,
+    /// The lock on the data folder, unless the folder is gone.
+    _lock: Option<LockGuard>,
 }
 
 /// Repairs the data of the node that `config` describes. The node must be stopped, and the other nodes must be running.
@@ -123,15 +119,14 @@ pub async fn repair(
     let epoch = kept.map_or(0, |kept| kept.number).max(config.cluster_epoch.unwrap_or(0));
     let repair = Repair {
         options,
-        node: config.node,
         ledger: config.data_dir.join("ledger"),
         quarantine: config.data_dir.join("quarantine").join(now_ms.to_string()),
-        data: config.data_dir,
+        config,
+        deps: deps.clone(),
+        runtime: Handle::current(),
         epoch: epoch.max(trust.registry().cluster_epoch()),
         trust,
         peers,
-        disk: deps.disk,
-        entropy: deps.entropy,
         now_ms,
         progress,
         _lock: lock,
@@ -139,10 +134,11 @@ pub async fn repair(
     Ok(deps.blocking.run(move || repair.run()).await)
 }
 
-fn lock(disk: &dyn Disk, folder: &Path) -> Result<LockGuard, RepairCommandError> {
-    disk.lock(&folder.join("LOCK")).map_err(|source| match source.kind() {
-        std::io::ErrorKind::WouldBlock => RepairCommandError::Running(folder.to_owned()),
-        _ => RepairCommandError::Lock { path: folder.to_owned(), source },
+fn lock(disk: &dyn Disk, folder: &Path) -> Result<Option<LockGuard>, RepairCommandError> {
+    disk.lock(&folder.join("LOCK")).map(Some).or_else(|source| match source.kind() {
+        std::io::ErrorKind::NotFound => Ok(None),
+        std::io::ErrorKind::WouldBlock => Err(RepairCommandError::Running(folder.to_owned())),
+        _ => Err(RepairCommandError::Lock { path: folder.to_owned(), source }),
     })
 }
 
@@ -157,51 +153,35 @@ type CanApplyAgain<'a> = &'a dyn Fn(Option<LogPosition>) -> Result<(), String>;
 impl Repair {
     fn log_place(&self) -> LogPlace {
         LogPlace {
-            folder: self.data.join("raft"),
+            folder: self.config.data_dir.join("raft"),
             cluster: cluster_id(&self.trust, self.epoch),
-            node: NodeId(u64::from(self.node)),
+            node: NodeId(u64::from(self.config.node)),
         }
     }
 
     fn outbox(&self) -> PathBuf {
-        self.data.join("outbox")
+        self.config.data_dir.join("outbox")
     }
 
     fn examine_log(&self) -> Result<LogReport, RepairFailure> {
-        Ok(examine_log(self.disk.as_ref(), &self.log_place())?)
+        Ok(examine_log(self.deps.disk.as_ref(), &self.log_place())?)
     }
 
-    /// Checks the files that exist only on this node and so cannot be restored from a peer. Then reads the Raft log.
-    fn examine_own_files(&self) -> Result<(OwnFiles, LogReport), RepairFailure> {
-        let own = check_own_files(self.disk.as_ref(), &self.data, self.node)?;
-        let log = self.examine_log()?;
-        own.check_log_exists(self.node, &log, &self.log_place().folder)?;
-        if self.disk.list(&self.ledger.join("entries")).is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
-        {
-            own.check_no_gap(self.node, &log, None)?;
+    /// Finds out what `run` would do. Fails if the node needs something other than a repair.
+    fn diagnose(&self) -> Result<Diagnosis, RepairFailure> {
+        match self.runtime.block_on(diagnose(&self.config, &self.deps)) {
+            Diagnosis::NeedsNewId(reason) => Err(RepairFailure::NeedsNewId(reason)),
+            // An unreadable file of the ledger or the log may still be repaired.
+            Diagnosis::Refused(error) if !matches!(error, RunError::Core(CoreError::Store(_))) => {
+                Err(RepairFailure::CannotStart(error.to_string()))
+            }
+            diagnosis => Ok(diagnosis),
         }
-        Ok((own, log))
-    }
-
-    /// Fails if a peer's newest checkpoint proves that the data folder is an older copy, such as a restored backup.
-    fn refuse_backup(&self, ledger_size: TreeSize) -> Result<(), RepairFailure> {
-        let Some(key) = self.trust.registry().get(self.node).map(|own| own.keys.cosigner_key) else { return Ok(()) };
-        let last_signed = cosigned_sizes(self.disk.as_ref(), &self.data, &[key])?.first().map_or(0, |(_, size)| *size);
-        let folder = FolderProgress { ledger_size: ledger_size.get(), last_signed };
-        let notes = (0..self.peers.names().len()).filter_map(|peer| self.peers.newest(peer).ok());
-        let mut notes = notes.filter_map(|note| UnverifiedCheckpoint::from_bytes(note.as_bytes()).ok());
-        let is_refuted = notes.any(|note| {
-            let signed = note.claimed();
-            signed.origin == *self.trust.origin()
-                && has_signed(&note, &key)
-                && folder.is_refuted_by(signed.size.get(), &key, self.node, &self.trust)
-        });
-        if is_refuted { Err(rollback::rollback_error(self.node).into()) } else { Ok(()) }
     }
 
     fn job<'a>(&'a self, can_apply_again: CanApplyAgain<'a>) -> Job<'a> {
         Job {
-            disk: &self.disk,
+            disk: &self.deps.disk,
             folder: &self.ledger,
             quarantine: &self.quarantine,
             peers: &self.peers,
@@ -212,7 +192,7 @@ impl Repair {
     }
 
     fn run(&self) -> Report {
-        let mut report = Report::new(self.node, self.options.dry_run, self.peers.names());
+        let mut report = Report::new(self.config.node, self.options.dry_run, self.peers.names());
         let done = if self.options.dry_run { self.dry_run(&mut report) } else { self.repair_all(&mut report) };
         if let Err(failed) = done {
             report.fail(&failed);
@@ -224,25 +204,21 @@ impl Repair {
     /// Performs a dry run: reports the damage and the planned repair.
     fn dry_run(&self, report: &mut Report) -> Result<(), RepairFailure> {
         (self.progress)(RepairStep::Checking);
-        let (own, log) = self.examine_own_files()?;
+        let diagnosis = self.diagnose()?;
+        let log = self.examine_log()?;
         report.log.record_faults(&log);
-        let found = fsck(&self.disk, &self.ledger)?;
+        let found = fsck(&self.deps.disk, &self.ledger)?;
         report.ledger.record_faults(&found);
-        // A damaged ledger may show less than it held, so these checks wait for its repair.
-        if found.is_clean() {
-            own.check_no_gap(self.node, &log, found.position)?;
-            self.refuse_backup(found.head.size)?;
-        }
         let (proof, refusals) = ledger_repair::newest_proof(&self.job(&|_| Ok(())))?;
         report.ledger.proof(proof.map(|proof| proof.head), &refusals);
         report.log.remedy(&predict_remedy(log.remedy(found.position.map(to_consensus_position)), found.is_clean())?);
-        report.outbox.record_faults(&outbox::examine(self.disk.as_ref(), &self.outbox())?);
-        report.finish_dry_run();
-        Ok(())
+        report.outbox.record_faults(&outbox::examine(self.deps.disk.as_ref(), &self.outbox())?);
+        report.finish(diagnosis)
     }
 
     fn repair_all(&self, report: &mut Report) -> Result<(), RepairFailure> {
-        let (own, log) = self.examine_own_files()?;
+        self.diagnose()?;
+        let log = self.examine_log()?;
         report.log.record_faults(&log);
         let can_apply_again = |position: Option<LogPosition>| log.holds_behind(position.map(to_consensus_position));
         let job = self.job(&can_apply_again);
@@ -250,8 +226,6 @@ impl Repair {
         report.ledger.record_faults(&found);
         let done = ledger_repair::repair_faults(&job, &found)?;
         report.ledger.record_repair(&done);
-        own.check_no_gap(self.node, &log, done.report.position)?;
-        self.refuse_backup(done.report.head.size)?;
         if !log.damages().is_empty() {
             report.log.remedy(&self.repair_raft_log()?);
             if let Some(left) = self.examine_log()?.damages().first() {
@@ -259,23 +233,22 @@ impl Repair {
             }
         }
         let outbox = self.outbox();
-        report.outbox.record_faults(&outbox::examine(self.disk.as_ref(), &outbox)?);
+        report.outbox.record_faults(&outbox::examine(self.deps.disk.as_ref(), &outbox)?);
         report.outbox.record_repairs(&outbox::repair_segments(
-            self.disk.as_ref(),
+            self.deps.disk.as_ref(),
             &outbox,
             &self.quarantine,
-            self.entropy.as_ref(),
+            self.deps.entropy.as_ref(),
         )?);
         self.take_over_newest()?;
-        damage::forget(self.disk.as_ref(), &self.data)?;
-        report.finish_repair();
-        Ok(())
+        damage::forget(self.deps.disk.as_ref(), &self.config.data_dir)?;
+        report.finish(self.diagnose()?)
     }
 
     /// Archives the newest checkpoint that the peers have published, if this node lacks it. A later cluster restart
     /// would need that checkpoint as its starting point.
     fn take_over_newest(&self) -> Result<(), RepairFailure> {
-        let (store, _) = Store::open(Arc::clone(&self.disk), &self.ledger, Options::default())?;
+        let (store, _) = Store::open(Arc::clone(&self.deps.disk), &self.ledger, Options::default())?;
         for peer in 0..self.peers.names().len() {
             if let Ok(note) = self.peers.newest(peer) {
                 archive_newer(&store, &self.trust, &note)?;
@@ -287,24 +260,24 @@ impl Repair {
     /// Repairs the Raft log. It first opens the ledger, which syncs the ledger to disk. Raft entries that are already
     /// applied to the ledger can then be dropped safely.
     fn repair_raft_log(&self) -> Result<LogRemedy, RepairFailure> {
-        let (_store, recovery) = Store::open(Arc::clone(&self.disk), &self.ledger, Options::default())?;
+        let (_store, recovery) = Store::open(Arc::clone(&self.deps.disk), &self.ledger, Options::default())?;
         let repair = LogRepair {
             applied: recovery.position.map(to_consensus_position),
             quarantine: &self.quarantine,
-            entropy: self.entropy.as_ref(),
+            entropy: self.deps.entropy.as_ref(),
             now_ms: self.now_ms,
         };
-        Ok(repair_log(self.disk.as_ref(), &self.log_place(), &repair)?)
+        Ok(repair_log(self.deps.disk.as_ref(), &self.log_place(), &repair)?)
     }
 
     /// Saves the report next to the quarantined files, if there are any.
     fn keep(&self, report: &mut Report) {
-        if !self.disk.list(&self.quarantine).is_ok_and(|names| !names.is_empty()) {
+        if !self.deps.disk.list(&self.quarantine).is_ok_and(|names| !names.is_empty()) {
             return;
         }
         report.quarantine = Some(self.quarantine.clone());
         let text = serde_json::to_string_pretty(report).unwrap_or_default() + "\n";
-        if let Err(error) = self.disk.replace(&self.quarantine.join("report.json"), text.as_bytes()) {
+        if let Err(error) = self.deps.disk.replace(&self.quarantine.join("report.json"), text.as_bytes()) {
             tracing::warn!(%error, "the report could not be written beside the damaged files");
         }
     }
@@ -347,8 +320,10 @@ pub(crate) enum RepairFailure {
     LogRepair(#[from] LogRepairError),
     #[error(transparent)]
     NewIdentity(#[from] NewIdentity),
-    #[error(transparent)]
-    Start(#[from] CoreError),
+    #[error("{0}")]
+    NeedsNewId(String),
+    #[error("{0}")]
+    CannotStart(String),
     #[error("the Raft log is still damaged after the repair: {0}")]
     LogStill(String),
     #[error("the outbox: {0}")]
@@ -363,7 +338,7 @@ impl RepairFailure {
             Self::NewIdentity(_)
                 | Self::LogRepair(LogRepairError::NewIdentity(_))
                 | Self::Ledger(RepairError::BeyondProof { .. })
-                | Self::Start(CoreError::LivedBefore { .. } | CoreError::Irreparable { .. })
+                | Self::NeedsNewId(_)
         )
     }
 }

@@ -11,6 +11,7 @@ use tamga_ledger::tree::TreeHead;
 use tamga_words::frozen_text;
 
 use super::RepairFailure;
+use crate::maintenance::startable::Diagnosis;
 use crate::shared::outbox;
 
 /// The outcome of a repair, which determines the command's exit code.
@@ -38,7 +39,7 @@ pub struct Report {
     pub dry_run: bool,
     /// The overall outcome.
     pub outcome: Outcome,
-    /// Why the repair failed, if it did.
+    /// Why the repair failed, or what else keeps the node from starting.
     #[serde(serialize_with = "tamga_words::frozen::serialize_option")]
     pub error: Option<String>,
     /// The peers from which the repair could request data.
@@ -156,12 +157,26 @@ impl Report {
         ledger || !self.log.faults.is_empty() || !self.outbox.faults.is_empty()
     }
 
-    pub(super) fn finish_dry_run(&mut self) {
-        self.outcome = if self.was_damaged() { Outcome::Damaged } else { Outcome::Sound };
-    }
-
-    pub(super) fn finish_repair(&mut self) {
-        self.outcome = if self.was_damaged() { Outcome::Repaired } else { Outcome::Sound };
+    /// Sets the outcome. The files count as sound or repaired only if the node would start from them.
+    pub(super) fn finish(&mut self, diagnosis: Diagnosis) -> Result<(), RepairFailure> {
+        self.outcome = match (self.was_damaged(), self.dry_run) {
+            (false, _) => Outcome::Sound,
+            (true, true) => Outcome::Damaged,
+            (true, false) => Outcome::Repaired,
+        };
+        match diagnosis {
+            Diagnosis::Startable(_) | Diagnosis::CatchingUp | Diagnosis::KeysLocked | Diagnosis::Removed => {}
+            _ if self.outcome == Outcome::Damaged => {}
+            Diagnosis::CannotServe(error) => self.error = Some(error.to_string()),
+            Diagnosis::Damaged(reason) if self.dry_run => {
+                self.outcome = Outcome::Damaged;
+                self.error = Some(reason);
+            }
+            Diagnosis::Damaged(reason) => return Err(RepairFailure::CannotStart(reason)),
+            Diagnosis::NeedsNewId(reason) => return Err(RepairFailure::NeedsNewId(reason)),
+            Diagnosis::Refused(error) => return Err(RepairFailure::CannotStart(error.to_string())),
+        }
+        Ok(())
     }
 
     pub(super) fn fail(&mut self, failed: &RepairFailure) {
@@ -264,9 +279,12 @@ impl fmt::Display for Report {
             writeln!(f, "the damaged originals are in {}", quarantine.display())?;
         }
         match (self.outcome, &self.error) {
-            (Outcome::Sound, _) => writeln!(f, "nothing is damaged"),
+            (Outcome::Sound | Outcome::Repaired, Some(error)) => {
+                writeln!(f, "no damage is left, but run `tamga-node doctor` before you start the node: {error}")
+            }
+            (Outcome::Sound, None) => writeln!(f, "nothing is damaged"),
             (Outcome::Damaged, _) => writeln!(f, "damaged; run the same command without --dry-run to repair it"),
-            (Outcome::Repaired, _) => writeln!(f, "repaired and checked; start the node"),
+            (Outcome::Repaired, None) => writeln!(f, "repaired and checked; start the node"),
             (Outcome::Failed | Outcome::NewIdNeeded, Some(error)) => writeln!(f, "NOT REPAIRED: {error}"),
             (Outcome::Failed | Outcome::NewIdNeeded, None) => writeln!(f, "NOT REPAIRED"),
         }

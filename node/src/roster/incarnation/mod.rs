@@ -116,9 +116,9 @@ impl Incarnations {
         })
     }
 
-    /// Returns whether the other nodes have confirmed the incarnation of a stopped node's data folder.
-    pub(crate) fn was_confirmed(disk: &dyn Disk, data_dir: &Path, node: u32) -> Result<bool, CoreError> {
-        Ok(IncarnationTable::read(disk, data_dir, node)?.is_some_and(|table| table.is_confirmed()))
+    /// Checks that the table in a data folder is intact and belongs to `node`, if there is one.
+    pub(crate) fn check(disk: &dyn Disk, data_dir: &Path, node: u32) -> Result<(), CoreError> {
+        IncarnationTable::read(disk, data_dir, node).map(drop)
     }
 
     /// Returns whether this node may take part in consensus. Blocks while the table of incarnations is being written.
@@ -207,22 +207,27 @@ impl Incarnation {
     }
 
     /// Handles a request from the peer `from` to confirm its incarnation (the random id of its data folder). Returns
-    /// `None` if this node cannot answer at the moment.
-    pub(crate) async fn witness(self: &Arc<Self>, from: u32, incarnation: IncarnationId) -> Option<BirthReply> {
+    /// `None` if this node cannot answer at the moment. A request without an incarnation only asks which one is known.
+    pub(crate) async fn witness(self: &Arc<Self>, from: u32, incarnation: Option<IncarnationId>) -> Option<BirthReply> {
         // After a crash here, the incarnation may or may not be recorded, but no answer was sent.
         let (known, born, births) = self
             .update_table(move |table| {
-                let known = table.learn(from, incarnation);
+                let known = match incarnation {
+                    Some(incarnation) => table.learn(from, incarnation),
+                    None => table.get(from),
+                };
                 (known, table.is_confirmed(), table.incarnations().map(to_message).collect())
             })
             .await?;
-        let known = known?;
-        if known != incarnation {
-            tracing::warn!(from, told = %incarnation, %known, "a node asks to join under an id that another data folder used: its disk was wiped");
+        if let Some(incarnation) = incarnation {
+            let known = known?;
+            if known != incarnation {
+                tracing::warn!(from, told = %incarnation, %known, "a node asks to join under an id that another data folder used: its disk was wiped");
+            }
+            self.known.asked.notify_one();
         }
-        self.known.asked.notify_one();
         let decisions = self.members.decisions(0).await?;
-        Some(BirthReply { known: known.to_bytes().to_vec().into(), born, births, decisions })
+        Some(BirthReply { known: to_field(known), born, births, decisions })
     }
 
     /// Records the incarnation (data folder id) that node `from` announced.
@@ -244,7 +249,7 @@ impl Incarnation {
         while !heard.is_enough() {
             self.known.set_waits(Some(heard.to_string()));
             tokio::select! {
-                () = self.ask_all(&mut heard) => {}
+                () = self.ask_all(Some(self.known.own), &mut heard) => {}
                 () = self.context.stopped() => return,
             }
             if heard.is_enough() {
@@ -277,6 +282,19 @@ impl Incarnation {
         }
     }
 
+    /// Draws the conclusions of [`confirm`](Self::confirm) from one round of answers, without telling the peers this
+    /// folder's incarnation. They would remember it, and refuse the one that a real start generates.
+    pub(crate) async fn compare_with_peers(self: &Arc<Self>) {
+        if self.known.is_confirmed() {
+            return;
+        }
+        let mut heard = Answers::nothing(self.context.node, voters_after(&self.ledger.genesis_nodes, &[]));
+        self.ask_all(None, &mut heard).await;
+        if heard.is_enough() && !self.context.is_stopping() {
+            self.check_cluster_epoch();
+        }
+    }
+
     /// Stops this node if its configuration names another cluster epoch than the peers' decisions. Its Raft log would
     /// belong to another cluster. The node stays unconfirmed, so the next start may replace that log.
     fn check_cluster_epoch(&self) {
@@ -291,14 +309,17 @@ impl Incarnation {
         }
     }
 
-    async fn ask_all(self: &Arc<Self>, heard: &mut Answers) {
+    async fn ask_all(self: &Arc<Self>, told: Option<IncarnationId>, heard: &mut Answers) {
         let ask = |peer: u32| async move {
-            let birth = self.known.own.to_bytes().to_vec().into();
-            (peer, self.members.peers.birth(peer, BirthRequest { birth }).await)
+            (peer, self.members.peers.birth(peer, BirthRequest { birth: to_field(told) }).await)
         };
         let mut answers: FuturesUnordered<_> = self.members.peers.ids().into_iter().map(ask).collect();
         while let Some((peer, answer)) = answers.next().await {
             match answer {
+                // A peer that knows no incarnation of this node would accept its own.
+                Ok(reply) if told.is_none() && reply.known.is_empty() => {
+                    self.hear_answer(peer, BirthReply { known: to_field(Some(self.known.own)), ..reply }, heard).await;
+                }
                 Ok(reply) => self.hear_answer(peer, reply, heard).await,
                 Err(error) => tracing::debug!(peer, error, "a node does not confirm this one yet"),
             }
@@ -344,6 +365,10 @@ impl Incarnation {
         );
         self.context.fail(&CoreError::LivedBefore { node: self.context.node, what }.to_string());
     }
+}
+
+fn to_field(incarnation: Option<IncarnationId>) -> bytes::Bytes {
+    incarnation.map(|incarnation| incarnation.to_bytes().to_vec()).unwrap_or_default().into()
 }
 
 fn to_message((node, birth): (u32, IncarnationId)) -> NodeBirth {

@@ -18,16 +18,14 @@ use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_server::tls::is_valid_for;
 
-use super::CheckResult;
 use super::process::RunningNode;
+use super::{CheckResult, publication};
 
 /// `doctor` reports a clock offset that is larger than this. If the offset reaches 60 seconds, the node stops acting as
 /// leader and stops cosigning.
 const CLOCK_OFF_MS: u64 = 5_000;
 /// `doctor` reports a peer that has been silent for longer than this. Nodes exchange status every two seconds.
 const HEARD_WITHIN_MS: u64 = 15_000;
-/// `doctor` warns about any organisation that takes longer than this to cosign a checkpoint.
-const SIGNED_WITHIN_MS: u64 = 5_000;
 /// The `doctor` command reports that action is needed if the disk is expected to fill up within this many seconds.
 const DISK_FULL_WITHIN_S: f64 = 48.0 * 3_600.0;
 /// `doctor` warns about a certificate that expires within this many days.
@@ -35,50 +33,39 @@ const CERTIFICATE_DAYS: i64 = 30;
 /// How long a peer may take to accept a connection.
 const CONNECT: Duration = Duration::from_secs(3);
 
+pub(super) const STARTING: &str = "the node is starting and replaying its ledger; check again in a minute";
+pub(super) const REPAIR: &str =
+    "stop the node, check the disk (dmesg, SMART), then run `tamga-node repair` while the other nodes are running";
+
 pub(super) fn all(
-    path: &Path,
     config: &Config,
     running: Option<&RunningNode>,
     public_name: Option<&str>,
     passphrases: &Passphrases,
 ) -> Vec<CheckResult> {
-    let mut checks =
-        vec![process(path, running), keys(config), genesis(config), address(config), disk(config, running)];
+    let mut checks = vec![keys(config), genesis(config), address(config), disk(config, running)];
     checks.push(certificate(config, running, public_name));
-    if running.is_none() {
-        checks.extend(owner(path, config));
-    }
     match running.filter(|running| !running.is_starting()) {
         Some(running) => {
             let status = &running.status;
             checks.extend([clock(status), damage(config, status)]);
-            checks.extend([peers(config, status), versions(status), cosigners(status), tasks(status)]);
+            checks.extend([peers(config, status), versions(status), tasks(status)]);
+            checks.extend(publication::all(status));
             checks.extend(open_files(config, running));
         }
-        None => {
-            checks.push(damage(config, &Value::Null));
-            match asked(config, passphrases) {
-                Some(asked) if running.is_none() => checks.extend(by_answers(&asked)),
-                _ => checks.push(reachable(config)),
-            }
-        }
+        None => match running.is_none().then(|| asked(config, passphrases)).flatten() {
+            Some(asked) => checks.extend(by_answers(&asked)),
+            None => checks.push(reachable(config)),
+        },
     }
     checks.extend(evidence(config));
     checks
 }
 
-fn process(path: &Path, running: Option<&RunningNode>) -> CheckResult {
+pub(super) fn process(running: &RunningNode) -> CheckResult {
     const NAME: &str = "process";
-    let path = path.display();
-    let Some(running) = running else {
-        return CheckResult::to_do(
-            NAME,
-            "the node is not running",
-            format!("start it: tamga-node run --config {path} (as a service: systemctl start tamga-node)"),
-        );
-    };
     if running.is_starting() {
-        return CheckResult::unseen(NAME, "the node is starting and replaying its ledger; check again in a minute");
+        return CheckResult::unseen(NAME, STARTING);
     }
     let mut lines = running.readyz.lines();
     match lines.next() {
@@ -143,7 +130,7 @@ fn keys(config: &Config) -> CheckResult {
 
 /// Checks for files owned by root in a node folder that belongs to another user. Such files would prevent that user
 /// from starting the node.
-fn owner(path: &Path, config: &Config) -> Option<CheckResult> {
+pub(super) fn owner(path: &Path, config: &Config) -> Option<CheckResult> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     if folder.metadata().ok()?.uid() == 0 {
         return None;
@@ -306,7 +293,7 @@ fn certificate(config: &Config, running: Option<&RunningNode>, public_name: Opti
     }
 }
 
-fn now_s() -> i64 {
+pub(super) fn now_s() -> i64 {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     i64::try_from(now.as_secs()).unwrap_or(i64::MAX)
 }
@@ -332,16 +319,10 @@ fn clock_off(off_ms: i64) -> CheckResult {
 
 fn damage(config: &Config, status: &Value) -> CheckResult {
     const NAME: &str = "ledger";
-    let kept = std::fs::read(config.data_dir.join("damaged")).ok();
-    let kept = kept
-        .map(|bytes| serde_json::from_slice::<Value>(&bytes).unwrap_or_else(|_| Value::Object(serde_json::Map::new())));
-    let damaged = if status["damaged"].is_object() { Some(status["damaged"].clone()) } else { kept };
-    if let Some(damaged) = damaged {
+    if let Some(damaged) = status.get("damaged").filter(|damaged| damaged.is_object()) {
         let what = damaged["what"].as_str().unwrap_or("an earlier run found damage");
         let file = damaged["file"].as_str().unwrap_or_default();
-        let todo = "stop the node, check the disk (dmesg, SMART), then run `tamga-node repair` while the other nodes \
-                    are running";
-        return CheckResult::to_do(NAME, format!("damaged: {file}: {what}"), todo);
+        return CheckResult::to_do(NAME, format!("damaged: {file}: {what}"), REPAIR);
     }
     if status["diverged"] == true {
         let todo = "stop the node, keep data_dir, and compare with the other operators (tamga-node standing)";
@@ -358,8 +339,12 @@ fn damage(config: &Config, status: &Value) -> CheckResult {
             "see the log for details; restart the node once the cause is fixed",
         );
     }
+    no_known_damage(config)
+}
+
+pub(super) fn no_known_damage(config: &Config) -> CheckResult {
     let ledger = config.data_dir.join("ledger");
-    CheckResult::well(NAME, format!("no known damage (`tamga-node fsck {}` reads every byte)", ledger.display()))
+    CheckResult::well("ledger", format!("no known damage (`tamga-node fsck {}` reads every byte)", ledger.display()))
 }
 
 /// Returns the nodes listed in `/status`, except the reporting node itself.
@@ -482,39 +467,6 @@ fn versions(status: &Value) -> CheckResult {
         return CheckResult::well(NAME, format!("this node and {} others run {own}", others.len()));
     }
     CheckResult::to_do(NAME, format!("this node runs {own}; {}", differ.join(", ")), FINISH_UPGRADE)
-}
-
-fn cosigners(status: &Value) -> CheckResult {
-    const NAME: &str = "cosigners";
-    let cosigner = status["cosigner"].as_str().unwrap_or("?");
-    if cosigner != "signing" {
-        return CheckResult::to_do(
-            NAME,
-            format!("this node is not cosigning: {cosigner}"),
-            "fix the cause shown; the node then resumes signing automatically",
-        );
-    }
-    if status["published_size"] == 0 {
-        return CheckResult::unseen(NAME, "nothing has been published yet; check again in a minute");
-    }
-    let now_ms = u64::try_from(now_s()).unwrap_or_default() * 1_000;
-    let missing = status["missing_cosigners"].as_array().into_iter().flatten();
-    let missing =
-        missing.filter(|one| now_ms.saturating_sub(one["since_ms"].as_u64().unwrap_or(now_ms)) > SIGNED_WITHIN_MS);
-    let missing: Vec<String> = missing
-        .map(|one| {
-            format!(
-                "{} since {}",
-                one["organisation"].as_str().unwrap_or("?"),
-                iso_utc(one["since_ms"].as_u64().unwrap_or(0))
-            )
-        })
-        .collect();
-    if missing.is_empty() {
-        return CheckResult::well(NAME, "all organisations are signing the published checkpoints");
-    }
-    let todo = "ask the operator of that organisation's node to run `tamga-node doctor`";
-    CheckResult::to_do(NAME, format!("no signature from {}", missing.join(", ")), todo)
 }
 
 fn tasks(status: &Value) -> CheckResult {

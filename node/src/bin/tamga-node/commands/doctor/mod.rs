@@ -1,22 +1,24 @@
 //! `tamga-node doctor` checks a node's health and tells the operator what to do. It changes nothing.
 //!
-//! A running node is queried through its admin listener. For a stopped node, the command inspects its files and tests
-//! whether its peers are reachable. If the node's keys are available, it also asks the peers for their versions and
-//! clocks.
+//! A running node is queried through its admin listener. A stopped one is started in a dry run, and if its keys are
+//! available, its peers are also asked for their versions and clocks.
 
 mod bundle;
 mod checks;
 mod process;
+mod publication;
+mod start;
 
 use std::path::Path;
 
 use serde::Serialize;
-use tamga_node::config::Config;
+use tamga_node::config::{Config, Settings};
 use tamga_node::keys::Passphrases;
-use tamga_platform::disk::OsDisk;
+use tamga_node::startable::{Healthy, check_settings};
+use tamga_platform::open_files::raise_open_files;
 use tamga_words::Language;
 
-use crate::{FAILED, Failure, MISUSED, failure};
+use crate::{FAILED, Failure, MISUSED};
 use process::RunningNode;
 
 /// The outcome of a check.
@@ -62,18 +64,18 @@ impl CheckResult {
 struct DoctorReport {
     node: u32,
     running: bool,
-    /// The worst outcome among the checks.
+    /// The worst outcome among the checks. It is never `Well` without proof that the node is healthy.
     outcome: CheckOutcome,
     checks: Vec<CheckResult>,
 }
 
 impl DoctorReport {
-    fn new(node: u32, running: bool, checks: Vec<CheckResult>) -> Self {
+    fn new(node: u32, running: bool, healthy: Option<Healthy>, checks: Vec<CheckResult>) -> Self {
         let any = |state| checks.iter().any(|check| check.state == state);
-        let outcome = match (any(CheckOutcome::ToDo), any(CheckOutcome::Unseen)) {
-            (true, _) => CheckOutcome::ToDo,
-            (false, true) => CheckOutcome::Unseen,
-            (false, false) => CheckOutcome::Well,
+        let outcome = match (any(CheckOutcome::ToDo), any(CheckOutcome::Unseen), healthy) {
+            (true, ..) => CheckOutcome::ToDo,
+            (false, false, Some(_)) => CheckOutcome::Well,
+            (false, ..) => CheckOutcome::Unseen,
         };
         Self { node, running, outcome, checks }
     }
@@ -109,13 +111,21 @@ pub(crate) fn run(
     log: Option<&Path>,
     passphrases: &Passphrases,
 ) -> Result<(), Failure> {
-    let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
+    let Settings { config, remarks, .. } = crate::load_settings(path)?;
+    // A dry run keeps every file open that it has read.
+    let _limit = raise_open_files();
     let running = RunningNode::find(&config);
-    let report = DoctorReport::new(
-        config.node,
-        running.is_some(),
-        checks::all(path, &config, running.as_ref(), public_name, passphrases),
-    );
+    let (mut checks, healthy) = match &running {
+        Some(running) => {
+            let settings = check_settings(&config, &crate::deps(Passphrases::nowhere(), None));
+            let checks = vec![checks::process(running), start::check_restart(&settings)];
+            (checks, settings.ok().and_then(|settings| Healthy::prove(&settings, running.is_ready, &running.status)))
+        }
+        None => (start::check_silent_node(path, &config, passphrases), None),
+    };
+    checks.extend(start::check_remarks(&remarks));
+    checks.extend(checks::all(&config, running.as_ref(), public_name, passphrases));
+    let report = DoctorReport::new(config.node, running.is_some(), healthy, checks);
     if json {
         println!("{}", serde_json::to_string_pretty(&report).unwrap_or_default());
     } else {
