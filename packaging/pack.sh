@@ -31,6 +31,7 @@ install_programs() {
     install -D -m 644 -t "$tree/usr/share/tamga/prometheus" packaging/prometheus/{tamga.rules,central,machine,web}.yml
     install -D -m 644 -t "$tree/usr/share/tamga/nginx" packaging/nginx/*.conf
     install -D -m 755 -t "$tree/usr/share/tamga" packaging/rehearsal.sh
+    install -m 644 -t "$tree/usr/share/tamga" packaging/node.example.toml
     install -m 755 packaging/certbot/tamga "$tree/usr/share/tamga/certbot-hook"
     # Include the independent Python checker, so that auditors need not trust the Rust implementation.
     cp -r client/data/elections tests/checker "$tree/usr/share/tamga/"

@@ -1,5 +1,5 @@
 //! Checks the manual against the programs. `tamga` and `tamga-node` must accept every command in `README.md` and under
-//! `docs/`, and the `node.toml` in `docs/guides/operations.md` must have every key with its default.
+//! `docs/`, and `packaging/node.example.toml` must have every key with its default.
 //!
 //! No command is run here: the programs' argument definitions are compiled into this test, and only parse. Stories run
 //! the commands from the pages' text (`tamga_tests::page`), and a test here finds the commands that no story runs.
@@ -387,16 +387,15 @@ fn wrong_command_is_reported_with_its_page_and_line() {
     assert!(faults[1].contains("--memroy"), "{}", faults[1]);
 }
 
-/// Returns the `node.toml` of `docs/guides/operations.md` as written, and with its commented-out keys enabled.
+/// Returns the packaged example of `node.toml` as written, and with its commented-out keys enabled.
 fn configuration() -> [String; 2] {
-    let page = repository().join("docs/guides/operations.md");
-    let page = std::fs::read_to_string(page).unwrap();
-    let file = page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap();
+    let file = std::fs::read_to_string(repository().join("packaging/node.example.toml")).unwrap();
     let shown = |line: &str| {
         let hidden = line.strip_prefix("# ").filter(|rest| rest.starts_with('[') || rest.contains(" = "));
         hidden.unwrap_or(line).replace("SHA256", DIGEST)
     };
-    [file.to_owned(), file.lines().map(|line| shown(line) + "\n").collect()]
+    let uncommented = file.lines().map(|line| shown(line) + "\n").collect();
+    [file, uncommented]
 }
 
 fn read(text: &str) -> Result<Config, String> {
@@ -442,7 +441,7 @@ fn the_configuration_of_the_manual_has_every_key() {
         let error = read(&toml::to_string(&file).unwrap()).unwrap_err();
         let known = error.split("expected").nth(1).unwrap_or_else(|| panic!("{error}"));
         for key in known.split('`').skip(1).step_by(2) {
-            assert!(keys.contains_key(key), "docs/guides/operations.md: [{name}] lacks {key}");
+            assert!(keys.contains_key(key), "packaging/node.example.toml: [{name}] lacks {key}");
         }
     }
 }
