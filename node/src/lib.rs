@@ -109,4 +109,6 @@ pub use maintenance::startable;
 pub use maintenance::{erase, recovery, repair};
 pub use server as listeners;
 pub use server::{certificates, tls};
+#[doc(hidden)]
+pub use setup::rotation;
 pub use setup::{config, keys, provision};

@@ -104,12 +104,10 @@ async function replaceNode(server, signers) {
   await take(server, "start");
   const cosigners = others.map(({ machine }) => machine.slice("office-".length));
   expect((await attempt(author, "decide", { code, with: cosigners.slice(1) })).includes("not a quorum"), "two of four organisations can decide");
-  for (const decision of ["add", "remove", "policy"]) {
-    for (const signer of signers) {
-      await signer.until("", /id="decide-1"[^>]*><section[^>]*"due"/);
-      if (decision === "add") expect((await attempt(signer, "decide", { code: "0000" })).includes("not the code"), "a wrong code is accepted");
-      await take(signer, "decide", { code, with: cosigners });
-    }
+  for (const signer of signers) {
+    await signer.until("", /id="decide-1"[^>]*><section[^>]*"due"/);
+    expect((await attempt(signer, "decide", { code: "0000" })).includes("not the code"), "a wrong code is accepted");
+    await take(signer, "decide", { code, with: cosigners });
   }
   await done(author, "decide");
   await untilStatus(server.port + 3);

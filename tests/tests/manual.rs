@@ -294,11 +294,6 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/guides/election-files.md", "tamga ceremony draft draft.cbor --election second", "as above"),
     ("docs/guides/election-files.md", "tamga roll import voters.csv --genesis NEW_DIGEST", "as above"),
     ("docs/guides/operations.md", "tamga-node keygen --node 3", "needs a device: ledger/keys/tests/softhsm.rs"),
-    (
-        "docs/guides/operations.md",
-        "tamga-node run",
-        "one node of several waits for the others: docs/guides/founding.md starts them all",
-    ),
     ("docs/guides/operations.md", "sudo ", "changes the machine: `.ci/release` tries the packages"),
     (
         "docs/guides/check-protocols.md",

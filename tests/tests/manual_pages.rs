@@ -26,19 +26,29 @@ async fn organisations_found_an_election_by_following_the_ceremony_guide() {
     let drafted = reader.follow(PAGE, "2. The draft (the commission)").await.remove(0).out;
     let id = drafted.lines().map(str::trim).find(|line| line.len() == 79 && line.split(' ').count() == 16);
     reader.substitute("DIGEST", id.unwrap_or_else(|| panic!("{drafted}")));
+    let sign = reader.steps(PAGE, "3. Reading and signing (each organisation, offline)").remove(0).command;
+    let shown = reader.run(2, &sign).await.out;
+    assert!(shown.contains("No organisation can join later") && id.is_some_and(|id| shown.contains(id)), "{shown}");
+    reader.run(2, &format!("echo {} | {sign}", "0".repeat(64))).await;
+    let start = reader.steps(PAGE, "4. Start the nodes (each organisation)");
     for (_, name) in ALL {
         reader.run(0, &format!("cd '{desk}/{name}'")).await;
-        reader.follow(PAGE, "3. Reading and signing (each organisation, offline)").await;
+        let early = reader.run(2, &start[0].command).await.err;
+        assert!(early.contains("no signature of this draft by") && early.contains(name), "{early}");
+        reader.run(0, &format!("echo DIGEST | {sign}")).await;
     }
-    for step in reader.steps(PAGE, "4. The genesis record") {
+    // Organisations that sign in their own copies of the folder only exchange their signatures.
+    reader.run(0, "mv founding/genesis.cbor merged.cbor").await;
+    for step in start {
         if !step.command.starts_with("tamga-node run") {
             reader.follow_step(&step).await;
         }
     }
+    reader.run(0, "cmp merged.cbor node/genesis.cbor").await;
     // The operator's page has the same steps, in the node's own folder.
     const OPERATIONS: &str = "docs/guides/operations.md";
     let node = format!("'{desk}/observers/node'");
-    reader.run(0, &format!("cp '{desk}'/founding/{{genesis.cbor,*.json}} {node} && mkdir new && cd new")).await;
+    reader.run(0, &format!("cp -r '{desk}/founding' {node} && mkdir new && cd new")).await;
     for step in reader.steps(OPERATIONS, "Set up a node") {
         if step.command.starts_with("tamga-node join") {
             reader.run(0, &format!("cd {node}")).await;

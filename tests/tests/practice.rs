@@ -38,7 +38,7 @@ fn practice_keys_cannot_found_a_real_election_in_either_mode() {
     assert_eq!(draft["real"], true);
     let id = draft["election_id"].as_str().unwrap();
     let sign = format!("tamga ceremony sign founding --id {id} --key cec/organisation/record.key");
-    run(folder, true, &sign).snapshot(1);
+    run(folder, true, &sign).snapshot(2);
     run(folder, false, &sign).snapshot(2);
 }
 

@@ -296,6 +296,13 @@ impl OrganisationCard {
     }
 }
 
+/// Returns the fingerprint of a node's keys, by which signers confirm a decision with the node's operator.
+#[doc(hidden)]
+#[must_use]
+pub fn fingerprint(keys: &NodeKeys) -> String {
+    grouped(&hex::encode(&Sha256::digest(tamga_ledger::codec::encode(keys))[..16]))
+}
+
 /// Splits a string of digits into groups of four, for reading aloud.
 #[must_use]
 pub fn grouped(digits: &str) -> String {

@@ -53,7 +53,7 @@ mod share_key;
 mod text;
 mod uri;
 
-pub use card::{CardError, NodeCard, OrganisationCard, grouped};
+pub use card::{CardError, NodeCard, OrganisationCard, fingerprint, grouped};
 pub use error::KeyFileError;
 pub use file::{KEY_FILE_BYTES_MAX, Key, KeyFile, read_key, read_text, rewrite_key, write_key, write_new};
 pub use mode::check_mode;

@@ -408,19 +408,23 @@ impl PublicNode {
         Self::load_with_keys(disk, folder, passphrases).map(|(public, _)| public)
     }
 
+    /// Reads a folder's `public.json`, without comparing it with the keys.
+    pub(super) fn read(disk: &dyn Disk, folder: &Path) -> Result<Self, KeyError> {
+        let path = folder.join("public.json");
+        serde_json::from_str(&read_text(disk, &path)?).map_err(|error| other_keys(&path, &error.to_string()))
+    }
+
     /// Like [`of_folder`](Self::of_folder), but also returns the unlocked keys, because decrypting them is slow.
     fn load_with_keys(
         disk: &dyn Disk,
         folder: &Path,
         passphrases: &Passphrases,
     ) -> Result<(Self, LoadedIdentity), KeyError> {
-        let path = folder.join("public.json");
-        let text = read_text(disk, &path)?;
-        let stated: Self = serde_json::from_str(&text).map_err(|error| other_keys(&path, &error.to_string()))?;
+        let stated = Self::read(disk, folder)?;
         let identity = LoadedIdentity::load(disk, folder, passphrases)?;
         let found = Self::new(&identity.public(stated.id, &stated.cosigner_name), &identity.tls);
         if found != stated {
-            return Err(other_keys(&path, "it lists other keys than the folder holds"));
+            return Err(other_keys(&folder.join("public.json"), "it lists other keys than the folder holds"));
         }
         Ok((found, identity))
     }
@@ -446,15 +450,8 @@ impl PublicNode {
         address: Option<&str>,
     ) -> Result<NodeCard, KeyError> {
         let (stated, LoadedIdentity { signers, tls, .. }) = Self::load_with_keys(disk, folder, passphrases)?;
-        let fault = |what: String| KeyError::Tls { path: folder.join("tls.key"), what };
-        let spki = tls.spki().map_err(|error| fault(error.to_string()))?;
         let keys = [&*signers.cosigner, &*signers.log, &*signers.promise, &*signers.batch];
-        let tls_sign = |message: &[u8]| tls.sign(message).map_err(|error| error.to_string());
-        let signers = keys.map(|key| key as &dyn Signer);
-        let made = NodeCard::make_at(stated.id, &stated.cosigner_name, signers, &spki, address, tls_sign);
-        let card = made.map_err(|error| fault(error.to_string()))?;
-        card.check().map_err(|error| fault(error.to_string()))?;
-        Ok(card)
+        make_card((stated.id, &stated.cosigner_name), keys.map(|key| key as &dyn Signer), &tls, address, folder)
     }
 
     /// Returns the public keys in the form that the genesis record lists.
@@ -470,6 +467,23 @@ impl PublicNode {
             tls_spki_sha256: self.tls_spki_sha256,
         }
     }
+}
+
+/// Creates and checks a node's card. `signers` are its cosigner, log, promise and batch keys.
+pub(super) fn make_card(
+    (id, cosigner_name): (u32, &str),
+    signers: [&dyn Signer; 4],
+    tls: &TlsIdentity,
+    address: Option<&str>,
+    folder: &Path,
+) -> Result<NodeCard, KeyError> {
+    let fault = |what: String| KeyError::Tls { path: folder.join("tls.key"), what };
+    let spki = tls.spki().map_err(|error| fault(error.to_string()))?;
+    let tls_sign = |message: &[u8]| tls.sign(message).map_err(|error| error.to_string());
+    let made = NodeCard::make_at(id, cosigner_name, signers, &spki, address, tls_sign);
+    let card = made.map_err(|error| fault(error.to_string()))?;
+    card.check().map_err(|error| fault(error.to_string()))?;
+    Ok(card)
 }
 
 fn other_keys(path: &Path, what: &str) -> KeyError {

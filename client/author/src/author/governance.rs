@@ -86,8 +86,8 @@ pub fn policy_text(trust: &Trust, quorum: Option<usize>, without: &[String]) -> 
         let nodes = registry.members().filter(|(_, node)| node.organisation == organisation.name);
         let mut cosigners: Vec<(String, PublicKey)> =
             nodes.map(|(_, node)| (node.keys.cosigner_name.clone(), node.keys.cosigner_key)).collect();
-        // A standby key that a node now uses is listed only once, under the node's name.
-        if cosigners.iter().all(|(_, key)| *key != own.standby_cosigner_key) {
+        // A standby key that a node now uses is listed under the node's name, and one of a removed node not at all.
+        if !registry.is_of_node(&own.standby_cosigner_key) {
             cosigners.push((standby_cosigner_name(&organisation.name), own.standby_cosigner_key));
         }
         groups.push((organisation.name.clone(), cosigners));

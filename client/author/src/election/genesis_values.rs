@@ -57,7 +57,7 @@ impl GenesisField {
             Self::DecreeDate => language.say("the decree's date"),
             Self::DecreeText => language.say("the SHA-256 of the decree's text"),
             Self::Embargo => language.say("the end of the embargo"),
-            Self::OfficialHours => language.say("the turnout reporting times"),
+            Self::OfficialHours => language.say("the schedule of turnout reports"),
             Self::CheckpointInterval => language.say("the checkpoint interval in ms"),
             Self::CellPapersMin => language.say("the minimum number of ballots for a count to be shown"),
             Self::AttestationValidity => language.say("the validity of attestations in ms"),

@@ -104,7 +104,7 @@ pub(super) enum Item {
     RegistryAddress,
     /// An organisation's progress in replacing its lost node.
     Replacement,
-    /// An organisation's signature for a decision of such a replacement.
+    /// An organisation's signatures for the decisions of such a replacement.
     Consent,
     /// A console's access file. The commission's server writes it for one party, and no other party can read it.
     Access,

@@ -1,6 +1,7 @@
 //! `tamga key` creates the keys of members, observers, custodians and machines, and requests their registration.
 
 use super::key_args::{ClassName, KeyCommand, KeyNewArgs, KeyRequestArgs};
+use super::organisation_keys::renew_standby_key;
 use crate::record::draft::keys::draft_keys;
 use crate::record::family::CommandFamily;
 use crate::support::args::ScopeArgs;
@@ -32,6 +33,7 @@ pub fn run(arguments: &KeyCommand, disk: &Arc<dyn Disk>, output: &Output) -> Cli
     match arguments {
         KeyCommand::New(arguments) => new_key(arguments, disk, output),
         KeyCommand::Request(arguments) => request(arguments, disk, output),
+        KeyCommand::Standby(arguments) => renew_standby_key(arguments, disk, output),
         KeyCommand::Draft(arguments) => draft_keys(CommandFamily::Day, arguments, disk, output),
     }
 }

@@ -15,6 +15,8 @@ pub enum KeyCommand {
     New(KeyNewArgs),
     /// Write a registration request for a key, with proof of possession. Works offline.
     Request(KeyRequestArgs),
+    /// Replace an organisation's standby key, for `tamga record draft governance node --standby`. Works offline.
+    Standby(KeyStandbyArgs),
     /// Draft a registration of up to 64 keys for the commission to sign. Same as `tamga record draft keys`.
     #[command(hide = true)]
     Draft(KeyDraftArgs),
@@ -47,6 +49,20 @@ pub struct KeyNewArgs {
     /// End of the key's validity. Default: no expiry.
     #[arg(long, value_name = "TIME", requires = "class")]
     pub until: Option<TypedTime>,
+}
+
+#[derive(Debug, Args)]
+pub struct KeyStandbyArgs {
+    /// The folder with the organisation's record.key and standby.key.
+    #[arg(long, value_name = "DIR")]
+    pub keys: PathBuf,
+    #[command(flatten)]
+    pub pinned: GenesisArgs,
+    #[command(flatten)]
+    pub passphrase: PassphraseArgs,
+    /// A new folder for the old standby.key, and for standby.json with the new public key.
+    #[arg(long, value_name = "DIR")]
+    pub out: PathBuf,
 }
 
 #[derive(Debug, Args)]

@@ -4,3 +4,4 @@ pub mod ceremony;
 pub mod election;
 pub mod key;
 pub mod key_args;
+pub mod organisation_keys;

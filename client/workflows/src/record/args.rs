@@ -28,6 +28,7 @@ pub enum RecordCommand {
     /// Create the secret seed file for a unit's commitments. Works offline.
     Seed(SeedArgs),
     /// Generate a trust policy from the currently registered nodes and keys.
+    #[command(hide = true)]
     Policy(PolicyArgs),
 }
 

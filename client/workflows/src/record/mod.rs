@@ -8,6 +8,7 @@
 //! `draft` reads the ledger. `sign` works offline and prints what is being signed.
 
 pub mod args;
+pub(crate) mod change;
 mod confirmation;
 pub mod day_args;
 mod describe;
@@ -26,7 +27,7 @@ pub mod sets;
 mod sign;
 mod signatures;
 pub mod signing_args;
-pub(crate) mod submit;
+mod submit;
 mod warning;
 
 use crate::support::error::CliResult;

@@ -1,6 +1,8 @@
 //! `tamga record` for a file with several records, such as a protocol with its proofs, or many transcribed protocols.
 //! Signers use the same commands as for a single record, and sign all of them at once.
 
+use super::change::read_decision;
+use super::change::submit::{is_change, submit_change};
 use super::describe::{describe_record, read_wording};
 use super::family::CommandFamily;
 use super::proposal::Proposal;
@@ -22,9 +24,9 @@ use serde::Serialize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::{Draft, DraftSet, SET_BYTES_MAX, Share, SignedSet};
-use tamga_keys::Key;
+use tamga_keys::{Key, fingerprint};
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::kinds::ProtocolNotice;
+use tamga_ledger::kinds::{Governance, ProtocolNotice};
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 use tamga_verify::words::TextOptions;
@@ -76,7 +78,12 @@ impl SetSummary {
     fn new(set: &DraftSet, wording: TextOptions) -> Result<Self, Failure> {
         let describe = |draft: &Draft| {
             let says = describe_record(draft.record(), TextOptions::new(wording.language))?;
-            let description = describe_record(draft.record(), wording)?;
+            let mut description = describe_record(draft.record(), wording)?;
+            if let Some(Governance::NodeAdd { keys, .. } | Governance::NodeRotateKeys { keys, .. }) =
+                read_decision(draft.record())
+            {
+                description += &format!("\n  {} {}", wording.language.say("fingerprint"), fingerprint(&keys));
+            }
             Ok(RecordDescription {
                 record: draft.id().to_string(),
                 sequence: draft.record().sequence,
@@ -102,9 +109,9 @@ impl SetSummary {
     }
 }
 
-/// The cell proofs and the protocol notice that are signed together with a draft.
+/// The records that are signed together with a draft: a protocol's proofs and notice, or the rest of a change.
 pub struct FollowUpRecords<'a> {
-    pub proofs: Vec<Draft>,
+    pub drafts: Vec<Draft>,
     /// The signers of a protocol notice, if the draft is a protocol that has to wait for the end of the embargo.
     pub notice_by: Option<&'a [PublicKey]>,
 }
@@ -120,11 +127,11 @@ pub(super) fn propose_set(
     output: &Output,
 ) -> CliResult {
     let language = output.language();
-    let Proposal { draft, soft, labels, sequence, key, signers, .. } = proposal;
-    let count = 1 + followers.proofs.len() + usize::from(followers.notice_by.is_some());
+    let Proposal { draft, soft, labels, sequence, key, signers, yes } = proposal;
+    let count = 1 + followers.drafts.len() + usize::from(followers.notice_by.is_some());
     let first = first_sequence(opened, draft.record(), count, (sequence, key), output)?;
     let (draft, _) = number_draft(opened, draft, (Some(first), key), output)?;
-    let mut rest = followers.proofs;
+    let mut rest = followers.drafts;
     if let Some(members) = followers.notice_by {
         let notice = ProtocolNotice { protocol: draft.id() };
         rest.push(record_builder(opened).draft(draft.record().scope, members, &notice).map_err(library_error)?);
@@ -144,6 +151,11 @@ pub(super) fn propose_set(
         return Ok(());
     }
     output.print_early(&content.text(&names, &format!("→ {path}"), language));
+    if is_change(&set) {
+        let signatures = sign_locally(&set, signers)?;
+        let signed = merge_signatures(set, &signatures)?;
+        return submit_change(family, (&signed, yes), opened, &NodeArgs { nodes: Vec::new() }, output);
+    }
     sign_and_send(family, (set, out), signers, opened, disk, output)
 }
 
@@ -238,6 +250,9 @@ pub(super) fn submit_set(
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let nodes = &arguments.nodes;
+    if is_change(&signed.to_drafts().map_err(library_error)?) {
+        return submit_change(family, (&signed, arguments.yes), &opened, nodes, output);
+    }
     send_set(family, &signed, &DocumentSender { file: &arguments.record, opened: &opened, nodes, disk, output })
 }
 

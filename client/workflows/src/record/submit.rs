@@ -36,6 +36,7 @@ use tamga_words::{Language, say};
 #[derive(Serialize)]
 struct SubmitOutput {
     record: String,
+    /// The node that answered, or 0 if the source did not say which it is.
     node: u32,
     leaf: Option<u64>,
     verdict: ReportedVerdict,
@@ -79,7 +80,7 @@ pub(super) fn submit_record(
 }
 
 /// Submits a record to the node that was consulted when it was drafted.
-pub(crate) fn submit_to_source(
+pub(super) fn submit_to_source(
     family: CommandFamily,
     submission: &Submission,
     opened: &VerifiedSource<'_>,
@@ -185,9 +186,9 @@ fn format_verdict(content: &SubmitOutput, language: Language) -> String {
         None => language.say("no entry number").to_owned(),
     };
     let name = language.say_as("prove", "record");
-    let by = language.say("according to node");
+    let by = if *node == 0 { String::new() } else { format!(", {} {node}", language.say("according to node")) };
     let verdict = verdict.describe(language);
-    format!("{name} {record}\n  {leaf_in_words}, {by} {node}: {verdict}")
+    format!("{name} {record}\n  {leaf_in_words}{by}: {verdict}")
 }
 
 /// Formats the record's publication status.

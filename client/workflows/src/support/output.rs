@@ -11,6 +11,8 @@ use zeroize::Zeroizing;
 pub enum Question {
     /// Whether to continue despite an effect that cannot be undone. The answer is "yes" in any language.
     Confirm { effect: String },
+    /// The genesis digest that the other organisations read aloud.
+    GenesisDigest,
     /// The number of voters that an amendment removes.
     Removals,
     /// A voter's personal number, which must not appear in a command line.

@@ -91,6 +91,13 @@ impl NodeClient {
         Ok(NodeVerdict { node: answered.node, leaf, verdict, accepted: answered.outcome.is_accepted() })
     }
 
+    /// Returns whether node `id` votes in consensus, according to the first node that answers.
+    pub fn has_vote(&self, id: u32) -> bool {
+        let body = self.runtime.block_on(self.client.document("/api/v1/nodes")).unwrap_or_default();
+        let listing: serde_json::Value = serde_json::from_slice(&body).unwrap_or_default();
+        listing["nodes"].as_array().into_iter().flatten().any(|node| node["id"] == id && node["member"] == "voter")
+    }
+
     /// Waits until a published checkpoint covers the record. Before that, only one node vouches for the verdict. While
     /// waiting, prints which organisations have not cosigned yet.
     pub fn wait_for_publication(&self, record: &RecordId, leaf: Option<LeafIndex>, output: &Output) -> Publication {

@@ -195,6 +195,7 @@ impl<'a> Tasks<'a> {
 
     pub fn sign_genesis(&self, folder: &Path, id: ElectionId, keys: Vec<PathBuf>, out: Option<PathBuf>) -> CliResult {
         let papers = ceremony_files(folder);
+        let id = Some(id);
         self.run_ceremony(CeremonyStep::Sign(CeremonySignArgs { papers, id, keys, passphrase: self.passphrase(), out }))
     }
 

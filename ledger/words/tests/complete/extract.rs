@@ -22,6 +22,7 @@ const FORMATTED_MESSAGES: &[&str] = &[
     "node/src/bin/tamga-node/commands/join.rs",
     "node/src/bin/tamga-node/commands/mod.rs",
     "node/src/bin/tamga-node/commands/protection.rs",
+    "node/src/bin/tamga-node/commands/rotate.rs",
     "node/src/bin/tamga-node/commands/several.rs",
     "node/src/bin/tamga-node/main.rs",
     "node/src/maintenance/repair/report.rs",

@@ -37,7 +37,7 @@ pub(crate) enum Command {
     /// Complete node.toml once the genesis record exists. Checks the record, stores it next to the keys, and adds the
     /// other nodes.
     Join {
-        /// The genesis record from the ceremony.
+        /// The ceremony folder, with the key cards and all signatures, or the genesis record.
         genesis: PathBuf,
         /// The node's configuration file.
         #[arg(long, value_name = "FILE", default_value = CONFIG)]
@@ -104,7 +104,7 @@ pub(crate) enum Command {
         names: Vec<String>,
         /// The folder of the organisation's standby key, to cosign with it. Use this when replacing a node whose
         /// cosigner is named in the trust policy.
-        #[arg(long, value_name = "DIR")]
+        #[arg(long, value_name = "DIR", hide = true)]
         standby: Option<PathBuf>,
         /// The cosigner's name in the trust policy, if it is not <organisation>/node-<id>, or <organisation>-standby
         /// with --standby.
@@ -113,6 +113,15 @@ pub(crate) enum Command {
         /// An empty or new folder for the keys.
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
+        #[command(flatten)]
+        protection: ProtectionArguments,
+    },
+    /// Create the node's next cosigner, log and promise keys, and the key card for the organisations' decision. They
+    /// are protected like the current keys.
+    Rotate {
+        /// The node's configuration file.
+        #[arg(long, value_name = "FILE", default_value = CONFIG)]
+        config: PathBuf,
         #[command(flatten)]
         protection: ProtectionArguments,
     },
@@ -151,6 +160,7 @@ pub(crate) enum Command {
         passphrase: PassphraseArguments,
     },
     /// Check that a genesis record is the agreed one and that it lists this node's keys. Does not start the node.
+    #[command(hide = true)]
     CheckGenesis {
         /// The node's configuration file.
         #[arg(long, value_name = "FILE", default_value = CONFIG)]
@@ -260,7 +270,7 @@ pub(crate) struct InitArguments {
     pub(crate) admin: SocketAddr,
     /// The folder of the organisation's standby key, to cosign with it. Use this when replacing a node whose cosigner
     /// is named in the trust policy.
-    #[arg(long, value_name = "DIR", conflicts_with = "organisation_keys")]
+    #[arg(long, value_name = "DIR", conflicts_with = "organisation_keys", hide = true)]
     pub(crate) standby: Option<PathBuf>,
     /// Also create the organisation's own keys in this folder, or reuse those in it, and write the organisation's
     /// complete key card. In a real election, these keys belong on an offline machine.

@@ -164,6 +164,7 @@ fn main() -> ExitCode {
                 cosigner_name.unwrap_or_else(|| cosigner_name_of(&organisation, node, standby.is_some()));
             keygen(node, &cosigner_name, names, standby.as_deref(), &out, &protection)
         }
+        Command::Rotate { config, protection } => commands::rotate::run(&config, protection),
         Command::ProtectKeys { dir, passphrase, new_passphrase_file, pin_file } => {
             protect_keys(&dir, &passphrase.source(), new_passphrase_file.as_deref(), pin_file.as_deref())
         }

@@ -9,18 +9,16 @@ use super::definition::unpack;
 use super::round::{Round, clear, passphrase, read, read_text, render_output};
 use super::server::check_node_code;
 use super::{Card, Status, Step};
-use ed25519_dalek::SigningKey;
 use maud::html;
 use std::path::Path;
 use tamga_author::author::{GenesisDraft, Share};
-use tamga_keys::{OrganisationCard, Passphrase, Purpose, write_key};
+use tamga_keys::{OrganisationCard, Passphrase};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Title;
-use tamga_platform::disk::{Disk as _, OsDisk};
-use tamga_platform::entropy::{Entropy, OsEntropy, random_bytes};
+use tamga_platform::disk::OsDisk;
 use tamga_web::{FormData, FormField};
-use tamga_workflows::support::error::{CliResult, library_error, write_error};
-use zeroize::Zeroizing;
+use tamga_workflows::prepare::organisation_keys::create_missing_keys;
+use tamga_workflows::support::error::{CliResult, library_error};
 
 pub(super) static KEYS: Step = Step {
     id: "keys",
@@ -76,17 +74,8 @@ fn create_keys(round: &Round<'_>, form: &mut FormData) -> CliResult {
     if form.has_errors() {
         return Ok(());
     }
-    let folder = round.keys();
-    OsDisk.create_dir_all(&folder).map_err(|error| write_error(&folder, error))?;
-    let passphrase = Passphrase::new(passphrase(form));
-    // Keys that are already there are kept. They may refer to a hardware token.
-    for purpose in
-        [Purpose::Record, Purpose::Standby].into_iter().filter(|purpose| !folder.join(purpose.file()).exists())
-    {
-        let key = SigningKey::from_bytes(&Zeroizing::new(random_bytes(&OsEntropy)));
-        write_key(&OsDisk, &folder, purpose, &key, Some((&passphrase, &OsEntropy as &dyn Entropy)))
-            .map_err(library_error)?;
-    }
+    // Keys that are already there may refer to a hardware token.
+    create_missing_keys(&OsDisk, &round.keys(), &Passphrase::new(passphrase(form)))?;
     stored(round.office.folder.join(TITLE_FILE)).write_json(&Title { ky, ru, en }).map_err(library_error)
 }
 

@@ -1,5 +1,5 @@
-//! Replaces a lost server's node. The new server creates a node with an unused id. Its organisation then proposes one
-//! decision after another, and the exchange carries the drafts and the signatures.
+//! Replaces a lost server's node. The new server creates a node with an unused id. Its organisation then proposes the
+//! change, and the exchange carries the drafts and the signatures.
 
 use super::super::party::{Item, Role, digest_of};
 use super::super::services::NODE_LOST;
@@ -10,7 +10,7 @@ use super::{Card, Status, Step};
 use maud::html;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use tamga_author::author::{Draft, Share};
+use tamga_author::author::{DraftSet, Share};
 use tamga_keys::NodeCard;
 use tamga_ledger::ids::Digest;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -35,7 +35,7 @@ pub(super) static DECIDE: Step =
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Progress {
-    /// The next decision must be drafted.
+    /// The change must be drafted.
     Due,
     Proposed {
         draft: HexBytes,
@@ -69,7 +69,11 @@ fn list_new_nodes<'r>(round: &'r Round<'_>) -> Vec<NewNode<'r>> {
     let nodes = round.listing.parties.iter().filter_map(|party| {
         let Role::Server { organisation, node } = party else { return None };
         let (card, card_bytes) = read_node_card(round, party).filter(|(card, _)| card.id != *node)?;
-        let progress = read_about(round, organisation, Item::Replacement, &card_bytes).unwrap_or(Progress::Due);
+        let progress = match read_about(round, organisation, Item::Replacement, &card_bytes) {
+            // Earlier versions proposed one decision at a time. What is left of such a change is drafted again.
+            Some(Progress::Proposed { draft, .. }) if DraftSet::from_bytes(&draft.0).is_none() => Progress::Due,
+            progress => progress.unwrap_or(Progress::Due),
+        };
         Some(NewNode { organisation, card, card_bytes, progress })
     });
     nodes.collect()
@@ -139,7 +143,7 @@ fn show_decision(round: &Round<'_>, form: &FormData) -> Card {
     let is_own = round.role().organisation() == Some(organisation);
     let awaited: Vec<&str> = match &node.progress {
         Progress::Proposed { draft, signers } => {
-            let is_missing = |name: &&str| read_about::<Share>(round, name, Item::Consent, &draft.0).is_none();
+            let is_missing = |name: &&str| read_about::<Vec<Share>>(round, name, Item::Consent, &draft.0).is_none();
             signers.iter().map(String::as_str).filter(is_missing).collect()
         }
         _ => vec![organisation],
@@ -150,8 +154,8 @@ fn show_decision(round: &Round<'_>, form: &FormData) -> Card {
         p {
             (say!(
                 language,
-                "{organisation} has a new server. You sign three times: to add its node, to remove the lost one, and \
-                 to renew the trust policy.",
+                "{organisation} has a new server. Your signature adds its node, renews the trust policy and removes \
+                 the lost node.",
                 organisation
             ))
         }
@@ -182,30 +186,27 @@ fn decide(round: &Round<'_>, form: &mut FormData) -> CliResult {
     }
     let replacement = Replacement { organisation, keys: card.check().map_err(library_error)? };
     let key = round.record_key();
-    let sign = |draft: &Draft| {
-        let (share, _) = round.run(form, |tasks| tasks.sign_replacement(&replacement, draft, &key))?;
-        publish_about(round, Item::Consent, draft.bytes(), &share)
+    let sign = |set: &DraftSet| {
+        let (shares, _) = round.run(form, |tasks| tasks.sign_replacement(&replacement, set, &key))?;
+        publish_about(round, Item::Consent, &set.to_bytes(), &shares)
     };
     let is_own = round.role().organisation() == Some(organisation);
     let progress = match progress {
         _ if is_own && !form.is_empty() => {
             let signers: Vec<String> = [organisation].into_iter().chain(form.all("with")).map(str::to_owned).collect();
-            let (draft, _) = round.run(form, |tasks| tasks.draft_replacement(&replacement, &signers, &key))?;
-            draft.as_ref().map_or(Ok(()), sign)?;
-            draft.map_or(Progress::Finished, |draft| Progress::Proposed {
-                draft: HexBytes(draft.bytes().to_vec()),
-                signers,
-            })
+            let (set, _) = round.run(form, |tasks| tasks.draft_replacement(&replacement, &signers, &key))?;
+            set.as_ref().map_or(Ok(()), sign)?;
+            set.map_or(Progress::Finished, |set| Progress::Proposed { draft: HexBytes(set.to_bytes()), signers })
         }
         Progress::Proposed { draft, signers } => {
-            let draft = Draft::from_bytes(&draft.0).map_err(library_error)?;
+            let Some(set) = DraftSet::from_bytes(&draft.0).transpose().map_err(library_error)? else { return Ok(()) };
             if !is_own {
-                return sign(&draft);
+                return sign(&set);
             }
-            let shares: Vec<Share> =
-                signers.iter().filter_map(|name| read_about(round, name, Item::Consent, draft.bytes())).collect();
-            round.run(form, |tasks| tasks.submit_decision(draft, &shares))?;
-            if round.run(form, |tasks| tasks.is_replaced(&replacement))?.0 { Progress::Finished } else { Progress::Due }
+            let signatures: Vec<Vec<Share>> =
+                signers.iter().filter_map(|name| read_about(round, name, Item::Consent, &draft.0)).collect();
+            round.run(form, |tasks| tasks.submit_replacement(set, &signatures))?;
+            Progress::Finished
         }
         Progress::Due | Progress::Finished => return Ok(()),
     };

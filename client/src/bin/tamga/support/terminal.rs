@@ -49,6 +49,9 @@ impl Frontend for Terminal {
         match question {
             // Scripts pipe the number in.
             Question::PersonalNumber => {}
+            Question::GenesisDigest => {
+                eprint!("{} ", language.say("To sign, type the digest that the others read aloud:"))
+            }
             _ if !self.is_interactive() => return Ok(line),
             Question::Confirm { effect } => {
                 eprint!("{effect}. {} ", language.say("This cannot be undone. Continue? (yes / no)"))

@@ -25,12 +25,16 @@ pub enum CeremonyStep {
     Draft(CeremonyDraftArgs),
     /// Check a draft against your own copies of the key cards and definition parts, and summarise the election that it
     /// creates.
+    #[command(hide = true)]
     Show(CeremonyFilesArgs),
-    /// Check a draft as `show` does, then sign it with this organisation's record key.
+    /// Check a draft against your own copies of the key cards and the definition, show it, and sign it with this
+    /// organisation's record key.
     Sign(CeremonySignArgs),
     /// Combine the draft and all signatures into the genesis record.
+    #[command(hide = true)]
     Merge(CeremonyMergeArgs),
     /// Check a finished genesis record against the id that was read aloud.
+    #[command(hide = true)]
     Check(CeremonyCheckArgs),
 }
 
@@ -48,7 +52,7 @@ pub struct CeremonyCardArgs {
     /// The organisation's name in English.
     #[arg(long)]
     pub title_en: String,
-    /// The folder with record.key and standby.key (tamga-node keygen-organisation).
+    /// The folder with record.key and standby.key. They are created if it has no record.key.
     #[arg(long, value_name = "DIR")]
     pub keys: PathBuf,
     #[command(flatten)]
@@ -99,9 +103,9 @@ pub struct CeremonySignArgs {
     #[command(flatten)]
     pub papers: CeremonyFilesArgs,
     /// The genesis digest that everyone read aloud: 64 hexadecimal digits. Put it in quotes if it is written in groups
-    /// of four.
+    /// of four. Default: show the draft, then ask for it.
     #[arg(long, env = "TAMGA_GENESIS")]
-    pub id: ElectionId,
+    pub id: Option<ElectionId>,
     /// The organisation's record.key. In a rehearsal one person may sign for several organisations: give each key.
     #[arg(long = "key", value_name = "FILE", required = true, num_args = 1..)]
     pub keys: Vec<PathBuf>,

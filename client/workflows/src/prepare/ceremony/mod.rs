@@ -2,7 +2,7 @@
 //! (docs/guides/founding.md).
 //!
 //! ```text
-//! card (each organisation) ─► draft (one) ─► show, compare aloud ─► sign --id … (each) ─► merge ─► check (each)
+//! card (each organisation) ─► draft (one) ─► sign: read, compare aloud, type the digest (each) ─► tamga-node join
 //! ```
 
 pub mod args;
@@ -10,11 +10,12 @@ mod folder;
 pub mod plan;
 mod status;
 
+use super::organisation_keys::create_missing_keys;
 use crate::support::args::PassphraseArgs;
 use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error, write_error};
 use crate::support::files::{read_file, write_file, write_json};
 use crate::support::keys::load_record_key;
-use crate::support::output::{Output, headline};
+use crate::support::output::{Output, Question, headline};
 use args::{
     CeremonyArgs, CeremonyCardArgs, CeremonyCheckArgs, CeremonyDraftArgs, CeremonyFilesArgs, CeremonyMergeArgs,
     CeremonySignArgs, CeremonyStep,
@@ -73,6 +74,15 @@ struct OrganisationCardOutput {
 
 fn write_card(arguments: &CeremonyCardArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let passphrases = arguments.passphrase.source();
+    if !arguments.keys.join(Purpose::Record.file()).exists() {
+        let folder = arguments.keys.display();
+        output.print_notice(&say!(
+            output.language(),
+            "Creating the organisation's keys in {folder}. Back it up.",
+            folder
+        ));
+        create_missing_keys(&**disk, &arguments.keys, &passphrases.get_new().map_err(library_error)?)?;
+    }
     let key = |purpose: Purpose| {
         check_mode(&arguments.keys.join(purpose.file())).map_err(library_error)?;
         read_key(&**disk, &arguments.keys, purpose, &passphrases).map_err(library_error)
@@ -125,6 +135,7 @@ pub fn draft_and_sign(
         return draft(&arguments, disk, output);
     }
     let (id, ..) = write_draft(&arguments, disk, output)?;
+    let id = Some(id);
     sign(&CeremonySignArgs { papers, id, keys: keys.to_vec(), passphrase: passphrase.clone(), out: None }, disk, output)
 }
 
@@ -133,7 +144,7 @@ fn draft(arguments: &CeremonyDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -
     let language = output.language();
     let out = path.display();
     let read = arguments.papers.draft.display();
-    let next = say!(language, "written to {out}; everyone runs: tamga ceremony show {read}", out, read);
+    let next = say!(language, "written to {out}; everyone runs: tamga ceremony sign {read}", out, read);
     print_review(output, &review, &next, language);
     Ok(())
 }
@@ -147,18 +158,21 @@ pub(crate) fn write_draft(
     let (files, folder) = resolve_files(&arguments.papers, disk)?;
     let inputs = CeremonyInputs::read(disk, &files, output)?;
     let plan = inputs.plan(disk, arguments.plan.as_deref())?;
-    let ceremony_error =
-        |error: CeremonyError| localized_error(tamga_words::error_code(&error), |language| error.in_words(language));
     let rules = arguments.rules.unwrap_or_else(|| default_rules(&inputs.parts));
-    let draft = assemble_under(rules, plan, &inputs.cards, &inputs.parts, &OsEntropy).map_err(ceremony_error)?;
+    let draft = assemble_under(rules, plan, &inputs.cards, &inputs.parts, &OsEntropy)
+        .map_err(|error| ceremony_error(&error))?;
     // Reuse the existing draft if the inputs are unchanged. A new id would invalidate the signatures collected so far.
     let founded = folder.is_some_and(|folder| folder.is_founded());
     let earlier = disk.read(&files.draft, RECORD_BYTES_MAX as u64).ok().filter(|_| !founded);
     let earlier = earlier.and_then(|bytes| GenesisDraft::from_bytes(&bytes).ok());
     let draft = earlier.filter(|earlier| earlier.election() == draft.election()).unwrap_or(draft);
-    let review = inputs.review(&draft).map_err(ceremony_error)?;
+    let review = inputs.review(&draft).map_err(|error| ceremony_error(&error))?;
     write_file(disk, &files.draft, draft.draft().bytes())?;
     Ok((draft.election_id(), review, files.draft))
+}
+
+fn ceremony_error(error: &CeremonyError) -> Failure {
+    localized_error(tamga_words::error_code(error), |language| error.in_words(language))
 }
 
 fn print_review(output: &Output, review: &Review, next: &str, language: Language) {
@@ -178,8 +192,9 @@ fn format_review(review: &Review, language: Language) -> String {
     let fingerprints: Vec<String> =
         review.organisations.iter().map(|(name, fingerprint)| format!("  {fingerprint}  {name}")).collect();
     format!(
-        "{}\n\n{}:\n{}\n\n{}:\n  {}",
+        "{}\n{}\n\n{}:\n{}\n\n{}:\n  {}",
         review.lines_in(language).join("\n"),
+        language.say("No organisation can join later: check that none is missing below"),
         language.say("key cards; each organisation reads its own aloud"),
         fingerprints.join("\n"),
         language.say("THE GENESIS DIGEST, to be read aloud by everyone"),
@@ -204,6 +219,10 @@ fn read_and_review(
 }
 
 fn report_mismatch(output: &Output, error: &CeremonyError, language: Language) -> Failure {
+    // Practice mode says nothing about the draft.
+    if matches!(error, CeremonyError::Practice) {
+        return ceremony_error(error);
+    }
     let content = MismatchOutput { error: frozen_text(&error) };
     output.report_refutation(NAME, &content, || error.in_words(language))
 }
@@ -219,7 +238,8 @@ fn show(files: &CeremonyFilesArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
 fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let (draft, review, folder) = read_and_review(disk, &arguments.papers, output)?;
     let language = output.language();
-    if arguments.id != draft.election_id() {
+    let id = arguments.id.map_or_else(|| ask_for_digest(&review, output), Ok)?;
+    if id != draft.election_id() {
         let found = &review.read_aloud;
         return Err(library_error(say!(
             language,
@@ -260,8 +280,20 @@ fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
             say!(language, "signed; give {out} to the person who merges the signatures", out)
         }
     };
-    print_review(output, &review, &next, language);
+    match arguments.id {
+        Some(_) => print_review(output, &review, &next, language),
+        None => output.print_verified(NAME, &review, || next),
+    }
     Ok(())
+}
+
+/// Shows the draft, and waits for the digest that the organisations have compared.
+fn ask_for_digest(review: &Review, output: &Output) -> Result<ElectionId, Failure> {
+    output.print_early(&format!("{}\n", format_review(review, output.language())));
+    let answer = output.ask(&Question::GenesisDigest).map_err(library_error)?;
+    answer.trim().parse().map_err(|_| {
+        usage_error!("cli.digest_not_typed", "nothing was signed: type all 64 digits of the digest, or pass --id")
+    })
 }
 
 /// Returns the error for a missing `--out`, which is required when there is no ceremony folder.

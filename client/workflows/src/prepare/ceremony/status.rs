@@ -193,7 +193,7 @@ impl CeremonyStatus {
             Some(folders) => quote_each(&folders, "organisation/record.key"),
             None => "organisation/record.key".to_owned(),
         };
-        self.next = format!("tamga ceremony sign {} --key {keys} --id \"…\"", shell_quote(&folder.path));
+        self.next = format!("tamga ceremony sign {} --key {keys}", shell_quote(&folder.path));
         false
     }
 
@@ -222,10 +222,7 @@ impl CeremonyStatus {
         self.who = language.say("each node");
         self.next = match folder.rehearsal_folders() {
             Some(folders) => format!("tamga-node run --config {}", quote_each(&folders, "node.toml")),
-            None => {
-                let cards = folder.path.join(format!("*{}", CARD_SUFFIX));
-                format!("tamga-node join {} --card {} --id \"…\"", shell_quote(&path), cards.display())
-            }
+            None => format!("tamga-node join {} --id \"…\"", shell_quote(&folder.path)),
         };
         Ok(())
     }

@@ -99,8 +99,9 @@ pub(crate) fn draft_day_record(
     let labels: Vec<(KeyId, String)> = labels.map(|(name, key)| (key.id(), name.clone())).collect();
     let yes = arguments.numbering.yes || matches!(kind, DayRecord::Seal { yes: true, .. });
     proofs.extend(draft_protocol_proofs(&draft, openings, &keys, &opened, output)?);
-    let followers = FollowUpRecords { proofs, notice_by: needs_notice(kind, &draft, &opened)?.then_some(&keys[..]) };
-    let is_alone = followers.proofs.is_empty() && followers.notice_by.is_none() && !matches!(kind, DayRecord::Proof(_));
+    let followers =
+        FollowUpRecords { drafts: proofs, notice_by: needs_notice(kind, &draft, &opened)?.then_some(&keys[..]) };
+    let is_alone = followers.drafts.is_empty() && followers.notice_by.is_none() && !matches!(kind, DayRecord::Proof(_));
     let sequence = arguments.numbering.sequence;
     let proposal = Proposal { draft, soft: &soft, labels: &labels, sequence, key, signers: &own_keys, yes };
     if is_alone {

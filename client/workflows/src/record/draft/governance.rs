@@ -1,16 +1,20 @@
 //! `tamga record draft governance`: drafts the organisations' decisions about nodes, keys and the trust policy.
 //!
 //! The draft is circulated, and each organisation reviews it and signs on the machine that holds its key. One of them
-//! then merges the signatures and submits the record.
+//! then collects the signatures and submits the records.
 //!
 //! ```text
-//! draft (reads the ledger) ─► draft.cbor ─► sign (offline, shows the record) ─► share.json … ─► merge ─► submit
+//! draft (reads the ledger) ─► change.cbor ─► sign (offline, shows the records) ─► change.….share ─► submit
 //! ```
 
+use crate::record::change::consequences::warn_of_consequences;
+use crate::record::change::{NodeChange, check_in_order, read_decision};
 use crate::record::family::CommandFamily;
-use crate::record::governance_args::{DecisionCommonArgs, DecisionKind, PolicyArgs};
+use crate::record::governance_args::{DecisionCommonArgs, DecisionKind, NodeChangeArgs, PolicyArgs};
+use crate::record::proposal::{Proposal, load_reservation_key, load_signing_keys};
 use crate::record::propose::write_draft;
-use crate::support::error::{CliResult, Failure, library_error, unknown_organisation, usage_error};
+use crate::record::sets::{FollowUpRecords, propose_set};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, unknown_organisation, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file, read_text, write_file};
 use crate::support::keys::load_record_key;
 use crate::support::ledger::record_builder;
@@ -23,15 +27,15 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::{
-    node_add, node_remove, node_rotate_keys, node_set_role, organisation_keys, policy_text, release,
+    Draft, node_add, node_remove, node_rotate_keys, node_set_role, organisation_keys, policy_text, release,
 };
+use tamga_keys::NodeCard;
 use tamga_ledger::ids::{Digest, PublicKey};
-use tamga_ledger::judge::{check_epoch, invalid_decision_field, preview_decision};
-use tamga_ledger::kinds::{Governance as Decision, NodeKeys};
+use tamga_ledger::judge::check_epoch;
+use tamga_ledger::kinds::{Governance as Decision, NodeKeys, NodeRole};
 use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::{VerifiedSource, last_sequence};
-use tamga_words::say;
 
 /// The maximum size of an executable to hash.
 const PROGRAM_BYTES_MAX: u64 = 1 << 30;
@@ -52,9 +56,12 @@ struct PublicNode {
     tls_spki_sha256: Digest,
 }
 
-/// Reads a node's public keys from its `public.json`.
+/// Reads a node's public keys from its card, or from its `public.json`.
 fn read_node_keys(disk: &Arc<dyn Disk>, path: &Path) -> Result<NodeKeys, Failure> {
     let text = read_text(&**disk, path, SMALL_FILE_BYTES_MAX)?;
+    if let Ok(card) = serde_json::from_str::<NodeCard>(&text) {
+        return card.check().map_err(|error| invalid_file(path, error));
+    }
     let node: PublicNode = serde_json::from_str(&text).map_err(|error| {
         let path = path.display();
         usage_error!("cli.invalid_node_keys", "{path} is not a node's public.json: {error}", path, error)
@@ -70,14 +77,28 @@ fn read_node_keys(disk: &Arc<dyn Disk>, path: &Path) -> Result<NodeKeys, Failure
     })
 }
 
-fn build_decision(
+fn read_node_change(arguments: &NodeChangeArgs, disk: &Arc<dyn Disk>) -> Result<NodeChange, Failure> {
+    let read_standby = |path: &PathBuf| {
+        let text = read_text(&**disk, path, SMALL_FILE_BYTES_MAX)?;
+        serde_json::from_str(&text).map_err(|error| invalid_file(path, error.to_string()))
+    };
+    Ok(NodeChange {
+        keys: read_node_keys(disk, &arguments.card)?,
+        role: if arguments.replica { NodeRole::Learner } else { NodeRole::Voter },
+        replaces: arguments.replaces.zip(arguments.reason.map(Into::into)),
+        standby: arguments.standby.as_ref().map(read_standby).transpose()?,
+    })
+}
+
+fn build_decisions(
     what: &DecisionKind,
     opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
     output: &Output,
-) -> Result<Decision, Failure> {
+) -> Result<Vec<Decision>, Failure> {
     let trust = &opened.trust;
-    Ok(match what {
+    let decision = match what {
+        DecisionKind::Node(arguments) => return read_node_change(arguments, disk)?.plan(opened, output),
         DecisionKind::ClusterEpoch { voters, learners } => {
             let sorted = |ids: &[u32]| ids.iter().copied().collect::<BTreeSet<u32>>().into_iter().collect::<Vec<_>>();
             let voters = sorted(voters);
@@ -145,7 +166,8 @@ fn build_decision(
         DecisionKind::Revoke { .. } => {
             return Err(usage_error!("cli.revocation_not_governance", "a revocation is not a decision about nodes"));
         }
-    })
+    };
+    Ok(vec![decision])
 }
 
 /// Writes a trust policy based on the currently registered organisations and nodes.
@@ -190,22 +212,33 @@ pub(crate) fn draft_decision(
         ));
     }
     let builder = record_builder(&opened);
-    let draft = match decision {
-        DecisionKind::Revoke { keys, reason } => builder.revoke_keys(&signers, keys, (*reason).into()),
-        other => builder.governance(&signers, &build_decision(other, &opened, disk, output)?),
-    };
-    let draft = draft.map_err(library_error)?;
-    if let Err(refusal) = preview_decision(trust, draft.record()) {
-        let mut why = output.language().localize(refusal.text()).to_owned();
-        if let Some(field) = invalid_decision_field(trust, draft.record()) {
-            why = format!("{why} {}", say!(output.language(), "Check this field: {field}.", field));
+    let drafts: Result<Vec<Draft>, _> = match decision {
+        DecisionKind::Revoke { keys, reason } => {
+            builder.revoke_keys(&signers, keys, (*reason).into()).map(|one| vec![one])
         }
-        return Err(usage_error!(
-            "cli.decision_would_be_rejected",
-            "the ledger will reject this decision ({refusal}): {why}",
-            refusal,
-            why
-        ));
+        other => {
+            let decisions = build_decisions(other, &opened, disk, output)?;
+            decisions.iter().map(|decision| builder.governance(&signers, decision)).collect()
+        }
+    };
+    let drafts = drafts.map_err(library_error)?;
+    check_in_order(trust, &drafts, output)?;
+    let mut drafts = drafts.into_iter();
+    let draft = drafts.next().ok_or_else(|| {
+        usage_error!("cli.nothing_to_change", "the ledger already has this node with these keys: nothing to change")
+    })?;
+    if matches!(decision, DecisionKind::Node(_)) {
+        let numbering = &arguments.numbering;
+        let signers = load_signing_keys(numbering, disk, output)?;
+        let key = load_reservation_key(numbering, disk, output)?;
+        let key = key.as_ref().or(signers.first());
+        let sequence = numbering.sequence;
+        let proposal = Proposal { draft, soft: &[], labels: &[], sequence, key, signers: &signers, yes: numbering.yes };
+        let rest = FollowUpRecords { drafts: drafts.collect(), notice_by: None };
+        return propose_set(family, &opened, (proposal, rest), &arguments.out, disk, output);
+    }
+    if let Some(decision) = read_decision(draft.record()) {
+        warn_of_consequences(&opened, &decision, output);
     }
     let mut numbering = arguments.numbering.clone();
     if let (DecisionKind::ClusterEpoch { .. }, None, Some(author)) =

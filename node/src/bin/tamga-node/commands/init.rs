@@ -11,7 +11,7 @@ use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
-use tamga_keys::{OrganisationCard, check_mode};
+use tamga_keys::{OrganisationCard, check_mode, fingerprint};
 use tamga_ledger::kinds::Title;
 use tamga_ledger::policy::Name;
 use tamga_node::config::Config;
@@ -276,15 +276,16 @@ address = {address}
         )
     }
 
-    /// Writes the card of public keys that is to be shared with the other organisations. Returns its path and, for an
-    /// organisation's card, its fingerprint.
+    /// Writes the card of public keys that is to be shared with the other organisations. Returns its path and its
+    /// fingerprint.
     fn card(&self, arguments: &InitArguments, keys: &Path, passphrases: &Passphrases) -> Result<Card, Failure> {
         let failed = |error: &dyn std::fmt::Display| failure(FAILED)(error);
         let node = PublicNode::card_of_folder_at(&OsDisk, keys, passphrases, Some(&self.address));
         let node = node.map_err(|error| failed(&error))?;
         let Some(folder) = &arguments.organisation_keys else {
             let path = arguments.dir.join(format!("node-{}.card.json", self.node));
-            return write_card(path, &node, None);
+            write_card(&path, &node)?;
+            return Ok(Card { path, fingerprint: fingerprint(&node.check().map_err(|error| failed(&error))?) });
         };
         let key = |purpose: Purpose| {
             check_mode(&folder.join(purpose.file())).map_err(|error| failed(&error))?;
@@ -301,7 +302,8 @@ address = {address}
         let card = card.map_err(|error| failed(&error))?;
         card.check().map_err(|error| failed(&error))?;
         let path = arguments.dir.join(format!("{}.card.json", self.organisation));
-        write_card(path, &card, Some(card.fingerprint()))
+        write_card(&path, &card)?;
+        Ok(Card { path, fingerprint: card.fingerprint() })
     }
 
     fn print_next_steps(&self, dir: &Path, card: &Card, whole: bool) {
@@ -311,7 +313,8 @@ address = {address}
         println!("  {}  secret keys: they stay on this machine", shown("keys"));
         println!("  {}  its configuration", shown("node.toml"));
         println!("  {}  public: share this file\n", card.path.display());
-        if let Some(fingerprint) = &card.fingerprint {
+        let fingerprint = &card.fingerprint;
+        if whole {
             println!("Read the card's fingerprint aloud when the others have it:\n  {fingerprint}\n");
         }
         println!("Next:");
@@ -321,10 +324,8 @@ address = {address}
             println!(
                 "  1. New election: give the card to `tamga ceremony card --node`, on the machine with your record key."
             );
-            println!(
-                "     Running election: give {} to all organisations (`tamga record draft governance add`).",
-                shown("keys/public.json")
-            );
+            println!("     Running election: pass {} to `tamga record draft governance node`.", card.path.display());
+            println!("     Read this fingerprint to the signers: {}", card.fingerprint);
         }
         println!("  2. With the genesis record and the organisations' cards:");
         println!("     tamga-node join genesis.cbor --id DIGEST --card *.card.json --config {}", shown("node.toml"));
@@ -335,16 +336,13 @@ address = {address}
 /// A card file that `init` has written.
 struct Card {
     path: PathBuf,
-    fingerprint: Option<String>,
+    fingerprint: String,
 }
 
-fn write_card(path: PathBuf, card: &impl serde::Serialize, fingerprint: Option<String>) -> Result<Card, Failure> {
+pub(super) fn write_card(path: &Path, card: &impl serde::Serialize) -> Result<(), Failure> {
     // Serialising plain strings and numbers cannot fail.
     let text = serde_json::to_string_pretty(card).unwrap_or_default() + "\n";
-    OsDisk
-        .replace(&path, text.as_bytes())
-        .map_err(|error| (FAILED, format!("cannot write {}: {error}", path.display())))?;
-    Ok(Card { path, fingerprint })
+    OsDisk.replace(path, text.as_bytes()).map_err(|error| (FAILED, format!("cannot write {}: {error}", path.display())))
 }
 
 /// Returns the value from the command line, or prompts for it. Without a terminal, adds the flag to `missing` instead.

@@ -1,13 +1,19 @@
 //! `tamga-node join`: installs the genesis record and completes `node.toml`, so that nobody has to edit it.
 //!
 //! The record contains no addresses. They come from the cards that the organisations exchanged, and each card's keys
-//! must match those that the record registers.
+//! must match those that the record registers. Given the ceremony folder, the command finds the cards there, and
+//! combines the signatures if nobody has done so.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use tamga_keys::{NodeCard, OrganisationCard, grouped};
-use tamga_ledger::ids::ElectionId;
+use tamga_ledger::codec;
+use tamga_ledger::ids::{ElectionId, PublicKey, Signature};
+use tamga_ledger::kinds::{Body as _, Election};
+use tamga_ledger::record::{RECORD_BYTES_MAX, Record, SignedRecord};
+use tamga_ledger::sign::{Domain, verify};
+use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
 use tamga_node::config::Config;
 use tamga_node::keys::{LoadedIdentity, Passphrases, check_modes};
@@ -17,8 +23,8 @@ use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, value};
 
 use crate::{FAILED, Failure, MISUSED, failure};
 
-/// The maximum size of a card file.
-const CARD_BYTES_MAX: u64 = 256 * 1024;
+/// The maximum size of a card, a signature or a draft.
+const FILE_BYTES_MAX: u64 = 256 * 1024;
 
 /// The command-line arguments of `join`.
 pub(crate) struct JoinArguments<'a> {
@@ -33,7 +39,13 @@ pub(crate) fn run(arguments: &JoinArguments<'_>, passphrases: &Passphrases) -> R
     let JoinArguments { genesis, config: path, id, cards, peers } = *arguments;
     let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
     check_modes(&config.keys_dir).map_err(|error| failure(MISUSED)(&error))?;
-    let record = read_genesis(&OsDisk, genesis).map_err(|error| failure(FAILED)(&error))?;
+    let mut cards = cards.to_vec();
+    let record = if genesis.is_dir() {
+        cards.extend(list_files(genesis, ".card.json")?);
+        read_ceremony_folder(genesis)?
+    } else {
+        read_genesis(&OsDisk, genesis).map_err(|error| failure(FAILED)(&error))?
+    };
     let trust = Trust::from_submission(record.clone(), Some(id)).map_err(|error| failure(FAILED)(&error))?;
     let registered = trust.node(config.node);
     if let Some(registered) = registered {
@@ -44,7 +56,7 @@ pub(crate) fn run(arguments: &JoinArguments<'_>, passphrases: &Passphrases) -> R
     }
 
     let mut known: BTreeMap<u32, String> = BTreeMap::new();
-    for card in cards {
+    for card in &cards {
         known.extend(on_card(card, &trust)?);
     }
     known.remove(&config.node);
@@ -81,7 +93,7 @@ pub(crate) fn run(arguments: &JoinArguments<'_>, passphrases: &Passphrases) -> R
         Some(_) => println!("the keys of node {} are registered in it", config.node),
         None => {
             println!(
-                "it has no node {}: the organisations must add it (tamga record draft governance add)",
+                "it has no node {}: the organisations must add it (tamga record draft governance node)",
                 config.node
             )
         }
@@ -91,12 +103,62 @@ pub(crate) fn run(arguments: &JoinArguments<'_>, passphrases: &Passphrases) -> R
     Ok(())
 }
 
+/// Lists the files in `folder` with this suffix, apart from the hidden ones that macOS adds to a USB stick.
+fn list_files(folder: &Path, suffix: &str) -> Result<Vec<PathBuf>, Failure> {
+    let shown = folder.display();
+    let names = OsDisk.list(folder).map_err(|error| (MISUSED, format!("cannot read {shown}: {error}")))?;
+    let names = names.iter().filter(|name| name.ends_with(suffix) && !name.starts_with('.'));
+    Ok(names.map(|name| folder.join(name)).collect())
+}
+
+fn read_file(path: &Path) -> Result<Vec<u8>, Failure> {
+    let shown = path.display();
+    OsDisk.read(path, FILE_BYTES_MAX).map_err(|error| (MISUSED, format!("cannot read {shown}: {error}")))
+}
+
+/// Reads a JSON file that an editor may have saved in another encoding.
+fn read_json_text(path: &Path) -> Result<Vec<u8>, Failure> {
+    let bytes = read_file(path)?;
+    Ok(tamga_keys::decode_text(&bytes).map_or(bytes, |text| text.as_bytes().to_vec()))
+}
+
+/// Returns the genesis record in a ceremony folder, or else builds it from the draft and the signatures.
+fn read_ceremony_folder(folder: &Path) -> Result<Submission, Failure> {
+    #[derive(serde::Deserialize)]
+    struct Share {
+        key: PublicKey,
+        signature: Signature,
+    }
+    let merged = folder.join("genesis.cbor");
+    if merged.exists() {
+        return read_genesis(&OsDisk, &merged).map_err(|error| failure(FAILED)(&error));
+    }
+    let unusable = |path: &Path, error: &dyn std::fmt::Display| (MISUSED, format!("{}: {error}", path.display()));
+    let path = folder.join("draft.cbor");
+    let draft = read_file(&path)?;
+    let record: Record = codec::decode(&draft, RECORD_BYTES_MAX).map_err(|error| unusable(&path, &error))?;
+    let election = Election::from_bytes(&record.body).map_err(|error| unusable(&path, &error))?;
+    let mut signatures = BTreeMap::new();
+    for path in list_files(folder, ".share.json")? {
+        let share: Share = serde_json::from_slice(&read_json_text(&path)?).map_err(|error| unusable(&path, &error))?;
+        // The folder may still hold signatures of an earlier draft.
+        if verify(&share.key, Domain::Record, &draft, &share.signature) {
+            signatures.insert(share.key.id(), share.signature);
+        }
+    }
+    let unsigned = election.organisations.iter().filter(|one| !signatures.contains_key(&one.record_key.id()));
+    let names = unsigned.map(|one| one.name.as_str()).collect::<Vec<_>>().join(", ");
+    if !names.is_empty() {
+        return Err((MISUSED, format!("the folder has no signature of this draft by: {names}")));
+    }
+    let signatures = record.signers.iter().filter_map(|signer| signatures.get(signer).copied()).collect();
+    Ok(Submission::public(SignedRecord { record: draft, signatures }))
+}
+
 /// Reads the node addresses from a card, checking its keys against the genesis record.
 fn on_card(path: &Path, trust: &Trust) -> Result<Vec<(u32, String)>, Failure> {
     let shown = path.display();
-    let bytes =
-        OsDisk.read(path, CARD_BYTES_MAX).map_err(|error| (MISUSED, format!("cannot read {shown}: {error}")))?;
-    let bytes = tamga_keys::decode_text(&bytes).map_or(bytes, |text| text.as_bytes().to_vec());
+    let bytes = read_json_text(path)?;
     let nodes = match serde_json::from_slice::<OrganisationCard>(&bytes) {
         Ok(card) => card.nodes,
         Err(_) => match serde_json::from_slice::<NodeCard>(&bytes) {

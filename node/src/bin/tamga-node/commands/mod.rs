@@ -5,4 +5,5 @@ pub(crate) mod init;
 pub(crate) mod join;
 pub(crate) mod pages;
 pub(crate) mod protection;
+pub(crate) mod rotate;
 pub(crate) mod several;
