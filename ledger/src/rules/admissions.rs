@@ -101,7 +101,9 @@ impl State {
     /// The state must have been built with all confidential bodies available, as it is on a node.
     #[must_use]
     pub fn admission_tables(&self, time_ms: u64) -> Vec<AdmissionTable> {
-        if self.units_without_admissions().next().is_none() || !self.has_voting_ended(time_ms) {
+        // Nodes keep asking, and the search reads every unit.
+        let has_gaps = self.definition.has_roll() && self.units_without_admissions().next().is_some();
+        if !has_gaps || !self.has_voting_ended(time_ms) {
             return Vec::new();
         }
         let mut tables = Vec::new();
