@@ -101,8 +101,7 @@ pub fn notes_of(state: &State, id: UnitId) -> Vec<UnitNote> {
         let ballots = state.hand_ballots(id, 1).unwrap_or(0);
         notes.extend((line > voters || line < ballots).then_some(UnitNote::LineImplausible { line, voters, ballots }));
     }
-    let mut balances = BallotBalances::default();
-    balances.add_unit(state, id);
+    let balances = BallotBalances::for_unit(state, id);
     notes.extend(
         balances.surplus.iter().map(|one| UnitNote::SurplusBallots { ballots: one.ballots, voters: one.voters }),
     );
@@ -143,6 +142,14 @@ pub struct BallotBalances {
 }
 
 impl BallotBalances {
+    /// Compares the ballots and voters of one unit.
+    #[must_use]
+    pub fn for_unit(state: &State, unit: UnitId) -> Self {
+        let mut balances = Self::default();
+        balances.add_unit(state, unit);
+        balances
+    }
+
     fn add_unit(&mut self, state: &State, unit: UnitId) {
         let definition = state.definition();
         let recorded = state.unit(unit).filter(|_| definition.is_protocols_only());

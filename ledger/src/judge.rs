@@ -11,7 +11,7 @@ use crate::record::{Kind, RecordKind};
 use crate::rules::identification::{Secret, count_attempt, stated_effect};
 use crate::rules::seals::Stage;
 use crate::rules::{self, Content, Context, Decision, Effect};
-use crate::state::{PENDING_HEADS_MAX, State};
+use crate::state::{PENDING_HEADS_MAX, Reach, State};
 use crate::submission::{Authentic, Rejection, parse_unsigned};
 use crate::tree::{LeafHashes, LeafIndex, TreeHead};
 use crate::verdict::{Refusal, RefusalKind, Verdict};
@@ -199,7 +199,7 @@ impl State {
             self.remember_head(entry.time_ms);
             self.move_clock(self.sequenced_ms(entry.time_ms));
         }
-        if self.frontier.push_entry(bytes).is_err() {
+        if !self.push_leaf(LeafHashes::from_entry(bytes), Reach::Nothing) {
             return;
         }
         if let Some(Entry { payload: Payload::Stub(stub), .. }) = entry {
@@ -260,8 +260,9 @@ impl State {
         if may_seal_results {
             self.keep_sealed_results();
         }
+        let reach = self.find_reach(authentic.content(), authentic.record().scope, verdict.is_accepted(), index.get());
         // The index exists, so the frontier is not full.
-        let _ = self.frontier.push(given.unwrap_or_else(|| LeafHashes::from_entry(&entry)));
+        self.push_leaf(given.unwrap_or_else(|| LeafHashes::from_entry(&entry)), reach);
         Some(NewLeaf { index, id, kind, verdict, entry, confidential })
     }
 

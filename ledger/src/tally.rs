@@ -5,6 +5,8 @@
 //! | file | contents |
 //! |---|---|
 //! | `certain` | [`CertainResult`]: the bound on uncounted ballots, and the winners whom they cannot affect |
+//! | `groups` | groups of stations, which keep their parts of every sum |
+//! | `filings` | the counts of each basis, and the numbers of protocols |
 //! | `revision` | [`Revision`]: the numbered revisions of the method, and the digest of an outcome |
 //! | `sealed` | which result of each constituency the Results seal covers |
 //! | `seats` | [`seats`]: who is elected, applying the gender quota and the drawing of lots |
@@ -22,6 +24,8 @@
 mod certain;
 mod difference;
 pub(crate) mod estimate;
+mod filings;
+mod groups;
 mod majority;
 mod margin;
 mod paper_audits;
@@ -43,8 +47,8 @@ pub use crate::compat::tally::*;
 #[doc(hidden)]
 pub use certain::counting;
 pub(crate) use certain::{
-    Ballots, Contribution, Interval, IntervalShift, LinearForm, Place, PlaceContents, Proof, Scenarios, Shift,
-    TallyUnits, Worlds, certainly_succeeds, majority_line, results_without_doubts, share_base,
+    Ballots, Contribution, Interval, IntervalShift, LinearForm, Place, PlaceContents, PlaceGroup, Proof, Scenarios,
+    Shift, TallyUnits, Worlds, certainly_succeeds, majority_line, results_without_doubts, share_base, sum_territories,
 };
 pub use certain::{
     BaseKind, Bound, Cause, CertainResult, Effect, FrozenCell, FrozenContest, FrozenResults, FrozenUnit, Outcome,
@@ -54,6 +58,7 @@ pub use certain::{
 #[doc(hidden)]
 pub use difference::ballots_counted_differently;
 pub use difference::{Difference, differences};
+pub(crate) use groups::{Group, Groups, Memo};
 pub use majority::{MajorityContest, SecondRound};
 pub use margin::{Contest, Margin, margins};
 pub use places::{Flip, UnitResult, UnitWithheld, flips, unit_results};
@@ -70,6 +75,7 @@ use crate::ids::Digest;
 use crate::kinds::{Basis, Constituency};
 use crate::record::UnitId;
 use crate::state::{Legal, State, UnitState};
+use filings::Filings;
 use serde::{Deserialize, Serialize};
 
 /// How many of the units or stations that should report have done so.
@@ -86,6 +92,11 @@ impl Coverage {
     #[must_use]
     pub const fn is_complete(self) -> bool {
         self.n == self.of
+    }
+
+    const fn add(&mut self, other: Self) {
+        self.n += other.n;
+        self.of += other.of;
     }
 }
 
@@ -243,8 +254,10 @@ pub fn results_digest(state: &State, time_ms: u64) -> Digest {
         return tally_at(state, time_ms).digest();
     }
     let legal = state.legal_at(time_ms);
+    let groups = Groups::new(state.definition());
+    let filings = Filings { state, legal: &legal, groups: &groups };
     let row = |(constituency, result): (&Constituency, CertainResult)| {
-        let machine = basis_result(state, constituency, Basis::Machine, &legal).counts;
+        let machine = filings.basis_result(constituency, Basis::Machine).counts;
         (result.constituency, machine, result.counts, result.bound.missing, result.bound.excess)
     };
     let constituencies = state.definition().constituencies().iter();
@@ -272,48 +285,34 @@ pub fn tally_at(state: &State, time_ms: u64) -> Tally {
 /// versions 1 to 3 ignore `certain`.
 #[must_use]
 pub fn tally_from_certain(state: &State, legal: Legal, certain: &[CertainResult]) -> Tally {
-    let definition = state.definition();
-    let mut tally = Tally {
-        constituencies: constituency_results(state, &legal, certain),
-        machine_protocols: Coverage::default(),
-        hand_protocols: Coverage::default(),
-        blocked: Vec::new(),
+    sum_tally(state, &legal, &Groups::new(state.definition()), certain)
+}
+
+pub(crate) fn sum_tally(state: &State, legal: &Legal, groups: &Groups, certain: &[CertainResult]) -> Tally {
+    let filings = Filings { state, legal, groups };
+    let constituencies = state.definition().constituencies().iter();
+    let constituencies = match state.has_rules_4() {
+        true => constituencies.zip(certain).map(|(one, certain)| convert_certain(filings, one, certain)).collect(),
+        false => constituencies.map(|one| compute_without_bound(filings, one)).collect(),
+    };
+    let protocols = filings.count_protocols();
+    Tally {
+        constituencies,
+        machine_protocols: protocols.machine,
+        hand_protocols: protocols.hand,
+        blocked: protocols.blocked,
         annulled: legal.annulled_units.keys().copied().collect(),
-        awaiting_recount: definition.units().filter(|id| standing::awaits_recount(state, *id, &legal)).collect(),
+        awaiting_recount: standing::list_awaited_recounts(state, legal).collect(),
         acts_in_force: legal.in_force.clone(),
         appealable: legal.appealable,
         open_cases: state.cases().values().filter(|case| case.is_open()).count() as u64,
-    };
-    for id in definition.units().filter(|id| !legal.is_annulled(*id) && !state.is_unused_spare(id.station)) {
-        let hand = state.unit(id).and_then(|unit| unit.protocol(Basis::Hand));
-        let machine_is_due = state.is_due(id, Basis::Machine);
-        tally.machine_protocols.of += u32::from(machine_is_due);
-        tally.machine_protocols.n += u32::from(machine_is_due && state.has_machine_count(id));
-        tally.hand_protocols.of += u32::from(state.is_due(id, Basis::Hand));
-        tally.hand_protocols.n += u32::from(hand.is_some_and(|protocol| !protocol.blocked));
-        if hand.is_some_and(|protocol| protocol.blocked) {
-            tally.blocked.push(id);
-        }
     }
-    tally
-}
-
-fn constituency_results(state: &State, legal: &Legal, certain: &[CertainResult]) -> Vec<ConstituencyResult> {
-    let constituencies = state.definition().constituencies().iter();
-    if !state.has_rules_4() {
-        return constituencies.map(|one| result_of(state, one, legal)).collect();
-    }
-    constituencies.zip(certain).map(|(one, certain)| convert_certain(state, one, legal, certain)).collect()
 }
 
 /// Converts a `CertainResult` to a [`ConstituencyResult`]. The converted result names no winners until all of them are
 /// certain.
-fn convert_certain(
-    state: &State,
-    constituency: &Constituency,
-    legal: &Legal,
-    certain: &CertainResult,
-) -> ConstituencyResult {
+fn convert_certain(filings: Filings<'_>, constituency: &Constituency, certain: &CertainResult) -> ConstituencyResult {
+    let Filings { state, legal, .. } = filings;
     let (seats, second_round) = certain.seats();
     let mut standing = LegalStatus { second_round, ..LegalStatus::new(state, constituency, legal) };
     standing.apply_declaration(&seats, legal, constituency.number);
@@ -323,7 +322,7 @@ fn convert_certain(
     }
     ConstituencyResult {
         constituency: constituency.number,
-        machine: basis_result(state, constituency, Basis::Machine, legal),
+        machine: filings.basis_result(constituency, Basis::Machine),
         hand: certain.hand_result(),
         seats,
         standing,
@@ -334,15 +333,22 @@ fn convert_certain(
 /// and the seats are taken from the [`CertainResult`].
 #[must_use]
 pub fn result_of(state: &State, constituency: &Constituency, legal: &Legal) -> ConstituencyResult {
-    if state.has_rules_4() {
-        let certain = certain_result_by(state, constituency, legal, Revision::for_ledger(state));
-        return convert_certain(state, constituency, legal, &certain);
+    let groups = Groups::new(state.definition());
+    let filings = Filings { state, legal, groups: &groups };
+    if !state.has_rules_4() {
+        return compute_without_bound(filings, constituency);
     }
+    convert_certain(filings, constituency, &certain_result_by(state, constituency, legal, Revision::for_ledger(state)))
+}
+
+/// Computes one constituency's result under rules versions 1 to 3.
+fn compute_without_bound(filings: Filings<'_>, constituency: &Constituency) -> ConstituencyResult {
+    let Filings { state, legal, .. } = filings;
     let number = constituency.number;
     let mut result = ConstituencyResult {
         constituency: number,
-        machine: basis_result(state, constituency, Basis::Machine, legal),
-        hand: basis_result(state, constituency, Basis::Hand, legal),
+        machine: filings.basis_result(constituency, Basis::Machine),
+        hand: filings.basis_result(constituency, Basis::Hand),
         seats: Seats::Incomplete,
         standing: LegalStatus::new(state, constituency, legal),
     };
@@ -376,34 +382,6 @@ fn seats_of(
         return (Seats::Uncertain { papers }, None);
     }
     (seats_with_lots(candidates, counts, seats, same_sex_max, lots), None)
-}
-
-fn basis_result(state: &State, constituency: &Constituency, basis: Basis, legal: &Legal) -> BasisResult {
-    let number = constituency.number;
-    let mut result = BasisResult { counts: vec![0; constituency.positions()], ..BasisResult::default() };
-    let due = units_of(state, number).filter(|id| !legal.is_annulled(*id) && state.is_due(*id, basis));
-    for id in due.filter(|id| !state.is_unused_spare(id.station)) {
-        result.coverage.of += 1;
-        if let Some(counts) = state.unit(id).and_then(|unit| own_counts(state, unit, number, basis)) {
-            result.coverage.n += 1;
-            add(&mut result.counts, counts);
-        }
-    }
-    if let Some(total) = state.remote_total(basis, number) {
-        result.remote_opened = true;
-        result.remote_counts = total.counts.clone();
-        add(&mut result.counts, &total.counts);
-    } else if state.definition().is_protocols_only() {
-        result.remote_opened = state.definition().remote_ballots_max(number) == 0;
-    } else if let Some(opening) = state.remote_openings(basis, number).last() {
-        result.remote_opened = true;
-        result.remote_counts = opening.counts.clone();
-        result.remote_uncertain = state.remote_changes(opening, basis, number, legal).papers;
-        add(&mut result.counts, &opening.counts);
-    } else if state.covers_no_ballot(basis, number, legal) {
-        result.remote_opened = true;
-    }
-    result
 }
 
 /// Returns the constituency's units whose local counts are still outstanding, in ascending order.

@@ -8,18 +8,18 @@ use crate::state::{FrozenUnit, PaperAudit, RecordedAuditCount};
 use crate::tally::majority_line;
 
 /// An unanswered count of one pile, whether or not it differs from the protocol.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct BoardCount<'a> {
+#[derive(Debug, Clone)]
+pub(super) struct BoardCount {
     pub(super) unit: UnitId,
     pub(super) constituency: u32,
     /// The counts, which are empty for a hidden cell that matches. `None` if the count establishes nothing.
-    pub(super) counts: Option<&'a [u64]>,
+    pub(super) counts: Option<Vec<u64>>,
     pub(super) line: u64,
 }
 
 /// Returns an account for each count of the unit, and the piles' counts that stand. `confirmed_by` is the leaf of the
 /// act that confirms the protocol in force.
-pub(super) fn collect(subject: Subject<'_>, confirmed_by: Option<u64>) -> (Vec<Claim<'_>>, Vec<BoardCount<'_>>) {
+pub(super) fn collect(subject: Subject<'_>, confirmed_by: Option<u64>) -> (Vec<Claim<'_>>, Vec<BoardCount>) {
     let mut claims = Vec::new();
     let mut standing = Vec::new();
     for audit in subject.state.paper_audits().iter().filter(|audit| audit.counts.contains_key(&subject.unit)) {
@@ -101,14 +101,14 @@ impl<'a> Boards<'a> {
         upholding(other).map(|recount| recount.leaf.max(other.leaf)).or(is_replaced.then_some(other.leaf))
     }
 
-    fn describe_pile(&self, count: &'a RecordedAuditCount, pile: u32) -> BoardCount<'a> {
+    fn describe_pile(&self, count: &'a RecordedAuditCount, pile: u32) -> BoardCount {
         let is_repeated = |other: &RecordedAuditCount| other.counts == count.counts && other.line == count.line;
         let is_credible =
             !self.is_impossible(count, pile) || self.find_other_count(count, pile).is_some_and(is_repeated);
         let is_read = count.condition == BallotCondition::Intact
             && !self.compare(count, &[pile]).figures.iter().any(|(_, figure)| matches!(figure, Figure::Unread(_)));
         let counts = if pile == self.subject.home { &count.counts[..] } else { &[] };
-        let counts = (is_credible && is_read).then_some(counts);
+        let counts = (is_credible && is_read).then(|| counts.to_vec());
         BoardCount { unit: self.subject.unit, constituency: pile, counts, line: count.line }
     }
 }

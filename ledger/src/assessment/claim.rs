@@ -39,6 +39,26 @@ impl Figure<'_> {
     }
 }
 
+/// A [`Figure`] that outlives the state.
+#[derive(Debug, Clone)]
+pub(super) enum OwnedFigure {
+    Counts(Vec<u64>),
+    Other(Figure<'static>),
+}
+
+impl From<Figure<'_>> for OwnedFigure {
+    fn from(figure: Figure<'_>) -> Self {
+        match figure {
+            Figure::Counts(counts) => Self::Counts(counts.to_vec()),
+            Figure::Unread(ballots) => Self::Other(Figure::Unread(ballots)),
+            Figure::Size(ballots) => Self::Other(Figure::Size(ballots)),
+            Figure::SetAside => Self::Other(Figure::SetAside),
+            Figure::Line(value) => Self::Other(Figure::Line(value)),
+            Figure::Electorate(value) => Self::Other(Figure::Electorate(value)),
+        }
+    }
+}
+
 /// The unit whose accounts are compared, with its protocol in force.
 #[derive(Clone, Copy)]
 pub(super) struct Subject<'a> {

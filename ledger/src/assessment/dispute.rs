@@ -2,7 +2,7 @@
 //!
 //! Only the worst worlds of unproven forms are tried. Finding none proves nothing, so it never settles a result.
 
-use super::places::Places;
+use super::places::{GroupPlaces, Places};
 use super::stake::Stake;
 use super::summary::to_gains;
 use super::{Dispute, DisputedUnit, Step};
@@ -14,6 +14,7 @@ use crate::tally::{
 use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// Returns whether a result says anything that other figures could make untrue.
 pub(super) fn names_anything(result: &CertainResult) -> bool {
@@ -76,7 +77,7 @@ impl Challenge<'_, '_> {
             self.scenarios.result_in(&world).filter(|other| !supports(other, self.result)).map(|other| (form, other))
         };
         let failures: Vec<(&LinearForm, CertainResult)> = unproven.iter().filter_map(try_form).collect();
-        let blamed = self.places.stakes.iter().flat_map(|(number, stakes)| self.blame(*number, stakes, &failures));
+        let blamed = self.places.groups.iter().flat_map(|(number, groups)| self.blame(*number, groups, &failures));
         let (stakes, units): (Vec<&Stake>, Vec<DisputedUnit>) =
             blamed.sorted_by_key(|(_, one)| Reverse(one.votes)).unzip();
         let step = units.first()?.step;
@@ -95,7 +96,7 @@ impl Challenge<'_, '_> {
     fn blame<'s>(
         &self,
         constituency: u32,
-        stakes: &'s [Stake],
+        groups: &'s [Arc<GroupPlaces>],
         failures: &[(&LinearForm, CertainResult)],
     ) -> Vec<(&'s Stake, DisputedUnit)> {
         let harms = failures.iter().map(|(form, _)| self.places.worlds.measure_harm(form, constituency)).collect_vec();
@@ -117,7 +118,7 @@ impl Challenge<'_, '_> {
             let constituency = (!is_own).then_some(constituency);
             Some((stake, DisputedUnit { unit: stake.unit, constituency, votes, reason, gains, step: stake.step }))
         };
-        stakes.iter().enumerate().filter_map(describe).collect()
+        groups.iter().flat_map(|group| &group.stakes).enumerate().filter_map(describe).collect()
     }
 
     fn describe_seats(&self, ours: &Allocation, failures: &[(&LinearForm, CertainResult)]) -> OpenSeats {

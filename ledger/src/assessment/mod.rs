@@ -16,12 +16,14 @@
 //! | `objections` | what is wrong with the protocol in force itself |
 //! | `answers` | who answers whom |
 //! | `unit`, `remote` | the unanswered claims about a unit or a remote total, and a unit's status |
+//! | `evidence` | those claims by group of stations and by constituency |
 //! | `stake`, `places` | what one place may really hold, and all places of a constituency |
 //! | `open_acts` | the acts that may or may not end up in force |
 //! | `dispute` | finds a world in which a result fails, and the places to blame |
 //! | `paper` | whether the audit boards' counts refute a result |
 //! | `summary` | the margin, and the sums of the differences |
 //! | `contest` | a contest's standing |
+//! | `running` | [`RunningResults`]: keeps the stations' parts, and drops those that have changed |
 
 mod accounts;
 mod answers;
@@ -29,6 +31,7 @@ mod boards;
 mod claim;
 mod contest;
 mod dispute;
+mod evidence;
 mod lines;
 mod objections;
 mod open_acts;
@@ -37,18 +40,19 @@ mod places;
 mod remote;
 mod report;
 mod reports;
+mod running;
 mod stake;
 mod summary;
 mod unit;
 
 pub use report::*;
+pub use running::{CurrentResults, RunningResults};
 
 use crate::kinds::Constituency;
 use crate::record::UnitId;
 use crate::state::{Legal, State};
-use crate::tally::{CertainResult, Revision, Scenarios, TallyUnits};
-use contest::Assessor;
-use std::collections::BTreeSet;
+use crate::tally::CertainResult;
+use std::sync::Arc;
 
 /// The revision of the method of assessment.
 pub const REVISION: u32 = 2;
@@ -62,51 +66,32 @@ pub fn assess(state: &State) -> Assessment {
 /// Like [`assess`], under the acts in `legal`. The time taken is proportional to the number of cells.
 #[must_use]
 pub fn assess_under(state: &State, legal: &Legal) -> Assessment {
-    let mut units = Vec::new();
-    let contests = weigh_contests(state, legal, &Assessor::new(state, legal, |unit| units.push(unit)));
-    let disputes = contests.iter().filter_map(|contest| contest.dispute.as_ref());
-    let disputed: BTreeSet<UnitId> = disputes.flat_map(|dispute| &dispute.units).filter_map(|one| one.unit).collect();
-    for unit in &mut units {
-        unit.needs_attention |= unit.status == Agreement::Differs && disputed.contains(&unit.unit);
-    }
-    Assessment { revision: REVISION, contests, units }
+    let mut running = RunningResults::default();
+    let current = running.update(state, legal);
+    let contests = current.assess_contests();
+    let units: Vec<_> = current.assess_units(&contests).collect();
+    // Once nothing else holds the units, they are moved instead of copied.
+    drop(current);
+    drop(running);
+    Assessment { revision: REVISION, contests, units: units.into_iter().map(Arc::unwrap_or_clone).collect() }
 }
 
-/// Like [`assess_under`], without keeping the units.
+/// Like [`assess_under`], without the units.
 #[must_use]
 pub fn assess_contests(state: &State, legal: &Legal) -> Vec<ContestAssessment> {
-    weigh_contests(state, legal, &Assessor::new(state, legal, drop))
+    RunningResults::default().update(state, legal).assess_contests()
 }
 
 /// Assesses one unit, without reading any other.
 #[must_use]
 pub fn assess_unit(state: &State, legal: &Legal, unit: UnitId) -> UnitAssessment {
-    unit::examine(state, legal, &open_acts::OpenActs::find(state, legal), unit).assessment
+    Arc::unwrap_or_clone(unit::examine(state, legal, &open_acts::OpenActs::find(state, legal), unit).assessment)
 }
 
 /// Returns each constituency's [result to show](ContestAssessment::result).
 #[must_use]
 pub fn displayed_results(state: &State, legal: &Legal) -> Vec<CertainResult> {
-    let mut assessor = None;
-    map_displayed(state, legal, |scenarios, result| add_doubts(state, legal, (scenarios, result), &mut assessor))
-}
-
-fn weigh_contests(state: &State, legal: &Legal, assessor: &Assessor<'_>) -> Vec<ContestAssessment> {
-    map_displayed(state, legal, |scenarios, result| assessor.assess(&scenarios, result))
-}
-
-/// Passes each constituency's result to show, with its calculation, to `finish`.
-fn map_displayed<T>(state: &State, legal: &Legal, mut finish: impl FnMut(Scenarios<'_>, CertainResult) -> T) -> Vec<T> {
-    let units = TallyUnits::new(state, legal);
-    let corrected = units.is_corrected_later().then(|| TallyUnits::with_revision(state, legal, Revision::CURRENT));
-    let weigh = |constituency| {
-        let own = Scenarios::new(&units, constituency);
-        let later = corrected.as_ref().filter(|_| dispute::names_anything(&own.1));
-        let later = later.map(|units| Scenarios::new(units, constituency));
-        let (scenarios, result) = later.filter(|(_, later)| !dispute::supports(later, &own.1)).unwrap_or(own);
-        finish(scenarios, result)
-    };
-    state.definition().constituencies().iter().map(weigh).collect()
+    RunningResults::default().update(state, legal).displayed_results()
 }
 
 /// Computes every constituency's certain result, under the acts in force at the ledger's current time.
@@ -118,29 +103,13 @@ pub fn certain_results(state: &State) -> Vec<CertainResult> {
 /// Like [`certain_results`], under the acts in `legal`. The time taken is proportional to the number of cells.
 #[must_use]
 pub fn certain_results_under(state: &State, legal: &Legal) -> Vec<CertainResult> {
-    let units = TallyUnits::new(state, legal);
-    let mut assessor = None;
-    let constituencies = state.definition().constituencies().iter();
-    constituencies.map(|one| add_doubts(state, legal, Scenarios::new(&units, one), &mut assessor)).collect()
+    RunningResults::default().update(state, legal).certain_results(state.definition().constituencies())
 }
 
 /// Computes one constituency's certain result under the acts in `legal`.
 #[must_use]
 pub fn certain_result(state: &State, constituency: &Constituency, legal: &Legal) -> CertainResult {
-    add_doubts(state, legal, Scenarios::new(&TallyUnits::new(state, legal), constituency), &mut None)
-}
-
-/// Fills in the doubts about a result. The evidence is only collected once some result needs it.
-fn add_doubts<'a>(
-    state: &'a State,
-    legal: &'a Legal,
-    (scenarios, result): (Scenarios<'_>, CertainResult),
-    assessor: &mut Option<Assessor<'a>>,
-) -> CertainResult {
-    if !dispute::names_anything(&result) {
-        return result;
-    }
-    assessor.get_or_insert_with(|| Assessor::new(state, legal, drop)).assess(&scenarios, result).result
+    RunningResults::default().update(state, legal).certain_results(std::slice::from_ref(constituency)).swap_remove(0)
 }
 
 /// Returns `to − from`.

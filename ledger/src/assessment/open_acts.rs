@@ -11,20 +11,20 @@ use std::collections::{BTreeMap, BTreeSet};
 const CASE_ACTS_MAX: usize = 4;
 
 /// The open acts that can change an outcome.
-#[derive(Default)]
-pub(super) struct OpenActs<'a> {
+#[derive(Default, PartialEq, Eq)]
+pub(super) struct OpenActs {
     /// The units that may or may not be annulled, each with the leaves of the acts.
     pub(super) annulments: BTreeMap<UnitId, Vec<u64>>,
     /// The units that may yet have to be recounted.
     pub(super) recounts: BTreeMap<UnitId, Vec<u64>>,
-    /// The acts about a whole constituency, with its number.
-    others: Vec<(u32, &'a RecordedAct)>,
+    /// The leaves of the acts about a whole constituency, each after its number.
+    others: Vec<(u32, u64)>,
     /// The leaves of the acts that are in force and not open, in ascending order. Only these can answer a claim.
     pub(super) firm: Vec<u64>,
 }
 
-impl<'a> OpenActs<'a> {
-    pub(super) fn find(state: &'a State, legal: &Legal) -> Self {
+impl OpenActs {
+    pub(super) fn find(state: &State, legal: &Legal) -> Self {
         let acts = list_open_acts(state, legal);
         let leaves: BTreeSet<u64> = acts.iter().map(|act| act.leaf).collect();
         let is_open = |leaf: &u64| leaves.contains(leaf);
@@ -40,7 +40,7 @@ impl<'a> OpenActs<'a> {
                     | ActEffect::Lot { .. }
                     | ActEffect::Elect { .. },
                     Scope::Constituency(number),
-                ) => open.others.push((number, act)),
+                ) => open.others.push((number, act.leaf)),
                 (ActEffect::Annul, _) => {
                     let is_firm =
                         |unit: &UnitId| legal.annulled_units.get(unit).is_some_and(|all| !all.iter().all(is_open));
@@ -93,7 +93,7 @@ impl<'a> OpenActs<'a> {
     }
 
     fn about(&self, constituencies: &[u32]) -> impl Iterator<Item = u64> {
-        self.others.iter().filter(|(number, _)| constituencies.contains(number)).map(|(_, act)| act.leaf)
+        self.others.iter().filter(|(number, _)| constituencies.contains(number)).map(|(_, leaf)| *leaf)
     }
 
     /// Returns the law under every other combination of the open acts about whole constituencies, or `None` if there

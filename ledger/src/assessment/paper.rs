@@ -14,7 +14,7 @@ use itertools::Itertools as _;
 pub(super) fn refute(
     scenarios: &Scenarios<'_>,
     result: &CertainResult,
-    counted: &[BoardCount<'_>],
+    counted: &[&BoardCount],
 ) -> Option<PaperResult> {
     counted.first()?;
     let mut by_boards = Shift::default();
@@ -23,7 +23,7 @@ pub(super) fn refute(
         let Some(part) = scenarios.contribution(unit).filter(|part| part.cancelled.is_none()) else { continue };
         let own =
             &counted[counted.partition_point(|one| one.unit < unit)..counted.partition_point(|one| one.unit <= unit)];
-        let readings: Option<Vec<&[u64]>> = own.iter().map(|one| one.counts).collect();
+        let readings: Option<Vec<&[u64]>> = own.iter().map(|one| one.counts.as_deref()).collect();
         let lines = own.iter().map(|one| one.line).minmax().into_option();
         let Some((readings, (least, greatest))) = readings.zip(lines) else {
             unread.add(&PileContents { counts: Some(&[]), unread: part.counted + part.uncounted }.to_shift(&part));

@@ -1,7 +1,7 @@
 //! Lists the places of a constituency, each with what it may really hold.
 
 use super::claim::Figure;
-use super::contest::Evidence;
+use super::evidence::{Evidence, EvidenceByGroup};
 use super::open_acts::OpenActs;
 use super::stake::{Stake, StakeBuilder};
 use super::unit::{Question, choose_step};
@@ -11,46 +11,111 @@ use crate::record::UnitId;
 use crate::rules::versions::Guard;
 use crate::state::State;
 use crate::tally::{
-    Ballots, CertainResult, Contribution, Effect, Interval, Place, PlaceContents, Reason, Scenarios, Worlds,
+    Ballots, CertainResult, Contribution, Effect, Interval, Place, PlaceContents, PlaceGroup, Reason, Scenarios, Worlds,
 };
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// The places of the constituencies that an outcome depends on.
 #[derive(Default)]
 pub(super) struct Places {
     pub(super) worlds: Worlds,
     /// By constituency, in the order of its places.
-    pub(super) stakes: BTreeMap<u32, Vec<Stake>>,
+    pub(super) groups: BTreeMap<u32, Vec<Arc<GroupPlaces>>>,
+}
+
+/// One group's places in one constituency.
+pub(super) struct GroupPlaces {
+    places: Arc<PlaceGroup>,
+    /// In the order of the places.
+    pub(super) stakes: Vec<Stake>,
+    rest: Rest,
+}
+
+/// A group's part in a constituency's last place, which stands for all units without a place of their own.
+#[derive(Default)]
+struct Rest {
+    /// The line, the electorate and the cancelled ballots of the units that do have a place.
+    listed: Place,
+    /// Every other unit has a hidden cell at most, and only adds to the bound.
+    others: PlaceContents,
 }
 
 impl Places {
-    /// Adds one constituency. `result` is its result in force.
-    pub(super) fn add(
-        &mut self,
-        state: &State,
-        (scenarios, result): (&Scenarios<'_>, &CertainResult),
-        evidence: &Evidence<'_>,
-        open: &OpenActs<'_>,
-    ) {
+    /// Adds one constituency. `result` is its result in force. Unless `is_kept`, no group's places are reused or kept.
+    pub(super) fn add(&mut self, builder: &PlaceBuilder<'_, '_>, result: &CertainResult, is_kept: bool) {
+        let &PlaceBuilder { scenarios, evidence, own, has_open_acts } = builder;
+        let state = evidence.state;
         let number = result.constituency;
-        let is_weighed = state.enforces(Guard::Doubts);
-        let questions = if is_weighed { &evidence.about(number).questions[..] } else { &[] };
-        let is_served = |unit: &UnitId| {
-            state.definition().has_roll() || state.definition().shown_constituency(unit.station) == number
+        let key = (number, scenarios.units.revision, has_open_acts);
+        let find_places = |group: usize| match is_kept {
+            true => evidence.kept[group].sums.places.get(key, || builder.build(group)),
+            false => Arc::new(builder.build(group)),
         };
-        let with_open_acts = open.annulments.keys().chain(open.recounts.keys()).copied().filter(is_served);
-        let asked = questions.iter().filter_map(|question| question.unit);
-        let units =
-            scenarios.own_and_outstanding_units().chain(asked).chain(with_open_acts).sorted().dedup().collect_vec();
+        let mut groups = scenarios.serving_groups().merge(own.keys().copied()).dedup().map(find_places).collect_vec();
 
         let mut rest = scenarios.bases();
+        let mut contents = PlaceContents::default();
+        for Rest { listed, others } in groups.iter().map(|group| &group.rest) {
+            rest.line = subtract(rest.line, listed.line);
+            rest.electorate = subtract(rest.electorate, listed.electorate);
+            rest.cancelled = subtract(rest.cancelled, listed.cancelled);
+            contents.added = contents.added.saturating_add(others.added);
+            contents.withdrawn = contents.withdrawn.saturating_add(others.withdrawn);
+        }
+        rest.readings.push(contents);
+        let built = [build_remote_total(state, result, state.enforces(Guard::Doubts)), build_unfiled(state, number)];
+        let (mut places, stakes): (Vec<Place>, Vec<Stake>) = built.into_iter().unzip();
+        places.push(rest);
+        let places = Arc::new(PlaceGroup::new(result.counts.len(), places));
+        groups.push(Arc::new(GroupPlaces { places, stakes, rest: Rest::default() }));
+
+        let places = groups.iter().map(|group| Arc::clone(&group.places)).collect();
+        self.worlds.0.insert(number, Ballots::new(result.counts.len(), result.remote_counts.clone(), places));
+        self.groups.insert(number, groups);
+    }
+}
+
+/// Builds the units' places in one constituency.
+pub(super) struct PlaceBuilder<'b, 'a> {
+    pub(super) scenarios: &'b Scenarios<'a>,
+    pub(super) evidence: Evidence<'b>,
+    /// The evidence about the constituency.
+    pub(super) own: &'b EvidenceByGroup<'b>,
+    pub(super) has_open_acts: bool,
+}
+
+impl PlaceBuilder<'_, '_> {
+    fn build(&self, group: usize) -> GroupPlaces {
+        let &Self { scenarios, evidence, own, has_open_acts } = self;
+        let state = evidence.state;
+        let none = OpenActs::default();
+        let open = if has_open_acts { evidence.open } else { &none };
+        let is_weighed = state.enforces(Guard::Doubts);
+        let questions = own.get(&group).filter(|_| is_weighed).map_or(&[][..], |found| &found.questions);
+        let is_served = |unit: &UnitId| {
+            let definition = state.definition();
+            definition.has_roll() || definition.shown_constituency(unit.station) == scenarios.constituency.number
+        };
+        let has_open_act = |unit: &UnitId| open.annulments.contains_key(unit) || open.recounts.contains_key(unit);
+        let with_open_acts = evidence.groups.all()[group].units.iter().copied().filter(has_open_act).filter(is_served);
+        let asked = questions.iter().filter_map(|question| question.unit);
+        let units = scenarios
+            .own_and_outstanding_units(group)
+            .chain(asked)
+            .chain(with_open_acts)
+            .sorted()
+            .dedup()
+            .collect_vec();
+
+        let mut listed = Place::default();
         let mut built = Vec::new();
         for &unit in &units {
             let Some(mut part) = scenarios.contribution(unit) else { continue };
-            rest.line = subtract(rest.line, part.line);
-            rest.electorate = subtract(rest.electorate, part.electorate);
-            rest.cancelled = subtract(rest.cancelled, part.cancelled.unwrap_or_default());
+            listed.line.add(part.line);
+            listed.electorate.add(part.electorate);
+            listed.cancelled.add(part.cancelled.unwrap_or_default());
             if open.recounts.contains_key(&unit) {
                 part.outstanding.get_or_insert(Reason::RecountAwaited);
             }
@@ -66,22 +131,11 @@ impl Places {
             let builder = StakeBuilder::new(Some(unit), step, part, asked);
             built.push(builder.build(state, open.annulments.contains_key(&unit)));
         }
-        built.push(build_remote_total(state, result, is_weighed));
-        built.push(build_unfiled(state, number));
-
-        // Every other unit has a hidden cell at most, and only adds to the bound.
-        let sum_others = |effect: Effect| {
-            let causes = result.bound.causes.iter().filter(|cause| cause.effect == effect);
-            let others = causes.flat_map(|cause| &cause.units).filter(|one| units.binary_search(&one.unit).is_err());
-            others.map(|one| one.ballots).fold(0, u64::saturating_add)
-        };
-        let [added, withdrawn] = [Effect::Missing, Effect::Excess].map(sum_others);
-        rest.readings.push(PlaceContents { added, withdrawn, ..PlaceContents::default() });
-
-        let (mut places, stakes): (Vec<Place>, Vec<Stake>) = built.into_iter().unzip();
-        places.push(rest);
-        self.worlds.0.insert(number, Ballots::new(result.counts.len(), result.remote_counts.clone(), places));
-        self.stakes.insert(number, stakes);
+        let [added, withdrawn] =
+            [Effect::Missing, Effect::Excess].map(|one| scenarios.sum_uncertain(group, one, &units));
+        let rest = Rest { listed, others: PlaceContents { added, withdrawn, ..PlaceContents::default() } };
+        let (places, stakes) = built.into_iter().unzip();
+        GroupPlaces { places: Arc::new(PlaceGroup::new(scenarios.constituency.positions(), places)), stakes, rest }
     }
 }
 
@@ -113,7 +167,7 @@ fn build_unfiled(state: &State, constituency: u32) -> (Place, Stake) {
     let asked = [Question {
         unit: None,
         constituency,
-        figure: Figure::Size(state.unfiled_ballots(constituency)),
+        figure: Figure::Size(state.unfiled_ballots(constituency)).into(),
         source: Source::Protocol,
         reason: Reason::BallotsUnfiled,
         is_size_attested: false,

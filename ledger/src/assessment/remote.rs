@@ -9,11 +9,11 @@ use crate::state::{Document, State};
 use crate::tally::Reason;
 
 /// Returns the figures that may be true instead of the remote total in force.
-pub(super) fn list_questions(state: &State, constituency: u32) -> Vec<Question<'_>> {
-    let ask = |figure, source, reason| Question {
+pub(super) fn list_questions(state: &State, constituency: u32) -> Vec<Question> {
+    let ask = |figure: Figure<'_>, source, reason| Question {
         unit: None,
         constituency,
-        figure,
+        figure: figure.into(),
         source,
         reason,
         is_size_attested: false,

@@ -87,7 +87,7 @@ fn measure_change(from: &PlaceContents, to: &PlaceContents) -> Shift {
 /// Builds one place and its stake.
 pub(super) struct StakeBuilder<'b> {
     part: Contribution<'b>,
-    asked: &'b [Question<'b>],
+    asked: &'b [Question],
     /// The most ballots that the place may hold if its protocol proves nothing.
     most: u64,
     place: Place,
@@ -95,7 +95,7 @@ pub(super) struct StakeBuilder<'b> {
 }
 
 impl<'b> StakeBuilder<'b> {
-    pub(super) fn new(unit: Option<UnitId>, step: Step, part: Contribution<'b>, asked: &'b [Question<'b>]) -> Self {
+    pub(super) fn new(unit: Option<UnitId>, step: Step, part: Contribution<'b>, asked: &'b [Question]) -> Self {
         let place = Place {
             line: part.line,
             electorate: part.electorate,
@@ -111,7 +111,7 @@ impl<'b> StakeBuilder<'b> {
     /// `has_open_annulment` says that the unit may or may not end up annulled.
     pub(super) fn build(mut self, state: &State, has_open_annulment: bool) -> (Place, Stake) {
         let has_line = majority_line(state.definition()).is_some();
-        let set_aside = self.asked.iter().find(|one| one.figure == Figure::SetAside).map(|one| one.reason);
+        let set_aside = self.asked.iter().find(|one| one.figure() == Figure::SetAside).map(|one| one.reason);
         let unusable = self.part.outstanding.or(set_aside);
         let annulled = PlaceContents { withdrawn: self.part.in_total, ..PlaceContents::default() };
         if self.part.cancelled.is_some() && !has_open_annulment {
@@ -122,7 +122,8 @@ impl<'b> StakeBuilder<'b> {
             }
             return (self.place, self.stake);
         }
-        self.place.readings.push(read_in_force(&self.part));
+        // Most places have only this reading, and a node keeps them all.
+        self.place.readings = vec![read_in_force(&self.part)];
         match unusable {
             Some(reason) => self.allow_anything(reason, has_line),
             None => self.add_readings(),
@@ -153,12 +154,12 @@ impl<'b> StakeBuilder<'b> {
     fn add_readings(&mut self) {
         let part = self.part;
         let stated = part.counted + part.uncounted;
-        let sizes = self.asked.iter().filter(|one| matches!(one.figure, Figure::Size(_)));
+        let sizes = self.asked.iter().filter(|one| matches!(one.figure(), Figure::Size(_)));
         let sizes = sizes.filter_map(|one| Some((one.ballots()?, one.reason)));
         let sizes: Vec<(u64, Reason)> = sizes.sorted_by_key(|(size, _)| Reverse(*size)).collect();
         // The counts come first, because they explain a loss better than a size that costs as much.
         for question in self.asked {
-            let (counts, unread) = match question.figure {
+            let (counts, unread) = match question.figure() {
                 Figure::Counts(counts) => (counts, 0),
                 Figure::Unread(ballots) => (&[][..], ballots),
                 Figure::Size(_) | Figure::SetAside | Figure::Line(_) | Figure::Electorate(_) => continue,
@@ -193,7 +194,7 @@ impl<'b> StakeBuilder<'b> {
     /// An annulled unit stays in the electorate, but its line does not count.
     fn widen_bases(&mut self, counts_line: bool) {
         for question in self.asked {
-            match question.figure {
+            match question.figure() {
                 Figure::Line(value) if counts_line => {
                     self.place.line = self.widen(self.place.line, self.part.line, value, question.reason, Effect::Base);
                 }

@@ -2,6 +2,7 @@
 
 use super::claim::Figure;
 use super::dispute::named_positions;
+use super::evidence::{Evidence, EvidenceByGroup};
 use super::unit::Question;
 use super::{Lead, Source, SummedDifference, change, changes};
 use crate::state::State;
@@ -16,11 +17,39 @@ pub(super) fn to_gains(votes: &[i64], source: Source) -> Vec<i64> {
     votes.iter().map(|votes| if source == Source::Official { *votes } else { -votes }).collect()
 }
 
-/// Adds up the differences at the counted units. `questions` is in ascending order of unit.
-pub(super) fn sum_differences(scenarios: &Scenarios<'_>, questions: &[Question<'_>]) -> Vec<SummedDifference> {
+/// Adds up the differences at the counted units, largest first.
+pub(super) fn sum_differences(
+    scenarios: &Scenarios<'_>,
+    evidence: Evidence<'_>,
+    own: &EvidenceByGroup<'_>,
+) -> Vec<SummedDifference> {
+    let mut sums: BTreeMap<Source, SummedDifference> = BTreeMap::new();
+    for (group, found) in own {
+        let kept = &evidence.kept[*group].sums.differences;
+        for part in kept.get(scenarios.constituency.number, || sum_group(scenarios, &found.questions)).iter() {
+            let sum = sums.entry(part.source).or_insert_with(|| start_sum(scenarios, part.source));
+            sum.units += part.units;
+            sum.ballots += part.ballots;
+            crate::tally::add(&mut sum.in_force, &part.in_force);
+            crate::tally::add(&mut sum.stated, &part.stated);
+        }
+    }
+    for sum in sums.values_mut() {
+        sum.gains = to_gains(&changes(&sum.in_force, &sum.stated), sum.source);
+    }
+    sums.into_values().sorted_by_key(|sum| Reverse(sum.ballots)).collect()
+}
+
+fn start_sum(scenarios: &Scenarios<'_>, source: Source) -> SummedDifference {
+    let zeros = || vec![0; scenarios.constituency.positions()];
+    SummedDifference { source, units: 0, ballots: 0, in_force: zeros(), stated: zeros(), gains: Vec::new() }
+}
+
+/// Adds up one group's differences, without their gains.
+fn sum_group(scenarios: &Scenarios<'_>, questions: &[Question]) -> Vec<SummedDifference> {
     let mut largest = BTreeMap::new();
     for question in questions {
-        let Figure::Counts(stated) = question.figure else { continue };
+        let Figure::Counts(stated) = question.figure() else { continue };
         let part = question.unit.and_then(|unit| scenarios.contribution(unit));
         let Some(part) = part.filter(|part| part.cancelled.is_none() && !part.shown.is_empty()) else { continue };
         let source = match question.source {
@@ -33,19 +62,15 @@ pub(super) fn sum_differences(scenarios: &Scenarios<'_>, questions: &[Question<'
     }
     let mut sums = Vec::new();
     for (source, units) in &largest.into_iter().chunk_by(|((source, _), _)| *source) {
-        let zeros = || vec![0; scenarios.constituency.positions()];
-        let mut sum =
-            SummedDifference { source, units: 0, ballots: 0, in_force: zeros(), stated: zeros(), gains: Vec::new() };
+        let mut sum = start_sum(scenarios, source);
         for (_, (ballots, in_force, stated)) in units {
             sum.units += 1;
             sum.ballots += ballots;
             crate::tally::add(&mut sum.in_force, in_force);
             crate::tally::add(&mut sum.stated, stated);
         }
-        sum.gains = to_gains(&changes(&sum.in_force, &sum.stated), source);
         sums.push(sum);
     }
-    sums.sort_by_key(|sum| Reverse(sum.ballots));
     sums
 }
 

@@ -2,7 +2,7 @@
 
 use super::answers::{Confirmations, answer_claims};
 use super::boards::{self, BoardCount};
-use super::claim::{Claim, Figure, Subject};
+use super::claim::{Claim, Figure, OwnedFigure, Subject};
 use super::objections::Objections;
 use super::open_acts::OpenActs;
 use super::{AccountStatus, Agreement, ExplainedFlag, Obstacle, Omission, Source, Step, UnitAssessment, accounts};
@@ -14,14 +14,15 @@ use crate::state::{DocumentKind, Legal, State};
 use crate::tally::Reason;
 use crate::verdict::{FlagCode, FlagKind};
 use itertools::Itertools as _;
+use std::sync::Arc;
 
 /// An unanswered figure about one pile.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Question<'a> {
+#[derive(Debug, Clone)]
+pub(super) struct Question {
     /// `None` for ballots that belong to no unit.
     pub(super) unit: Option<UnitId>,
     pub(super) constituency: u32,
-    pub(super) figure: Figure<'a>,
+    pub(super) figure: OwnedFigure,
     pub(super) source: Source,
     pub(super) reason: Reason,
     /// Whether some account of the number of ballots bears out the protocol's number for this pile.
@@ -30,21 +31,28 @@ pub(super) struct Question<'a> {
     pub(super) limit: Option<u64>,
 }
 
-impl Question<'_> {
+impl Question {
+    pub(super) fn figure(&self) -> Figure<'_> {
+        match &self.figure {
+            OwnedFigure::Counts(counts) => Figure::Counts(counts),
+            OwnedFigure::Other(figure) => *figure,
+        }
+    }
+
     /// Returns how many ballots the pile has if the figure is true, as far as that is possible.
     pub(super) fn ballots(&self) -> Option<u64> {
-        self.figure.ballots().map(|ballots| ballots.min(self.limit.unwrap_or(u64::MAX)))
+        self.figure().ballots().map(|ballots| ballots.min(self.limit.unwrap_or(u64::MAX)))
     }
 }
 
 /// A unit's assessment, with what the contests need from it.
-pub(super) struct Examination<'a> {
-    pub(super) assessment: UnitAssessment,
-    pub(super) questions: Vec<Question<'a>>,
-    pub(super) board_counts: Vec<BoardCount<'a>>,
+pub(super) struct Examination {
+    pub(super) assessment: Arc<UnitAssessment>,
+    pub(super) questions: Vec<Question>,
+    pub(super) board_counts: Vec<BoardCount>,
 }
 
-pub(super) fn examine<'a>(state: &'a State, legal: &Legal, open: &OpenActs<'_>, unit: UnitId) -> Examination<'a> {
+pub(super) fn examine(state: &State, legal: &Legal, open: &OpenActs, unit: UnitId) -> Examination {
     let subject = Subject::new(state, unit);
     let confirmations = Confirmations::for_unit(subject, &open.firm);
     let confirmed_by = confirmations.latest();
@@ -83,7 +91,7 @@ pub(super) fn examine<'a>(state: &'a State, legal: &Legal, open: &OpenActs<'_>, 
         objections: objections.reasons,
         accounts: claims.iter().map(|claim| claim.account.clone()).collect(),
     };
-    Examination { assessment, questions, board_counts }
+    Examination { assessment: Arc::new(assessment), questions, board_counts }
 }
 
 /// Returns the most ballots that the unit's own pile can hold, or `None` if nothing limits it.
@@ -124,7 +132,7 @@ fn list_questions<'a>(
     claims: &[Claim<'a>],
     objections: &Objections,
     limit: Option<u64>,
-) -> Vec<Question<'a>> {
+) -> Vec<Question> {
     let attests = |claim: &Claim<'_>, pile: u32| {
         matches!(claim.account.source, Source::Admissions | Source::StatedVoters | Source::Batches)
             && !claim.is_incomplete
@@ -133,6 +141,7 @@ fn list_questions<'a>(
     let ask = |constituency: u32, figure: Figure<'a>, source: Source, reason: Reason| {
         let is_size_attested =
             !matches!(figure, Figure::Size(_)) && claims.iter().any(|one| attests(one, constituency));
+        let figure = figure.into();
         Question { unit: Some(subject.unit), constituency, figure, source, reason, is_size_attested, limit: None }
     };
     let mut questions = Vec::new();

@@ -31,6 +31,7 @@ use std::sync::Arc;
 use tamga_platform::disk::DiskFile;
 use tamga_proof::genesis::Election;
 
+mod change_log;
 mod claim_log;
 mod collision_log;
 mod key_register;
@@ -61,6 +62,9 @@ pub use crate::rules::rolls::{OnTwoRolls, StationRoll};
 pub use crate::rules::statements::{RecordedRelease, RecordedStatement};
 pub use crate::rules::summary::{TableInForce, TerritorialTableInForce};
 pub use crate::tally::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
+#[doc(hidden)]
+pub use change_log::Changes;
+pub(crate) use change_log::{ChangeMark, Reach};
 pub(crate) use claim_log::{Document, DocumentKind, ReportedSizes, UnitClaims};
 pub(crate) use records::RecordIndex;
 pub(crate) use roll_leaves::RollLeaves;
@@ -197,6 +201,9 @@ pub struct State {
     #[n(39)]
     #[cbor(decode_with = "claim_log::decode")]
     pub(crate) claim_log: Option<claim_log::ClaimLog>,
+    /// The stations that the latest entries have changed. No verdict depends on them.
+    #[cbor(skip)]
+    pub(crate) change_log: change_log::ChangeLog,
 }
 
 /// The part of the state that concerns stated outcomes.

@@ -3,7 +3,7 @@
 //! A correction of the method, or a new counting rule, is a new revision. Earlier revisions stay computable, so that an
 //! auditor can check a statement by the method that its signers used.
 
-use super::{CertainResult, ElectedCandidate, basis_result, certain_results_by};
+use super::{CertainResult, ElectedCandidate, Filings, Groups, certain_results_by};
 use crate::codec;
 use crate::ids::Digest;
 use crate::kinds::{Basis, Constituency};
@@ -70,8 +70,10 @@ impl Revision {
 #[must_use]
 pub fn outcome_digest(state: &State, time_ms: u64, revision: Revision) -> Digest {
     let legal = state.legal_at(time_ms);
+    let groups = Groups::new(state.definition());
+    let filings = Filings { state, legal: &legal, groups: &groups };
     let row = |(constituency, result): (&Constituency, CertainResult)| {
-        let machine = basis_result(state, constituency, Basis::Machine, &legal).counts;
+        let machine = filings.basis_result(constituency, Basis::Machine).counts;
         let (winners, advancing, seats) = result.list_named();
         let CertainResult { counts, bound, outcome, .. } = result;
         (constituency.number, machine, counts, bound.missing, bound.excess, outcome.slug(), winners, advancing, seats)

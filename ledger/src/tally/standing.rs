@@ -1,7 +1,7 @@
 //! The effect of the legal acts in force on a constituency's result.
 
 use super::{Seats, SecondRound};
-use crate::kinds::{Basis, Constituency};
+use crate::kinds::Constituency;
 use crate::record::UnitId;
 use crate::state::{Legal, State};
 use serde::{Deserialize, Serialize};
@@ -46,10 +46,12 @@ impl LegalStatus {
     pub(super) fn new(state: &State, constituency: &Constituency, legal: &Legal) -> Self {
         let number = constituency.number;
         let declared = legal.declared.get(&number);
+        let definition = state.definition();
+        let is_own = |id: &UnitId| definition.has_unit(*id) && definition.shown_constituency(id.station) == number;
         Self {
             annulled_by: legal.annulled_constituencies.get(&number).cloned().unwrap_or_default(),
-            annulled_units: super::units_of(state, number).filter(|id| legal.is_annulled(*id)).collect(),
-            awaiting_recount: super::units_of(state, number).filter(|id| awaits_recount(state, *id, legal)).collect(),
+            annulled_units: legal.annulled_units.keys().copied().filter(is_own).collect(),
+            awaiting_recount: list_awaited_recounts(state, legal).filter(is_own).collect(),
             struck: legal.struck(number).collect(),
             without_seat: legal.without_seat(number),
             second_round: None,
@@ -97,8 +99,10 @@ impl Legal {
     }
 }
 
-/// Returns whether a recount was ordered and no hand protocol has been recorded since.
-pub(super) fn awaits_recount(state: &State, id: UnitId, legal: &Legal) -> bool {
-    let newest = state.unit(id).and_then(|unit| unit.protocol(Basis::Hand)).map(|protocol| protocol.leaf);
-    legal.recounts.get(&id).is_some_and(|ordered| newest.is_none_or(|leaf| leaf < *ordered))
+/// Iterates over the units that have filed no hand protocol since their recount was ordered, in ascending order.
+pub(super) fn list_awaited_recounts(state: &State, legal: &Legal) -> impl Iterator<Item = UnitId> {
+    let is_awaited = |(id, ordered): &(&UnitId, &u64)| {
+        state.definition().has_unit(**id) && state.hand_protocol(**id).is_none_or(|newest| newest.leaf < **ordered)
+    };
+    legal.recounts.iter().filter(is_awaited).map(|(id, _)| *id)
 }

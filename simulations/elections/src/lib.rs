@@ -12,6 +12,7 @@
 //! | `parallel` | the stories and checks of parallel counts |
 //! | `search` | runs seeds, shrinks failures, and counts what occurred |
 //! | `export` | writes a story as a signed ledger, for other implementations |
+//! | `replay` | gives the entries of a story to tests that follow a ledger |
 //! | `self_test` | the events that a run must reach, and the planted bugs that it must find |
 #![cfg(feature = "planted-bugs")]
 #![doc(hidden)]
@@ -25,6 +26,7 @@ mod oracle;
 mod parallel;
 mod random;
 mod remedy;
+mod replay;
 mod scenario;
 mod search;
 mod secrecy;
@@ -36,5 +38,6 @@ mod world;
 pub use export::{export_publication_seed, export_seed};
 pub use invariants::{Symptom, Violation};
 pub use parallel::{export_parallel_seed, play_parallel_seed, shrink_parallel};
+pub use replay::{for_each_ledger, replay_entry};
 pub use search::{Coverage, Failure, Rules, play_seed, remove_each_guard, remove_each_parallel_guard, shrink};
 pub use self_test::{BUGS, FULL_RUN_SEEDS, find_bug};

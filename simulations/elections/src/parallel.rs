@@ -13,6 +13,7 @@ use count::Count;
 use serde_json::{Value, json};
 use std::fmt;
 use tamga_ledger::irregularities::Guard;
+use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::parallel::{Comparison, official_differences, sample_status};
 use tamga_platform::planted;
 
@@ -221,6 +222,11 @@ pub fn play_parallel_seed(rules: &Rules, seed: u64) -> (Vec<Violation>, Coverage
     let (setting, moves) = generate(seed);
     let count = play(rules, &setting, &moves);
     (count.violations, count.coverage)
+}
+
+pub(crate) fn write_parallel_ledger(rules: &Rules, seed: u64) -> Vec<NewLeaf> {
+    let (setting, moves) = generate(seed);
+    play(rules, &setting, &moves).ledger.leaves
 }
 
 /// Shrinks a seed's parallel count for as long as it shows `symptom`, and tells the story that is left.

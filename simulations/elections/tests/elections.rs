@@ -4,6 +4,7 @@
 
 mod contradictions;
 mod national;
+mod views;
 
 use std::io::Write as _;
 use std::path::Path;

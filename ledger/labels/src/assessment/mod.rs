@@ -75,17 +75,16 @@ pub struct EvidenceSummary {
     pub machine_differences: BTreeMap<UnitId, MachineDifference>,
 }
 
-impl EvidenceSummary {
-    /// Summarises an assessment.
+impl ContestEvidence {
+    /// Summarises every contest. `attention` has the units that need a second look.
     #[must_use]
-    pub fn new(assessment: &Assessment) -> Self {
-        let attention: Vec<UnitAssessment> = assessment.needing_attention().into_iter().cloned().collect();
+    pub fn list(contests: &[ContestAssessment], attention: &[&UnitAssessment]) -> Vec<Self> {
         let summarise = |contest: &ContestAssessment| {
             let constituency = contest.result.constituency;
-            ContestEvidence {
+            Self {
                 constituency,
                 standing: contest.standing,
-                revision: assessment.revision,
+                revision: tamga_ledger::assessment::REVISION,
                 margin: contest.margin,
                 differences: contest.differences.clone(),
                 units_differing: contest.units_differing,
@@ -95,9 +94,19 @@ impl EvidenceSummary {
                 open_acts: contest.open_acts.clone(),
             }
         };
+        contests.iter().map(summarise).collect()
+    }
+}
+
+impl EvidenceSummary {
+    /// Summarises an assessment.
+    #[must_use]
+    pub fn new(assessment: &Assessment) -> Self {
+        let attention: Vec<UnitAssessment> = assessment.needing_attention().into_iter().cloned().collect();
+        let contests = ContestEvidence::list(&assessment.contests, &attention.iter().collect::<Vec<_>>());
         let differences = assessment.units.iter().filter_map(MachineDifference::from_unit);
         let machine_differences = differences.map(|one| (one.unit, one)).collect();
-        Self { contests: assessment.contests.iter().map(summarise).collect(), attention, machine_differences }
+        Self { contests, attention, machine_differences }
     }
 
     /// Looks up a constituency.

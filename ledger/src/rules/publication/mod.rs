@@ -25,7 +25,7 @@ use std::collections::BTreeMap;
 pub(crate) struct PublicationState {
     /// Whether any machine protocol has been filed. Until then, no station is expected to have one.
     #[n(0)]
-    pub(super) has_machine_counts: bool,
+    pub(crate) has_machine_counts: bool,
     #[n(1)]
     remote_totals: BTreeMap<(Basis, u32), RemoteTotalInForce>,
 }

@@ -7,7 +7,7 @@ use crate::definition::{Base, Definition};
 use crate::kinds::Basis;
 use crate::record::UnitId;
 use crate::state::{ProtocolInForce, State, UnitState};
-use crate::tally::{Shares, share, shares_of, without};
+use crate::tally::{Group, Shares, share, shares_of, without};
 use serde::{Deserialize, Serialize};
 
 /// The kind of denominator used for vote shares, such as valid ballots or voters on the roll.
@@ -91,16 +91,26 @@ pub(super) struct Participation {
 
 impl Participation {
     pub(super) fn of_constituency(units: &TallyUnits<'_>, constituency: u32) -> Self {
-        let definition = units.state.definition();
-        let is_national = definition.constituencies().len() == 1;
         let remote = units.state.remote_total(Basis::Hand, constituency).map_or(0, |total| total.ballots);
         let mut sums = Self { identified: remote, ballots: remote, ..Self::default() };
+        for group in units.serving_groups(constituency) {
+            let kept = &group.sums.certain.participation;
+            sums.add(&kept.get(constituency, || Self::from_group(units, group, constituency)));
+        }
+        sums
+    }
+
+    fn from_group(units: &TallyUnits<'_>, group: &Group, constituency: u32) -> Self {
+        let definition = units.state.definition();
+        let is_national = definition.constituencies().len() == 1;
+        let mut sums = Self::default();
         if definition.has_roll() {
-            let stations = definition.stations().values();
+            let stations = definition.stations().range(group.stations.clone()).map(|(_, station)| station);
             let stations = stations.filter(|station| is_national || station.constituency == constituency);
             sums.roll = stations.map(|station| roll_size(units.state, station.number)).sum();
         }
-        for unit in units.serving(constituency) {
+        for unit in units.serving(group, constituency) {
+            let unit = &unit;
             if !definition.has_roll() {
                 let electorate = units.electorate(unit);
                 sums.roll += electorate.min;
@@ -119,6 +129,17 @@ impl Participation {
             sums.turnout_line += read_line(units, unit, &definition.choices().turnout_base).min;
         }
         sums
+    }
+
+    pub(super) const fn add(&mut self, other: &Self) {
+        let Self { roll, roll_growth_max, identified, ballots, share_line, turnout_line, line_shortfall } = *other;
+        self.roll += roll;
+        self.roll_growth_max += roll_growth_max;
+        self.identified += identified;
+        self.ballots += ballots;
+        self.share_line.add(share_line);
+        self.turnout_line += turnout_line;
+        self.line_shortfall += line_shortfall;
     }
 
     /// Returns the largest electorate that the outstanding protocols may lead to.

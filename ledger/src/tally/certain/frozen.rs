@@ -220,7 +220,7 @@ impl State {
         let contests = constituencies.iter().map(freeze).collect::<Option<_>>().ok_or(Refusal::OutcomeUndecided)?;
         let totals = constituencies.iter().map(|number| (*number, TotalInForce::new(&units, *number))).collect();
         let has_roll = |id: UnitId| !id.is_mobile() && rolls.as_ref().is_some_and(|all| all.contains_key(&id.station));
-        let frozen = units.all.iter().map(|unit| (unit.id, freeze_unit(&units, unit, &totals, has_roll(unit.id))));
+        let frozen = units.all().map(|unit| (unit.id, freeze_unit(&units, &unit, &totals, has_roll(unit.id))));
         let frozen = frozen.filter_map(|(id, unit)| Some((id, unit?))).collect();
         Ok(FrozenResults { contests, units: frozen, annulled: legal.annulled_units.keys().copied().collect(), rolls })
     }

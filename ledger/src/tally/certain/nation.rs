@@ -4,11 +4,12 @@ use super::bases::Participation;
 use super::bound::Count;
 use super::contest::Interval;
 use super::counting::{CLOSED_LISTS, Nation};
-use super::proof::{Ballots, LinearForm, Place, PlaceContents, World, Worlds};
+use super::proof::{Ballots, LinearForm, Place, PlaceContents, PlaceGroup, World, Worlds};
 use super::units::TallyUnits;
 use crate::kinds::Constituency;
-use crate::tally::add;
+use crate::tally::{Group, add};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// The national sums on the counts so far, and everything that the constituencies' bounds allow instead.
 pub(super) struct BoundedNation {
@@ -64,7 +65,7 @@ pub(super) fn sum_nation(units: &TallyUnits<'_>, world: &World) -> Nation {
 }
 
 /// The shown counts and the electorate of a constituency's part of each region.
-type RegionalParts = BTreeMap<u32, (Vec<u64>, u64)>;
+pub(super) type RegionalParts = BTreeMap<u32, (Vec<u64>, u64)>;
 
 /// Returns a constituency as one place, which its bound can change. Its part of each region can change as much.
 pub(super) fn bound_ballots(count: &Count, participation: &Participation, regions: RegionalParts) -> Ballots {
@@ -84,16 +85,30 @@ pub(super) fn bound_ballots(count: &Count, participation: &Participation, region
         ..bound(counts, electorate)
     });
     let whole = bound(count.counts.clone(), participation.roll);
-    Ballots::new(count.counts.len(), Vec::new(), parts.chain([whole]).collect())
+    let places = PlaceGroup::new(count.counts.len(), parts.chain([whole]).collect());
+    Ballots::new(count.counts.len(), Vec::new(), vec![Arc::new(places)])
 }
 
 /// Remote totals belong to no region.
 fn sum_regional_parts(units: &TallyUnits<'_>, constituency: &Constituency) -> RegionalParts {
     let mut parts = RegionalParts::new();
-    for unit in units.serving(constituency.number).filter(|unit| unit.shown == constituency.number) {
+    for group in units.groups.showing(constituency.number) {
+        let part = group.sums.certain.regions.get(constituency.number, || sum_group(units, group, constituency));
+        for (region, (counts, electorate)) in part.iter() {
+            let sum = parts.entry(*region).or_insert_with(|| (vec![0; constituency.positions()], 0));
+            add(&mut sum.0, counts);
+            sum.1 += electorate;
+        }
+    }
+    parts
+}
+
+fn sum_group(units: &TallyUnits<'_>, group: &Group, constituency: &Constituency) -> RegionalParts {
+    let mut parts = RegionalParts::new();
+    for unit in units.in_group(group).filter(|unit| unit.shown == constituency.number) {
         let Some(region) = units.state.definition().region_of(unit.id.station) else { continue };
         let (counts, electorate) = parts.entry(region.number).or_insert_with(|| (vec![0; constituency.positions()], 0));
-        *electorate += units.electorate(unit).min;
+        *electorate += units.electorate(&unit).min;
         add(counts, unit.counted().map_or(&[], |protocol| &protocol.counts));
     }
     parts

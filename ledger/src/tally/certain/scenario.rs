@@ -1,13 +1,14 @@
 //! Computes a constituency's result as if its units had reported other figures.
 
 use super::bases::{read_line, share_base};
+use super::bound::GroupCount;
 use super::calculation::Calculation;
 use super::contest::Interval;
 use super::nation::{list_constituencies, sum_nation};
 use super::proof::{LinearForm, Place, Proof, World, Worlds};
 use super::total::TotalInForce;
 use super::units::{Checks, TallyUnits, hidden_ballots};
-use super::{CertainResult, Reason};
+use super::{CertainResult, Effect, Reason};
 use crate::kinds::Constituency;
 use crate::record::UnitId;
 
@@ -152,13 +153,30 @@ impl<'a> Scenarios<'a> {
 
     /// Iterates over the units that can have ballots for the constituency, and says whether each is outstanding.
     pub(crate) fn serving_units(&self) -> impl Iterator<Item = (UnitId, bool)> {
-        self.units.serving(self.constituency.number).map(|unit| (unit.id, unit.is_outstanding()))
+        let number = self.constituency.number;
+        let units = self.units.serving_groups(number).flat_map(move |group| self.units.serving(group, number));
+        units.map(|unit| (unit.id, unit.is_outstanding()))
     }
 
-    /// Iterates over the units that show the constituency's counts or are outstanding.
-    pub(crate) fn own_and_outstanding_units(&self) -> impl Iterator<Item = UnitId> {
+    /// Iterates over the positions of the groups that have such units, in ascending order.
+    pub(crate) fn serving_groups(&self) -> impl Iterator<Item = usize> {
+        self.units.serving_groups(self.constituency.number).map(|group| group.index)
+    }
+
+    /// Iterates over a group's units that show the constituency's counts or are outstanding.
+    pub(crate) fn own_and_outstanding_units(&self, group: usize) -> impl Iterator<Item = UnitId> {
         let number = self.constituency.number;
-        self.units.serving(number).filter(move |unit| unit.shown == number || unit.is_outstanding()).map(|unit| unit.id)
+        let units = self.units.serving(&self.units.groups.all()[group], number);
+        units.filter(move |unit| unit.shown == number || unit.is_outstanding()).map(|unit| unit.id)
+    }
+
+    /// Returns the ballots that a group's units add to the bound with one effect, except those of the `listed` units,
+    /// which are in ascending order.
+    pub(crate) fn sum_uncertain(&self, group: usize, effect: Effect, listed: &[UnitId]) -> u64 {
+        let part = GroupCount::get(self.units, &self.units.groups.all()[group], self.constituency, &self.total);
+        let others =
+            part.uncertain.iter().filter(|(_, own, one)| *own == effect && listed.binary_search(&one.unit).is_err());
+        others.map(|(_, _, one)| one.ballots).fold(0, u64::saturating_add)
     }
 
     /// Returns the positions of the candidates who can take a seat.
@@ -169,7 +187,7 @@ impl<'a> Scenarios<'a> {
     pub(crate) fn contribution(&self, id: UnitId) -> Option<Contribution<'a>> {
         let units = self.units;
         let number = self.constituency.number;
-        let unit = units.all.get(units.all.binary_search_by_key(&id, |unit| unit.id).ok()?)?;
+        let unit = &units.get(id)?;
         let mut part = Contribution {
             outstanding: unit.protocol.err().or(unit.awaits_recount.then_some(Reason::RecountAwaited)),
             corroborated: u64::MAX - units.surplus(unit, number, u64::MAX),

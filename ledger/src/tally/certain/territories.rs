@@ -9,7 +9,7 @@ use super::units::{TallyUnit, TallyUnits};
 use super::{ShareBase, Turnout};
 use crate::kinds::Basis;
 use crate::state::{Legal, State};
-use crate::tally::{Coverage, Shares, add};
+use crate::tally::{Coverage, Group, Shares, add};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -52,23 +52,37 @@ pub struct TerritoryCounts {
 /// Computes the result of every territory, in order of number. Returns an empty list if the definition has none.
 #[must_use]
 pub fn territory_results(state: &State, legal: &Legal) -> Vec<TerritoryResult> {
-    let territories = state.definition().territories();
-    if territories.is_empty() {
-        return Vec::new();
-    }
-    let units = TallyUnits::new(state, legal);
-    let mut sums: BTreeMap<u32, TerritorySums> = BTreeMap::new();
-    for territory in territories {
-        for number in [territory.number, territory.parent].into_iter().filter(|number| *number != 0) {
-            let sum = sums.entry(number).or_default();
-            territory.stations.iter().for_each(|station| sum.add_station(&units, *station));
+    sum_territories(&TallyUnits::new(state, legal))
+}
+
+pub(crate) fn sum_territories(units: &TallyUnits<'_>) -> Vec<TerritoryResult> {
+    let territories = units.state.definition().territories().iter();
+    let mut sums: BTreeMap<u32, TerritorySums> =
+        territories.map(|one| (one.number, TerritorySums::default())).collect();
+    for group in units.groups.all() {
+        for (territory, part) in group.sums.certain.territories.get_or_init(|| sum_group(units, group)) {
+            sums.entry(*territory).or_default().add(part);
         }
     }
-    sums.into_iter().map(|(territory, sum)| sum.finish(&units, territory)).collect()
+    sums.into_iter().map(|(territory, sum)| sum.finish(units, territory)).collect()
+}
+
+fn sum_group(units: &TallyUnits<'_>, group: &Group) -> BTreeMap<u32, TerritorySums> {
+    let mut sums: BTreeMap<u32, TerritorySums> = BTreeMap::new();
+    for station in group.units.chunk_by(|first, second| first.station == second.station) {
+        let Some(number) = station.first().map(|unit| unit.station) else { continue };
+        let Some(territory) = units.state.definition().territory_of(number) else { continue };
+        for territory in [territory.number, territory.parent].into_iter().filter(|number| *number != 0) {
+            let sum = sums.entry(territory).or_default();
+            sum.add_station(units, number);
+            station.iter().filter_map(|id| units.get(*id)).for_each(|unit| sum.add_unit(units, &unit));
+        }
+    }
+    sums
 }
 
 #[derive(Default)]
-struct TerritorySums {
+pub(super) struct TerritorySums {
     stations: u32,
     protocols: Coverage,
     hidden_ballots: u64,
@@ -79,6 +93,20 @@ struct TerritorySums {
 }
 
 impl TerritorySums {
+    fn add(&mut self, other: &Self) {
+        let Self { stations, protocols, hidden_ballots, participation, shown } = other;
+        self.stations += stations;
+        self.protocols.add(*protocols);
+        self.hidden_ballots += hidden_ballots;
+        self.participation.add(participation);
+        for (constituency, (counts, bases)) in shown {
+            let empty = || (vec![0; counts.len()], Participation::default());
+            let sum = self.shown.entry(*constituency).or_insert_with(empty);
+            add(&mut sum.0, counts);
+            sum.1.add(bases);
+        }
+    }
+
     fn add_station(&mut self, units: &TallyUnits<'_>, station: u32) {
         let definition = units.state.definition();
         let roll = roll_size(units.state, station);
@@ -87,10 +115,6 @@ impl TerritorySums {
         if let Some(constituency) = definition.constituency(definition.shown_constituency(station)) {
             let empty = || (vec![0; constituency.positions()], Participation::default());
             self.shown.entry(constituency.number).or_insert_with(empty).1.roll += roll;
-        }
-        let first = units.all.partition_point(|unit| unit.id.station < station);
-        for unit in units.all.iter().skip(first).take_while(|unit| unit.id.station == station) {
-            self.add_unit(units, unit);
         }
     }
 

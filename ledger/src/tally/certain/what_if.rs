@@ -50,10 +50,10 @@ pub(in crate::tally) fn find_flips(state: &State, constituency: &Constituency, l
     if !matches!(now.outcome, Outcome::Elected | Outcome::SecondRound) {
         return Vec::new();
     }
-    let shows_counts = |unit: &&TallyUnit<'_>| {
+    let shows_counts = |unit: &TallyUnit<'_>| {
         unit.shown == constituency.number && unit.protocol.is_ok_and(|protocol| !protocol.counts.is_empty())
     };
-    let showing: Vec<&TallyUnit<'_>> = units.all.iter().filter(shows_counts).collect();
+    let showing: Vec<TallyUnit<'_>> = units.all().filter(shows_counts).collect();
     let mut flips = Vec::new();
     for station in showing.chunk_by(|first, second| first.id.station == second.id.station) {
         let is_one_change = station.len() > 1 && station.iter().map(|unit| unit.is_annulled).all_equal();
@@ -76,7 +76,7 @@ pub(in crate::tally) fn find_flips(state: &State, constituency: &Constituency, l
 
 /// Simulates reinstating (`into_count` is true) or annulling (false) the units in `place`, by adding their published
 /// counts to the result or subtracting them.
-fn shift_place(calculation: &mut Calculation<'_>, units: &TallyUnits<'_>, place: &[&TallyUnit<'_>], into_count: bool) {
+fn shift_place(calculation: &mut Calculation<'_>, units: &TallyUnits<'_>, place: &[TallyUnit<'_>], into_count: bool) {
     let shift = |sum: u64, part: u64, up: bool| if up { sum.saturating_add(part) } else { sum.saturating_sub(part) };
     let shift_both =
         |sum: Interval, part, up| Interval { min: shift(sum.min, part, up), max: shift(sum.max, part, up) };
@@ -88,7 +88,7 @@ fn shift_place(calculation: &mut Calculation<'_>, units: &TallyUnits<'_>, place:
         let ballots = protocol.counts.iter().sum();
         calculation.count.annulled = shift_both(calculation.count.annulled, ballots, !into_count);
         let line =
-            read_line(units, &TallyUnit { is_annulled: false, ..**unit }, share_base(units.state.definition())).min;
+            read_line(units, &TallyUnit { is_annulled: false, ..*unit }, share_base(units.state.definition())).min;
         calculation.participation.share_line = shift_both(calculation.participation.share_line, line, into_count);
     }
 }

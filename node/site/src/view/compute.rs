@@ -1,5 +1,6 @@
-//! Computes a [`View`] from the judging state. This runs in the node's apply stage for every pending checkpoint. Each
-//! view shares its unchanged parts with the previous one, which keeps unpublished views cheap.
+//! Computes a [`View`] from the judging state. This runs in the node's apply stage for every pending checkpoint, and
+//! no record is judged meanwhile. So only the stations that have changed are computed again, and each view shares the
+//! others with the previous one, which also keeps unpublished views small.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -7,18 +8,21 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use tamga_labels::parallel::remove_winners;
+use tamga_ledger::assessment::RunningResults;
 use tamga_ledger::documents::DocumentFilter;
-use tamga_ledger::kinds::{Basis, CountersignFinding, HolderClass, Kind, Stage};
+use tamga_ledger::kinds::{Basis, CountersignFinding, HolderClass, Stage};
 use tamga_ledger::record::UnitId;
-use tamga_ledger::state::{HourCount, ProtocolInForce, State, UnitState, UnitStatus, in_force};
+use tamga_ledger::state::{Changes, HourCount, ProtocolInForce, State, UnitState, UnitStatus};
 use tamga_ledger::summary::{paper_code, paper_qr};
-use tamga_ledger::tally::{CertainResult, Tally, tally_from_certain};
+use tamga_ledger::tally::CertainResult;
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::panic_text;
 
-use super::assessed::Assessor;
+use super::assessed::AssessedResults;
+use super::changed_rows::{share, update_rows};
 use super::decisions::decisions;
 use super::equipment::Pieces;
+use super::supplement::EarlierSupplement;
 use super::{
     ConstituencyTurnout, CountersignedView, Decisions, ProtocolView, Supplement, Supplements, Turnout, UnitView, View,
 };
@@ -35,13 +39,8 @@ pub struct Views {
 
 #[derive(Debug, Default)]
 struct ViewCache {
-    units: BTreeMap<UnitId, Arc<UnitView>>,
     pieces: Pieces,
-    assessor: Assessor,
-    /// The cached results and decisions. The cache key has two parts: the number of entries of each relevant kind, and
-    /// the legal acts in force. The key includes the acts because an act can take effect without a new entry being
-    /// added.
-    results: Option<([u64; 15], Vec<u64>, Results)>,
+    results: RunningResults,
     /// The last view whose figures were computed successfully.
     whole: Option<Arc<View>>,
     /// The supplementary figures for the last successfully computed view, such as each constituency's certain result.
@@ -49,8 +48,6 @@ struct ViewCache {
     /// The ledger time at which to retry after a failure to compute the figures, in Unix milliseconds.
     rests_until_ms: u64,
 }
-
-type Results = (Arc<Tally>, Arc<Decisions>);
 
 impl Views {
     /// Creates an instance that stores each view's supplementary figures, such as certain results, in `supplements`.
@@ -141,80 +138,41 @@ fn view_without_figures(state: &State) -> View {
 
 impl ViewCache {
     fn figures(&mut self, state: &State) -> View {
-        let has_rules_4 = state.election().is_some_and(|election| election.rules_version >= 4);
+        let legal = state.legal();
         let equipment = self.pieces.follow(state);
-        let units = self.units(state);
-        let assessed = self.assessor.assess(state, &units, &self.supplement);
+        let current = self.results.update(state, &legal);
+        let before = self.whole.as_deref();
+        let units = update_units(state, &current.changes, &self.pieces, before.map_or(&[], |view| &view.units));
+        let assessed = AssessedResults::new(state, &legal, &current);
+        let has_rules_4 = state.election().is_some_and(|election| election.rules_version >= 4);
         let certain = if has_rules_4 { &assessed.certain[..] } else { &[] };
-        let (results, decisions) = self.results(state, certain);
+        let mut tally = current.tally(certain);
+        let decisions = if state.definition().is_parallel() {
+            remove_winners(&mut tally);
+            Decisions::default()
+        } else {
+            decisions(state, &legal)
+        };
+        let results = share(tally, before.map(|view| &view.results));
+        let decisions = share(decisions, before.map(|view| &view.decisions));
         let turnout =
             if state.definition().is_protocols_only() { turnout_from_protocols(certain) } else { turnout(state) };
         let view = View { turnout, results, decisions, equipment, units, ..view_without_figures(state) };
+        let earlier =
+            EarlierSupplement { supplement: &self.supplement, time_ms: before.map_or(0, |view| view.time_ms) };
         // This comes last, so that a panic leaves the supplement of the previous figures in place.
-        self.supplement = Arc::new(Supplement::compute(state, &view.results, assessed, &self.supplement));
+        self.supplement = Arc::new(Supplement::compute(state, &legal, &current, &view.results, assessed, earlier));
         view
     }
+}
 
-    fn results(&mut self, state: &State, certain: &[CertainResult]) -> Results {
-        let inputs = [
-            Kind::DefinitionPart,
-            Kind::StationPhase,
-            Kind::BallotBatch,
-            Kind::TotalOpening,
-            Kind::Protocol,
-            Kind::SummaryTable,
-            Kind::LegalAct,
-            Kind::Case,
-            // These change which counts are still expected.
-            Kind::UnitClosure,
-            Kind::UnitSetup,
-            Kind::Seal,
-            // These change the opened totals or the bound on uncounted ballots.
-            Kind::CellProof,
-            Kind::ShareComplaint,
-            Kind::Release,
-            Kind::AdmissionTable,
-        ];
-        let entries = inputs.map(|kind| state.counts().by_kind.get(&kind).map_or(0, |counts| counts.iter().sum()));
-        let legal_ms = state.legal_time_ms(state.time_ms());
-        let acts: Vec<u64> = in_force(state.acts(), legal_ms).iter().map(|act| act.leaf).collect();
-        match &self.results {
-            // Almost every entry of a parallel count changes its tally.
-            _ if state.definition().is_parallel() => {
-                let mut tally = tally_from_certain(state, state.legal(), certain);
-                remove_winners(&mut tally);
-                (Arc::new(tally), Arc::default())
-            }
-            // Without a roll, remote totals and the closing of the polls change the tally too.
-            Some((before, standing, results))
-                if state.definition().has_roll() && *before == entries && *standing == acts =>
-            {
-                results.clone()
-            }
-            _ => {
-                let tally = tally_from_certain(state, state.legal(), certain);
-                let computed = (Arc::new(tally), Arc::new(decisions(state, &state.legal())));
-                self.results = Some((entries, acts, computed.clone()));
-                computed
-            }
-        }
-    }
-
-    fn units(&mut self, state: &State) -> Vec<Arc<UnitView>> {
-        let unknown = UnitState::default();
-        let mut units = Vec::with_capacity(self.units.len());
-        for id in state.definition().units() {
-            let last = self.units.get(&id);
-            let unit = unit_view(state, id, state.unit(id).unwrap_or(&unknown), &self.pieces, last.map(|last| &**last));
-            let shared = match last {
-                Some(before) if **before == unit => Arc::clone(before),
-                _ => Arc::new(unit),
-            };
-            self.units.insert(id, Arc::clone(&shared));
-            units.push(shared);
-        }
-        units
-    }
+fn update_units(state: &State, changes: &Changes, pieces: &Pieces, previous: &[Arc<UnitView>]) -> Vec<Arc<UnitView>> {
+    let unknown = UnitState::default();
+    let describe = |id: UnitId| {
+        let last = previous.binary_search_by_key(&id, |view| view.unit).ok().and_then(|place| previous.get(place));
+        [share(unit_view(state, id, state.unit(id).unwrap_or(&unknown), pieces, last.map(|last| &**last)), last)]
+    };
+    update_rows(state, changes, previous, |view| view.unit.station, describe)
 }
 
 /// Returns the deadline for the Roll seal, which is the time at which the first polling station opens. Returns `None`
@@ -225,7 +183,7 @@ fn roll_due_ms(state: &State) -> Option<u64> {
     // Any part of the definition may still say that there is no roll.
     let has_roll = state.definition().has_roll() && state.is_defined();
     let due = has_deadline && has_roll && state.seal(Stage::Roll).is_none();
-    state.definition().stations().values().map(|station| station.opens_ms).min().filter(|_| due)
+    due.then(|| state.definition().stations().values().map(|station| station.opens_ms).min())?
 }
 
 fn roll_of(state: &State, station: u32) -> u64 {
@@ -366,7 +324,7 @@ fn turnout_from_protocols(certain: &[CertainResult]) -> Turnout {
 
 #[cfg(test)]
 mod tests {
-    use tamga_ledger::tally::{BasisResult, ConstituencyResult, Coverage};
+    use tamga_ledger::tally::{BasisResult, ConstituencyResult, Coverage, Tally};
 
     use super::*;
 

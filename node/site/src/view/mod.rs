@@ -3,6 +3,7 @@
 //! | file | purpose |
 //! |---|---|
 //! | `assessed` | the assessment of each contest and unit |
+//! | `changed_rows` | replaces the rows of the stations that have changed |
 //! | `compute` | computes a [`View`] from the judging state at a pending checkpoint |
 //! | `decisions` | acts, cases and summary tables |
 //! | `equipment` | equipment in custody, by item and by unit |
@@ -14,6 +15,7 @@
 //! A view is a pure function of the entries below its size.
 
 mod assessed;
+mod changed_rows;
 mod compute;
 mod decisions;
 mod equipment;

@@ -8,7 +8,9 @@ use tamga_labels::assessment::open_notes;
 use tamga_ledger::irregularities::{KeyIrregularity, UnitNote, key_notes};
 use tamga_ledger::kinds::{Basis, Kind};
 use tamga_ledger::record::UnitId;
-use tamga_ledger::state::State;
+use tamga_ledger::state::{Changes, State};
+
+use super::changed_rows::update_rows;
 
 /// The content of a note. `leaf` is the record that it is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -74,13 +76,14 @@ pub(crate) struct Notes {
 }
 
 impl Notes {
-    /// Computes the notes for `state`. `previous` must belong to an earlier state of the same ledger.
-    pub(super) fn compute(state: &State, previous: &Self) -> Self {
+    /// Computes the notes for `state`. `changes` must be those since `previous`.
+    pub(super) fn compute(state: &State, changes: &Changes, previous: &Self) -> Self {
         let setups = state.counts().by_kind.get(&Kind::UnitSetup).map_or(0, |counts| counts.iter().sum());
         let key_inputs = state.key_count() as u64 + setups;
         let is_current = key_inputs == previous.key_inputs;
         let keys = if is_current { Arc::clone(&previous.keys) } else { Arc::new(describe_keys(state)) };
-        let units = state.definition().units().flat_map(|unit| describe_unit(state, unit)).collect();
+        let units =
+            update_rows(state, changes, &previous.units, |note| note.station, |unit| describe_unit(state, unit));
         Self { units, keys, key_inputs }
     }
 

@@ -8,17 +8,18 @@ use tamga_labels::assessment::ContestEvidence;
 use tamga_labels::parallel::ParallelReport;
 use tamga_labels::status::ContestStatus;
 use tamga_labels::zone::Zone;
-use tamga_ledger::assessment::UnitAssessment;
-use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
+use tamga_ledger::assessment::{CurrentResults, UnitAssessment};
+use tamga_ledger::irregularities::{BallotBalance, BallotBalances};
 use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::TotalRelease;
-use tamga_ledger::state::{Legal, State};
+use tamga_ledger::state::{Changes, Legal, State};
 use tamga_ledger::summary::TableChecker;
-use tamga_ledger::tally::{Cause, CertainResult, Effect, Outcome, Reason, Tally, TerritoryResult, territory_results};
+use tamga_ledger::tally::{Cause, CertainResult, Effect, Outcome, Reason, Tally, TerritoryResult};
 use tamga_paper_audit::AuditStatus;
 
 use super::assessed::AssessedResults;
+use super::changed_rows::update_rows;
 use super::machine_counts::Openings;
 use super::notes::Notes;
 use super::unit_details::describe_units;
@@ -156,12 +157,27 @@ pub struct ReleaseView {
     pub sums: BTreeSet<u8>,
 }
 
+/// The supplement that a new one updates, and the ledger's time when it was computed.
+#[derive(Clone, Copy)]
+pub(super) struct EarlierSupplement<'a> {
+    pub(super) supplement: &'a Supplement,
+    pub(super) time_ms: u64,
+}
+
 impl Supplement {
-    /// Computes the supplement for `state`. `tally` and `results` must have been computed from `state`. The details of
-    /// unchanged units are shared with `previous`.
-    pub(super) fn compute(state: &State, tally: &Tally, results: AssessedResults, previous: &Self) -> Self {
+    /// Computes the supplement for `state`, to which all other arguments must belong. `earlier` must belong to the
+    /// update before `current`.
+    pub(super) fn compute(
+        state: &State,
+        legal: &Legal,
+        current: &CurrentResults<'_>,
+        tally: &Tally,
+        results: AssessedResults,
+        earlier: EarlierSupplement<'_>,
+    ) -> Self {
         let AssessedResults { certain, contests, statuses, units: assessed } = results;
-        let legal = &state.legal();
+        let changes = &current.changes;
+        let previous = earlier.supplement;
         if let Some(report) = ParallelReport::new(state, &certain) {
             return Self {
                 contests,
@@ -169,11 +185,11 @@ impl Supplement {
                 parallel: Some(Arc::new(report)),
                 zone: Zone::new(state.definition()),
                 last_embargo_ms: Some(state.embargo_end_ms(Scope::Election, state.time_ms())),
-                units: describe_units(state, legal, previous),
+                units: describe_units(state, legal, changes, earlier),
                 ..Self::default()
             };
         }
-        let notes = Notes::compute(state, &previous.notes);
+        let notes = Notes::compute(state, changes, &previous.notes);
         let openings = Openings::compute(state, &previous.openings);
         if state.election().is_none_or(|election| election.rules_version < 4) {
             let is_counting = tally.hand_protocols.n > 0 || state.seal(Stage::Voting).is_some();
@@ -203,15 +219,40 @@ impl Supplement {
             notes,
             openings,
             parallel: None,
-            balances: state.definition().is_protocols_only().then(|| ballot_balances(state)),
+            balances: state.definition().is_protocols_only().then(|| update_balances(state, changes, previous)),
             zone: Zone::new(state.definition()),
-            territories: territory_results(state, legal),
+            territories: current.territories(),
             territorial_tables: check_territorial_tables(state, legal),
             holders: describe_holders(state),
             totals: constituencies.iter().map(|one| describe_total(state, one.number)).collect(),
             last_embargo_ms: Some(state.embargo_end_ms(Scope::Election, state.time_ms())),
-            units: describe_units(state, legal, previous),
-            home_turnout: compute_home_turnout(state, previous),
+            units: describe_units(state, legal, changes, earlier),
+            home_turnout: compute_home_turnout(state, changes, previous),
+        }
+    }
+
+    /// Returns a copy without the units, their assessments and the territories, which a node stores one by one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_lists(&self) -> Self {
+        Self {
+            units: Vec::new(),
+            assessed: Vec::new(),
+            territories: Vec::new(),
+            certain: self.certain.clone(),
+            territorial_tables: self.territorial_tables.clone(),
+            holders: self.holders.clone(),
+            totals: self.totals.clone(),
+            home_turnout: self.home_turnout.clone(),
+            paper_audit: self.paper_audit.clone(),
+            audit_acts: self.audit_acts.clone(),
+            contests: self.contests.clone(),
+            statuses: self.statuses.clone(),
+            notes: self.notes.clone(),
+            openings: self.openings.clone(),
+            parallel: self.parallel.clone(),
+            balances: self.balances.clone(),
+            ..*self
         }
     }
 
@@ -264,12 +305,25 @@ impl Supplement {
     }
 }
 
-fn compute_home_turnout(state: &State, previous: &Supplement) -> Vec<HomeTurnout> {
+fn update_balances(state: &State, changes: &Changes, previous: &Supplement) -> BallotBalances {
+    let update = |list: fn(&BallotBalances) -> &Vec<BallotBalance>| {
+        let rows = previous.balances.as_ref().map_or(&[][..], |balances| list(balances));
+        let describe = |unit| list(&BallotBalances::for_unit(state, unit)).clone();
+        update_rows(state, changes, rows, |row| row.unit.station, describe)
+    };
+    BallotBalances {
+        surplus: update(|balances| &balances.surplus),
+        shortfalls: update(|balances| &balances.shortfalls),
+        above_ceiling: update(|balances| &balances.above_ceiling),
+    }
+}
+
+fn compute_home_turnout(state: &State, changes: &Changes, previous: &Supplement) -> Vec<HomeTurnout> {
     if state.seal(Stage::Voting).is_none() || !state.definition().has_roll() {
         return Vec::new();
     }
-    // Nobody is admitted after the seal.
-    if !previous.home_turnout.is_empty() {
+    // After the seal, only an act can add admissions.
+    if *changes != Changes::Everything {
         return previous.home_turnout.clone();
     }
     let definition = state.definition();

@@ -5,13 +5,15 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use tamga_ledger::definition::EmbargoRule;
-use tamga_ledger::kinds::Basis;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{Basis, Kind};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::CellStatus;
-use tamga_ledger::state::{BlockReason, Legal, State};
+use tamga_ledger::state::{BlockReason, Changes, Legal, State};
 use tamga_ledger::summary::paper_code;
 
-use super::Supplement;
+use super::changed_rows::{share, update_rows};
+use super::supplement::EarlierSupplement;
 
 /// The details of a unit that only exist since rules version 4, such as its embargo and hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,15 +79,21 @@ pub struct HiddenCells {
     pub complained: u64,
 }
 
-/// Computes the details of all units, reusing those of `previous` that have not changed.
-pub(super) fn describe_units(state: &State, legal: &Legal, previous: &Supplement) -> Vec<Arc<UnitDetailsView>> {
-    let mut builder = DetailsBuilder::new(state, legal);
+/// Computes the details of the units that have changed, and takes the others from `earlier`.
+pub(super) fn describe_units(
+    state: &State,
+    legal: &Legal,
+    changes: &Changes,
+    earlier: EarlierSupplement<'_>,
+) -> Vec<Arc<UnitDetailsView>> {
+    let previous = earlier.supplement;
+    let builder = DetailsBuilder::new(state, legal);
+    let changes = if builder.may_cross_embargo(legal, earlier.time_ms) { &Changes::Everything } else { changes };
     let describe = |unit: UnitId| {
         let before = previous.unit(unit);
-        let details = builder.build(unit, before.map(|before| &**before));
-        before.filter(|before| ***before == details).map_or_else(|| Arc::new(details), Arc::clone)
+        [share(builder.build(unit, before.map(|before| &**before)), before)]
     };
-    state.definition().units().map(describe).collect()
+    update_rows(state, changes, &previous.units, |details| details.unit.station, describe)
 }
 
 /// Builds the details of each unit. It caches the values that would otherwise be recomputed for every unit.
@@ -93,14 +101,18 @@ struct DetailsBuilder<'a> {
     state: &'a State,
     last_embargo_ms: u64,
     extended_stations: BTreeSet<u32>,
-    notices: BTreeMap<UnitId, Vec<NoticeView>>,
+    /// The id of each announced protocol, with the notice's leaf.
+    notices: BTreeMap<UnitId, Vec<(RecordId, u64)>>,
 }
 
 impl<'a> DetailsBuilder<'a> {
     fn new(state: &'a State, legal: &Legal) -> Self {
-        let mut notices: BTreeMap<UnitId, Vec<NoticeView>> = BTreeMap::new();
-        for (unit, protocol, leaf) in state.protocol_notices() {
-            notices.entry(unit).or_default().push(NoticeView { leaf, code: paper_code(&protocol) });
+        let mut notices: BTreeMap<UnitId, Vec<_>> = BTreeMap::new();
+        // Listing the notices reads every unit, even on a ledger that has none.
+        if state.counts().by_kind.contains_key(&Kind::ProtocolNotice) {
+            for (unit, protocol, leaf) in state.protocol_notices() {
+                notices.entry(unit).or_default().push((protocol, leaf));
+            }
         }
         Self {
             state,
@@ -110,8 +122,18 @@ impl<'a> DetailsBuilder<'a> {
         }
     }
 
+    /// Returns whether some unit's embargo may end between `earlier_ms` and the ledger's time, which can step back.
+    fn may_cross_embargo(&self, legal: &Legal, earlier_ms: u64) -> bool {
+        let definition = self.state.definition();
+        let is_crossed = |end_ms: u64| (earlier_ms < end_ms) != (self.state.time_ms() < end_ms);
+        let closing_ms = definition.stations().values().map(|station| station.closes_ms);
+        let mut own_ends_ms = closing_ms.chain(legal.extended_until_ms.values().copied());
+        is_crossed(self.last_embargo_ms)
+            || (definition.choices().embargo == EmbargoRule::OwnStation && own_ends_ms.any(is_crossed))
+    }
+
     /// Computes a unit's details. `previous` is its details in the preceding view.
-    fn build(&mut self, unit: UnitId, previous: Option<&UnitDetailsView>) -> UnitDetailsView {
+    fn build(&self, unit: UnitId, previous: Option<&UnitDetailsView>) -> UnitDetailsView {
         let state = self.state;
         let scanner = match (state.has_scanner(unit), state.scanner_failed(unit)) {
             (false, _) => Scanner::Absent,
@@ -119,13 +141,14 @@ impl<'a> DetailsBuilder<'a> {
             (true, false) => Scanner::Present,
         };
         let embargo_ms = self.embargo_ms(unit.station);
+        let notices = self.notices.get(&unit).into_iter().flatten();
         UnitDetailsView {
             unit,
             scanner,
             unused: state.is_unused(unit),
             embargo_ms,
             embargoed: state.time_ms() < embargo_ms,
-            notices: self.notices.remove(&unit).unwrap_or_default(),
+            notices: notices.map(|(protocol, leaf)| NoticeView { leaf: *leaf, code: paper_code(protocol) }).collect(),
             blocked: state.block_reason(unit),
             confirmed: state.is_confirmed(unit),
             hidden: summarise_hidden_cells(state, unit, previous.and_then(|previous| previous.hidden)),

@@ -306,7 +306,7 @@ impl World<'_> {
 }
 
 /// The ledger's keys, accepting any signature. Making and checking signatures would take most of a story's time.
-struct TrustingKeys<'a>(&'a State);
+pub(crate) struct TrustingKeys<'a>(pub(crate) &'a State);
 
 impl KeySource for TrustingKeys<'_> {
     fn find(&self, id: &KeyId) -> Option<VerificationKey> {

@@ -18,7 +18,7 @@ mod worlds;
 
 pub(crate) use form::LinearForm;
 pub(super) use obligations::Obligations;
-pub(crate) use worlds::{Ballots, Place, PlaceContents, World, Worlds};
+pub(crate) use worlds::{Ballots, Place, PlaceContents, PlaceGroup, World, Worlds};
 
 /// Shows that an outcome holds in every world. Only this module can create one.
 #[derive(Debug)]

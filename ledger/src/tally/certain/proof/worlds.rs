@@ -5,6 +5,7 @@ use crate::tally::{Interval, add};
 use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// One account of a place's ballots, and how far the truth may be from it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -32,35 +33,56 @@ pub(crate) struct Place {
     pub(crate) is_only_regional: bool,
 }
 
+/// Some of a constituency's places.
+#[derive(Debug)]
+pub(crate) struct PlaceGroup {
+    places: Vec<Place>,
+    outline: Place,
+}
+
+impl PlaceGroup {
+    pub(crate) fn new(positions: usize, places: Vec<Place>) -> Self {
+        Self { outline: draw_outline(positions, places.iter()), places }
+    }
+}
+
+/// Returns the sum of `places`, with enough added ballots to cover every reading if they could also be negative.
+fn draw_outline<'a>(positions: usize, places: impl Iterator<Item = &'a Place>) -> Place {
+    let mut sum = PlaceContents { counts: vec![0; positions], ..PlaceContents::default() };
+    let mut outline = Place::default();
+    for place in places.filter(|place| !place.is_only_regional) {
+        let in_force = place.readings.first().map_or(&[][..], |first| &first.counts);
+        let count_moved = |one: &PlaceContents| {
+            let get = |counts: &[u64], index: usize| counts.get(index).copied().unwrap_or(0);
+            let moved = (0..positions).map(|index| get(in_force, index).abs_diff(get(&one.counts, index)));
+            moved.chain([one.added, one.removed.max, one.withdrawn]).fold(0, u64::saturating_add)
+        };
+        add(&mut sum.counts, in_force);
+        sum.added = sum.added.saturating_add(place.readings.iter().map(count_moved).max().unwrap_or(0));
+        outline.line.add(place.line);
+        outline.electorate.add(place.electorate);
+        outline.cancelled.add(place.cancelled);
+    }
+    outline.readings.push(sum);
+    outline
+}
+
 /// One constituency's places.
 #[derive(Debug, Clone)]
 pub(crate) struct Ballots {
-    places: Vec<Place>,
+    groups: Vec<Arc<PlaceGroup>>,
     /// The opened total of hidden cells. Its votes are also in one of the places.
     opened: Vec<u64>,
-    /// The sum of the places, with enough added ballots to cover every reading if they could also be negative.
     outline: Place,
 }
 
 impl Ballots {
-    pub(crate) fn new(positions: usize, opened: Vec<u64>, places: Vec<Place>) -> Self {
-        let mut sum = PlaceContents { counts: vec![0; positions], ..PlaceContents::default() };
-        let mut outline = Place::default();
-        for place in places.iter().filter(|place| !place.is_only_regional) {
-            let in_force = place.readings.first().map_or(&[][..], |first| &first.counts);
-            let count_moved = |one: &PlaceContents| {
-                let get = |counts: &[u64], index: usize| counts.get(index).copied().unwrap_or(0);
-                let moved = (0..positions).map(|index| get(in_force, index).abs_diff(get(&one.counts, index)));
-                moved.chain([one.added, one.removed.max, one.withdrawn]).fold(0, u64::saturating_add)
-            };
-            add(&mut sum.counts, in_force);
-            sum.added = sum.added.saturating_add(place.readings.iter().map(count_moved).max().unwrap_or(0));
-            outline.line.add(place.line);
-            outline.electorate.add(place.electorate);
-            outline.cancelled.add(place.cancelled);
-        }
-        outline.readings.push(sum);
-        Self { places, opened, outline }
+    pub(crate) fn new(positions: usize, opened: Vec<u64>, groups: Vec<Arc<PlaceGroup>>) -> Self {
+        Self { outline: draw_outline(positions, groups.iter().map(|group| &group.outline)), groups, opened }
+    }
+
+    fn places(&self) -> impl Iterator<Item = &Place> {
+        self.groups.iter().flat_map(|group| &group.places)
     }
 
     /// Returns a lower bound on the weighted sum, without reading the places.
@@ -106,7 +128,7 @@ impl Worlds {
 
     /// Iterates over the regions that have a place.
     pub(super) fn regions(&self) -> impl Iterator<Item = u32> {
-        self.0.values().flat_map(|ballots| &ballots.places).filter_map(|place| place.region).sorted_unstable().dedup()
+        self.0.values().flat_map(Ballots::places).filter_map(|place| place.region).sorted_unstable().dedup()
     }
 
     /// Returns whether `form` is positive in every world. A form about an unknown constituency is not.
@@ -117,7 +139,7 @@ impl Worlds {
         };
         let least = |ballots: &Ballots, weights: &Weights| {
             let costs = Costs::new(weights, ballots, form.region);
-            let places = ballots.places.iter().filter(|place| counts_in(place, form.region));
+            let places = ballots.places().filter(|place| counts_in(place, form.region));
             places.map(|place| costs.find_worst(place).map_or(0, |(_, sum)| sum) + weigh_bases(weights, place)).sum()
         };
         (form.region.is_none() && sum(&Ballots::estimate)) || sum(&least)
@@ -133,7 +155,7 @@ impl Worlds {
             let positions = ballots.outline.readings.first().map_or(0, |sum| sum.counts.len());
             let empty = || Figures { counts: vec![0; positions], ..Figures::default() };
             let mut withdrawn: u64 = 0;
-            for place in &ballots.places {
+            for place in ballots.places() {
                 let costs = if counts_in(place, form.region) { &weighed } else { &unweighed };
                 let Some(reading) = costs.find_worst(place).and_then(|(at, _)| place.readings.get(at)) else {
                     continue;
@@ -171,7 +193,7 @@ impl Worlds {
             let loss = costs.weigh(place.readings.first()?) - least;
             (loss > 0).then(|| (index, u64::try_from(loss.unsigned_abs().div_ceil(heaviest)).unwrap_or(u64::MAX)))
         };
-        ballots.places.iter().map(measure).collect()
+        ballots.places().map(measure).collect()
     }
 
     /// Returns the fewest votes that `position` must gain in a constituency, on the counts in force, to make `form`

@@ -1,0 +1,175 @@
+//! Keeps each station's part of the results and of the assessment between states of a ledger.
+//!
+//! Every assessment goes through this module. A single one starts with nothing kept, so there is no second method that
+//! could drift from the first.
+
+use super::contest::Assessor;
+use super::evidence::{Evidence, GroupEvidence};
+use super::open_acts::OpenActs;
+use super::{Agreement, ContestAssessment, UnitAssessment, dispute};
+use crate::kinds::Constituency;
+use crate::record::UnitId;
+use crate::state::{ChangeMark, Changes, Legal, State};
+use crate::tally::{
+    CertainResult, Groups, Revision, Scenarios, Tally, TallyUnits, TerritoryResult, sum_tally, sum_territories,
+};
+use std::cell::OnceCell;
+use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::Arc;
+
+/// The stations' parts of the results and of the assessment, as of the last update.
+#[derive(Default)]
+pub struct RunningResults {
+    mark: Option<ChangeMark>,
+    shared: SharedInputs,
+    groups: Groups,
+    /// The same groups by the current revision, for a frozen result that it may correct.
+    corrected: OnceCell<Groups>,
+    evidence: Vec<GroupEvidence>,
+}
+
+/// The inputs of every station's parts that can change with the time alone, or with another station's record.
+#[derive(Default, PartialEq, Eq)]
+struct SharedInputs {
+    legal: Legal,
+    open: OpenActs,
+    are_bounded: bool,
+}
+
+impl RunningResults {
+    /// Drops the parts that may differ in `state` under the acts in `legal`. The result is right for any state, but
+    /// only a recent successor of the last one saves work.
+    pub fn update<'a>(&'a mut self, state: &'a State, legal: &Legal) -> CurrentResults<'a> {
+        let open = OpenActs::find(state, legal);
+        let shared = SharedInputs { legal: legal.clone(), open, are_bounded: TallyUnits::have_bounds(state, legal) };
+        let mark = self.mark.replace(state.change_mark()).filter(|_| shared == self.shared);
+        let changes = mark.map_or(Changes::Everything, |mark| state.changes_since(mark));
+        self.shared = shared;
+        match &changes {
+            Changes::Stations(stations) => stations.iter().for_each(|station| self.forget_station(*station)),
+            Changes::Everything => self.forget_all(state),
+        }
+        let Self { shared: SharedInputs { legal, open, .. }, groups, corrected, evidence, .. } = &*self;
+        CurrentResults {
+            changes,
+            units: TallyUnits::with_groups(state, legal, Revision::for_ledger(state), groups),
+            corrected,
+            evidence: Evidence { state, legal, open, groups, kept: evidence },
+        }
+    }
+
+    fn forget_station(&mut self, station: u32) {
+        self.groups.forget(station);
+        self.corrected.get_mut().into_iter().for_each(|groups| groups.forget(station));
+        if let Some(group) = self.groups.find(station) {
+            self.evidence[group.index].forget(group, |unit| unit.station == station);
+        }
+    }
+
+    fn forget_all(&mut self, state: &State) {
+        self.groups = Groups::new(state.definition());
+        self.corrected = OnceCell::new();
+        self.evidence.resize_with(self.groups.all().len(), GroupEvidence::default);
+        self.evidence.iter_mut().zip(self.groups.all()).for_each(|(kept, group)| kept.forget(group, |_| true));
+    }
+}
+
+impl fmt::Debug for RunningResults {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RunningResults").field("mark", &self.mark).finish_non_exhaustive()
+    }
+}
+
+/// The results of one state. Each method computes the stations' parts that it needs and that are not kept.
+pub struct CurrentResults<'a> {
+    /// The stations that may have changed since the previous update.
+    pub changes: Changes,
+    units: TallyUnits<'a>,
+    corrected: &'a OnceCell<Groups>,
+    evidence: Evidence<'a>,
+}
+
+impl fmt::Debug for CurrentResults<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("CurrentResults").field("changes", &self.changes).finish_non_exhaustive()
+    }
+}
+
+impl CurrentResults<'_> {
+    /// Assesses every contest.
+    #[must_use]
+    pub fn assess_contests(&self) -> Vec<ContestAssessment> {
+        let assessor = Assessor::new(self.evidence);
+        self.map_displayed(|scenarios, result| assessor.assess(scenarios, result))
+    }
+
+    /// Iterates over all units' assessments, in ascending order. `contests` must come from
+    /// [`assess_contests`](Self::assess_contests).
+    pub fn assess_units(&self, contests: &[ContestAssessment]) -> impl Iterator<Item = Arc<UnitAssessment>> {
+        let disputes = contests.iter().filter_map(|contest| contest.dispute.as_ref());
+        let disputed: BTreeSet<UnitId> = disputes.flat_map(|one| &one.units).filter_map(|one| one.unit).collect();
+        self.evidence.units().map(move |unit| {
+            if !unit.needs_attention && unit.status == Agreement::Differs && disputed.contains(&unit.unit) {
+                return Arc::new(UnitAssessment { needs_attention: true, ..UnitAssessment::clone(unit) });
+            }
+            Arc::clone(unit)
+        })
+    }
+
+    /// Returns each constituency's [result to show](ContestAssessment::result).
+    #[must_use]
+    pub fn displayed_results(&self) -> Vec<CertainResult> {
+        let assessor = OnceCell::new();
+        self.map_displayed(|scenarios, result| add_doubts(self.evidence, &assessor, scenarios, result))
+    }
+
+    /// Returns the results of some constituencies by the ledger's own revision.
+    pub(super) fn certain_results(&self, constituencies: &[Constituency]) -> Vec<CertainResult> {
+        let assessor = OnceCell::new();
+        let own = constituencies.iter().map(|constituency| Scenarios::new(&self.units, constituency));
+        own.map(|(scenarios, result)| add_doubts(self.evidence, &assessor, &scenarios, result)).collect()
+    }
+
+    /// Equals [`tally_from_certain`](crate::tally::tally_from_certain).
+    #[must_use]
+    pub fn tally(&self, certain: &[CertainResult]) -> Tally {
+        sum_tally(self.evidence.state, self.evidence.legal, self.evidence.groups, certain)
+    }
+
+    /// Equals [`territory_results`](crate::tally::territory_results).
+    #[must_use]
+    pub fn territories(&self) -> Vec<TerritoryResult> {
+        sum_territories(&self.units)
+    }
+
+    /// Passes each constituency's result to show, with its calculation, to `finish`.
+    fn map_displayed<T>(&self, finish: impl Fn(&Scenarios<'_>, CertainResult) -> T) -> Vec<T> {
+        let Evidence { state, legal, .. } = self.evidence;
+        let corrected = self.units.is_corrected_later().then(|| {
+            let groups = self.corrected.get_or_init(|| Groups::new(state.definition()));
+            TallyUnits::with_groups(state, legal, Revision::CURRENT, groups)
+        });
+        let weigh = |constituency| {
+            let own = Scenarios::new(&self.units, constituency);
+            let later = corrected.as_ref().filter(|_| dispute::names_anything(&own.1));
+            let later = later.map(|units| Scenarios::new(units, constituency));
+            let (scenarios, result) = later.filter(|(_, later)| !dispute::supports(later, &own.1)).unwrap_or(own);
+            finish(&scenarios, result)
+        };
+        state.definition().constituencies().iter().map(weigh).collect()
+    }
+}
+
+/// Fills in the doubts about a result. The evidence is only collected once some result needs it.
+fn add_doubts<'a>(
+    evidence: Evidence<'a>,
+    assessor: &OnceCell<Assessor<'a>>,
+    scenarios: &Scenarios<'_>,
+    result: CertainResult,
+) -> CertainResult {
+    if !dispute::names_anything(&result) {
+        return result;
+    }
+    assessor.get_or_init(|| Assessor::new(evidence)).assess(scenarios, result).result
+}
