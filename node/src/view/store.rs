@@ -3,7 +3,7 @@
 //! sled's `flush` does not fsync, so the single writer applies its changes, flushes, and then syncs the database file
 //! through the injected disk. Values stay far below the size at which sled writes separate files that it never syncs.
 
-use std::collections::BTreeMap;
+use std::cmp::Ordering;
 use std::fmt::Debug;
 use std::io::{BufWriter, Read as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -27,7 +27,7 @@ use super::database::{LastHandle, META_KEY, Writer, open};
 use super::{Decisions, PieceView, Supplement, Turnout, UnitDetailsView, UnitView, View};
 
 /// The version of the layout of the database keys. A cache with a different version is rebuilt.
-const LAYOUT: u32 = 8;
+const LAYOUT: u32 = 9;
 
 /// An error from the view cache. The cache can be rebuilt, so the node continues without it.
 #[derive(Debug, thiserror::Error)]
@@ -158,14 +158,14 @@ struct Meta {
     pieces: u64,
 }
 
-/// The stored form of a [`Supplement`]: a view's certain results, territory totals and similar figures. Each unit's
-/// details are stored under a separate database key.
+/// The stored form of a [`Supplement`]: a view's certain results, territory totals and similar figures. Each unit
+/// and territory is stored under a separate database key, and only counted here.
 #[derive(Debug, Serialize, Deserialize)]
 struct StoredSupplement {
     head: TreeHead,
-    units: u64,
-    /// The number of assessed units. An earlier release's supplement lacks this field, and so is computed again.
+    units: usize,
     assessed: usize,
+    territories: usize,
     rest: Supplement,
 }
 
@@ -184,6 +184,40 @@ impl StoredSupplement {
         DeflateDecoder::new(bytes).read_to_end(&mut json).ok()?;
         serde_json::from_slice(&json).ok()
     }
+}
+
+fn unit_key(prefix: &str, UnitId { station, unit }: UnitId) -> String {
+    format!("{prefix}/{station:010}/{unit:010}")
+}
+
+/// Returns the rows that are new or changed in `now`, and the keys that only `before` has. Both lists must be sorted by
+/// `key`. A row that they share is not read, which matters because they share almost all.
+fn find_changes<'a, T: PartialEq, K: Ord>(
+    mut before: &[Arc<T>],
+    now: &'a [Arc<T>],
+    key: impl Fn(&T) -> K,
+) -> (Vec<&'a T>, Vec<K>) {
+    let mut changed = Vec::new();
+    let mut removed = Vec::new();
+    for row in now {
+        let mut is_same = false;
+        while let Some((old, later)) = before.split_first() {
+            let is_shared = Arc::ptr_eq(old, row);
+            match if is_shared { Ordering::Equal } else { key(old).cmp(&key(row)) } {
+                Ordering::Greater => break,
+                Ordering::Less => removed.push(key(old)),
+                Ordering::Equal => {
+                    is_same = is_shared || old == row;
+                    before = later;
+                    break;
+                }
+            }
+            before = later;
+        }
+        changed.extend((!is_same).then_some(&**row));
+    }
+    removed.extend(before.iter().map(|old| key(old)));
+    (changed, removed)
 }
 
 impl SledViews {
@@ -311,22 +345,13 @@ impl SledViews {
             put("decisions".to_owned(), serde_json::to_vec(&*view.decisions)?)?;
         }
         if last.is_none_or(|last| !Arc::ptr_eq(&last.equipment, &view.equipment)) {
-            let before: BTreeMap<u64, &Arc<PieceView>> = last
-                .map(|last| last.equipment.iter().map(|piece| (piece.entered, piece)).collect())
-                .unwrap_or_default();
-            for piece in view.equipment.iter() {
-                if before.get(&piece.entered).is_none_or(|before| !Arc::ptr_eq(before, piece)) {
-                    put(format!("piece/{:016}", piece.entered), serde_json::to_vec(&**piece)?)?;
-                }
+            let before = last.map_or(&[][..], |last| &last.equipment);
+            for piece in find_changes(before, &view.equipment, |piece| piece.entered).0 {
+                put(format!("piece/{:016}", piece.entered), serde_json::to_vec(piece)?)?;
             }
         }
-        let before: BTreeMap<UnitId, &Arc<UnitView>> =
-            last.map(|last| last.units.iter().map(|unit| (unit.unit, unit)).collect()).unwrap_or_default();
-        for unit in &view.units {
-            if before.get(&unit.unit).is_none_or(|before| !Arc::ptr_eq(before, unit)) {
-                let UnitId { station, unit: number } = unit.unit;
-                put(format!("unit/{station:010}/{number:010}"), serde_json::to_vec(&**unit)?)?;
-            }
+        for unit in find_changes(last.map_or(&[], |last| &last.units), &view.units, |view| view.unit).0 {
+            put(unit_key("unit", unit.unit), serde_json::to_vec(unit)?)?;
         }
         Ok(())
     }
@@ -339,25 +364,26 @@ impl SledViews {
         supplement: &Supplement,
         last: &Supplement,
     ) -> Result<(), ViewStoreError> {
-        let mut rest = supplement.clone();
-        let units = std::mem::take(&mut rest.units);
-        let assessed = std::mem::take(&mut rest.assessed);
-        let stored = StoredSupplement { head, units: units.len() as u64, assessed: assessed.len(), rest };
-        writer.insert("supplement", stored.to_bytes()?).map_err(self.error())?;
-        let key = |UnitId { station, unit }: UnitId| format!("assessed/{station:010}/{unit:010}");
-        for one in assessed.iter().filter(|one| last.assessed_unit(one.unit) != Some(*one)) {
-            writer.insert(&key(one.unit), serde_json::to_vec(&**one)?).map_err(self.error())?;
+        let (assessed, removed) = find_changes(&last.assessed, &supplement.assessed, |one| one.unit);
+        removed.into_iter().for_each(|unit| writer.remove(&unit_key("assessed", unit)));
+        let mut put = |key: String, value: Vec<u8>| writer.insert(&key, value).map_err(self.error());
+        for one in assessed {
+            put(unit_key("assessed", one.unit), serde_json::to_vec(one)?)?;
         }
-        for one in last.assessed.iter().filter(|one| supplement.assessed_unit(one.unit).is_none()) {
-            writer.remove(&key(one.unit));
+        for details in find_changes(&last.units, &supplement.units, |details| details.unit).0 {
+            put(unit_key("details", details.unit), serde_json::to_vec(details)?)?;
         }
-        for details in units.iter().filter(|details| last.unit(details.unit) != Some(*details)) {
-            let UnitId { station, unit } = details.unit;
-            writer
-                .insert(&format!("details/{station:010}/{unit:010}"), serde_json::to_vec(&**details)?)
-                .map_err(self.error())?;
+        for one in supplement.territories.iter().filter(|one| last.territory(one.territory) != Some(one)) {
+            put(format!("territory/{:05}", one.territory), serde_json::to_vec(one)?)?;
         }
-        Ok(())
+        let stored = StoredSupplement {
+            head,
+            units: supplement.units.len(),
+            assessed: supplement.assessed.len(),
+            territories: supplement.territories.len(),
+            rest: supplement.without_lists(),
+        };
+        put("supplement".to_owned(), stored.to_bytes()?)
     }
 
     fn write(&self, view: &Arc<View>, supplement: Option<&Arc<Supplement>>) -> Result<(), ViewStoreError> {
@@ -411,7 +437,9 @@ impl ViewStore for SledViews {
         let mut supplement = stored.rest;
         supplement.units = units.into_iter().map(Arc::new).collect();
         supplement.assessed = self.read_all("assessed/")?.unwrap_or_default();
-        let is_whole = supplement.units.len() as u64 == stored.units && supplement.assessed.len() == stored.assessed;
+        supplement.territories = self.read_all("territory/")?.unwrap_or_default();
+        let found = [supplement.units.len(), supplement.assessed.len(), supplement.territories.len()];
+        let is_whole = found == [stored.units, stored.assessed, stored.territories];
         Ok(is_whole.then(|| Arc::new(supplement)))
     }
 
@@ -423,5 +451,17 @@ impl ViewStore for SledViews {
         *self.last.lock() = view.clone();
         *self.last_supplement.lock() = Arc::default();
         Ok(view)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn changes_are_the_new_altered_and_removed_rows() {
+        let before = [(1, 'a'), (2, 'a'), (3, 'a'), (5, 'a'), (6, 'a'), (8, 'a')].map(Arc::new);
+        let now = [Arc::clone(&before[0]), Arc::new((3, 'b')), Arc::new((4, 'a')), Arc::new((6, 'a'))];
+        assert_eq!(find_changes(&before, &now, |row| row.0), (vec![&(3, 'b'), &(4, 'a')], vec![2, 5, 8]));
     }
 }

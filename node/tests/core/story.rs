@@ -322,7 +322,10 @@ async fn stored_view_is_loaded_only_for_the_published_head() {
     let views = SledViews::open(Arc::new(OsDisk), &index).unwrap();
     // Without compression, sled would move these 5 MB to a separate file that it never syncs.
     let rows = vec![r#"{"constituency":1,"local":1000,"remote":100}"#; 110_000].join(",");
-    let supplement: Arc<Supplement> = serde_json::from_str(&format!(r#"{{"home_turnout":[{rows}]}}"#)).unwrap();
+    let territory = r#"{"territory":1,"stations":2,"protocols":{"n":1,"of":2},"hidden_ballots":3,
+        "turnout":{"voters":4,"roll":8,"hundredths":5000},"constituencies":[]}"#;
+    let json = format!(r#"{{"home_turnout":[{rows}],"territories":[{territory}]}}"#);
+    let supplement: Arc<Supplement> = serde_json::from_str(&json).unwrap();
     views.put_with_supplement(&view, &supplement).unwrap();
     assert_eq!(std::fs::read_dir(index.join("blobs")).unwrap().count(), 0);
     drop(views);
