@@ -92,10 +92,7 @@ impl ElectionOutline<'_> {
         let mut text = format!("\n[rules]\nversion = 6\nmajority = {}\n", counting.majority_base.is_some());
         let _ = writeln!(text, "same_sex_max = {}\ncell_papers_min = {BALLOTS_MIN}", settings.same_sex_max);
         text += "ballot_design = \"the commission's own ballot\"\nretention_months = 12\n";
-        // A node adds up all stations for each checkpoint, and judges nothing meanwhile. If that takes as long as the
-        // interval, an import slows to one batch per checkpoint.
-        let seconds = self.places.stations.len().div_ceil(1_000).clamp(1, 10);
-        let _ = writeln!(text, "checkpoint_interval_ms = {}", 1_000 * seconds);
+        text += "checkpoint_interval_ms = 1000\n";
         if let Some(ceiling) = settings.ceiling {
             let _ = writeln!(text, "voters_max = {ceiling}");
         }
