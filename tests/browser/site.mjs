@@ -25,7 +25,7 @@ const PAGES = [
   ["president-voting", "", ".ballot a"],
   ["president-voting", "candidates/1/2", ".ballot a"],
   ["president-counting", "", ".ranking .half"],
-  ["president", "", ".duel .sure"],
+  ["president", "", ".duel + #status[data-stage=counting]"],
   ["president", "results", ".ranking tfoot"],
   ["president", "candidates/1/1", ".badge.sure"],
   ["president", "votes/1", "th[aria-sort]"],
@@ -34,7 +34,7 @@ const PAGES = [
   ["president", "stations/1", ".ranking .share"],
   ["president", "paper-audit", "#conclusion.good"],
   ["parliament-counting", "constituencies/1", ".causes"],
-  ["parliament", "", ".chamber"],
+  ["parliament", "", ".country .done"],
   ["parliament", "elected", ".winners"],
   ["parliament", "closest", ".gap"],
   ["parliament", "constituencies/1", ".origin"],
@@ -160,13 +160,21 @@ const [talas, bishkek, batken] = await Promise.all(["Talas", "Bishkek", "Batken"
 const isArranged = talas && bishkek && batken && talas.y === bishkek.y && batken.x < talas.x && talas.x < bishkek.x;
 expect(Boolean(isArranged && batken.y > talas.y), "the tiles are where the definition puts them");
 
-// A phone's first screen has the outcome and both leaders' shares, and the Verify page asks for one thing.
-const phone = await openPage({ viewport: PHONE });
-for (const language of LANGUAGES) {
-  await phone.goto(`${origin}/president/${language}/`);
-  const duel = await phone.locator(".duel").boundingBox();
-  expect(duel !== null && duel.y + duel.height < 640, `${language}: the leaders end at ${duel && duel.y + duel.height} px`);
+// A small phone's first screen says who leads or won, and how sure that is, and has the search field.
+const SMALL_PHONE = { width: 360, height: 740 };
+const phone = await openPage({ viewport: SMALL_PHONE });
+for (const [mirror, answer] of [["president", ".duel"], ["runoff", ".duel"], ["parliament", ".country li"]]) {
+  for (const language of LANGUAGES) {
+    await phone.goto(`${origin}/${mirror}/${language}/`);
+    for (const part of [answer, "#status", "#q"]) {
+      const box = await phone.locator(part).first().boundingBox();
+      const bottom = box ? box.y + box.height : Infinity;
+      expect(bottom <= SMALL_PHONE.height, `${mirror}/${language}: ${part} ends at ${bottom} px`);
+    }
+  }
 }
+
+// The Verify page asks for one thing.
 await phone.goto(`${origin}/president/en/verify`);
 expect((await phone.locator("input:visible, textarea:visible").count()) === 1, "the Verify page shows one field");
 await phone.fill("#code", "ab".repeat(32));

@@ -61,7 +61,7 @@ pub struct QuotaEffect {
     pub passed_over: Vec<ElectedCandidate>,
 }
 
-/// What readers are told about one contest.
+/// The status of one contest, as every output reports it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ContestStatus {
@@ -125,6 +125,39 @@ pub fn earliest_stage(statuses: &[ContestStatus]) -> ContestStage {
     statuses.iter().map(|status| status.stage).min().unwrap_or(ContestStage::Counting)
 }
 
+/// Explains the stage of a whole election, like [`ContestStatus::describe_stage`]. Returns `None` without contests.
+#[must_use]
+pub fn describe_election_stage(statuses: &[ContestStatus], language: Language) -> Option<String> {
+    let first = statuses.first()?;
+    if statuses.iter().all(|one| (one.seal, one.declaration) == (first.seal, first.declaration)) {
+        return Some(first.describe_stage(language));
+    }
+    let all = statuses.len();
+    let count = |is_meant: fn(&ContestStatus) -> bool| statuses.iter().filter(|one| is_meant(one)).count();
+    let declared = count(|one| one.declaration.is_some_and(|record| record.is_current));
+    let contradicted = count(|one| one.declaration.is_some_and(|record| !record.is_current));
+    let changed = count(|one| one.seal.is_some_and(|record| !record.is_current));
+    let sentences = [
+        first.seal.map(|ResultRecord { leaf, .. }| match changed {
+            0 => say!(language, "This result was sealed in entry {leaf}.", leaf),
+            _ => say!(
+                language,
+                "Results that have changed since the Results seal in entry {leaf}: {changed} of {all}.",
+                leaf,
+                changed,
+                all
+            ),
+        }),
+        Some(say!(language, "Results that have been officially declared: {declared} of {all}.", declared, all)),
+        (contradicted > 0).then(|| {
+            say!(language, "Official declarations that do not follow from these figures: {contradicted}.", contradicted)
+        }),
+        (first.stage == ContestStage::Archived)
+            .then(|| language.say("The ledger is archived, so the result can no longer change.").to_owned()),
+    ];
+    Some(sentences.into_iter().flatten().collect::<Vec<_>>().join(" "))
+}
+
 fn count_open_seats(constituency: &Constituency, result: &CertainResult) -> u32 {
     if result.is_decided() { 0 } else { constituency.seats.saturating_sub(result.elected.len() as u32) }
 }
@@ -139,18 +172,70 @@ fn find_quota_effect(
     if !has_quota || result.outcome != Outcome::Elected || result.calculation.is_some() {
         return None;
     }
-    let excluded = legal.without_seat(constituency.number);
-    let all = constituency.candidates.iter().zip(&result.counts);
-    let eligible: Vec<ElectedCandidate> = all
-        .map(|(candidate, votes)| ElectedCandidate { position: candidate.position, votes: *votes })
-        .filter(|one| !excluded.contains(&one.position))
-        .collect();
-    let list_ahead = |votes: u64| eligible.iter().filter(move |other| other.votes > votes);
-    let is_promoted = |one: &&ElectedCandidate| list_ahead(one.votes).count() >= constituency.seats as usize;
-    let promoted: Vec<ElectedCandidate> = result.elected.iter().filter(is_promoted).cloned().collect();
-    let ahead = list_ahead(promoted.iter().map(|one| one.votes).min()?);
-    let passed_over = ahead.filter(|one| result.elected.iter().all(|won| won.position != one.position));
-    Some(QuotaEffect { passed_over: passed_over.cloned().collect(), promoted })
+    QuotaEffect::new(constituency, &result.counts, &legal.without_seat(constituency.number), &result.elected)
+}
+
+impl QuotaEffect {
+    /// Finds those in `seated` who would have no seat by `counts` alone. The `excluded` positions cannot take a seat.
+    #[must_use]
+    pub fn new(
+        constituency: &Constituency,
+        counts: &[u64],
+        excluded: &[u32],
+        seated: &[ElectedCandidate],
+    ) -> Option<Self> {
+        let all = constituency.candidates.iter().zip(counts);
+        let eligible: Vec<ElectedCandidate> = all
+            .map(|(candidate, votes)| ElectedCandidate { position: candidate.position, votes: *votes })
+            .filter(|one| !excluded.contains(&one.position))
+            .collect();
+        let list_ahead = |votes: u64| eligible.iter().filter(move |other| other.votes > votes);
+        let is_promoted = |one: &&ElectedCandidate| list_ahead(one.votes).count() >= constituency.seats as usize;
+        let promoted: Vec<ElectedCandidate> = seated.iter().filter(is_promoted).cloned().collect();
+        let ahead = list_ahead(promoted.iter().map(|one| one.votes).min()?);
+        let passed_over = ahead.filter(|one| seated.iter().all(|won| won.position != one.position));
+        Some(Self { passed_over: passed_over.cloned().collect(), promoted })
+    }
+
+    /// Explains the effect on a constituency's seats, or on its current count if they are not decided yet.
+    #[must_use]
+    pub fn describe(
+        &self,
+        definition: &Definition,
+        constituency: &Constituency,
+        is_decided: bool,
+        language: Language,
+    ) -> Option<String> {
+        let name = |one: &ElectedCandidate| {
+            let candidate = constituency.candidates.iter().find(|candidate| candidate.position == one.position)?;
+            Some(format!("{} ({})", candidate_name(candidate, language), crate::number(one.votes, language)))
+        };
+        let join = |all: &[ElectedCandidate]| all.iter().filter_map(name).collect::<Vec<_>>().join(", ");
+        let most = definition.seat_rule()?.same_sex_max;
+        let seats = constituency.seats;
+        let by_rule = join(&self.promoted);
+        let over = join(&self.passed_over);
+        Some(match is_decided {
+            true => say!(
+                language,
+                "By law, at most {most} of a constituency's {seats} seats can go to candidates of one sex. A seat \
+                 therefore goes to {by_rule}, ahead of candidates with more votes: {over}.",
+                most,
+                seats,
+                by_rule,
+                over
+            ),
+            false => say!(
+                language,
+                "By law, at most {most} of a constituency's {seats} seats can go to candidates of one sex. On the \
+                 current count, a seat would go to {by_rule}, ahead of candidates with more votes: {over}.",
+                most,
+                seats,
+                by_rule,
+                over
+            ),
+        })
+    }
 }
 
 impl ContestStatus {
@@ -187,21 +272,6 @@ impl ContestStatus {
     /// [`counting::explain`](crate::counting::explain).
     #[must_use]
     pub fn describe_reason(&self, definition: &Definition, language: Language) -> Option<String> {
-        let quota = self.quota.as_ref()?;
-        let constituency = definition.constituency(self.constituency)?;
-        let name = |one: &ElectedCandidate| {
-            let candidate = constituency.candidates.iter().find(|candidate| candidate.position == one.position)?;
-            Some(format!("{} ({})", candidate_name(candidate, language), crate::number(one.votes, language)))
-        };
-        let join = |all: &[ElectedCandidate]| all.iter().filter_map(name).collect::<Vec<_>>().join(", ");
-        Some(say!(
-            language,
-            "By law, at most {most} of a constituency's {seats} seats can go to candidates of one sex. A seat \
-             therefore goes to {by_rule}, ahead of candidates with more votes: {over}.",
-            most = definition.seat_rule()?.same_sex_max,
-            seats = constituency.seats,
-            by_rule = join(&quota.promoted),
-            over = join(&quota.passed_over)
-        ))
+        self.quota.as_ref()?.describe(definition, definition.constituency(self.constituency)?, true, language)
     }
 }

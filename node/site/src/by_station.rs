@@ -156,7 +156,7 @@ fn station_counts(scene: &Scene, constituency: u32) -> impl Iterator<Item = Stat
     let stations = scene.view().units.chunk_by(|one, next| one.unit.station == next.unit.station);
     stations.filter_map(move |units: &[Arc<UnitView>]| {
         let number = units.first()?.unit.station;
-        let is_shown = scene.definition.shown_constituency(number) == constituency;
+        let is_shown = scene.definition.shown_constituency(number) == constituency && scene.is_listed(number);
         let station = is_shown.then_some(number)?;
         let mut row = StationCount { station, label: OnceLock::new(), counts: Vec::new(), omission: None };
         for unit in units {
@@ -281,6 +281,7 @@ fn station_label(scene: &Scene, row: &StationCount) -> Markup {
         @if let Some(reason) = row.omission {
             " " small { @if !row.counts.is_empty() { (scene.say("In part")) ": " } (reason) }
         }
+        (super::evidence::render_flag(scene, scene.supplement.assessed_station(row.station)))
     }
 }
 

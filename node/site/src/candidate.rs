@@ -128,7 +128,8 @@ fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Markup {
             @if race.is_disputed() { p.badge.flag { (status) " · " (terms::standing(race.standing, lang.language())) } }
             @else { p class=(format!("badge {class}")) { (status) } }
         }
-        (super::evidence::render_brief(scene, race.constituency.number))
+        (super::status::render_contest(scene, race.constituency.number))
+        (super::evidence::render_below_status(scene, race.constituency.number, true))
         dl.figures {
             div { dt { (constituency::count_caption(scene, race.by_hand)) } dd { strong { (lang.number(votes)) } } }
             @if !struck.contains(&position) {
@@ -143,7 +144,7 @@ fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Markup {
                 div { dt { (say!(scene, "Lead over {name}", name)) } dd { strong { (lang.number(lead.votes())) } } }
             }
         }
-        @if race.by_rule.contains(&position) || race.passed_over.contains(&position) {
+        @if race.by_rule.contains(&position) || race.is_passed_over(position) {
             (race::explain_quota(scene, race))
         }
         @for line in race::open_questions(scene, race) { p.why { (line) } }

@@ -8,8 +8,8 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{Cause, CertainResult, Effect, Outcome, Reason, Remedy};
 use tamga_words::say;
 
-use super::Scene;
 use super::race::Race;
+use super::{Scene, spares};
 
 /// The maximum number of units that a constituency's summary card lists for one cause of uncertainty. The
 /// constituency's own page lists all that are available.
@@ -23,6 +23,9 @@ fn only_needs_confirmation(result: &CertainResult) -> bool {
 
 /// Returns a sentence that states a constituency's outcome.
 pub(super) fn describe_outcome(scene: &Scene, result: &CertainResult) -> &'static str {
+    if result.outcome == Outcome::Undecided && spares::are_only_cause(scene, result) {
+        return spares::explain_open_result(scene);
+    }
     if result.outcome == Outcome::Undecided && only_needs_confirmation(result) {
         return scene.say("Not decided: unconfirmed figures could change the outcome");
     }
@@ -50,6 +53,10 @@ pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>, result: &Cert
     if result.is_decided() {
         return Vec::new();
     }
+    // The status of a single office already says so.
+    if scene.is_single_office() && spares::are_only_cause(scene, result) && result.outcome == Outcome::Undecided {
+        return Vec::new();
+    }
     let mut lines = vec![describe_outcome(scene, result).to_owned()];
     if result.second_round {
         lines.push(scene.say("Nobody can reach a majority, so there will be a second round").to_owned());
@@ -67,11 +74,12 @@ pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>, result: &Cert
 
 /// Renders a collapsed list of the reasons why a seat is still undecided, for a constituency's summary card.
 pub(super) fn folded_causes(scene: &Scene, race: &Race<'_>) -> Markup {
+    let is_open = |result: &&CertainResult| !result.is_decided() && !result.bound.causes.is_empty();
     html! {
-        @if let Some(result) = race.certain.filter(|result| !result.is_decided() && !result.bound.causes.is_empty()) {
+        @if let Some(result) = race.certain.filter(is_open).filter(|result| !spares::are_only_cause(scene, result)) {
             details {
                 summary { (describe_bound(scene, result)) }
-                (causes(scene, &result.bound.causes, true, CARD_UNITS_MAX))
+                (causes(scene, result, true, CARD_UNITS_MAX))
             }
         }
     }
@@ -154,26 +162,31 @@ fn bound(scene: &Scene, result: &CertainResult) -> Markup {
             @if only_needs_confirmation(result) { p { (scene.say("Unconfirmed figures cannot change this outcome:")) } }
             @else { p { (scene.say("Uncounted ballots cannot change this outcome:")) } }
         }
-        (causes(scene, &result.bound.causes, !result.is_decided(), usize::MAX))
+        (causes(scene, result, !result.is_decided(), usize::MAX))
         p.aside {
             (scene.say("For a unit without a usable protocol, the figure is the largest number of ballots it could have."))
         }
     }
 }
 
-fn causes(scene: &Scene, causes: &[Cause], with_remedies: bool, units_max: usize) -> Markup {
+fn causes(scene: &Scene, result: &CertainResult, with_remedies: bool, units_max: usize) -> Markup {
     let language = scene.lang.language();
     html! {
         ul.causes {
-            @for cause in causes {
+            @for cause in &result.bound.causes {
+                @let spares = spares::count_in(scene, result.constituency, cause);
+                @let has_stations = spares == 0 || spares < cause.unit_count;
                 li {
                     p {
                         strong { (sentences::reason(&scene.definition, cause.reason, language)) }
                         " (" (tamga_labels::uncertain_ballots(cause, language))
                         ": " (scene.lang.number(cause.ballots)) ")"
                     }
-                    (units(scene, cause, units_max))
-                    @if with_remedies {
+                    @if has_stations { (units(scene, cause, cause.unit_count - spares, units_max)) }
+                    @if spares > 0 {
+                        p { (say!(scene, "Stations that the commission can still add: {spares}.", spares)) }
+                    }
+                    @if with_remedies && has_stations {
                         p { (scene.say("Remedy")) ": " (sentences::remedy(&scene.definition, cause.remedy, language)) }
                         @if cause.remedy == Remedy::Release { p.aside { (super::totals::explain_hidden_ballots(scene)) } }
                     }
@@ -183,21 +196,24 @@ fn causes(scene: &Scene, causes: &[Cause], with_remedies: bool, units_max: usize
     }
 }
 
-fn units(scene: &Scene, cause: &Cause, units_max: usize) -> Markup {
-    let named = cause.units.len().min(units_max);
-    let unnamed = cause.unit_count.saturating_sub(named as u64);
+/// Names the largest of a cause's `count` units.
+fn units(scene: &Scene, cause: &Cause, count: u64, units_max: usize) -> Markup {
+    let named: Vec<_> = cause.units.iter().filter(|one| scene.is_listed(one.unit.station)).take(units_max).collect();
+    let unnamed = count.saturating_sub(named.len() as u64);
     html! {
         p.units {
             @if scene.has_roll() {
-                (say!(scene, "Stations and mobile boxes ({count}):", count = scene.lang.number(cause.unit_count))) " "
-            } @else if cause.unit_count > 0 {
-                (scene.say("Stations")) " (" (scene.lang.number(cause.unit_count)) "): "
+                (say!(scene, "Stations and mobile boxes ({count}):", count = scene.lang.number(count))) " "
+            } @else if count > 0 {
+                (scene.say("Stations")) " (" (scene.lang.number(count)) ")" @if !named.is_empty() { ": " }
             }
-            @for (index, one) in cause.units.iter().take(named).enumerate() {
+            @for (index, one) in named.iter().enumerate() {
                 @if index > 0 { ", " }
                 (unit_number(scene, one.unit)) "\u{a0}(" (scene.lang.number(one.ballots)) ")"
             }
-            @if unnamed > 0 { " " (say!(scene, "and {count} more", count = scene.lang.number(unnamed))) }
+            @if unnamed > 0 && !named.is_empty() {
+                " " (say!(scene, "and {count} more", count = scene.lang.number(unnamed)))
+            }
         }
     }
 }

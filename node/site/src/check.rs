@@ -1,12 +1,14 @@
 //! The pages that explain how to verify the results, and that verify them in the browser.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use http::header;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde_json::{Value, json};
+use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::kinds::RecordKind;
 use tamga_ledger::tree::LeafIndex;
 use tamga_words::say;
@@ -24,9 +26,13 @@ const SCRIPTS: [Asset; 4] = [assets::BLAKE3, assets::VERIFY, assets::COURT, asse
 /// Embeds the verification script's translated messages as a non-executable JSON element.
 ///
 /// If the site's election fills a single office, the key `singleOffice` holds its id. The script also verifies files
-/// from other elections, so it leaves out the constituency only for that id.
-pub(super) fn embed_script_messages(scene: &Scene) -> Markup {
+/// from other elections, so it leaves out the constituency only for that id. Likewise, the key `attention` holds the
+/// election's id, and those of `units` that need a second look.
+pub(super) fn embed_script_messages(scene: &Scene, units: &[Arc<UnitAssessment>]) -> Markup {
     let mut messages = script_messages(scene.lang);
+    let flagged = units.iter().filter(|one| one.needs_attention);
+    let flagged: Vec<String> = flagged.map(|one| format!("{}/{}", one.unit.station, one.unit.unit)).collect();
+    messages["attention"] = json!({ "election": scene.site.core.trust().election_id().to_string(), "units": flagged });
     let zone = scene.zone();
     if !zone.is_bishkek() {
         let proven = say!(scene, "Proven: {what}, recorded on {time} ({zone}).", what = "{0}, {1}", time = "{2}", zone);
@@ -157,7 +163,7 @@ fn nodes(scene: &Scene) -> Markup {
 pub(super) fn verify(scene: Scene) -> Response {
     let main = html! {
         @if scene.has_roll() { (code_field(&scene)) (super::printed::render_link(&scene, None)) }
-        (embed_script_messages(&scene))
+        (embed_script_messages(&scene, &scene.supplement.assessed))
         h2 { (scene.say("For observers, lawyers and experts")) }
         (forms(scene.lang, false, scene.has_roll()))
         details.more {
@@ -273,7 +279,7 @@ pub(super) fn offline_page(scene: Scene) -> Response {
                     (parallel::banner(&scene.site, lang))
                     (super::publication::banner(&scene.site, lang))
                     h1 { (lang.phrase(words::VERIFY)) }
-                    (embed_script_messages(&scene))
+                    (embed_script_messages(&scene, &scene.supplement.assessed))
                     (forms(lang, true, scene.has_roll()))
                 }
                 @for (id, bytes) in [("enclosed-genesis", genesis), ("enclosed-history", history)] {

@@ -5,7 +5,7 @@ use tamga_ledger::tally::{Contest, ElectedCandidate, Seats, seats_with_lots};
 
 use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
-use super::{Response, Scene, candidate, map, overview, results};
+use super::{Response, Scene, candidate, map, results, status};
 
 /// The number of closest races shown on the home page.
 const HOME_RACES_MAX: usize = 3;
@@ -81,8 +81,7 @@ pub(super) fn page(scene: Scene) -> Response {
         } @else {
             p { (scene.say("For each constituency, the gap between the last winner and the candidate next in line.")) }
         }
-        @if overview::is_counting(&scene) { (overview::preliminary(&scene)) }
-        @else { (overview::no_results_notice(&scene)) }
+        (status::render_election(&scene))
         ol.closest.races { @for (race, lead) in &ranked { (item(&scene, race, lead)) } }
     };
     PageContent::new("closest", scene.say("Closest races"), main).json("/api/v1/results").answer(&scene)

@@ -10,8 +10,8 @@ use super::frame::{PageContent, not_found};
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::{
-    Response, Scene, by_station, candidate, certain, decisions, evidence, find, is_single_office, overview, ranking,
-    results, tables, turnout, words,
+    Response, Scene, by_station, candidate, certain, decisions, evidence, find, is_single_office, ranking, results,
+    status, tables, turnout, words,
 };
 
 /// The maximum number of candidates listed in the note about an annulment. It also limits the note's list of annulled
@@ -30,7 +30,7 @@ pub(super) fn list(scene: Scene) -> Response {
     }
     let title = scene.t(words::CONSTITUENCIES);
     let main = html! {
-        (overview::preliminary(&scene))
+        (status::render_election(&scene))
         (table(&scene))
         (tables::links(&scene, "constituencies"))
         p.aside { (turnout::explain_by_constituency(&scene)) }
@@ -96,7 +96,7 @@ pub(super) fn page(scene: Scene) -> Response {
             p.crumbs { @if full != title { (full) " · " } (scene.say("Seats")) ": " (constituency.seats) }
         }
         div.columns {
-            div { @if let Some(race) = &race { (votes(&scene, race)) } }
+            div { (status::render_contest(&scene, number)) @if let Some(race) = &race { (votes(&scene, race)) } }
             div { (turnout::constituency_section(&scene, number)) (stations(&scene, number)) }
         }
         (decisions::for_constituency(&scene, number))
@@ -122,7 +122,7 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
                 // The page of a single office shows the outcome at its top.
                 @if !scene.is_single_office() { div.outcome { (race::leaders(scene, race)) } }
             }
-            (evidence::render_contest(scene, race.constituency.number))
+            (evidence::render_below_status(scene, race.constituency.number, false))
             (race::explain_quota(scene, race))
             @if race.certain.is_none() && row.recounts().is_empty() { (results::majority_note(scene, row)) }
             @for line in race::open_questions(scene, race) { p.why { (line) } }
@@ -303,7 +303,8 @@ fn counts(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 fn stations(scene: &Scene, number: u32) -> Markup {
-    let here = scene.definition.stations().values().filter(|station| station.constituency == number).count() as u64;
+    let stations = scene.definition.stations().values();
+    let here = stations.filter(|one| one.constituency == number && scene.is_listed(one.number)).count() as u64;
     html! {
         p {
             a href=(scene.link(&format!("stations?constituency={number}"))) {

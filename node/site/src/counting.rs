@@ -8,7 +8,7 @@ use tamga_ledger::tally::{CertainResult, WHOLE, share};
 use tamga_words::say;
 
 use super::Scene;
-use super::elected::draw_seats;
+use super::elected::{draw_seats, legend};
 use super::rounds::{COLOURS, usual_colour};
 
 /// The number of rows that a step's table shows before the reader asks for the rest.
@@ -34,7 +34,7 @@ pub(super) fn section(scene: &Scene, constituency: &Constituency, result: &Certa
     html! {
         section.panel.calculation aria-labelledby=(id) {
             h2 id=(id) { (scene.say("How the outcome is calculated")) }
-            @if let Some(chamber) = chamber { (chart(scene, &chamber)) }
+            @if let Some(chamber) = chamber { (chart(scene, &chamber, true)) }
             ol { @for step in &steps { li { (render_step(scene, step)) } } }
         }
     }
@@ -46,13 +46,19 @@ pub(super) fn national<'a>(scene: &Scene, results: impl IntoIterator<Item = &'a 
     html! {
         section.panel.calculation aria-labelledby="list-seats" {
             h2 #list-seats { (if chamber.is_final { scene.say("Seats") } else { scene.say("Provisional seats") }) }
-            (chart(scene, &chamber))
+            (chart(scene, &chamber, true))
             p.aside { (chamber.describe_state(scene.lang.language())) }
         }
     }
 }
 
-fn chart(scene: &Scene, chamber: &Chamber<'_>) -> Markup {
+/// Renders the chart of seats above a ranking, which gives each list's colour and seats.
+pub(super) fn chamber_without_legend(scene: &Scene) -> Markup {
+    let chamber = national_seats(&scene.definition, &scene.supplement.certain);
+    html! { @if let Some(chamber) = chamber { div.calculation { (chart(scene, &chamber, false)) } } }
+}
+
+fn chart(scene: &Scene, chamber: &Chamber<'_>, has_legend: bool) -> Markup {
     let seated: Vec<_> = chamber.seated().collect();
     let colours = choose_colours(scene, seated.iter().map(|one| find_first_position(scene, one.list)));
     let classes: Vec<_> = colours.iter().map(|colour| format!("list k{colour}")).collect();
@@ -65,7 +71,7 @@ fn chart(scene: &Scene, chamber: &Chamber<'_>) -> Markup {
         let label = if chamber.is_final { scene.say("Not filled") } else { scene.say("Not decided yet") };
         groups.push(("unfilled", label, unfilled));
     }
-    draw_seats(scene, &groups, chamber.seats - unfilled, chamber.seats)
+    html! { (draw_seats(&groups, chamber.seats - unfilled, chamber.seats)) @if has_legend { (legend(scene, &groups)) } }
 }
 
 /// Returns a list's position on the first ballot, which gives it the same colour in every constituency.

@@ -4,15 +4,17 @@ use std::f64::consts::PI;
 use std::fmt::Write as _;
 
 use maud::{Markup, html};
+use tamga_labels::assessment::terms;
 use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::Candidate;
 
 use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
-use super::{Response, Scene, candidate, evidence, overview, results, tables, words};
+use super::{Response, Scene, candidate, evidence, overview, results, status, tables, words};
 
-/// The largest number of seats that the chart draws.
+/// The smallest and the largest number of seats that the chart draws. A few dots do not look like a chamber.
+const CHART_SEATS_MIN: u32 = 10;
 const CHART_SEATS_MAX: u32 = 600;
 /// The radius of the chart's outer row of seats. The innermost row's radius is at least 40% of this.
 const RADIUS: f64 = 200.0;
@@ -31,10 +33,8 @@ pub(super) fn page(scene: Scene) -> Response {
     let is_counting = overview::is_counting(&scene);
     let open: Vec<&Race<'_>> = races.iter().filter(|race| is_counting && !race.has_all_winners()).collect();
     let main = html! {
-        @if is_counting { (overview::preliminary(&scene)) } @else { (overview::no_results_notice(&scene)) }
-        (evidence::render_national(&scene, &races))
+        (status::render_election(&scene))
         div.columns {
-            div.side.panel { (seat_chart(&scene, &races)) }
             div {
                 @if races.iter().any(|race| race.decided() > 0) {
                     (table(&scene, &races))
@@ -45,7 +45,9 @@ pub(super) fn page(scene: Scene) -> Response {
                         p.why { (race::link(&scene, race)) ": " (change) }
                     }
                 }
+                (evidence::render_national(&scene, &races))
             }
+            div.side.panel { (seat_chart(&scene, &races)) }
         }
         @if !open.is_empty() {
             section aria-labelledby="open" {
@@ -76,7 +78,14 @@ fn table(scene: &Scene, races: &[Race<'_>]) -> Markup {
             @for race in races.iter().filter(|race| race.decided() > 0) {
                 @let shares = ShareColumn::for_race(scene, race, true);
                 tbody {
-                    tr { th.group scope="rowgroup" colspan="3" { (race::link(scene, race)) } }
+                    tr {
+                        th.group scope="rowgroup" colspan="3" {
+                            (race::link(scene, race)) (status::render_badge(scene, race.constituency.number))
+                            @if race.is_disputed() {
+                                " " small.flag { (terms::standing(race.standing, scene.lang.language())) }
+                            }
+                        }
+                    }
                     @for winner in winners(race) {
                         tr {
                             th scope="row" {
@@ -118,16 +127,16 @@ fn seat_chart(scene: &Scene, races: &[Race<'_>]) -> Markup {
         vec![("filled", scene.say("Seats decided"), decided)]
     };
     groups.push(("unfilled", unfilled, seats.saturating_sub(decided)));
-    draw_seats(scene, &groups, decided, seats)
+    html! { (draw_seats(&groups, decided, seats)) (legend(scene, &groups)) }
 }
 
-/// Renders a semicircle of seats and its legend. Each group has a CSS class, a label and a number of seats.
-pub(super) fn draw_seats(scene: &Scene, groups: &[(&str, &str, u32)], decided: u32, seats: u32) -> Markup {
-    let (dots, diameter) = arrange_seats(if seats <= CHART_SEATS_MAX { seats } else { 0 });
+/// Renders a semicircle of seats. Each group has a CSS class, a label and a number of seats.
+pub(super) fn draw_seats(groups: &[(&str, &str, u32)], decided: u32, seats: u32) -> Markup {
+    let (dots, diameter) = arrange_seats(if (CHART_SEATS_MIN..=CHART_SEATS_MAX).contains(&seats) { seats } else { 0 });
     let mut dots = dots.into_iter();
     html! {
         @if dots.len() > 0 {
-            // The legend has the same figures.
+            // The legend or the ranking has the same figures.
             svg.chamber viewBox="-230 -230 460 260" stroke-width=(diameter) aria-hidden="true" {
                 @for (class, _, count) in groups.iter().copied() {
                     // A line of length zero with round caps is the shortest way to write a dot.
@@ -137,9 +146,15 @@ pub(super) fn draw_seats(scene: &Scene, groups: &[(&str, &str, u32)], decided: u
                     });
                     @if count > 0 { path class=(class) d=(path) {} }
                 }
-                text class=[(seats >= 100).then_some("long")] y="4" text-anchor="middle" { (decided) "/" (seats) }
+                text y="4" text-anchor="middle" { (decided) "/" (seats) }
             }
         }
+    }
+}
+
+/// Renders the legend for the groups of [`draw_seats`].
+pub(super) fn legend(scene: &Scene, groups: &[(&str, &str, u32)]) -> Markup {
+    html! {
         ul.legend {
             @for (class, label, count) in groups.iter().copied() {
                 li { i class=(class) {} " " (label) ": " strong { (scene.lang.number(count.into())) } }

@@ -1,5 +1,7 @@
 //! Renders the assessment: a contest's standing with its sums, and a unit's accounts beside its scans.
 
+use std::sync::Arc;
+
 use maud::{Markup, html};
 use tamga_labels::assessment::table::AccountTable;
 use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter, concerns, terms};
@@ -41,6 +43,11 @@ impl Scene {
         }
     }
 
+    /// Returns whether other evidence contradicts a unit's protocol, which then must not be shown in green.
+    pub(super) fn is_contradicted(&self, unit: UnitId) -> bool {
+        self.supplement.assessed_unit(unit).is_some_and(|one| one.needs_attention || one.status == Agreement::Differs)
+    }
+
     /// Cites the entries that have resolved a flag on one of a unit's entries, if any have.
     pub(super) fn resolve_flag(&self, unit: UnitId, code: u16) -> Option<String> {
         let flag = self.supplement.assessed_unit(unit)?.explained_flags.iter().find(|flag| flag.code == code)?;
@@ -48,33 +55,37 @@ impl Scene {
     }
 }
 
-/// Renders what the evidence says about a contest, or nothing if its result needs no remark.
-pub(super) fn render_contest(scene: &Scene, constituency: u32) -> Markup {
-    render_notice(scene, constituency, UNITS_MAX)
-}
-
-/// Like [`render_contest`], but names only the largest units.
+/// Renders what the evidence says about a contest and its largest units, or nothing if its result needs no remark.
 pub(super) fn render_brief(scene: &Scene, constituency: u32) -> Markup {
-    render_notice(scene, constituency, BRIEF_UNITS_MAX)
+    render_notice(scene, constituency, BRIEF_UNITS_MAX, None)
 }
 
-/// Renders only the first sentence of [`render_contest`], for a card.
+/// Renders the evidence for a page whose status already has the warning. A summary names only the largest units.
+pub(super) fn render_below_status(scene: &Scene, constituency: u32, is_summary: bool) -> Markup {
+    let title = html! { (scene.say("The figures in question")) };
+    render_notice(scene, constituency, if is_summary { BRIEF_UNITS_MAX } else { UNITS_MAX }, Some(title))
+}
+
+/// Renders only the first sentence of [`render_brief`], for a card.
 pub(super) fn render_heading(scene: &Scene, constituency: u32) -> Markup {
     let heading = scene.supplement.evidence(constituency).and_then(|contest| scene.wording().heading(contest));
     html! { @if let Some(heading) = heading { p.note.preliminary { (heading) } } }
 }
 
-fn render_notice(scene: &Scene, constituency: u32, units_max: usize) -> Markup {
+/// Renders a contest's evidence. `title` takes the place of the warning about a dispute.
+fn render_notice(scene: &Scene, constituency: u32, units_max: usize, title: Option<Markup>) -> Markup {
     let wording = scene.wording();
     let Some(contest) = scene.supplement.evidence(constituency) else {
         let warning = terms::warning(scene.supplement.standing(constituency), wording.language);
+        let warning = warning.filter(|_| title.is_none());
         return html! { @if let Some(warning) = warning { div.band { p { strong { (warning) } } } } };
     };
     let Some(heading) = wording.heading(contest) else { return html! {} };
+    let title = title.filter(|_| contest.standing >= Standing::Disputed);
     html! {
         div class=(if contest.dispute.is_some() { "evidence band" } else { "evidence note preliminary" }) {
-            p { strong { (heading) } }
-            @for line in wording.describe_sums(contest) { p { (line) } }
+            p { strong { @if let Some(title) = title { (title) } @else { (heading) } } }
+            (render_margin(scene, contest))
             @if let Some(dispute) = &contest.dispute { (render_dispute(scene, constituency, dispute, units_max)) }
             @else {
                 @let units = scene.supplement.needing_attention().into_iter().filter(|one| concerns(one, constituency));
@@ -87,9 +98,28 @@ fn render_notice(scene: &Scene, constituency: u32, units_max: usize) -> Markup {
     }
 }
 
+/// Sets a contest's differences against its margin. A harmless difference can exceed that margin, so this says why.
+fn render_margin(scene: &Scene, contest: &ContestEvidence) -> Markup {
+    let is_harmless = contest.standing == Standing::Settled && !contest.differences.is_empty();
+    html! {
+        @for line in scene.wording().describe_sums(contest) { p { (line) } }
+        @if is_harmless && contest.margin.is_some() {
+            p {
+                (scene.say("The differences cannot close this margin: they widen it, concern other choices, or are \
+                     too small."))
+            }
+        }
+    }
+}
+
+/// Renders a dispute's units and the next step. A summary of many units folds them.
 fn render_dispute(scene: &Scene, constituency: u32, dispute: &Dispute, units_max: usize) -> Markup {
     let wording = scene.wording();
-    html! {
+    // One unit's stake can be far below the margin. It is their sum that puts the result in doubt.
+    let stake = dispute.units.iter().map(|one| one.votes).fold(0, u64::saturating_add);
+    let count = scene.lang.number(dispute.units.len() as u64);
+    let total = format!("{} ({count}): {}", scene.say("Need attention"), wording.describe_stake(stake));
+    let list = html! {
         ul.causes {
             @for one in dispute.units.iter().take(units_max) {
                 li {
@@ -103,6 +133,11 @@ fn render_dispute(scene: &Scene, constituency: u32, dispute: &Dispute, units_max
             @if dispute.units.len() > units_max { li { (render_more(scene, dispute.units.len(), units_max)) } }
         }
         p { (terms::step(dispute.step, wording.language)) }
+    };
+    html! {
+        @if dispute.units.len() > BRIEF_UNITS_MAX {
+            details open[units_max > BRIEF_UNITS_MAX] { summary { (total) } (list) }
+        } @else { (list) }
     }
 }
 
@@ -113,18 +148,24 @@ fn render_more(scene: &Scene, total: usize, shown: usize) -> Markup {
     }
 }
 
-/// Renders the disputed results, worst first, on a page that names the winners of several constituencies.
+/// Renders the evidence about the worst disputes, each under the name of its constituency.
 pub(super) fn render_national(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let mut disputed: Vec<&Race<'_>> = races.iter().filter(|race| race.is_disputed()).collect();
     disputed.sort_by_key(|race| std::cmp::Reverse(race.standing));
-    let count = scene.supplement.needing_attention().len();
     html! {
-        @for (index, one) in disputed.iter().enumerate() {
-            p.flag { (race::link(scene, one)) ": " (terms::standing(one.standing, scene.lang.language())) }
-            @if index < CONTESTS_MAX { (render_brief(scene, one.constituency.number)) }
+        @for one in disputed.into_iter().take(CONTESTS_MAX) {
+            @let title = html! { (race::link(scene, one)) ": " (terms::standing(one.standing, scene.lang.language())) };
+            (render_notice(scene, one.constituency.number, BRIEF_UNITS_MAX, Some(title)))
         }
+    }
+}
+
+/// Renders a link to the protocols that need a second look, if there are any.
+pub(super) fn render_attention_link(scene: &Scene) -> Markup {
+    let count = scene.supplement.assessed.iter().filter(|unit| unit.needs_attention).count();
+    html! {
         @if count > 0 {
-            p.note.preliminary {
+            p {
                 a href=(scene.link("irregularities")) {
                     (say!(scene, "Protocols that need a second look: {count}.", count))
                 }
@@ -143,7 +184,7 @@ pub(super) fn render_sums(scene: &Scene) -> Markup {
                 h2 { (scene.constituency_name(known)) }
             }
             (render_heading(scene, contest.constituency))
-            @for line in wording.describe_sums(contest) { p { (line) } }
+            (render_margin(scene, contest))
             @for sum in contest.differences.iter().filter(|_| scene.is_single_office()) {
                 (render_table(scene, AccountTable::from_sum(wording, contest.constituency, sum), &html! {}))
             }
@@ -168,6 +209,12 @@ pub(super) fn render_attention(scene: &Scene) -> Markup {
     }
 }
 
+/// Renders a line for a station's row in a list, if any of these units needs a second look.
+pub(super) fn render_flag<'a>(scene: &Scene, units: impl IntoIterator<Item = &'a Arc<UnitAssessment>>) -> Markup {
+    let needs_attention = units.into_iter().any(|unit| unit.needs_attention);
+    html! { @if needs_attention { br; small.flag { (scene.say("These figures need a second look.")) } } }
+}
+
 /// Renders how a unit's accounts compare. Only a unit that needs attention is shown as a warning.
 pub(super) fn render_status(scene: &Scene, unit: &UnitAssessment) -> Markup {
     let wording = scene.wording();
@@ -177,6 +224,17 @@ pub(super) fn render_status(scene: &Scene, unit: &UnitAssessment) -> Markup {
                 p { strong { (heading) } }
                 @for line in wording.describe_unit(unit) { p { (line) } }
             }
+        }
+    }
+}
+
+/// Renders the assessment of a unit's protocol on a page other than its station's.
+pub(super) fn render_elsewhere(scene: &Scene, unit: UnitId) -> Markup {
+    html! {
+        @if let Some(assessed) = scene.supplement.assessed_unit(unit) { (render_status(scene, assessed)) }
+        @if scene.is_contradicted(unit) {
+            @let address = format!("{}#accounts-{}", scene.link(&format!("stations/{}", unit.station)), unit.unit);
+            p { a href=(address) { (scene.say("All counts side by side")) " →" } }
         }
     }
 }

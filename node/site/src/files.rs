@@ -199,7 +199,7 @@ fn render_entry_points(site: &Arc<Site>, latest: &Arc<PublishedState>, crawler: 
         }
         // The target of links to endpoints that need a server.
         crawler.include(&format!("/{}/api", lang.code()));
-        files.push(RenderedFile::new(format!("site/places-{}.json", lang.code()), find::places(site, lang)));
+        files.push(RenderedFile::new(format!("site/places-{}.json", lang.code()), find::places(site, latest, lang)));
     }
     files.push(RenderedFile::new("index.html", crawler.rewrite_links(&frame::languages(site), 0)));
     let supplement = site.supplement(latest);

@@ -14,7 +14,10 @@ use tamga_ledger::kinds::{Candidate, Constituency, Station};
 use super::answer::{Response, respond};
 use super::frame::{PageContent, still_indexing};
 use super::lang::Lang;
-use super::{Scene, Site, candidate, constituency, is_single_office, paper, parallel, territories, words};
+use super::{
+    PublishedState, Scene, Site, candidate, constituency, is_single_office, is_unused_spare, paper, parallel,
+    territories, words,
+};
 
 /// Search queries are truncated to this many characters.
 const LETTERS_MAX: usize = 200;
@@ -27,8 +30,10 @@ pub(super) fn field(scene: &Scene, asked: &str) -> Markup {
         form.find role="search" method="get" action=(scene.link("find")) {
             (scene.same_moment())
             label for="q" {
-                @if scene.ballot_kind() == BallotKind::Candidates { (scene.say("My polling station or candidate")) }
-                @else { (scene.t(words::MY_STATION)) }
+                @if !scene.is_single_office() { (scene.say("My polling station or constituency")) }
+                @else if scene.ballot_kind() == BallotKind::Candidates {
+                    (scene.say("My polling station or candidate"))
+                } @else { (scene.t(words::MY_STATION)) }
             }
             div {
                 input #q type="search" name="q" value=(asked) maxlength=(LETTERS_MAX) required autocomplete="off"
@@ -63,7 +68,8 @@ pub(super) fn page(scene: Scene) -> Response {
     if let Some(code) = paper::code_in(&asked).filter(|code| paper::is_known(&scene, code)) {
         return redirect(&scene.link(&format!("p/{code}")));
     }
-    let found = search(&scene, &asked);
+    let mut found = search(&scene, &asked);
+    found.stations.retain(|station| scene.is_listed(station.number));
     let place = match (&found.constituencies[..], &found.candidates[..], &found.stations[..], &found.territories[..]) {
         ([one], [], [], []) => Some(constituency::path(&scene.definition, one.number)),
         ([], [(within, one)], [], []) => Some(candidate::path(within.number, one.position)),
@@ -132,7 +138,8 @@ fn no_results_message(lang: Lang, is_single_office: bool) -> &'static str {
 }
 
 /// Builds the search index that `files.js` uses on a mirror: normalised names, display names and URLs.
-pub(super) fn places(site: &Site, lang: Lang) -> String {
+pub(super) fn places(site: &Site, published: &PublishedState, lang: Lang) -> String {
+    let supplement = site.supplement(published);
     let lists = site.record_index.now();
     let definition = lists.definition();
     let address = |rest: String| format!("{}/{rest}", lang.code());
@@ -141,7 +148,8 @@ pub(super) fn places(site: &Site, lang: Lang) -> String {
         places.push((format!(" {} ", normalise_for_search(&texts.join(" "))), shown, address(rest)));
     };
     let called = station_terms();
-    for station in definition.stations().values() {
+    let is_listed = |station: &&Station| !is_unused_spare(definition, &published.view, &supplement, station.number);
+    for station in definition.stations().values().filter(is_listed) {
         let number = station.number;
         let shown = station_name(definition, station, lang.language());
         add(

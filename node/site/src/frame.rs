@@ -314,6 +314,7 @@ fn masthead(site: &Site, lang: Lang, path: &str) -> Markup {
                 nav.languages aria-label=(lang.language().say("Language")) {
                     @for other in Lang::ALL {
                         a href={ "/" (other.code()) "/" (path) } hreflang=(other.code()) lang=(other.code())
+                            data-short=(String::from_iter(other.name().chars().take(3)))
                             aria-current=[(other == lang).then_some("true")] { (other.name()) }
                     }
                 }
@@ -398,8 +399,6 @@ fn checkpoint(scene: &Scene) -> Markup {
             p.signers {
                 (scene.t(words::SIGNED_BY)) " " (lang.number(signed)) " / " (lang.number(of)) ": " (names.join(", "))
             }
-                @let result = scene.supplement.certain.first();
-                @if let Some(revision) = result.and_then(|one| describe_revision(one, lang.language())) { p { (revision) } }
             details {
                 summary { (scene.say("Technical details")) }
                 dl {
@@ -410,6 +409,8 @@ fn checkpoint(scene: &Scene) -> Markup {
                     dt { (scene.column(words::ROOT)) }
                     dd { code { (published.checkpoint.roots.sha256) } }
                 }
+                @let revision = scene.supplement.certain.first().and_then(|one| describe_revision(one, lang.language()));
+                @if let Some(revision) = revision { p { (revision) } }
                 p { a href="/checkpoint" { (scene.say("Signed text")) } }
             }
             p { a.button href=(scene.link("verify")) { (scene.t(words::VERIFY)) } }

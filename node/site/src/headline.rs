@@ -77,6 +77,7 @@ fn is_tied(race: &Race<'_>, leaders: &[&Candidate]) -> bool {
 }
 
 /// Renders the two leading candidates for a single office, with their shares and a bar that each fills from one end.
+/// The ranking on the same page names the base of those shares.
 pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
     let is_duel = matches!(race.kind, BallotKind::Candidates | BallotKind::Referendum);
     if !is_duel || matches!(race.outlook, Outlook::Nothing | Outlook::Annulled) {
@@ -85,25 +86,12 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
     let leaders = find_leaders(race);
     let shares = ShareColumn::for_race(scene, race, race.by_hand);
     let place = |one: &Candidate| (one.position as usize).saturating_sub(1);
-    let status = |index: usize, one: &Candidate| match race.outlook {
-        Outlook::Ahead => (index == 0 && !is_tied(race, &leaders)).then(|| race::heading(scene, race)),
-        _ if !race.is_first(one.position) => None,
-        Outlook::SecondRound => Some(scene.say("Advances to the second round")),
-        _ => Some(race::heading(scene, race)),
-    };
     html! {
         div.duel {
             ol {
-                @for (index, one) in leaders.iter().enumerate() {
+                @for one in &leaders {
                     li class=(colour_class(scene, one.position)) {
-                        span.status {
-                            @if let Some(status) = status(index, one) {
-                                span.state.sure[race.outlook != Outlook::Ahead && !race.is_disputed()] {
-                                    (scene.mark(status, race.standing))
-                                }
-                            }
-                        }
-                        " " span.who { (candidate::link(scene, race.constituency, one.position)) }
+                        span.who { (candidate::link(scene, race.constituency, one.position)) }
                         " " strong { (shares.format(scene, place(one))) }
                         " " small { (say!(scene, "Votes: {votes}", votes = scene.lang.number(race.votes(one.position)))) }
                     }
@@ -118,7 +106,6 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
                 }
                 @if scene.definition.needs_majority() { line.half x1=(WHOLE / 2) x2=(WHOLE / 2) y1="-25" y2="125" {} }
             }
-            p.aside { (shares.describe_base(scene)) }
         }
     }
 }

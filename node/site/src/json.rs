@@ -27,6 +27,12 @@ pub fn results(published: &PublishedState, supplement: &Supplement) -> Value {
         "doubtful": doubtful(supplement),
         "assessment": { "contests": supplement.contests },
     });
+    let rows = answer["results"]["constituencies"].as_array_mut().into_iter().flatten();
+    for (row, result) in rows.zip(&view.results.constituencies) {
+        if let Some(status) = supplement.status(result.constituency) {
+            row["status"] = json!(status);
+        }
+    }
     if let Some(warning) = terms::warning(supplement.worst_standing(), Language::En) {
         answer["warning"] = warning.into();
     }

@@ -34,6 +34,8 @@
 //! | `chart`, `map` | SVG charts; tile maps of regions and constituencies |
 //! | `race` | who is elected or leading in a constituency, what is missing, and why |
 //! | `headline` | the outcome as a page's title, and the two leading candidates |
+//! | `status` | how sure a result is, and whether it was sealed or declared |
+//! | `spares` | which stations are unused spares, and stay out of sight |
 //! | `rounds` | the link to the other round; the candidates' colours |
 //! | `certain` | a certain result: its outcome, the uncounted ballots and their remedies |
 //! | `counting` | the steps of a counting rule, and the chart of the lists' seats |
@@ -129,11 +131,13 @@ mod scans;
 mod shares;
 mod sharing;
 mod shown_state;
+mod spares;
 mod stale_pages;
 mod station;
 mod station_accounts;
 mod station_frame;
 mod station_notes;
+mod status;
 mod tables;
 mod territories;
 #[cfg(test)]
@@ -156,6 +160,8 @@ pub use record::qr_svg;
 pub use rounds::RoundAddress;
 #[doc(hidden)]
 pub use shown_state::ShownState;
+#[doc(hidden)]
+pub use spares::is_unused_spare;
 #[doc(hidden)]
 pub use station_frame::{StationContent, StationFrame};
 #[doc(hidden)]

@@ -14,7 +14,7 @@ use tamga_ledger::tally::{CertainResult, TerritoryResult, WHOLE};
 use super::race::{Outlook, Race};
 use super::rounds::colour_class;
 use super::shares::ShareColumn;
-use super::{Scene, territories, words};
+use super::{Scene, territories};
 
 /// The maximum number of columns or rows in a grid map. The stylesheet has no classes for larger grids.
 const GRID_MAX: usize = 8;
@@ -76,7 +76,8 @@ pub(super) fn territory_tiles(scene: &Scene, territories: &[&Territory]) -> Mark
                 (scene.say("Each tile shows who has the most votes there. A strong colour means more than 50 %.")) " "
                 (ShareColumn::new(shown.base, &shown.shares).heading(scene)) "."
             } @else {
-                (scene.t(words::TURNOUT)) ". " (scene.t(scene.turnout_word())) "."
+                (territories::voters_caption(scene)) "."
+                @if !territories::counts_visitors(scene) { " " (scene.t(scene.turnout_word())) "." }
                 (territories::explain_visitors(scene, results().flatten()))
             }
         }
@@ -123,14 +124,15 @@ fn turnout_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
 /// Returns the CSS class and the label for the status of a constituency's result, such as "decided".
 pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'static str) {
     match race.outlook {
-        _ if race.is_disputed() => ("part", terms::standing(race.standing, scene.lang.language())),
+        _ if race.is_disputed() => ("void", terms::standing(race.standing, scene.lang.language())),
         Outlook::ByRule if race.kind == BallotKind::Other => ("open", scene.say("totals only")),
         Outlook::ByRule if race.kind == BallotKind::Lists && race.decided() == 0 && race.by_hand => {
             ("open", scene.say("Provisional seats"))
         }
         Outlook::ByRule if race.certain.is_some_and(CertainResult::is_decided) => ("done", scene.say("decided")),
         Outlook::Elected if race.has_all_winners() => ("done", scene.say("decided")),
-        Outlook::Elected | Outlook::SecondRound => ("part", scene.say("partly decided")),
+        Outlook::Elected => ("part", scene.say("partly decided")),
+        Outlook::SecondRound => ("part", scene.lang.language().say_as("rounds", "Second round")),
         Outlook::Annulled if race.certain.is_some() => ("void", scene.say("nobody is elected")),
         Outlook::Annulled => ("void", scene.say("annulled")),
         _ if race.row.hand.coverage.n > 0 && race.row.hand.coverage.is_complete() => {
@@ -166,6 +168,7 @@ pub(super) fn constituency_section(scene: &Scene, races: &[Race<'_>]) -> Markup 
                         @if class == "done" {
                             @if let Some(outcome) = super::race::rule_headline(scene, race) { span { (outcome) } }
                         }
+                        (super::status::render_badge(scene, race.constituency.number))
                     }
                 }
             }

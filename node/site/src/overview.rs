@@ -1,4 +1,4 @@
-//! The home page: the progress of the count, the result, the map, the search field, turnout and the latest protocols.
+//! The home page. A phone's first screen has the outcome, its status and the search field; the figures follow.
 
 use maud::{Markup, html};
 use tamga_labels::ballot::BallotKind;
@@ -11,31 +11,31 @@ use tamga_words::say;
 use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
 use super::{
-    Response, Scene, by_station, candidate, certain, closest, elected, embargo, evidence, find, headline, lists, map,
-    paper_audit, publication, ranking, turnout, words,
+    Response, Scene, candidate, certain, closest, counting, elected, embargo, evidence, find, headline, lists, map,
+    paper_audit, publication, ranking, status, territories, turnout, words,
 };
 
 /// The number of recent protocols listed on the home page.
-const NEWEST: usize = 8;
+const NEWEST: usize = 5;
 /// The maximum number of blocked protocols that the home page links to.
 const BLOCKED_MAX: usize = 20;
 
 /// Serves `GET /{lang}/`, the home page.
 pub(super) fn page(scene: Scene) -> Response {
     let races = race::all(&scene);
-    let counting = is_counting(&scene);
-    let main = html! {
-        (lead(&scene, &races, true))
-        @if let [only] = &races[..] { @if only.kind == BallotKind::Referendum { (race::calculation(&scene, only)) } }
-        @match &races[..] {
-            [only] => div.columns.even { (single_result(&scene, only)) (map::regions_section(&scene)) },
-            _ if counting => {
-                (map::constituency_section(&scene, &races))
-                div.columns.even { (closest::section(&scene, &races)) (map::regions_section(&scene)) }
-            },
-            _ => div.columns.even { (constituency_links(&scene, &races)) (map::regions_section(&scene)) },
-        }
-        div.columns.even { (turnout::national_section(&scene)) (newest(&scene)) }
+    let result = match &races[..] {
+        [only] => single_result(&scene, only),
+        _ if is_counting(&scene) => map::constituency_section(&scene, &races),
+        _ => constituency_links(&scene, &races),
+    };
+    let turnout = turnout::national_section(&scene);
+    let main = if is_counting(&scene) {
+        let side = html! { (seats(&scene, &races)) (turnout) (newest(&scene)) };
+        arrange(&scene, &races, &count_sections(&scene, &races, &result), &side)
+    } else if scene.has_roll() {
+        arrange(&scene, &races, &html! { (turnout) (map::regions_section(&scene)) }, &result)
+    } else {
+        arrange(&scene, &races, &html! { (result) (map::regions_section(&scene)) }, &turnout)
     };
     let about = summary_line(&scene, &races);
     let outcome = headline::describe_outcome(&scene, &races);
@@ -43,35 +43,54 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("", &stage, main).headline(outcome.as_deref()).about(about).json("/api/v1/results").answer(&scene)
 }
 
-/// Renders the top of the home or results page: the leaders and how final they are, the key figures, and the search
-/// field. Only the home page has the warnings and the chart of seats here, because the results page shows every result
-/// in full below.
-pub(super) fn lead(scene: &Scene, races: &[Race<'_>], is_home: bool) -> Markup {
-    let outcome = match races {
-        [only] if scene.is_single_office() => {
-            html! {
-                (headline::leaders(scene, only))
-                @if only.kind == BallotKind::Lists { (race::list_seats(scene)) }
-                @if is_home { (evidence::render_brief(scene, only.constituency.number)) }
-            }
-        }
-        _ if is_home && scene.ballot_kind() != BallotKind::Candidates => {
-            html! { (evidence::render_national(scene, races)) (race::list_seats(scene)) }
-        }
-        _ if is_home => html! { (evidence::render_national(scene, races)) (elected::section(scene, races)) },
-        _ => html! {},
-    };
+/// Lays out the home page. On a wide screen, the search field and `side` form a second column.
+fn arrange(scene: &Scene, races: &[Race<'_>], main: &Markup, side: &Markup) -> Markup {
+    html! { div.home { div { (answer(scene, races)) } (find::field(scene, "")) div { (main) } div { (side) } } }
+}
+
+/// Renders the two leaders for a single office, and the election's status.
+fn answer(scene: &Scene, races: &[Race<'_>]) -> Markup {
     html! {
-        @if is_counting(scene) {
-            div.lead {
-                div { (outcome) (count_notes(scene, races)) }
-                div { (key_figures(scene, races)) (find::field(scene, "")) }
-            }
-        } @else {
-            div.lead { (key_figures(scene, races)) (find::field(scene, "")) }
-            (no_results_notice(scene))
+        @if let [only] = races { @if scene.is_single_office() { (headline::leaders(scene, only)) } }
+        (status::render_election(scene))
+    }
+}
+
+/// Renders the top of the results page: the answer, the key figures and the search field.
+pub(super) fn lead(scene: &Scene, races: &[Race<'_>]) -> Markup {
+    html! {
+        div.lead {
+            div { (answer(scene, races)) @if is_counting(scene) { (count_notes(scene, races)) } }
+            div { (find::field(scene, "")) (key_figures(scene)) }
         }
     }
+}
+
+/// Renders the home page's main column once counting has begun, around the section with the `result`.
+fn count_sections(scene: &Scene, races: &[Race<'_>], result: &Markup) -> Markup {
+    html! {
+        @match races {
+            [only] if scene.is_single_office() => {
+                (evidence::render_below_status(scene, only.constituency.number, true))
+                (result)
+                @if only.kind == BallotKind::Referendum { (race::calculation(scene, only)) }
+            },
+            _ => {
+                @if scene.ballot_kind() != BallotKind::Candidates { (race::list_seats(scene)) }
+                (result)
+                (evidence::render_national(scene, races))
+            },
+        }
+        (count_notes(scene, races))
+        @if races.len() > 1 { (closest::section(scene, races)) }
+        // Beside the constituencies, a region's voters and visitors would be taken for its turnout.
+        @if !territories::counts_visitors(scene) { (map::regions_section(scene)) }
+    }
+}
+
+fn seats(scene: &Scene, races: &[Race<'_>]) -> Markup {
+    let has_members = !scene.is_single_office() && scene.ballot_kind() == BallotKind::Candidates;
+    html! { @if has_members { (elected::section(scene, races)) } }
 }
 
 /// Renders the result of an election with one constituency. If no votes have been counted yet, lists the candidates
@@ -86,13 +105,14 @@ fn single_result(scene: &Scene, race: &Race<'_>) -> Markup {
                 h2.unseen #votes { (scene.t(words::RESULTS)) }
                 @if race.outlook != Outlook::Ahead && !scene.is_single_office() {
                     div.outcome { (race::leaders(scene, race)) }
+                    (race::explain_quota(scene, race))
                 }
-                (ranking::for_race(scene, race))
+                @if race.kind == BallotKind::Lists && race.by_hand { (counting::chamber_without_legend(scene)) }
+                (ranking::for_leaders(scene, race))
                 @for line in race::open_questions(scene, race) { p.why { (line) } }
                 (certain::folded_causes(scene, race))
                 p.actions {
                     a.button href=(scene.constituency_link(race.constituency.number)) { (scene.say("Full results")) }
-                    (by_station::link(scene, race.constituency.number, None))
                 }
             }
         }
@@ -215,11 +235,9 @@ fn has_turnout(scene: &Scene) -> bool {
 }
 
 /// Renders the headline figures: turnout, and the progress of the day or of the count.
-fn key_figures(scene: &Scene, races: &[Race<'_>]) -> Markup {
+fn key_figures(scene: &Scene) -> Markup {
     let lang = scene.lang;
     let view = scene.view();
-    let decided: u32 = races.iter().map(Race::decided).sum();
-    let seats: u32 = race::total_seats(races);
     let counting = is_counting(scene) || !scene.has_roll();
     let hand = view.results.hand_protocols;
     let machine = view.results.machine_protocols;
@@ -229,8 +247,6 @@ fn key_figures(scene: &Scene, races: &[Race<'_>]) -> Markup {
         (!counting).then(|| (scene.say("Polling stations opened"), turnout::opened_stations(scene))),
         counting.then_some((scene.say("Hand count protocols"), hand)),
         (has_machine && scene.has_machine_counts()).then_some((scene.say("Machine counts"), machine)),
-        (counting && !scene.is_single_office() && seats > 0)
-            .then_some((scene.say("Seats decided"), Coverage { n: decided, of: seats })),
     ];
     let voters = turnout::identified(&view.turnout.nation);
     let title = if scene.has_roll() { scene.say("Turnout, as a share of the roll") } else { scene.t(words::TURNOUT) };
@@ -264,13 +280,18 @@ pub(super) fn meter(part: u64, whole: u64) -> Markup {
     }
 }
 
-/// Renders notes on whether the results are final, and on the votes that they leave out.
+/// Renders notes on the paper audit, and on the votes that are in question or left out.
 fn count_notes(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let lang = scene.lang;
     let results = &scene.view().results;
     let second = races.iter().filter(|race| race.outlook == Outlook::SecondRound).count();
-    html! {
-        div.notes { (preliminary(scene)) @if scene.has_roll() { (paper_audit::notice(scene)) } }
+    let recounts = scene.view().recounts();
+    let notes = html! {
+        @if scene.has_roll() { (paper_audit::notice(scene)) }
+        @if !recounts.is_empty() && !scene.is_single_office() {
+            @let places = lang.number(stations(&recounts));
+            p.flag { (say!(scene, "Stations where ballots are being recounted: {places}", places)) }
+        }
         (publication::surplus_notes(scene))
         @if embargo::is_per_station(scene) { (embargo::for_election(scene)) }
         @if second > 0 && !scene.is_single_office() {
@@ -295,15 +316,19 @@ fn count_notes(scene: &Scene, races: &[Race<'_>]) -> Markup {
                 }
             }
         }
-    }
+    };
+    html! { div.notes { (notes) } }
 }
 
-/// Renders the most recent protocols.
+/// Renders the most recent protocols, until the count is complete.
 fn newest(scene: &Scene) -> Markup {
+    if scene.is_counted() {
+        return html! {};
+    }
     let (lines, covered) = {
         let lists = scene.site.record_index.now();
         let lines = lists::up_to(scene, lists.kind(Kind::Protocol as u16));
-        let newest = lines.iter().rev().filter(|line| line.verdict < 2).take(NEWEST);
+        let newest = lines.iter().rev().filter(|line| line.verdict < 2 && scene.is_listed(line.station)).take(NEWEST);
         (newest.copied().collect::<Vec<_>>(), lists.size())
     };
     html! {
@@ -318,6 +343,7 @@ fn newest(scene: &Scene) -> Markup {
                             @if let Some(basis) = line.detail.checked_sub(1).and_then(ProtocolBasis::from_number) {
                                 ", " (scene.t(lists::counted_word(basis)))
                             }
+                            (evidence::render_flag(scene, scene.supplement.assessed_station(line.station)))
                         }
                     }
                 }
@@ -336,52 +362,13 @@ fn has_begun(scene: &Scene) -> bool {
 /// Returns whether all stations and their mobile boxes have closed.
 pub(super) fn have_all_closed(scene: &Scene) -> bool {
     let units = &scene.view().units;
-    !units.is_empty() && units.iter().all(|unit| unit.status == UnitStatus::Closed)
+    !units.is_empty()
+        && units.iter().all(|unit| unit.status == UnitStatus::Closed || !scene.is_listed(unit.unit.station))
 }
 
 /// Counts the distinct stations of `units`, which must be sorted.
 pub(super) fn stations(units: &[UnitId]) -> u64 {
     units.chunk_by(|one, next| one.station == next.station).count() as u64
-}
-
-/// Renders a sentence that says whether the hand count is complete.
-pub(super) fn preliminary(scene: &Scene) -> Markup {
-    let results = &scene.view().results;
-    let recounts = scene.view().recounts();
-    let lacks_remote = results.constituencies.iter().any(|row| !row.hand.remote_opened);
-    let is_undisputed = scene.supplement.certain.iter().all(|result| result.doubts.is_empty());
-    html! {
-        @if scene.is_counted() {
-            p.note {
-                (scene.say("The hand count is complete. The election commission declares the official result."))
-            }
-        } @else if scene.supplement.is_decided() && is_undisputed && scene.ballot_kind() != BallotKind::Other {
-            p.note {
-                (scene.say(
-                    "Some ballots are uncounted, but they cannot change the outcome. The election commission \
-                     declares the official result."
-                ))
-            }
-        }
-        @else if scene.has_rules_4() && results.hand_protocols.n > 0 && results.hand_protocols.is_complete() {
-            p.note.preliminary {
-                (scene.say("Preliminary: every station has reported, but the outcome is not certain yet."))
-            }
-        }
-        @else if results.hand_protocols.n > 0 && results.hand_protocols.is_complete() && lacks_remote {
-            p.note.preliminary {
-                (scene.say("Preliminary: all stations have been counted, but some constituencies are still missing their \
-                     total of remote votes."))
-            }
-        } @else if !scene.has_machine_counts() {
-            p.note.preliminary { (scene.say("Preliminary: some stations have not been counted yet.")) }
-        }
-        @else { p.note.preliminary { (scene.say("Preliminary: the hand count is not complete. Machine counts are not the official result.")) } }
-        @if !recounts.is_empty() {
-            @let places = scene.lang.number(stations(&recounts));
-            p.note.preliminary { (say!(scene, "Stations where ballots are being recounted: {places}", places)) }
-        }
-    }
 }
 
 #[cfg(test)]

@@ -15,7 +15,8 @@ use tamga_words::say;
 use super::answer::{Response, respond};
 use super::frame::{PageContent, still_indexing};
 use super::{
-    Scene, check, decisions, embargo, find, lists, printed, scans, station, unit_notes, with_security_headers, words,
+    Scene, check, decisions, embargo, evidence, find, lists, printed, scans, station, unit_notes,
+    with_security_headers, words,
 };
 use crate::record_index::check_leaf;
 
@@ -110,12 +111,14 @@ pub(super) fn page(scene: Scene) -> Response {
     let Some((code, found)) = found else { return unknown_code_page(&scene, &asked) };
     let rows = rows(&scene, &found);
     let has_mismatch = rows.iter().any(FigureRow::differs);
+    let is_contradicted = scene.is_contradicted(found.unit);
     let comparison = html! {
-        @if rows.iter().any(|row| row.typed.is_some()) { (verdict(&scene, &code, &rows)) }
-        (protocol_status(&scene, &found, has_mismatch))
+        @if rows.iter().any(|row| row.typed.is_some()) { (verdict(&scene, &code, &rows, is_contradicted)) }
+        (protocol_status(&scene, &found, has_mismatch || is_contradicted))
         @if scene.site.is_mirror {
             // On a mirror, a script does the comparison and fills in the placeholders.
-            p.note #compared role="status" data-kept hidden data-same=(match_message(&scene, "{all}"))
+            p.note #compared role="status" data-kept hidden data-contradicted[is_contradicted]
+                data-same=(match_message(&scene, "{all}"))
                 data-differ=(mismatch_message(&scene, "{others}", "{all}")) {}
         }
         p {
@@ -162,8 +165,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new(&format!("p/{code}"), &title, main).answer(&scene)
 }
 
-/// Renders a link to the protocol's station and a note on whether the protocol is in force. If the reader's paper copy
-/// differs from the protocol, the green tick is omitted, because it would suggest that all is well.
+/// Renders a link to the protocol's station, whether the protocol is in force, and its assessment. If the reader's
+/// paper or other evidence differs from it, the green tick is omitted, because it would suggest that all is well.
 fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool) -> Markup {
     let basis = ProtocolBasis::from_number(found.protocol.basis);
     // The protocol currently in force, which is either this one or its replacement.
@@ -179,6 +182,9 @@ fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool)
         }
         @if found.protocol.counts.is_empty() {
             p.note { (scene.say("This protocol shows no votes, so only its other figures can be compared.")) }
+        }
+        @if in_force.is_some_and(|protocol| protocol.leaf == found.leaf) {
+            (evidence::render_elsewhere(scene, found.unit))
         }
         @match in_force.filter(|protocol| protocol.leaf == found.leaf) {
             Some(protocol) if protocol.blocked => p.flag { (unit_notes::describe_block(scene, found.unit)) },
@@ -207,7 +213,7 @@ fn mismatch_message(scene: &Scene, others: &str, all: &str) -> String {
     say!(scene, "Mismatch: the paper and the ledger differ in {others} of {all} figures.", others, all)
 }
 
-fn verdict(scene: &Scene, code: &str, rows: &[FigureRow]) -> Markup {
+fn verdict(scene: &Scene, code: &str, rows: &[FigureRow], is_contradicted: bool) -> Markup {
     let differ = rows.iter().filter(|row| row.differs()).count() as u64;
     let all = scene.lang.number(rows.iter().filter(|row| row.typed.is_some()).count() as u64);
     let others = scene.lang.number(differ);
@@ -216,7 +222,7 @@ fn verdict(scene: &Scene, code: &str, rows: &[FigureRow]) -> Markup {
         pairs.map(|(name, value)| format!("{}={}", super::encoded(name), super::encoded(value))).collect();
     let file = scene.link(&format!("p/{code}/copy.txt?{}", pairs.join("&")));
     html! {
-        div.note.good[differ == 0].preliminary[differ > 0] role="status" {
+        div.note.good[differ == 0 && !is_contradicted].preliminary[differ > 0] role="status" {
             @if differ == 0 { p { strong { "✓ " (match_message(scene, &all)) } } }
             @else {
                 p { strong { "✗ " (mismatch_message(scene, &others, &all)) } }

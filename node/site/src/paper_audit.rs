@@ -35,6 +35,7 @@ pub(super) fn page(scene: Scene) -> Response {
         @if let Some(status) = status {
             (conclusion(&scene, status))
             (evidence::render_national(&scene, &race::all(&scene)))
+            (evidence::render_attention_link(&scene))
             (key_figures(&scene, status))
             p.aside {
                 (scene.say(

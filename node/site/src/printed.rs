@@ -73,6 +73,9 @@ pub(super) fn page(scene: Scene) -> Response {
     };
     let main = html! {
         p { a href=(scene.link(&format!("stations/{station}"))) { (find::station(&scene, station)) } }
+        @for unit in scene.supplement.assessed_station(station).iter().filter(|one| scene.is_contradicted(one.unit)) {
+            (super::evidence::render_elsewhere(&scene, unit.unit))
+        }
         div #printed data-printed=(describe_station(&scene, station).to_string()) {
             (render_reader(&scene))
         }
@@ -195,6 +198,7 @@ fn describe_version(scene: &Scene, (entry, record): (Entry, Record)) -> Option<V
     let in_force = scene.view().unit(unit).and_then(|view| view.hand.as_ref());
     Some(json!({
         "id": id,
+        "isContradicted": scene.is_contradicted(unit),
         "isInForce": in_force.is_some_and(|hand| hand.id == id),
         "code": paper_code(&entry.record_id()),
         "unit": unit.unit,

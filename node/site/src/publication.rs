@@ -105,10 +105,13 @@ fn count_stations(scene: &Scene, group: &BalanceGroup<'_>) -> String {
 
 /// Renders the home page's links to the stations that have too many ballots.
 pub(super) fn surplus_notes(scene: &Scene) -> Markup {
+    let groups: Vec<_> = balance_groups(scene).into_iter().filter(|group| group.is_irregular).collect();
     html! {
-        @for group in balance_groups(scene).iter().filter(|group| group.is_irregular) {
+        // These groups share one explanation.
+        @if let Some(first) = groups.first() {
             p.why {
-                a href=(scene.link("irregularities")) { (count_stations(scene, group)) } ". " (group.explanation)
+                @for group in &groups { a href=(scene.link("irregularities")) { (count_stations(scene, group)) } ". " }
+                (first.explanation)
             }
         }
     }

@@ -13,6 +13,12 @@ use super::shares::ShareColumn;
 use super::vote_table::{are_visitors_joined, awaits_remote, explain_remote, remote_label, total};
 use super::{Scene, candidate, constituency, words};
 
+/// The number of candidates that the home page ranks, besides those who have a seat.
+const LEADERS_MAX: usize = 6;
+/// The longest name, and the longest word in it, that fit beside their figures on a phone.
+const NARROW_NAME_MAX: usize = 32;
+const NARROW_WORD_MAX: usize = 13;
+
 /// The figures for a table that ranks candidates by their votes.
 pub(super) struct RankingTable<'a> {
     pub(super) caption: &'a str,
@@ -27,22 +33,44 @@ pub(super) struct RankingTable<'a> {
 
 /// Renders a constituency's candidates, ranked by their total votes.
 pub(super) fn for_race(scene: &Scene, race: &Race<'_>) -> Markup {
-    let ranking = RankingTable {
-        caption: constituency::count_caption(scene, race.by_hand),
-        constituency: race.constituency,
-        counts: &race.basis().counts,
-        shares: ShareColumn::for_race(scene, race, race.by_hand),
-        race: Some(race),
-    };
-    ranking.render(scene)
+    RankingTable::from_race(scene, race).render(scene)
 }
 
-impl RankingTable<'_> {
+/// Like [`for_race`], but adds up a long ballot's minor candidates in one row.
+pub(super) fn for_leaders(scene: &Scene, race: &Race<'_>) -> Markup {
+    let is_long = race.constituency.candidates.len() > LEADERS_MAX + 1;
+    RankingTable::from_race(scene, race).render_first(scene, if is_long { LEADERS_MAX } else { usize::MAX })
+}
+
+impl<'a> RankingTable<'a> {
+    fn from_race(scene: &Scene, race: &'a Race<'a>) -> Self {
+        Self {
+            caption: constituency::count_caption(scene, race.by_hand),
+            constituency: race.constituency,
+            counts: &race.basis().counts,
+            shares: ShareColumn::for_race(scene, race, race.by_hand),
+            race: Some(race),
+        }
+    }
+
     /// Renders the candidates in order of votes, with bars, followed by "against all", invalid ballots and the total.
     pub(super) fn render(&self, scene: &Scene) -> Markup {
+        self.render_first(scene, usize::MAX)
+    }
+
+    /// Renders the first `rows` candidates, any others who have a seat, and the sum of the rest.
+    fn render_first(&self, scene: &Scene, rows: usize) -> Markup {
         let candidates = &self.constituency.candidates;
         let mut order: Vec<(usize, &Candidate)> = candidates.iter().enumerate().collect();
         order.sort_by_key(|(place, _)| (Reverse(self.votes(*place)), *place));
+        let has_seat = |one: &Candidate| {
+            self.race.is_some_and(|race| race.is_first(one.position)) || self.seats(one.position).is_some()
+        };
+        let (seated, minor): (Vec<_>, Vec<_>) =
+            order.split_off(rows.min(order.len())).into_iter().partition(|(_, one)| has_seat(one));
+        order.extend(seated);
+        let minor_votes = minor.iter().map(|(place, _)| self.votes(*place)).fold(0, u64::saturating_add);
+        let has_long_names = order.iter().any(|(_, one)| is_long_name(&scene.lang.candidate(one)));
         let has_half_line = self.race.is_some() && scene.definition.needs_majority();
         // Marking the two leaders would suggest a second round that may never be held.
         let marked = self.race.filter(|race| !has_half_line || race.outlook != Outlook::Ahead);
@@ -52,7 +80,7 @@ impl RankingTable<'_> {
         let number = |one: &Candidate| scene.definition.ballot_number(self.constituency.number, one.position);
         let has_colours = scene.definition.constituencies().len() == 1;
         html! {
-            table.ranking {
+            table.ranking.long[has_long_names] {
                 caption { (self.caption) }
                 thead {
                     tr {
@@ -74,6 +102,12 @@ impl RankingTable<'_> {
                                 (self.origin(scene, place))
                             }
                             (self.figures(scene, place))
+                        }
+                    }
+                    @if !minor.is_empty() {
+                        tr.rest {
+                            th scope="row" { (say!(scene, "and {count} more", count = minor.len())) }
+                            td.n { (scene.lang.number(minor_votes)) } td {}
                         }
                     }
                     @for (word, place) in rest {
@@ -137,6 +171,12 @@ impl RankingTable<'_> {
         }
     }
 
+    /// Returns the seats of the list at this ballot position, if it has any.
+    fn seats(&self, position: u32) -> Option<u32> {
+        let allocation = self.race.filter(|race| race.by_hand)?.certain?.allocation()?;
+        allocation.lists.iter().find(|list| list.position == position && list.seats > 0).map(|list| list.seats)
+    }
+
     fn votes(&self, place: usize) -> u64 {
         self.counts.get(place).copied().unwrap_or(0)
     }
@@ -148,19 +188,22 @@ impl RankingTable<'_> {
     fn notes(&self, scene: &Scene, candidate: &Candidate) -> Markup {
         let position = candidate.position;
         html! {
+            @if let Some(seats) = self.seats(position) { " " small.seats { (scene.say("Seats")) ": " (seats) } }
             @if let Some(race) = self.race {
                 @if race.is_first(position) {
                     @match race.outlook {
                         Outlook::Elected => {
                             @let label = race::elected_label_for(scene, race, position);
-                            " " small.sure { "✓ " (scene.mark(label, race.standing)) }
+                            " " small.sure[!race.is_disputed()] { "✓ " (scene.mark(label, race.standing)) }
                         },
-                        Outlook::SecondRound => { " " small.sure { (scene.say("advances to the second round")) } },
+                        Outlook::SecondRound => {
+                            " " small.sure[!race.is_disputed()] { (scene.say("advances to the second round")) }
+                        },
                         _ => {},
                     }
                 }
                 @if race.by_rule.contains(&position) { " " small { (race::quota_label(scene, race)) } }
-                @if race.outlook == Outlook::Elected && race.passed_over.contains(&position) {
+                @if race.outlook == Outlook::Elected && race.is_passed_over(position) {
                     " " small { (passed_over(scene, candidate.sex)) }
                 }
             }
@@ -169,6 +212,10 @@ impl RankingTable<'_> {
             }
         }
     }
+}
+
+fn is_long_name(name: &str) -> bool {
+    name.chars().count() > NARROW_NAME_MAX || name.split([' ', '-']).any(|word| word.chars().count() > NARROW_WORD_MAX)
 }
 
 const fn passed_over(scene: &Scene, sex: u8) -> &'static str {

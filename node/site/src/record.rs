@@ -7,7 +7,7 @@ use tamga_labels::places::has_codes;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{Body as _, Kind, Protocol};
 use tamga_ledger::parallel::OfficialFigures;
-use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::summary::paper_code;
 use tamga_ledger::tree::LeafIndex;
@@ -30,14 +30,16 @@ pub(super) fn page(scene: Scene) -> Response {
     let named = || Some(scene.site.core.lookup(&record.as_ref()?.supersedes.0?)?.get());
     let earlier = entry.verdict.replaced_leaf().or_else(named).and_then(|leaf| earlier(&scene, leaf));
     let title = format!("{} {leaf}", scene.t(words::ENTRY));
+    let protocol_unit = record.as_ref().and_then(|record| find_unit_in_force(&scene, record, leaf));
     let main = html! {
+        @if let Some(unit) = protocol_unit { (super::evidence::render_elsewhere(&scene, unit)) }
         (about(&scene, &entry, record.as_ref()))
         (remarks(&scene, &entry.verdict, record.as_ref()))
         (decisions::record_effect(&scene, leaf.get()))
         @if let Some(record) = &record { (on_paper(&scene, &entry, record)) }
         @if let (Some((place, before)), Some(record)) = (&earlier, &record) { (difference(&scene, *place, before, record)) }
         (super::scans::render_record(&scene, leaf.get()))
-        (verification(&scene, leaf))
+        (verification(&scene, leaf, protocol_unit))
         @if let Some(record) = &record { (content(&scene, record)) }
         @else { p { (scene.say("Only a stub of this record is kept, because its content must not be public.")) } }
     };
@@ -45,6 +47,13 @@ pub(super) fn page(scene: Scene) -> Response {
     let json = format!("/api/v1/entries/{leaf}");
     let scripts = [assets::BLAKE3, assets::VERIFY, assets::VERIFY_PAGE];
     PageContent::new(&path, &title, main).json(&json).scripts(&scripts).answer(&scene)
+}
+
+/// Returns a record's unit if the record is one of its protocols in force, which the assessment is about.
+fn find_unit_in_force(scene: &Scene, record: &Record, leaf: LeafIndex) -> Option<UnitId> {
+    let Scope::Unit(unit) = record.scope else { return None };
+    let view = scene.view().unit(unit)?;
+    view.hand.iter().chain(&view.machine).any(|protocol| protocol.leaf == leaf.get()).then_some(unit)
 }
 
 /// Returns the published protocol at `leaf` with that leaf, so that a correction can be compared with it.
@@ -193,11 +202,12 @@ fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> 
     }
 }
 
-fn verification(scene: &Scene, leaf: LeafIndex) -> Markup {
+fn verification(scene: &Scene, leaf: LeafIndex, protocol_unit: Option<UnitId>) -> Markup {
+    let assessed = protocol_unit.map_or(&[][..], |unit| scene.supplement.assessed_station(unit.station));
     html! {
         section.verify aria-labelledby="verify" data-leaf=(leaf) {
             h2 #verify { (scene.t(words::VERIFY)) }
-            (check::embed_script_messages(scene))
+            (check::embed_script_messages(scene, assessed))
             p.script-only hidden { button #verify-record type="button" { (scene.t(words::VERIFY_RECORD)) } }
             div #verify-result data-kept role="status" aria-live="polite" {}
             p {

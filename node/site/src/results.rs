@@ -1,6 +1,7 @@
 //! The results page, which shows who wins the seats in each constituency.
 
 use maud::{Markup, html};
+use tamga_labels::ballot::BallotKind;
 use tamga_ledger::tally::{ConstituencyResult, Seats, SecondRound};
 
 use super::frame::PageContent;
@@ -16,7 +17,7 @@ pub(super) fn page(scene: Scene) -> Response {
         return single_office(&scene, only);
     }
     let main = html! {
-        (overview::lead(&scene, &races, false))
+        (overview::lead(&scene, &races))
         section aria-labelledby="seats" {
             h2 #seats { (scene.t(words::CONSTITUENCIES)) }
             @if overview::is_counting(&scene) {
@@ -39,7 +40,8 @@ pub(super) fn page(scene: Scene) -> Response {
 fn single_office(scene: &Scene, race: &race::Race<'_>) -> Response {
     let races = std::slice::from_ref(race);
     let main = html! {
-        (overview::lead(scene, races, false))
+        (overview::lead(scene, races))
+        @if race.kind == BallotKind::Lists { (race::list_seats(scene)) }
         div.columns.even { div { (constituency::votes(scene, race)) } (map::regions_section(scene)) }
         (decisions::for_constituency(scene, race.constituency.number))
     };

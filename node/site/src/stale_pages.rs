@@ -101,6 +101,7 @@ fn changed_constituencies(states: [(&View, &Supplement); 2], lists: &Lists) -> B
             (
                 row,
                 supplement.evidence(*number),
+                supplement.status(*number),
                 certain.map(|one| {
                     (
                         one.outcome,
@@ -119,7 +120,11 @@ fn changed_constituencies(states: [(&View, &Supplement); 2], lists: &Lists) -> B
     };
     let units = old.units.iter().zip(&new.units).filter(|(old, new)| !Arc::ptr_eq(old, new) && old.hand != new.hand);
     let unused = old_supplement.units.iter().zip(&new_supplement.units).filter(|(old, new)| old.unused != new.unused);
-    let units = units.map(|(_, new)| new.unit).chain(unused.map(|(_, new)| new.unit));
+    let [old_flagged, new_flagged] = [old_supplement, new_supplement].map(|one| {
+        one.assessed.iter().filter(|unit| unit.needs_attention).map(|unit| unit.unit).collect::<BTreeSet<_>>()
+    });
+    let flagged = old_flagged.symmetric_difference(&new_flagged).copied();
+    let units = units.map(|(_, new)| new.unit).chain(unused.map(|(_, new)| new.unit)).chain(flagged);
     let definition = lists.definition();
     let results = definition.constituencies().iter().map(|one| one.number).filter(has_changed);
     units.map(|unit| definition.shown_constituency(unit.station)).chain(results).collect()

@@ -31,7 +31,8 @@ pub(super) fn list(scene: Scene) -> Response {
     let territory = number("territory").and_then(|number| scene.definition.territory(number));
     let from = number("number").or_else(|| number("from")).unwrap_or(0);
     let belongs = |station: &&Station| {
-        constituency.is_none_or(|only| station.constituency == only.number)
+        scene.is_listed(station.number)
+            && constituency.is_none_or(|only| station.constituency == only.number)
             && territory.is_none_or(|only| scene.definition.territory_contains(only.number, station.number))
     };
     let mut rest = scene.definition.stations().range(from..).map(|(_, station)| station).filter(belongs);
@@ -136,9 +137,7 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
                             }
                             td data-of=(scene.say("Counted")) {
                                 (describe_counts(scene, unit))
-                                @if needs_attention(scene, unit) {
-                                    br; small.flag { (scene.say("These figures need a second look.")) }
-                                }
+                                (evidence::render_flag(scene, scene.supplement.assessed_unit(unit.unit)))
                                 @if is_excluded(unit) { br; small.flag { (scene.say("the hand count is not included in the totals")) } }
                             }
                         }
@@ -230,7 +229,14 @@ fn requested_station(scene: &Scene) -> Option<&Station> {
 
 fn render_sections(scene: &Scene, station: &Station) -> Markup {
     let number = station.number;
+    let home = scene.definition.constituency(scene.definition.shown_constituency(number));
     html! {
+        @if let Some(home) = home.filter(|_| !scene.is_single_office()) {
+            p.crumbs {
+                (scene.t(words::RESULTS)) ": "
+                a href=(scene.constituency_link(home.number)) { (scene.constituency_name(home)) }
+            }
+        }
         @for (place, unit) in units_of(scene, number).enumerate() {
             @let is_own = scene.view().results.annulled.contains(&unit.unit);
             // Show a constituency-wide annulment only once.
@@ -437,10 +443,6 @@ fn early_note(scene: &Scene, unit: &UnitView) -> Markup {
             }
         }
     }
-}
-
-fn needs_attention(scene: &Scene, unit: &UnitView) -> bool {
-    scene.supplement.assessed_unit(unit.unit).is_some_and(|one| one.needs_attention)
 }
 
 /// Describes why a protocol replaces another.

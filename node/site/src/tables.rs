@@ -291,7 +291,7 @@ fn station_territories(scene: &Scene, station: u32) -> Vec<Cell> {
 /// because a national election has tens of thousands of rows.
 fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
     let units = scene.view().units.iter().filter_map(|unit| {
-        let station = scene.definition.station(unit.unit.station)?;
+        let station = scene.definition.station(unit.unit.station).filter(|one| scene.is_listed(one.number))?;
         Some((unit, station, scene.definition.constituency(scene.definition.shown_constituency(station.number))?))
     });
     units.flat_map(move |(unit, station, constituency)| {
@@ -468,7 +468,7 @@ pub(super) fn feed(scene: Scene) -> Response {
     {
         let lists = scene.site.record_index.now();
         let lines = lists::up_to(&scene, lists.kind(Kind::Protocol as u16));
-        for line in lines.iter().rev().filter(|line| line.verdict < 2).take(FEED_MAX) {
+        for line in lines.iter().rev().filter(|line| line.verdict < 2 && scene.is_listed(line.station)).take(FEED_MAX) {
             let basis = line.detail.checked_sub(1).and_then(ProtocolBasis::from_number);
             let basis = basis.map_or("", |basis| scene.t(lists::counted_word(basis)));
             let title = format!("{}: {}, {basis}", scene.t(words::PROTOCOL), find::station(&scene, line.station));

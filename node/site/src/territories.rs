@@ -25,7 +25,7 @@ pub(super) fn list(scene: Scene) -> Response {
         @if let [only] = &races[..] {
             (by_station::regions_section(&scene, &VoteTable::with_leaders(&scene, only, None)))
         }
-        h2 { (scene.t(words::TURNOUT)) }
+        h2 { (voters_caption(&scene)) }
         (table(&scene, scene.t(words::TERRITORIES), regions(&scene)))
         (notes(&scene))
         (downloads(&scene))
@@ -106,10 +106,31 @@ fn notes(scene: &Scene) -> Markup {
                 "Results by territory include only the counts that stations publish. Hidden ballots are left out, \
                  because subtracting one total from another could reveal them."
             ))
-            " " (scene.say("Voters from other stations count towards the turnout of the territory where they voted."))
-            " " (turnout::describe_base(scene))
+            " "
+            @if counts_visitors(scene) {
+                (scene.say("Territories count voters where they voted. Turnout counts them in their \
+                     home constituency."))
+            } @else {
+                (scene.say("Voters from other stations count towards the turnout of the territory where they voted."))
+                " " (turnout::describe_base(scene))
+            }
         }
     }
+}
+
+/// Returns whether constituencies count their own voters, wherever they voted, while territories count who voted there.
+pub(super) fn counts_visitors(scene: &Scene) -> bool {
+    scene.supplement.home_turnout.len() > 1
+}
+
+/// Names a territory's share of voters. It is not called turnout if that would give one place two of them.
+pub(super) fn voters_caption(scene: &Scene) -> &'static str {
+    if counts_visitors(scene) { scene.say("Voted here, including visitors") } else { scene.t(words::TURNOUT) }
+}
+
+/// Like [`voters_caption`], for a column of shares.
+pub(super) fn share_heading(scene: &Scene) -> &'static str {
+    if counts_visitors(scene) { voters_caption(scene) } else { scene.t(scene.turnout_word()) }
 }
 
 /// A territory's turnout, without the stations that have no roll.
@@ -159,7 +180,8 @@ fn figures(scene: &Scene, result: &TerritoryResult) -> Markup {
         p {
             (say!(
                 scene,
-                "Turnout: {share} ({voters} of {roll})",
+                "{caption}: {share} ({voters} of {roll})",
+                caption = voters_caption(scene),
                 share = format_turnout(scene, result),
                 voters = lang.number(own_turnout(scene, result).voters),
                 roll = lang.number(result.turnout.roll)
@@ -236,7 +258,7 @@ fn table<'a>(scene: &Scene, caption: &str, territories: impl Iterator<Item = &'a
     let supplement = &scene.supplement;
     let rows = territories.filter_map(|territory| Some((territory, supplement.territory(territory.number)?)));
     let has_leaders = scene.definition.constituencies().len() == 1 && scene.view().results.hand_protocols.n > 0;
-    let turnout = scene.t(scene.turnout_word());
+    let turnout = share_heading(scene);
     let voters = scene.say("Voters who took part");
     let protocols = scene.say("Hand count protocols");
     let leaders = scene.say("Most votes here");

@@ -12,6 +12,8 @@ mod parallel;
 mod publication;
 mod results;
 mod scans;
+mod spares;
+mod status;
 mod version_4;
 
 use std::convert::Infallible;
@@ -319,7 +321,7 @@ fn an_older_ledger_keeps_its_result_and_gets_a_marked_advisory_one() {
     let page = read(&site, Arc::clone(&latest), "constituencies/1");
     let (own, advisory) = page.split_once("<section class=\"advisory\"").unwrap();
     // The ledger has no voters, so the advisory winners are doubtful.
-    let (leaders, warning) = own.split_once("<div class=\"evidence band\">").unwrap();
+    let (warning, leaders) = own.split_once("<div class=\"evidence band\">").unwrap().0.split_once("<section").unwrap();
     assert!(leaders.contains("Leading in the") && !own.contains('✓') && !leaders.contains("No hand protocol"), "{own}");
     assert!(warning.contains("this outcome is doubtful"), "{warning}");
     assert!(advisory.contains("No hand protocol") && !advisory.contains("UNPROVEN"), "{advisory}");

@@ -263,6 +263,9 @@ script! {
     recordNamed: "record of kind {0}";
     working: "Checking…";
     verified: "Verified: no inconsistencies were found.";
+    doubtful: "The records are genuine, but their figures need a second look.";
+    secondLook: "This site has found a problem with the figures of {0}. The station's page explains it.";
+    courtVerified: "Verified: these records are in the ledger. That does not show that their figures are right.";
     refuted: "FAILED: do not trust this data.";
     unchecked: "Not checked.";
     failed: "The check could not be finished: {0}";

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use tamga_ledger::kinds::{CustodyEvent, Phase, ProtocolBasis, RecordKind, Stage, Station};
 use tamga_ledger::tally::{margins, shares};
 use tamga_ledger::verdict::{FlagKind, Refusal};
+use tamga_site::is_unused_spare;
 use tamga_site::record_index::{self, Line, Lists};
 
 use super::address::OwnAddress;
@@ -145,14 +146,17 @@ pub(super) async fn constituency(
     let found = definition.constituency(wanted).ok_or_else(missing)?;
     let view = &published.view;
     let result = view.results.constituencies.iter().find(|row| row.constituency == wanted);
+    let supplement = site.pages.supplement(&published);
     let stations = definition.stations().values().filter(|station| station.constituency == wanted);
+    let stations = stations.filter(|station| !is_unused_spare(&definition, view, &supplement, station.number));
     let answer = json!({
         "checkpoint": CheckpointInfo::new(&published),
         "constituency": tamga_site::json::constituency(&definition, found),
         "turnout": view.turnout.constituencies.iter().find(|row| row.constituency == wanted),
         "result": result,
-        "certain": site.pages.supplement(&published).certain_result(wanted),
-        "assessment": site.pages.supplement(&published).evidence(wanted),
+        "certain": supplement.certain_result(wanted),
+        "assessment": supplement.evidence(wanted),
+        "status": supplement.status(wanted),
         "hand_shares": result.map(|row| shares(&row.valid())),
         "machine_shares": result.map(|row| shares(&row.valid_of(&row.machine))),
         "margins": result.and_then(|row| margins(&definition, row)).unwrap_or_default(),
@@ -171,8 +175,10 @@ pub(super) async fn stations(State(site): SiteState, uri: Uri, headers: HeaderMa
     let definition = Arc::clone(site.record_index.now().definition());
     let from = u32::try_from(range.from).unwrap_or(u32::MAX);
     let coded = given.get("code").map(|code| definition.find_stations(code));
+    let supplement = site.pages.supplement(&published);
     let belongs = |station: &&Station| {
-        coded.as_ref().is_none_or(|coded| coded.binary_search(&station.number).is_ok())
+        !is_unused_spare(&definition, &published.view, &supplement, station.number)
+            && coded.as_ref().is_none_or(|coded| coded.binary_search(&station.number).is_ok())
             && only.is_none_or(|only| station.constituency == only)
             && territory.is_none_or(|territory| definition.territory_contains(territory, station.number))
     };

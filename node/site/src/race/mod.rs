@@ -17,6 +17,7 @@ pub(super) use panels::{calculation, card, explain_quota, leaders, link, list_se
 pub(super) use questions::{open_questions, since_elected};
 
 use tamga_labels::ballot::BallotKind;
+use tamga_labels::status::QuotaEffect;
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::record::UnitId;
@@ -63,11 +64,10 @@ pub(super) struct Race<'a> {
     pub(super) kind: BallotKind,
     /// The leading candidates, in order of votes.
     pub(super) first: Vec<ElectedCandidate>,
-    /// The candidates who are among the leaders only because of the gender quota, which passes over others with more
-    /// votes.
+    /// The candidates who are among the leaders only because of a quota, which passes over others with more votes.
     pub(super) by_rule: Vec<u32>,
-    /// The candidates who were passed over because of the gender quota.
-    pub(super) passed_over: Vec<u32>,
+    /// The effect of the gender quota on the leaders.
+    pub(super) quota: Option<QuotaEffect>,
 }
 
 impl<'a> Race<'a> {
@@ -129,7 +129,9 @@ impl<'a> Race<'a> {
             _ => (outlook, first),
         };
         let outlook = if outlook == Outlook::Ahead && first.is_empty() { Outlook::Nothing } else { outlook };
-        let mut race = Self {
+        let has_quota = same_sex_max > 0 && !majority && first.len() as u32 == seats;
+        let quota = has_quota.then(|| QuotaEffect::new(constituency, &counts, &[], &first)).flatten();
+        Self {
             constituency,
             row,
             certain,
@@ -138,22 +140,14 @@ impl<'a> Race<'a> {
             outlook,
             first,
             kind: BallotKind::Candidates,
-            by_rule: Vec::new(),
-            passed_over: Vec::new(),
-        };
-        if same_sex_max > 0 && !majority && race.first.len() as u32 == seats {
-            let free = given(seats, 0);
-            let without_rule = |position: &u32| free.iter().any(|one| one.position == *position);
-            let named: Vec<u32> = race.first.iter().map(|one| one.position).collect();
-            race.by_rule = named.iter().copied().filter(|position| !without_rule(position)).collect();
-            let least = race.first.iter().filter(|one| race.by_rule.contains(&one.position)).map(|one| one.votes).min();
-            let more = |(place, candidate): (usize, &Candidate)| {
-                let has_more = least.is_some_and(|least| counts.get(place).is_some_and(|votes| *votes > least));
-                (has_more && !named.contains(&candidate.position)).then_some(candidate.position)
-            };
-            race.passed_over = candidates.iter().enumerate().filter_map(more).collect();
+            by_rule: quota.iter().flat_map(|quota| &quota.promoted).map(|one| one.position).collect(),
+            quota,
         }
-        race
+    }
+
+    /// Returns whether the gender quota has passed over the candidate at this ballot position.
+    pub(super) fn is_passed_over(&self, position: u32) -> bool {
+        self.quota.iter().flat_map(|quota| &quota.passed_over).any(|one| one.position == position)
     }
 
     /// Returns whether the result is disputed or refuted.
@@ -176,7 +170,7 @@ impl<'a> Race<'a> {
             }
             Some(_) => self.by_rule.clear(),
         }
-        self.passed_over.clear();
+        self.quota = None;
         if self.outlook == Outlook::Ahead {
             self.outlook = Outlook::ByRule;
             self.first.clear();

@@ -1,18 +1,17 @@
 //! Renders a race: its card, its leaders and its calculation.
 
 use maud::{Markup, html};
-use tamga_words::say;
 
 use super::{Outlook, Race, heading, open_questions, quota_label, rule_headline};
 use crate::certain::folded_causes;
-use crate::{Scene, candidate, counting, evidence};
+use crate::{Scene, candidate, counting, evidence, status};
 
 /// Renders a summary panel for a constituency: the elected or leading candidates with their votes, and what is still
 /// undecided.
 pub(crate) fn card(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         li.race id=(format!("c{}", race.constituency.number)) {
-            h3 { (link(scene, race)) }
+            h3 { (link(scene, race)) (status::render_badge(scene, race.constituency.number)) }
             (leaders(scene, race))
             (evidence::render_brief(scene, race.constituency.number))
             @for line in open_questions(scene, race) { p.why { (line) } }
@@ -68,44 +67,9 @@ pub(crate) fn list_seats(scene: &Scene) -> Markup {
 /// Renders a note if the gender quota gives a seat to a candidate with fewer votes than a rival, or would do so on the
 /// current count. Otherwise renders nothing.
 pub(crate) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
-    let lang = scene.lang;
-    let named = |positions: &[u32]| {
-        let one = |position: &u32| {
-            let name = race.candidate(*position).map(|candidate| lang.candidate(candidate)).unwrap_or_default();
-            format!("{name} ({})", lang.number(race.votes(*position)))
-        };
-        positions.iter().map(one).collect::<Vec<_>>().join(", ")
-    };
-    let most = scene.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
-    html! {
-        @if !race.by_rule.is_empty() && race.calculation().is_none() {
-            @let seats = race.constituency.seats;
-            @let by_rule = named(&race.by_rule);
-            @let over = named(&race.passed_over);
-            p.why.strong {
-                @if race.outlook == Outlook::Elected {
-                    (say!(
-                        scene,
-                        "By law, at most {most} of a constituency's {seats} seats can go to candidates of one sex. A \
-                         seat therefore goes to {by_rule}, ahead of candidates with more votes: {over}.",
-                        most,
-                        seats,
-                        by_rule,
-                        over
-                    ))
-                } @else {
-                    (say!(
-                        scene,
-                        "By law, at most {most} of a constituency's {seats} seats can go to candidates of one sex. \
-                         On the current count, a seat would go to {by_rule}, ahead of candidates with more votes: \
-                         {over}.",
-                        most,
-                        seats,
-                        by_rule,
-                        over
-                    ))
-                }
-            }
-        }
-    }
+    let quota = race.quota.as_ref().filter(|_| race.calculation().is_none());
+    let is_decided = race.outlook == Outlook::Elected;
+    let reason =
+        quota.and_then(|quota| quota.describe(&scene.definition, race.constituency, is_decided, scene.lang.language()));
+    html! { @if let Some(reason) = reason { p.why.strong { (reason) } } }
 }

@@ -25,7 +25,8 @@ fn race_lists_candidates_passed_over_by_the_gender_quota() {
     let row = ConstituencyResult { constituency: 1, hand, seats, ..ConstituencyResult::default() };
     let race = Race::new((2, false), &constituency, &row, None);
     assert_eq!((race.outlook, race.decided()), (Outlook::Elected, 3));
-    assert_eq!((&race.by_rule[..], &race.passed_over[..]), (&[4][..], &[3, 5][..]));
+    assert_eq!(race.by_rule, [4]);
+    assert_eq!(Vec::from_iter((1..=5).filter(|position| race.is_passed_over(*position))), [3, 5]);
     assert_eq!((race.is_elected(4), race.is_elected(3)), (Some(true), Some(false)));
 }
 

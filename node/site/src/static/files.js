@@ -94,7 +94,7 @@
     if (!verdict || all === 0) return;
     const said = (others === 0 ? verdict.dataset.same : verdict.dataset.differ) ?? "";
     verdict.textContent = `${others === 0 ? "✓" : "✗"} ${said.replaceAll("{all}", `${all}`).replace("{others}", `${others}`)}`;
-    verdict.className = `note ${others === 0 ? "good" : "preliminary"}`;
+    verdict.className = others > 0 ? "note preliminary" : "contradicted" in verdict.dataset ? "note" : "note good";
     verdict.hidden = false;
     verdict.scrollIntoView({ block: "nearest" });
   }

@@ -4,7 +4,7 @@
 (() => {
   /**
    * @typedef {{id: string, code: string, unit: number, sequence: number, isTranscribed: boolean, isInForce: boolean,
-   *   lines: [string, number][], counts: number[]}} Version
+   *   isContradicted: boolean, lines: [string, number][], counts: number[]}} Version
    * @typedef {{key: string, unit: number, role: number, isRevoked: boolean}} Member
    * @typedef {{election: string, station?: number, units: Record<string, string>, quorum: number, ballot: string[],
    *   forms: Record<string, [string, boolean][]>, keys: Record<string, Member>, versions: Version[], messages: Record<string, any>}} Station
@@ -180,9 +180,11 @@
     const other = state === "inForce" ? undefined : versions.find(({ isInForce }) => isInForce);
     const figures = listFigures(station, protocol, other);
     const differing = figures.filter(({ value, recorded }) => value !== recorded).length;
-    const comparison = `${state === "inForce" ? "✓ " : ""}${say(state, other?.code)}${other ? ` ${say("differs", differing)}` : ""}`;
+    // Other evidence may contradict a protocol that is validly signed and in force. The page then says so above.
+    const tone = versions.some(({ isContradicted }) => isContradicted) ? "" : "good";
+    const comparison = `${state === "inForce" && tone ? "✓ " : ""}${say(state, other?.code)}${other ? ` ${say("differs", differing)}` : ""}`;
     submittable = protocol;
-    display(state, [note("good", `✓ ${say("signed", signers.length)}`), note(state === "inForce" ? "good" : "preliminary", comparison)], [
+    display(state, [note(tone, `✓ ${say("signed", signers.length)}`), note(state === "inForce" ? tone : "preliminary", comparison)], [
       element("h2", "", station.units[protocol.unit] ?? ""),
       element("p", "", `${say("code")}: `, element("code", "", protocol.code)),
       ...(protocol.counts.length === 0 ? [note("", say("hidden"))] : []),

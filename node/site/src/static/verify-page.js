@@ -33,7 +33,7 @@
   }
 
   class Report {
-    constructor() { this.lines = []; this.refuted = false; this.finished = true; this.assumed = false; }
+    constructor() { this.lines = []; this.refuted = false; this.finished = true; this.assumed = false; this.doubts = new Set(); }
     add(state, key, ...values) { this.lines.push([state, say(key, ...values)]); this.refuted ||= state === "bad"; }
     good(key, ...values) { this.add("good", key, ...values); }
     bad(key, ...values) { this.add("bad", key, ...values); }
@@ -42,8 +42,16 @@
     /** Returns whether this is the only constituency of a presidential election, which the text does not name. */
     omitsConstituency(number) { return this.isSingleOffice === true && Number(number) === 1; }
 
+    /** Adds a warning if the entry is a protocol whose figures, by this site's assessment, need a second look. */
+    assess(parsed) {
+      if (parsed.kind !== PROTOCOL || !parsed.scope || this.election !== SAID.attention?.election) return;
+      const isFlagged = SAID.attention.units.includes(parsed.scope.slice(1).join("/"));
+      if (isFlagged) this.doubts.add(say("secondLook", placeOf(parsed, this)));
+    }
+
     /** What is proven, in one sentence. */
     proves(parsed) {
+      this.assess(parsed);
       const key = parsed.verdict === REFUSED ? "provesRefused" : "proves";
       this.sentence = say(key, whatOf(parsed), placeOf(parsed, this), clock(parsed.time));
     }
@@ -59,9 +67,14 @@
       const sign = { refuted: "✗", verified: "✓", unchecked: "?" }[verdict];
       // All of it follows from the election's id, which only the reader can compare.
       const sentence = this.assumed ? `${this.sentence} ${say("assumed")}` : this.sentence;
-      const heading = made("p", `verdict ${this.refuted ? "bad" : ""}`, `${sign} ${say(verdict)}`);
+      const doubts = verdict === "verified" ? [...this.doubts].map((text) => made("p", "flag", text)) : [];
+      const title = verdict === "verified" && this.isBundle ? "courtVerified" : verdict;
+      const text = doubts.length > 0 ? `! ${say("doubtful")}` : `${sign} ${say(title)}`;
+      const heading = made("p", `verdict ${this.refuted ? "bad" : ""}`, text);
+      // This script does not compare a bundle's accounts with one another, so a bundle is never shown in green.
+      place.className = doubts.length > 0 ? "doubtful" : verdict === "verified" && !this.isBundle ? "proven" : "";
       place.textContent = "";
-      place.append(heading, ...(sure && !this.refuted && this.sentence ? [made("p", "proves", sentence)] : []), list);
+      place.append(heading, ...doubts, ...(sure && !this.refuted && this.sentence ? [made("p", "proves", sentence)] : []), list);
       place.dataset.verdict = verdict;
       // The page is long on a phone; the answer is what was asked for.
       place.scrollIntoView({ block: "nearest" });
@@ -95,6 +108,7 @@
     // A link or the field for codes may press a button that is folded away.
     button?.closest("details")?.setAttribute("open", "");
     delete place.dataset.verdict;
+    place.className = "";
     place.textContent = say("working");
     const report = new Report();
     try {
@@ -148,6 +162,7 @@
     }
     if (history) await Tamga.follow(genesis, history).catch(unlessZeroFilled(history));
     report.assumed = !pinned;
+    report.election = genesis.id;
     report.isSingleOffice = genesis.id === SAID.singleOffice;
     if (pinned) report.good("pinned", genesis.id);
     else report.open(said, genesis.id);
@@ -261,6 +276,8 @@
     await Court.included(bundle, note).catch((error) => { throw isDamaged ? new Tamga.Fault("bytes") : error; });
     const entries = Court.read(bundle);
     const asked = entries.filter((entry) => entry.asked);
+    report.isBundle = true;
+    for (const { parsed } of asked) report.assess(parsed);
     const constituency = report.omitsConstituency(bundle.number) ? "courtElection" : "courtConstituency";
     report.good(["", "courtStation", constituency, "courtRecords"][bundle.what], bundle.number || asked.length);
     for (const { leaf, parsed, number, date } of Court.annulments(asked)) {

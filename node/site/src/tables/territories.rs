@@ -33,7 +33,7 @@ pub(super) fn turnout(scene: &Scene) -> Table {
         ("stations", scene.t(words::STATIONS)),
         ("roll", scene.t(scene.electorate_word())),
         ("voters", scene.say("Voters who took part")),
-        ("share", scene.t(scene.turnout_word())),
+        ("share", crate::territories::share_heading(scene)),
         ("hand_protocols", scene.say("Hand count protocols")),
         ("protocols", scene.say("Total protocols")),
         ("hidden_ballots", scene.say("Hidden ballots")),

@@ -141,7 +141,7 @@ pub(super) const REMOTE: [(u32, [u64; 5]); 2] = [(1, [1, 0, 9, 0, 0]), (2, [0; 5
 #[test]
 fn winners_are_shown_one_by_one_and_an_undecided_seat_shows_its_cause() {
     let mut election = parliamentary_evening();
-    let one_seat = ["<strong>1</strong> / 4", "Not all seats are decided", "Uncounted ballots: at most 12"];
+    let one_seat = ["Seats decided: 1 of 4", "Not all seats are decided", "Uncounted ballots: at most 12"];
     election.assert_page("results", &one_seat, &[]);
     election.assert_page("", &["<h1>Seats decided: 1 of 4</h1>", "Not decided yet: "], &["Not filled"]);
     let missing = ["No hand protocol", "href=\"/en/stations/4\">№ 4</a>", "or two organisations transcribe it."];

@@ -284,11 +284,6 @@ impl Supplement {
         self.units.get(self.units.binary_search_by_key(&unit, |details| details.unit).ok()?)
     }
 
-    /// Returns whether the certain results are official (not advisory) and no uncounted ballots could change them.
-    pub(crate) fn is_decided(&self) -> bool {
-        !self.certain.is_empty() && self.certain.iter().all(|result| !result.advisory && result.is_decided())
-    }
-
     /// Returns whether counting is complete. [`View::is_counted`] must be true, and no constituency's certain result
     /// may be undecided or have missing or wrongly included ballots. Advisory results are ignored.
     pub(crate) fn is_counted(&self, view: &View) -> bool {
