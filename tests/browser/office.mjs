@@ -280,9 +280,9 @@ async function enterPaperProtocol(signers) {
   // The station printed no secret sheet, so the commission creates a code. The university types the votes too.
   ({ html } = await typist.post("/paper", { ...hidden(html), "create-code": "yes" }));
   const code = hidden(html)["new-code"] ?? "";
-  const pile = votesAt(2).map((votes, index) => `${index + 1}=${votes}`).join(" ");
+  const pile = Object.fromEntries(votesAt(2).map((votes, place) => [`votes-1-${place}`, String(votes)]));
   const fields = { ...hidden(html), code, with: "university", document: file(...BLANK_PDF) };
-  const signed = await record(signers, "/paper", fields, () => ({ code, "pile-1": pile }));
+  const signed = await record(signers, "/paper", fields, () => ({ code, ...pile }));
   expect(!/Асанов|Asanov/.test(signed), "the draft shows counts that must be hidden");
 }
 
@@ -314,7 +314,7 @@ await record([first.central, first.university], "/enrolment/approve", { codes: s
 
 step("the first round");
 await vote(first);
-reads((await first.central.until("/result", /Second round/)).input ?? "", "Provisional", "43.48 %", "a majority needs 12", "Protocols: 5 of 5");
+reads((await first.central.until("/result", /Second round/)).input ?? "", "This result is preliminary", "43.48 %", "a majority needs 12", "Protocols: 5 of 5");
 reads(await first.central.get("/overview"), "38.33 %", "23 of 60", "Ленинская 2 2 2 2");
 reads(await first.central.get("/next"), "Found the second round");
 for (const path of ["overview", "result", "acts"]) await inspect(first.central, `/${path}`, path);

@@ -169,8 +169,9 @@ async function typeFigures({ page }, { votes, remote = {} }, figureOf, whenFull)
       label: document.querySelector(`label[for="${document.activeElement?.id}"]`)?.textContent ?? "",
     }));
     const [constituency = 0, position = 0] = /^f(\d+)-(\d+)$/.exec(id)?.slice(1).map(Number) ?? [];
-    const pile = remote[Number(id.replace("pile-", ""))]?.flatMap((count, place) => (count ? [`${place + 1}=${count}`] : [])).join(" ");
-    await typeText(page, pile ?? String(constituency === 0 ? figureOf(label) : votes[position] ?? 0));
+    const count = (remote[constituency] ?? votes)[position];
+    // In a pile of remote ballots, positions without votes stay blank.
+    if (count || !remote[constituency]) await typeText(page, String(constituency === 0 ? figureOf(label) : count ?? 0));
     await page.keyboard.press("Enter");
   }
   await whenFull?.();

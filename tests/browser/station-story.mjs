@@ -271,8 +271,8 @@ const printout = {
 };
 await day.finishDay(station);
 await press(page, "#audit-code");
-const secretSheet = { code: await page.innerText(".secret"), pile: await page.innerText("[data-pile='2'] strong") };
-expect(/^([0-9a-f]{4}\s){16}[0-9a-f]{4}$/i.test(secretSheet.code) && secretSheet.pile === "2=1", JSON.stringify(secretSheet));
+const secretSheet = { code: await page.innerText(".secret"), pile: await page.innerText("[data-pile='2'] span") };
+expect(/^([0-9a-f]{4}\s){16}[0-9a-f]{4}$/i.test(secretSheet.code) && /^2\. .+: 1$/.test(secretSheet.pile), JSON.stringify(secretSheet));
 await day.inspect(station, "audit-code");
 await expectOneSheet("secret-sheet");
 
@@ -327,7 +327,7 @@ await central.goto(new URL(`/ru/paper?place=${HERE}-1`, central.url()).href);
 for (let typing = 0; typing < 2; typing += 1) {
   for (const [place, figure] of printout.lines.entries()) await central.fill(`#line-${place}`, figure);
   for (const [place, figure] of printout.votes.entries()) await central.fill(`#votes-1-${place}`, figure);
-  await central.fill("#pile-2", secretSheet.pile);
+  await central.fill("#votes-2-1", "1");
   await press(central, "#continue");
 }
 /** @param {string} code */
@@ -348,13 +348,14 @@ await press(central, "form.sign button");
 
 await openIncoming(university);
 const received = await university.content();
-expect(!received.includes(secretSheet.code) && (await university.inputValue("#pile-2")) === "", "the draft shows a secret");
+expect(!received.includes(secretSheet.code) && (await university.inputValue("#votes-2-1")) === "", "the draft shows a secret");
 await university.fill("#code", secretSheet.code);
-await university.fill("#pile-2", "3=1");
+await university.fill("#votes-2-2", "1");
 await press(university, "form.sign button");
-await shows(university, "#pile-2[aria-invalid]");
+await shows(university, "#pile-2-error");
 await inspectConsole(university, "hidden-votes");
-await university.fill("#pile-2", secretSheet.pile);
+await university.fill("#votes-2-2", "");
+await university.fill("#votes-2-1", "1");
 await press(university, "form.sign button");
 await shows(central, "#progress [data-progress=recorded]");
 await until("the transcription's scan", async () => {

@@ -255,11 +255,13 @@ await reads("Closing: recorded", ".notice");
 // The count by hand, typed twice.
 await open("/protocol");
 /** @type {Record<string, string>} */
-const counted = { "f0-6": "6", "f0-7": "1", "f0-8": "1", "f0-9": "5", "f1-0": "3", "f1-1": "1", "f1-2": "1", "f1-4": "1", "pile-2": "2=1" };
+const counted = { "f0-6": "6", "f0-7": "1", "f0-8": "1", "f0-9": "5", "f1-0": "3", "f1-1": "1", "f1-2": "1", "f1-4": "1", "f2-1": "1" };
 for (const slip of [false, true]) {
   typed = 0;
   const empty = await page.$$eval("form[data-check] input:not([type=hidden])", (inputs) =>
     inputs.map((input) => /** @type {HTMLInputElement} */ (input)).filter((input) => input.value === "").map((input) => input.id));
+  // The pile's only ballot is for the second candidate, so Enter skips the rest of the pile.
+  empty.length = empty.indexOf("f2-1") + 1;
   for (const [place, id] of empty.entries()) {
     expect(await page.evaluate((wanted) => document.activeElement?.id === wanted, id), `Enter leads to ${id}`);
     await type(slip && id === "f0-9" ? "7" : counted[id] ?? "0");

@@ -64,19 +64,13 @@ impl Clerk {
     }
 }
 
-/// Returns the form fields for the votes: one for each position of the home ballot, and one for each other pile.
+/// Returns the form fields for the votes. In the piles of other constituencies, positions without votes stay blank.
 fn encode_votes(ballots: &BallotBox) -> String {
     let mut fields = Vec::new();
-    let mut others = Vec::new();
     for (number, votes) in &ballots.piles {
-        if *number == ballots.station {
-            fields.extend(votes.iter().enumerate().map(|(place, count)| format!("f{number}-{place}={count}")));
-        } else {
-            let marked = (1..).zip(votes).filter(|(_, count)| **count > 0);
-            let pile: Vec<String> = marked.map(|(position, count)| format!("{position}%3D{count}")).collect();
-            fields.push(format!("pile-{number}={}", pile.join("+")));
-            others.push(number.to_string());
-        }
+        let typed = votes.iter().enumerate().filter(|(_, count)| **count > 0 || *number == ballots.station);
+        fields.extend(typed.map(|(place, count)| format!("f{number}-{place}={count}")));
     }
-    format!("{}&also={}", fields.join("&"), others.join("+"))
+    let others = ballots.piles.keys().filter(|number| **number != ballots.station).map(u32::to_string);
+    format!("{}&also={}", fields.join("&"), others.collect::<Vec<_>>().join("+"))
 }

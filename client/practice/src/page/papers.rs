@@ -112,7 +112,7 @@ fn list_scanner_and_counters(station: &Station, language: Language) -> Vec<Row> 
     rows
 }
 
-/// Lists a form's figures. The visitors' pile is typed by ballot number, and only for positions that have votes.
+/// Lists a form's figures. Of the visitors' pile, only the positions that have votes are typed.
 pub(super) fn list_figures(station: &Station, figures: Figures, language: Language) -> Vec<Row> {
     let definition = station.desk.definition();
     let lines = definition.forms().values().next().map_or(&[][..], |form| &form.lines);
@@ -123,13 +123,9 @@ pub(super) fn list_figures(station: &Station, figures: Figures, language: Langua
             let title = language.select(&line.title.ky, &line.title.ru, &line.title.en);
             return Some(Row::new(&name, &format!("{}. {title}", line.code), &figure));
         }
-        let position = place + 1;
-        let label = name_position(definition, constituency, position, language);
+        let label = name_position(definition, constituency, place + 1, language);
         let part = if has_one_ballot { "" } else { name_ballot(definition, constituency, language) };
-        match constituency == station.constituency() {
-            true => Some(Row::new(&name, &label, &figure).in_part(part)),
-            false => (figure > 0).then(|| Row::new(&name, &format!("{position}. {label}"), &figure).in_part(part)),
-        }
+        (figure > 0 || constituency == station.constituency()).then(|| Row::new(&name, &label, &figure).in_part(part))
     };
     figures.into_iter().filter_map(to_row).collect()
 }

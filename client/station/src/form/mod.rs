@@ -3,7 +3,7 @@
 //!
 //! | module | purpose |
 //! |---|---|
-//! | `pile` | the one field that takes all the ballots of another constituency |
+//! | `pile` | parses the ballots of another constituency |
 //! | `checks` | the findings about typed figures |
 //! | `render` | the inputs, and tables of typed figures |
 
@@ -107,10 +107,11 @@ impl<'a> ProtocolForm<'a> {
         }
     }
 
-    /// Returns the name of the input in which a figure is typed: its own, or its pile's.
+    /// Returns the name under which a figure is rejected so that it is typed again: its own, or its whole pile's.
     #[must_use]
-    pub fn input_name(&self, field: Field) -> String {
-        self.remote_ballot(field.constituency).map_or_else(|| self.field_name(field), pile::input_name)
+    pub fn error_name(&self, field: Field) -> String {
+        self.remote_ballot(field.constituency)
+            .map_or_else(|| self.field_name(field), |one| pile::error_name(one.number))
     }
 
     fn remote_ballot(&self, constituency: u32) -> Option<&'a Constituency> {
@@ -151,27 +152,14 @@ impl<'a> ProtocolForm<'a> {
     pub fn parse(&self, groups: &[FieldGroup], form: &mut FormData) -> Figures {
         let mut figures = Figures::new();
         for group in groups {
-            let fields = group.fields.iter().map(|(field, _)| *field);
-            let Some(ballot) = self.remote_ballot(group.constituency) else {
-                figures
-                    .extend(fields.filter_map(|one| Some((one, form.number(&self.field_name(one), self.language)?))));
+            if let Some(ballot) = self.remote_ballot(group.constituency) {
+                figures.extend(self.parse_pile(group, ballot, form));
                 continue;
-            };
-            match pile::parse(&self.read_pile(ballot, form), ballot) {
-                Ok(votes) => figures.extend(fields.zip(votes)),
-                Err(error) => form.reject(&pile::input_name(ballot), error.text(self.language)),
             }
+            let fields = group.fields.iter().map(|(field, _)| *field);
+            figures.extend(fields.filter_map(|one| Some((one, form.number(&self.field_name(one), self.language)?))));
         }
         figures
-    }
-
-    /// Returns the submitted text of a pile. A script may send a field for each position instead.
-    fn read_pile(&self, ballot: &Constituency, form: &FormData) -> String {
-        let single = |field: Field| form.text(&self.field_name(field)).split_whitespace().collect::<String>();
-        match form.text(&pile::input_name(ballot)) {
-            "" => pile::format(ballot, |field| Some(single(field)).filter(|votes| !votes.is_empty())),
-            typed => typed.to_owned(),
-        }
     }
 }
 

@@ -4,7 +4,6 @@ use super::{FieldGroup, ProtocolForm, pile};
 use crate::storage::{Field, Figures};
 use maud::{Markup, html};
 use std::collections::BTreeMap;
-use tamga_ledger::kinds::Constituency;
 use tamga_web::FormData;
 use tamga_words::{Language, say};
 
@@ -46,46 +45,40 @@ impl ProtocolForm<'_> {
             @if groups.iter().any(|group| group.is_remote) {
                 fieldset {
                     legend { (legend) }
-                    p.hint #piles-hint { (pile::explain(self.language)) }
-                    @for group in groups {
-                        @if let Some(ballot) = self.remote_ballot(group.constituency) {
-                            (self.render_pile(group, ballot, prefill, form))
-                        }
+                    p.hint { (self.language.say("Type the votes beside each name. A blank field counts as 0.")) }
+                    @for group in groups.iter().filter(|group| group.is_remote) {
+                        (self.render_pile(group, prefill, form))
                     }
                 }
             }
         }
     }
 
-    /// Renders one table row for each pile: its constituency, its ballots, and its votes as they are typed.
+    /// Renders one table row for each pile: its constituency, its ballots, and the choices that have votes.
     pub(crate) fn render_pile_rows(&self, figures: &Figures) -> Markup {
         let piles = self.vote_groups().into_iter().filter(|group| group.is_remote);
         let votes = |field: &Field| figures.get(field).copied().map_or(0, u64::from);
         html! {
-            @for (ballot, group) in self.sheet.others.iter().zip(piles) {
-                @let positions = pile::list_numbers(ballot).into_iter().zip(&group.fields).enumerate();
-                @let marked = positions.filter(|(_, (_, (field, _)))| votes(field) > 0);
-                tr data-pile=(ballot.number) {
-                    td.n { (ballot.number) }
+            @for group in piles {
+                tr data-pile=(group.constituency) {
+                    td.n { (group.constituency) }
                     td.n { (group.fields.iter().map(|(field, _)| votes(field)).sum::<u64>()) }
-                    td {
-                        strong { (pile::format(ballot, |field| Some(votes(&field).to_string()))) }
-                        small {
-                            @for (place, (number, (_, label))) in marked {
-                                span { @if place >= ballot.candidates.len() { (number) ". " } (label) } " "
-                            }
-                        }
-                    }
+                    td { @for (field, label) in group.fields.iter().filter(|(field, _)| votes(field) > 0) {
+                        span { (label) ": " strong { (votes(field)) } } " "
+                    } }
                 }
             }
         }
     }
 
+    fn count_handed_out(&self, group: &FieldGroup) -> Option<u32> {
+        self.known.as_ref().filter(|_| group.constituency > 0)?.handed_out(group.constituency)
+    }
+
     fn render_title(&self, group: &FieldGroup) -> Markup {
-        let known = self.known.as_ref().filter(|_| group.constituency > 0);
         html! {
             (group.title)
-            @if let Some(count) = known.and_then(|known| known.handed_out(group.constituency)) {
+            @if let Some(count) = self.count_handed_out(group) {
                 span.hint { " · " (say!(self.language, "handed out here: {count}", count)) }
             }
         }
@@ -97,7 +90,8 @@ impl ProtocolForm<'_> {
         let name = self.field_name(field);
         let value = form.get(&name).map(str::to_owned).or_else(|| prefill.figures.get(&field).map(u32::to_string));
         let error = form.error(&name);
-        let has_focus = error.is_some() || (prefill.focus == Some(field) && !form.has_errors());
+        let is_pile_rejected = field.place == 0 && form.error(&pile::error_name(field.constituency)).is_some();
+        let has_focus = error.is_some() || is_pile_rejected || (prefill.focus == Some(field) && !form.has_errors());
         html! {
             div.row {
                 label for=(name) { (label) }
@@ -110,28 +104,16 @@ impl ProtocolForm<'_> {
         }
     }
 
-    fn render_pile(&self, group: &FieldGroup, ballot: &Constituency, prefill: &Prefill, form: &FormData) -> Markup {
-        let name = pile::input_name(ballot);
-        let typed = Some(self.read_pile(ballot, form)).filter(|typed| !typed.is_empty() || form.has(&name));
-        let value = typed.unwrap_or_else(|| pile::format(ballot, |one| prefill.figures.get(&one).map(u32::to_string)));
+    /// Renders a pile. With `data-ballots`, the station's script leaves it as soon as all its ballots are typed.
+    fn render_pile(&self, group: &FieldGroup, prefill: &Prefill, form: &FormData) -> Markup {
+        let name = pile::error_name(group.constituency);
         let error = form.error(&name);
-        let is_first = prefill.focus.is_some_and(|field| field.constituency == ballot.number);
-        let message = group.fields.iter().find_map(|(field, _)| prefill.messages.get(field));
-        let about: Vec<_> = group.fields.iter().map(|(field, _)| self.field_name(*field)).collect();
         html! {
-            div.row.pile {
-                label for=(name) { (self.render_title(group)) }
-                input id=(name) name=(name) autocomplete="off" value=(value) aria-invalid=[error.map(|_| "true")]
-                    aria-describedby={ (name) "-error piles-hint" }
-                    autofocus[error.is_some() || (is_first && !form.has_errors())];
-                output id={ (name) "-error" } for=(name) data-about=(about.join(" ")) {
-                    (error.or_else(|| message.map(String::as_str)).unwrap_or_default())
-                }
-                p.hint {
-                    @for (number, (_, label)) in pile::list_numbers(ballot).iter().zip(&group.fields).skip(ballot.candidates.len()) {
-                        span { (number) ". " (label) } " "
-                    }
-                }
+            fieldset.pile id=(name) data-ballots=[self.count_handed_out(group)]
+                aria-describedby=[error.map(|_| format!("{name}-error"))] {
+                legend { (self.render_title(group)) }
+                @if let Some(error) = error { p.error id={ (name) "-error" } { (error) } }
+                @for (field, label) in &group.fields { (self.render_row(*field, &html! { (label) }, prefill, form)) }
             }
         }
     }

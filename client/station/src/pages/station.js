@@ -4,13 +4,20 @@
 {
   const REFRESH_MS = 2000;
 
+  /** Returns whether a field belongs to a pile whose ballots have all been typed. @param {HTMLInputElement} field */
+  const isInFullPile = (field) => {
+    const pile = field.closest("[data-ballots]");
+    const typed = [...(pile?.querySelectorAll("input") ?? [])].filter((one) => one.value !== "");
+    return typed.length > 0 && String(typed.reduce((sum, one) => sum + Number(one.value), 0)) === pile?.getAttribute("data-ballots");
+  };
+
   /**
-   * Returns the field that Enter moves to: the next empty one.
+   * Returns the field that Enter moves to: the next empty one that still needs a figure.
    * @param {HTMLFormElement} form @param {HTMLInputElement} field
    */
   const nextField = (form, field) => {
     const fields = [...form.querySelectorAll("input")].filter((one) => one.type !== "hidden");
-    return fields.slice(fields.indexOf(field) + 1).find((one) => one.value === "");
+    return fields.slice(fields.indexOf(field) + 1).find((one) => one.value === "" && !isInFullPile(one));
   };
 
   document.addEventListener("keydown", (event) => {

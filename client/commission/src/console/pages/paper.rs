@@ -190,12 +190,10 @@ impl<'a> Sheet<'a> {
         }
         let earlier = self.read_agreed(form);
         let differing = typed.iter().filter(|(field, figure)| is_first || earlier.get(*field) != Some(*figure));
-        let inputs: BTreeSet<String> = differing.map(|(field, _)| self.protocol.input_name(*field)).collect();
+        let inputs: BTreeSet<String> = differing.map(|(field, _)| self.protocol.error_name(*field)).collect();
         for (field, figure) in typed {
             form.set(&self.earlier_name(field), figure.to_string());
-            let input = self.protocol.input_name(field);
-            if inputs.contains(&input) {
-                form.set(&input, "");
+            if inputs.contains(&self.protocol.error_name(field)) {
                 form.set(&self.protocol.field_name(field), "");
             }
         }

@@ -87,7 +87,7 @@ fn render_groups(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &Form
         false => BTreeMap::new(),
     };
     let is_empty = |field: &Field| {
-        form.get(&protocol.input_name(*field)).map_or_else(|| !known.contains_key(field), str::is_empty)
+        form.get(&protocol.field_name(*field)).map_or_else(|| !known.contains_key(field), str::is_empty)
     };
     let first = sheet.fields().into_iter().find(is_empty).unwrap_or(Field { constituency: 0, place: 0 });
     let prefill = Prefill { figures: known, messages, focus: Some(first) };

@@ -20,7 +20,7 @@
       /** @type {Record<string, string>} */
       const said = await answer.json();
       for (const place of form.querySelectorAll("output")) {
-        const text = (place.dataset.about ?? "").split(" ").map((field) => said[field]).find(Boolean) ?? "";
+        const text = said[place.dataset.about ?? ""] ?? "";
         if (place.textContent !== text) place.textContent = text;
       }
     };

@@ -74,7 +74,7 @@ impl<'a> HiddenVotes<'a> {
             let is_same = counts.iter().sum::<u64>() == u64::from(cell.papers)
                 && code.commit(cell.constituency, &counts).is_ok_and(|commitment| commitment == cell.commitment);
             if !is_same {
-                let input = group.fields.first().map(|(field, _)| piles.input_name(*field)).unwrap_or_default();
+                let input = group.fields.first().map(|(field, _)| piles.error_name(*field)).unwrap_or_default();
                 let text = self.page.language.say(
                     "The draft has other votes, or another audit code. Check the paper. If you are right, decline to \
                      sign.",

@@ -132,7 +132,8 @@ async fn second_organisation_must_type_the_same_hidden_votes() {
     let drafts = draft(&page, &[("pile-2", PILE), ("code", &code)]).await;
     let hidden = HiddenVotes::from_drafts(&page, &drafts).unwrap();
     let inputs = hidden.render(&FormData::default()).into_string();
-    assert!(inputs.contains(r#"name="pile-2" autocomplete="off" value="""#) && !inputs.contains(&code), "{inputs}");
+    assert!(inputs.contains(r#"name="votes-2-4""#) && !inputs.contains(&code), "{inputs}");
+    assert!(inputs.split("<input").filter(|input| input.contains("votes-2-")).all(|input| !input.contains("value=")));
     let check = |hidden: &HiddenVotes<'_>, pile: &str, code: &str| {
         let mut form = fill(&[("pile-2", pile), ("code", code)]);
         hidden.check(&mut form);
@@ -194,28 +195,28 @@ fn transcription_must_account_for_the_visitors_in_the_ledger() {
     assert!(submit(&blank, &[]).0.error("also").is_some());
     assert!(submit(&blank, &[("also", "2")]).0.error("pile-2").is_some());
 
-    let (first, _) = submit(&blank, &[("also", "2"), ("pile-2", "1=1 3=3")]);
-    assert_eq!(first.text("pile-2"), "", "the second typist must not see it");
-    assert_eq!(submit(&first, &[("pile-2", "3=3 1=1")]).1, Some(false));
-    let (differing, agreed) = submit(&first, &[("pile-2", "3=3")]);
-    assert!(agreed.is_none() && differing.error("pile-2").is_some());
-    assert_eq!(submit(&differing, &[("pile-2", "3=3")]).1, Some(true));
+    let pile = [("also", "2"), ("votes-2-0", "1"), ("votes-2-2", "3")];
+    let (first, _) = submit(&blank, &pile);
+    assert!(
+        (0..5).all(|place| first.text(&format!("votes-2-{place}")).is_empty()),
+        "the second typist must not see it"
+    );
+    assert_eq!(submit(&first, &pile).1, Some(false));
+    let (differing, agreed) = submit(&first, &pile[2..]);
+    assert!(agreed.is_none() && differing.error("pile-2").is_some() && differing.text("votes-2-2").is_empty());
+    assert_eq!(submit(&differing, &pile[2..]).1, Some(true));
 }
 
-/// A station types its scanner's counts once and its protocol twice, in the form that the console shares.
 #[test]
-fn station_with_visitors_from_every_constituency_fills_in_at_most_330_fields() {
+fn station_with_visitors_from_every_constituency_types_only_the_choices_that_have_votes() {
     let plan = tamga_author::election::ElectionPlan::from_shipped("kg-2025-parliament-v5").unwrap();
     let definition = plan.definition();
     let form = definition.forms().values().find(|form| form.code == "kg-2025-rehearsal").unwrap();
-    let own = definition.constituencies().iter().max_by_key(|one| one.positions());
-    let others: Vec<_> = definition.constituencies().iter().filter(|one| Some(*one) != own).collect();
-    assert_eq!(others.len(), 29);
-    let sheet = tamga_station::Sheet { form, own, others };
+    let sheet = tamga_station::Sheet { form, own: None, others: definition.constituencies().iter().collect() };
     let protocol = ProtocolForm::new(definition, sheet, FieldNames::Station, tamga_words::Language::En);
-    let [scanner, typing] = [protocol.vote_groups(), protocol.groups()].map(|groups| {
-        let inputs = protocol.render_groups(&groups, &Prefill::default(), &FormData::default());
-        inputs.into_string().matches("<input").count()
-    });
-    assert!(scanner > 29 && scanner + 2 * typing <= 330, "{scanner} + 2 × {typing}");
+    let mut typed: FormData = (1..=30).map(|number| (format!("f{number}-1"), "1".to_owned())).collect();
+    let figures = protocol.parse(&protocol.vote_groups(), &mut typed);
+    assert!(!typed.has_errors());
+    assert_eq!(figures.len(), definition.constituencies().iter().map(|one| one.positions()).sum::<usize>());
+    assert_eq!(figures.values().sum::<u32>(), 30);
 }
