@@ -5,7 +5,7 @@
 // practice-page.mjs says how to start it.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { addSigner, awaitHtml, fillAct, navigate, recorded, review, shows, sign, signWithHttp } from "./console.mjs";
+import { addSigner, awaitHtml, navigate, recorded, review, shows, sign, signWithHttp } from "./console.mjs";
 import { until } from "./founding.mjs";
 import { press } from "./keyboard.mjs";
 import {
@@ -53,12 +53,8 @@ async function readElected(constituency) {
   return rows.map(([, position, votes]) => ({ position: Number(position), votes: Number(votes) })).sort((one, other) => other.votes - one.votes);
 }
 
-/** Returns the votes and lines on a turn's papers as the forms take them, with the visitors' pile in one field. @param {Record<string, string>} papers */
-function toFields(papers) {
-  const figures = Object.entries(papers);
-  const remote = figures.filter(([name]) => name.startsWith("f2-")).map(([name, votes]) => `${Number(name.slice(3)) + 1}=${votes}`);
-  return { ...Object.fromEntries(figures.filter(([name]) => /^f[01]-/.test(name))), "pile-2": remote.join(" ") };
-}
+/** Returns the votes and lines on a turn's papers. @param {Record<string, string>} papers */
+const toFields = (papers) => Object.fromEntries(Object.entries(papers).filter(([name]) => /^f\d-/.test(name)));
 
 /** Takes the central commission's role just to sign an act about a station. @param {string} kind @param {Record<string, string>} fields */
 async function signAct(kind, fields) {
@@ -161,7 +157,11 @@ async function orderFurtherSum() {
   await signAct("annul", { place: "1003" });
   await until("an undecided seat", async () => (await readElected(2)).length < SEATS);
   const page = await openTab("#take-centre");
-  await fillAct(page, "open-sum", "9", { "#place": "Нарынский" });
+  await navigate(page, "/next");
+  await shows(page, "#step-further-sum[aria-current]");
+  await press(page, "#step-further-sum a");
+  await page.fill("#number", "9");
+  await page.fill("#text", "Решение 9");
   for (const organisation of ["university", "lawyers"]) await addSigner(page, organisation);
   await review(page);
   await sign(page, passphrase);

@@ -1,5 +1,7 @@
 //! Follows late couriers, transcriptions and court orders from the organisations' consoles to the public site.
 
+mod one_status;
+
 use ed25519_dalek::SigningKey;
 use serde_json::{Value, json};
 use tamga_client::author::{Grant, IdentificationFacts};
@@ -126,8 +128,18 @@ impl ClosedElection {
         hidden: &CountsByConstituency,
         members: &[SigningKey],
     ) {
-        let world = &self.rehearsal.world;
         let counted = Protocol::from_record(&closing.hand.signed.parse().unwrap()).unwrap();
+        self.file_counts(station, counted, hidden, members).await;
+    }
+
+    async fn file_counts(
+        &self,
+        station: u32,
+        counted: Protocol,
+        hidden: &CountsByConstituency,
+        members: &[SigningKey],
+    ) {
+        let world = &self.rehearsal.world;
         let shown = Some(constituency_of(station)).filter(|_| !counted.counts.is_empty());
         let (cells, openings) = self.audit_code(station).hide_cells(&world.definition, hidden, shown).unwrap();
         let protocol = Protocol { cells, present: Vec::new(), ..counted };
@@ -254,13 +266,13 @@ async fn second_organisation_decrypts_the_scan_and_types_the_hidden_votes() {
     let second = &evening.consoles[1];
     evening.vote_and_close(5, 1, &[0, 2, 7]).await;
     for console in [commission, second] {
-        console.wait_for_page("/en/paper?place=5-1", "name=\"pile-1\"").await;
+        console.wait_for_page("/en/paper?place=5-1", "name=\"votes-1-0\"").await;
     }
     let code = evening.audit_code(5).to_text();
-    let hidden = [("pile-1", "1=1 3=2"), ("code", code.as_str())];
+    let hidden = [("votes-1-0", "1"), ("votes-1-2", "2"), ("code", code.as_str())];
     let lines = (0..).zip(["0", "0", "3", "0", "3", "0", "0", "3", "0", "0"]);
     let lines: Vec<_> = lines.map(|(place, value)| (format!("line-{place}"), value)).collect();
-    let mut fields = vec![("place", "5-1"), ("with", "org-2"), hidden[0], hidden[1]];
+    let mut fields = vec![("place", "5-1"), ("with", "org-2"), hidden[0], hidden[1], hidden[2]];
     fields.extend(lines.iter().map(|(name, value)| (name.as_str(), *value)));
     let first_typing = commission.submit("/en/paper", &fields).await;
     let carried = first_typing.text().split("<input type=\"hidden\"").skip(1);
@@ -283,9 +295,9 @@ async fn second_organisation_decrypts_the_scan_and_types_the_hidden_votes() {
     assert_says(second.submit(&document, &[("reader", reader)]).await.text(), &first_page);
     assert!(second.get(&first_page).await.body.starts_with(b"%PDF"));
 
-    let mistyped = second.submit(item, &[("signer", "passphrase0"), ("pile-1", "1=2 3=1"), hidden[1]]).await;
+    let mistyped = second.submit(item, &[("signer", "passphrase0"), ("votes-1-0", "3"), hidden[2]]).await;
     assert_says(mistyped.text(), "The draft has other votes");
-    second.submit(item, &[("signer", "passphrase0"), hidden[0], hidden[1]]).await;
+    second.submit(item, &[("signer", "passphrase0"), hidden[0], hidden[1], hidden[2]]).await;
     commission.wait_for_page(item, "Recorded in the ledger").await;
 }
 

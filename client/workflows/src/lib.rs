@@ -11,6 +11,7 @@
 //! | [`prepare`] | definitions, keys and the founding ceremony |
 //! | [`registry`] | the voter roll and its tag keys |
 //! | [`record`] | drafts, signs and submits records and their documents; [`warnings`] says what signers should know |
+//! | [`open_seats`] | the contests that are undecided, and the steps that would decide them |
 //! | [`holders`] | opens the totals of hidden counts |
 //! | [`verify`] | audits, receipts, bundles and copies |
 //! | [`support`] | files, keys, sources, reports, errors and the process runner |
@@ -32,6 +33,7 @@ mod error;
 pub mod filing;
 pub mod holders;
 pub mod import;
+pub mod open_seats;
 pub mod prepare;
 pub mod record;
 pub mod registry;

@@ -1,16 +1,17 @@
 //! Warnings for the signers of a record that the ledger would accept. The console and the `tamga` program
 //! share these warnings, which are not part of the API.
 
+use crate::open_seats::{DecidingStep, explain_sealed_protocols, list_open_contests, prefix_with_contest};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::{Draft, Lack, lacking, time_in_words};
 use tamga_author::drafting::describe_prerequisite;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, SIGNER_UNITS_MAX};
-use tamga_ledger::assessment::assess_under;
+use tamga_labels::status::{ContestStage, describe_contests};
+use tamga_ledger::assessment::{ContestAssessment, assess_under};
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::irregularities::has_changed_since_results_seal;
 use tamga_ledger::kinds::{ActEffect, Election, HolderClass, KeyGrant, Stage};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::state::{RecordedAct, State};
+use tamga_ledger::state::{Legal, RecordedAct, State};
 use tamga_ledger::tally::tally_at;
 use tamga_ledger::verdict::Refusal;
 use tamga_paper_audit::{Decision, words};
@@ -24,8 +25,11 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
         Stage::Voting => return describe_unsent_records(state, language).into_iter().collect(),
         Stage::Results | Stage::Archive => {}
     }
-    let mut warnings = Vec::new();
-    let annulled: Vec<u32> = state.legal_at(now_ms).annulled_constituencies.keys().copied().collect();
+    let definition = state.definition();
+    let legal = state.legal_at(now_ms);
+    let assessment = assess_under(state, &legal);
+    let mut warnings = describe_open_seats(state, &legal, &assessment.contests, stage, language);
+    let annulled: Vec<u32> = legal.annulled_constituencies.keys().copied().collect();
     if stage == Stage::Archive && !annulled.is_empty() {
         warnings.push(say!(
             language,
@@ -38,8 +42,13 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
     if let Some(status) = describe_unconfirmed_audit(state, language) {
         warnings.push(say!(language, "The paper audit has not confirmed the outcome: {status}", status));
     }
-    let evidence = EvidenceSummary::new(&assess_under(state, &state.legal_at(now_ms)));
-    warnings.extend(EvidenceFormatter::new(state.definition(), language).describe_all(&evidence, SIGNER_UNITS_MAX));
+    let evidence = EvidenceSummary::new(&assessment);
+    let formatter = EvidenceFormatter::new(definition, language);
+    for contest in evidence.contests.iter().filter(|contest| contest.is_notable()) {
+        let text = formatter.describe_contest(contest).join(" ");
+        warnings.push(prefix_with_contest(definition, contest.constituency, &text, language));
+    }
+    warnings.extend(formatter.describe_attention(&evidence, SIGNER_UNITS_MAX));
     let units = tally_at(state, now_ms).awaiting_recount;
     if !units.is_empty() && !lacking(stage, state, now_ms).iter().any(|lack| matches!(lack, Lack::Recounts { .. })) {
         warnings.push(describe_prerequisite(&Lack::Recounts { units }, language));
@@ -49,12 +58,52 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
         let time = time_in_words(pending.act.effective_ms);
         warnings.push(say!(language, "Act {number} only takes effect at {time}.", number, time));
     }
-    if has_changed_since_results_seal(state) {
-        warnings.push(language.say("The result has changed since the Results seal.").to_owned());
+    for status in describe_contests(state, &legal, &assessment.contests) {
+        if status.stage == ContestStage::ChangedSinceSeal || status.declaration.is_some_and(|act| !act.is_current) {
+            warnings.push(prefix_with_contest(
+                definition,
+                status.constituency,
+                &status.describe_stage(language),
+                language,
+            ));
+        }
     }
     if stage == Stage::Results && state.rules() < 5 {
         let warning = language.say("No recount can be filed after this seal, even if a court orders one.");
         warnings.push(warning.to_owned());
+    }
+    warnings
+}
+
+/// Names every seat that a Results or Archive seal would leave undecided, and says what the seal rules out.
+pub(crate) fn describe_open_seats(
+    state: &State,
+    legal: &Legal,
+    contests: &[ContestAssessment],
+    stage: Stage,
+    language: Language,
+) -> Vec<String> {
+    let open = list_open_contests(state, legal, contests);
+    let mut warnings = Vec::new();
+    for contest in &open {
+        let advice = contest.steps.keys().filter_map(|step| step.explain(state, language));
+        warnings.push(advice.fold(contest.describe(state.definition(), language), |text, next| text + " " + next));
+    }
+    if open.is_empty() {
+        return warnings;
+    }
+    if stage == Stage::Archive {
+        let warning = language.say(
+            "After this seal, whatever is undecided stays undecided for good: no recount, further sum, drawing of lots \
+             or declaration can be recorded.",
+        );
+        warnings.push(warning.to_owned());
+        return warnings;
+    }
+    warnings.push(language.say("This seal would record an undecided result, not the final one.").to_owned());
+    let mut steps = open.iter().flat_map(|contest| contest.steps.keys());
+    if state.rules() >= 5 && steps.any(|step| *step <= DecidingStep::Confirmation) {
+        warnings.push(explain_sealed_protocols(language).to_owned());
     }
     warnings
 }

@@ -5,7 +5,7 @@ use crate::service::{Board, Contact, StationStatus};
 use crate::warnings::seated_signers;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_labels::publication::StationTurnout;
-use tamga_ledger::assessment::{Assessment, Source, Step};
+use tamga_ledger::assessment::{Agreement, Assessment, Source, Step, UnitAssessment};
 use tamga_ledger::irregularities::{KeyIrregularity, key_notes_of};
 use tamga_ledger::kinds::{Basis, HolderClass, Stage, Station};
 use tamga_ledger::record::{Scope, UnitId};
@@ -104,6 +104,8 @@ pub(super) struct BoardRow<'a> {
     pub(super) is_counted: bool,
     pub(super) is_annulled: bool,
     pub(super) voters: u64,
+    /// One of the station's units whose figures differ, but too little to be a problem.
+    pub(super) slight_difference: Option<&'a UnitAssessment>,
     /// The station's chair and last heartbeat, from the enrolment service.
     pub(super) live: Option<&'a StationStatus>,
 }
@@ -144,11 +146,13 @@ fn has_surplus_keys(state: &State, station: u32) -> bool {
     })
 }
 
-/// Returns a row for every station, worst first. `irregular` holds the verdicts of flagged entries by leaf.
+/// Returns a row for every station except the unused spares, worst first. `irregular` holds the verdicts of flagged
+/// entries by leaf, and `audit_recounts` the units whose recount the paper audit calls for.
 pub(super) fn rank_stations<'a>(
     state: &'a State,
     irregular: &BTreeMap<u64, Verdict>,
-    assessment: Option<&Assessment>,
+    assessment: Option<&'a Assessment>,
+    audit_recounts: &[UnitId],
     live: Option<&'a Board>,
     now_ms: u64,
 ) -> Vec<BoardRow<'a>> {
@@ -161,31 +165,33 @@ pub(super) fn rank_stations<'a>(
         enrolled: enrolled_stations(state),
         noticed: state.protocol_notices().map(|(unit, ..)| unit).collect(),
         assessment,
+        audit_recounts,
         now_ms,
         service_ms: live.map_or(now_ms, |board| board.now_ms),
     };
-    let stations = state.definition().stations().values();
+    let stations = state.definition().stations().values().filter(|one| !state.is_unused_spare(one.number));
     let mut rows: Vec<_> = stations.map(|one| survey.row(one, statuses.get(&one.number).copied())).collect();
     rows.sort_by_key(|row| (row.problems.is_empty(), row.problems.first().copied()));
     rows
 }
 
 /// The data from which every row of the status board is computed.
-struct Survey<'a> {
+struct Survey<'a, 'b> {
     state: &'a State,
-    irregular: &'a BTreeMap<u64, Verdict>,
+    irregular: &'b BTreeMap<u64, Verdict>,
     legal: Legal,
     enrolled: BTreeSet<u32>,
     /// The units that have signed a protocol during their embargo.
     noticed: BTreeSet<UnitId>,
     assessment: Option<&'a Assessment>,
+    audit_recounts: &'b [UnitId],
     now_ms: u64,
     /// The current time on the enrolment service's clock, which also timestamps the heartbeats.
     service_ms: u64,
 }
 
-impl Survey<'_> {
-    fn row<'a>(&self, station: &'a Station, live: Option<&'a StationStatus>) -> BoardRow<'a> {
+impl<'a> Survey<'a, '_> {
+    fn row(&self, station: &'a Station, live: Option<&'a StationStatus>) -> BoardRow<'a> {
         let state = self.state;
         if state.definition().is_protocols_only() {
             return self.published_row(station);
@@ -215,11 +221,12 @@ impl Survey<'_> {
             problems.extend(self.contact_problems(live.contact.as_ref(), status, has_begun));
         }
         let voters = all_units().filter_map(|unit| state.unit(unit)).map(|unit| unit.identified()).sum();
-        BoardRow { station, problems, status, is_counted, is_annulled, voters, live }
+        let slight_difference = units().find_map(|unit| self.find_slight_difference(unit));
+        BoardRow { station, problems, status, is_counted, is_annulled, voters, slight_difference, live }
     }
 
     /// Builds a row of a ledger of protocols, where a station's protocol is all that is known about it.
-    fn published_row<'a>(&self, station: &'a Station) -> BoardRow<'a> {
+    fn published_row(&self, station: &'a Station) -> BoardRow<'a> {
         let state = self.state;
         let id = UnitId { station: station.number, unit: 1 };
         let protocol = state.unit(id).and_then(|unit| unit.protocol(Basis::Hand));
@@ -241,8 +248,13 @@ impl Survey<'_> {
             is_counted: counted.is_some(),
             is_annulled,
             voters: voters.unwrap_or(0),
+            slight_difference: self.find_slight_difference(id),
             live: None,
         }
+    }
+
+    fn find_slight_difference(&self, id: UnitId) -> Option<&'a UnitAssessment> {
+        self.assessment?.unit(id).filter(|unit| unit.status == Agreement::Differs && !unit.needs_attention)
     }
 
     /// Returns what the assessment has against a unit's figures, or else whether its protocol has some other flag.
@@ -251,6 +263,10 @@ impl Survey<'_> {
         // A blocked protocol is a problem of its own.
         if protocol.is_some_and(|one| one.blocked) {
             return None;
+        }
+        // An audit that has failed calls for a recount even where the difference is slight.
+        if self.audit_recounts.contains(&id) {
+            return Some(StationProblem::AuditDiffers);
         }
         let unit = self.assessment.and_then(|assessment| assessment.unit(id));
         if let Some(unit) = unit.filter(|unit| unit.needs_attention) {

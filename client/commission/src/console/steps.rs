@@ -1,5 +1,9 @@
 //! The steps of an election from founding to archive, each with what still blocks it.
 
+mod deciding;
+
+pub(super) use deciding::{find_form, title as deciding_title};
+
 use super::board::enrolled_stations;
 use super::names::{self, abbreviate};
 use super::servers::{Health, ServerKind, ServerStatus};
@@ -8,11 +12,12 @@ use std::collections::BTreeMap;
 use tamga_author::author::{Lack, lacking};
 use tamga_author::drafting::{check_seal_allowed, describe_prerequisite};
 use tamga_labels::places::{has_codes, unit_codes};
+use tamga_ledger::assessment::{ContestAssessment, assess_contests};
 use tamga_ledger::kinds::{Basis, HolderClass, Stage};
-use tamga_ledger::record::UnitId;
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::summary::TableChecker;
-use tamga_ledger::tally::{certain_results_under, tally_at};
+use tamga_ledger::tally::tally_at;
 use tamga_words::{Language, say};
 
 /// One step in running the election, as listed in the console.
@@ -22,10 +27,14 @@ pub(super) struct Step {
     pub(super) is_done: bool,
     /// Whether the election can continue without this step, or has already moved beyond it.
     pub(super) is_optional: bool,
+    /// Whether the step is due although an earlier one is not done.
+    is_urgent: bool,
     /// The step's unmet prerequisites. The list is empty if the step is done or can be taken now.
     pub(super) blockers: Vec<String>,
     /// The URL path of the console page on which this step is carried out, if there is one.
     pub(super) path: Option<&'static str>,
+    /// The place to fill in on that page, if the step concerns only one.
+    pub(super) place: Option<Scope>,
     /// The command that performs this step, if the step is done outside the console.
     pub(super) command: Option<&'static str>,
 }
@@ -34,7 +43,18 @@ impl Step {
     /// Creates one step in running the election. The step counts as done if it has no unmet prerequisites (`blockers`).
     fn new(id: &'static str, title: &'static str, blockers: impl IntoIterator<Item = String>) -> Self {
         let blockers: Vec<String> = blockers.into_iter().collect();
-        Self { id, title, is_done: blockers.is_empty(), is_optional: false, blockers, path: None, command: None }
+        let is_done = blockers.is_empty();
+        Self {
+            id,
+            title,
+            is_done,
+            is_optional: false,
+            is_urgent: false,
+            blockers,
+            path: None,
+            place: None,
+            command: None,
+        }
     }
 
     fn with_page(self, path: &'static str) -> Self {
@@ -72,15 +92,14 @@ pub(super) fn find_current(steps: &[Step]) -> Option<usize> {
     steps.iter().position(|step| !step.is_done && !step.is_optional)
 }
 
-/// Groups the steps, each with its position. Open complaints and late admissions are due at any stage.
+/// Groups the steps, each with its position.
 pub(super) fn group_steps(steps: &[Step]) -> BTreeMap<StepGroup, Vec<(usize, &Step)>> {
     let current = find_current(steps).unwrap_or(steps.len());
     let mut groups = BTreeMap::<StepGroup, Vec<_>>::new();
     for (index, step) in steps.iter().enumerate() {
-        let is_urgent = matches!(step.id, "cases" | "late-admissions") && !step.blockers.is_empty();
         let group = if step.is_done {
             StepGroup::Done
-        } else if index == current || (is_urgent && current < steps.len()) {
+        } else if index == current || (step.is_urgent && current < steps.len()) {
             StepGroup::Due
         } else if index < current {
             StepGroup::Optional
@@ -132,7 +151,8 @@ pub(super) fn seal_losses(state: &State, stage: Stage, now_ms: u64, language: La
 
 /// Lists the election's steps in order, as far as the ledger shows them.
 pub(super) fn list_steps(state: &State, now_ms: u64, language: Language) -> Vec<Step> {
-    let planner = Planner { state, now_ms, language };
+    let contests = if state.is_defined() { assess_contests(state, &state.legal_at(now_ms)) } else { Vec::new() };
+    let planner = Planner { state, contests: &contests, now_ms, language };
     let missing = |is_there: bool, what: &str| (!is_there).then(|| what.to_owned());
     let founding = missing(state.election().is_some(), language.say("The ledger has not been read yet."));
     let definition = missing(state.is_defined(), language.say("the definition is not complete"));
@@ -150,6 +170,7 @@ pub(super) fn list_steps(state: &State, now_ms: u64, language: Language) -> Vec<
     // A seal cannot be undone, so nothing before it is still the next step.
     let sealed = steps.iter().rposition(|step| step.is_done && step.id.starts_with("seal-")).unwrap_or(0);
     steps[..sealed].iter_mut().for_each(|step| step.is_optional = true);
+    planner.add_deciding_steps(&mut steps);
     steps
 }
 
@@ -183,6 +204,7 @@ pub(super) const fn describe_unwatched(language: Language) -> &'static str {
 #[derive(Clone, Copy)]
 struct Planner<'a> {
     state: &'a State,
+    contests: &'a [ContestAssessment],
     now_ms: u64,
     language: Language,
 }
@@ -216,11 +238,11 @@ impl Planner<'_> {
         let blocker = (open > 0).then(|| describe_prerequisite(&Lack::Cases { open }, language));
         let step = Step::new("cases", language.say("Decide the complaints"), blocker).with_page("/cases");
         // Complaints can be decided at any time, but more are to be expected until the voting has ended.
-        Step { is_done: step.is_done && state.seal(Stage::Voting).is_some(), ..step }
+        Step { is_done: step.is_done && state.seal(Stage::Voting).is_some(), is_urgent: open > 0, ..step }
     }
 
     fn before_voting(self) -> Vec<Step> {
-        let Self { state, now_ms, language } = self;
+        let Self { state, now_ms, language, .. } = self;
         let mut keys = state.keys().filter_map(|(id, _)| state.key(id));
         let has_registry = keys.any(|key| key.class == HolderClass::Registry && key.revoked.is_none());
         let registry = (!has_registry).then(|| language.say("the registry has no key").to_owned());
@@ -282,7 +304,7 @@ impl Planner<'_> {
         if let Some(units) = describe_unconfirmed_admissions(state, language) {
             // Invented admissions must stay unconfirmed, so the election cannot wait for this step.
             let step = Step::new("late-admissions", language.say("Confirm late admissions"), [units]);
-            steps.push(Step { is_optional: true, ..step.with_page("") });
+            steps.push(Step { is_optional: true, is_urgent: true, ..step.with_page("") });
         }
         // A complaint may end in an annulment, whose ballots are hard to take out of an opened total.
         steps.extend([self.cases(), totals]);
@@ -305,7 +327,7 @@ impl Planner<'_> {
 
     /// Returns the step of opening the totals. It is done only when no hidden ballot is left out of them.
     fn totals(self, are_protocols_in: bool) -> Step {
-        let Self { state, now_ms, language } = self;
+        let Self { state, now_ms, language, .. } = self;
         let title = language.say("Open the totals of hidden counts");
         let mut blockers = self.describe(Stage::Results, |lack| matches!(lack, Lack::Totals { .. }));
         if state.rules() < 4 {
@@ -337,9 +359,9 @@ impl Planner<'_> {
 
     /// Returns the step of founding the second round, if there will be one. This ledger cannot show that it is done.
     fn second_round(self) -> Option<Step> {
-        let Self { state, now_ms, language } = self;
+        let Self { state, language, .. } = self;
         state.seal(Stage::Voting).filter(|_| state.seal(Stage::Archive).is_none())?;
-        certain_results_under(state, &state.legal_at(now_ms)).iter().find(|result| result.second_round)?;
+        self.contests.iter().find(|contest| contest.result.second_round)?;
         let advice = language.say("The second round is a separate election. Keep this one running for appeals.");
         Some(
             Step::new("second-round", language.say("Found the second round"), [advice.to_owned()])
@@ -359,13 +381,13 @@ impl Planner<'_> {
     /// Describes the hand protocols and recounts that are still outstanding. Stations can start submitting protocols
     /// before the Voting seal.
     fn missing_protocols(self) -> Vec<String> {
-        let Self { state, now_ms, language } = self;
+        let Self { state, now_ms, language, .. } = self;
         let tally = tally_at(state, now_ms);
         let is_due = |unit: &UnitId| tally.annulled.binary_search(unit).is_err() && state.is_due(*unit, Basis::Hand);
         let is_missing = |unit: &UnitId| {
             state.unit(*unit).and_then(|unit| unit.protocol(Basis::Hand)).is_none_or(|protocol| protocol.blocked)
         };
-        let units: Vec<UnitId> = state.definition().units().filter(is_due).filter(is_missing).collect();
+        let units = hide_spares(state, state.definition().units().filter(is_due).filter(is_missing).collect());
         let missing = (!units.is_empty()).then_some(Lack::Protocols { units });
         let recounts = (!tally.awaiting_recount.is_empty()).then_some(Lack::Recounts { units: tally.awaiting_recount });
         missing.iter().chain(&recounts).map(|lack| describe_lack(state, lack, language)).collect()
@@ -402,6 +424,14 @@ impl Planner<'_> {
         (!late.is_empty())
             .then(|| say!(language, "no up-to-date table: {territories}", territories = abbreviate(&late)))
     }
+}
+
+/// Removes the unused spare stations from the units that a step waits for, unless it waits for them alone.
+fn hide_spares(state: &State, mut units: Vec<UnitId>) -> Vec<UnitId> {
+    if units.iter().any(|unit| !state.is_unused_spare(unit.station)) {
+        units.retain(|unit| !state.is_unused_spare(unit.station));
+    }
+    units
 }
 
 /// Returns the constituencies for which a territory's stations publish counts. The territorial commission signs one

@@ -196,7 +196,7 @@ fn repeated_or_wrongly_signed_act_fails_the_review() {
 }
 
 fn problems(world: &World, live: Option<&Board>) -> Vec<(u32, Vec<StationProblem>)> {
-    let rows = rank_stations(&world.state, &BTreeMap::new(), None, live, world.time_ms);
+    let rows = rank_stations(&world.state, &BTreeMap::new(), None, &[], live, world.time_ms);
     rows.into_iter().map(|row| (row.station.number, row.problems.into_iter().collect())).collect()
 }
 

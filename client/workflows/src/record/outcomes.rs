@@ -1,13 +1,16 @@
 //! Checks the outcome that a draft states against the signer's own audit of the ledger.
 
+use crate::record::warning::print_warning;
 use crate::support::audit::require_audit;
 use crate::support::error::{CliResult, Failure, library_error, localized_error};
 use crate::support::output::Output;
 use crate::support::source::open_source;
+use crate::warnings::describe_open_seats;
 use std::sync::Arc;
 use tamga_author::author::Draft;
 use tamga_labels::assessment::{relies_on_counts, signer_warnings};
-use tamga_ledger::kinds::OutcomeClaim;
+use tamga_ledger::assessment::assess_contests;
+use tamga_ledger::kinds::{Kind, OutcomeClaim, Stage, VotingSeal};
 use tamga_ledger::state::State;
 use tamga_ledger::tally::statements::StatementStatus;
 use tamga_ledger::verdict::RefusalKind;
@@ -47,7 +50,24 @@ pub(super) fn check_before_signing(
     let source = open_source(place, disk)?;
     let opened = VerifiedSource::open(&*source, &first.record().election)?;
     let (_, state) = require_audit("record", &opened, language, output)?;
-    drafts.iter().try_for_each(|draft| check_outcome(draft, &state, output))
+    for draft in drafts {
+        check_outcome(draft, &state, output)?;
+        warn_of_open_seats(draft, &state, output);
+    }
+    Ok(())
+}
+
+/// Prints the seats that a draft would leave undecided, if it is the Results or the Archive seal.
+fn warn_of_open_seats(draft: &Draft, state: &State, output: &Output) {
+    let seal = VotingSeal::of_record(draft.record()).ok().filter(|_| draft.record().kind == Kind::Seal as u16);
+    let Some(stage @ (Stage::Results | Stage::Archive)) = seal.and_then(|body| Stage::from_number(body.seal.stage))
+    else {
+        return;
+    };
+    let legal = state.legal_at(SystemClock.now_ms());
+    for warning in describe_open_seats(state, &legal, &assess_contests(state, &legal), stage, output.language()) {
+        print_warning(&warning, output);
+    }
 }
 
 fn check_outcome(draft: &Draft, state: &State, output: &Output) -> CliResult {

@@ -29,10 +29,7 @@ pub(super) fn render_contest(page: &Page, contest: &ContestEvidence) -> Markup {
     }
 }
 
-/// Renders how a unit's accounts compare, and the accounts beside its scans.
-pub(super) fn render_unit(page: &Page, unit: &UnitAssessment) -> Markup {
-    let wording = EvidenceFormatter::new(page.definition(), page.language);
-    let scans = html! { @for digest in list_scans(page, unit.unit) { (documents::render_link(page, &digest)) } };
+fn render_heading(wording: EvidenceFormatter<'_>, unit: &UnitAssessment) -> Markup {
     html! {
         @if let Some(heading) = wording.unit_heading(unit) {
             div.notice.evidence.bad[unit.needs_attention] {
@@ -40,6 +37,26 @@ pub(super) fn render_unit(page: &Page, unit: &UnitAssessment) -> Markup {
                 @for line in wording.describe_unit(unit) { br; (line) }
             }
         }
+    }
+}
+
+/// Renders how the accounts of a station or a unit compare, without their table. Renders nothing for larger places.
+pub(super) fn render_summary(page: &Page, scope: Scope) -> Markup {
+    let wording = EvidenceFormatter::new(page.definition(), page.language);
+    let units = scope.station().map(|_| page.state().units_of(scope)).unwrap_or_default();
+    html! {
+        @for unit in units.into_iter().filter_map(|unit| page.view.assessment().unit(unit)) {
+            (render_heading(wording, unit))
+        }
+    }
+}
+
+/// Renders how a unit's accounts compare, and the accounts beside its scans.
+pub(super) fn render_unit(page: &Page, unit: &UnitAssessment) -> Markup {
+    let wording = EvidenceFormatter::new(page.definition(), page.language);
+    let scans = html! { @for digest in list_scans(page, unit.unit) { (documents::render_link(page, &digest)) } };
+    html! {
+        (render_heading(wording, unit))
         (AccountTable::from_unit(wording, unit).render_beside(&scans))
         @if let Some(text) = wording.describe_omissions(unit) { p.hint { (text) } }
     }
@@ -60,12 +77,21 @@ pub(super) fn render_station(page: &Page, station: u32) -> Markup {
     }
 }
 
-/// Renders the evidence against the figures that these drafts seal, sum or confirm.
+/// Renders the evidence against the figures that these drafts seal, sum or confirm. For any other act, complaint or
+/// protocol about one station, renders that station's assessment.
 pub(super) fn render_for_signers(page: &Page, drafts: &[&Draft]) -> Markup {
     let mut own = EvidenceSummary::default();
     let records: Vec<_> = drafts.iter().map(|draft| draft.record()).filter(|record| relies_on_counts(record)).collect();
     if records.is_empty() {
-        return html! {};
+        let kinds = [Kind::LegalAct, Kind::Case, Kind::Protocol].map(|kind| kind as u16);
+        let first = drafts.first().map(|draft| draft.record()).filter(|record| kinds.contains(&record.kind));
+        let scope =
+            first.map(|record| record.scope).filter(|scope| drafts.iter().all(|one| one.record().scope == *scope));
+        let Some(scope) = scope else { return html! {} };
+        let summary = render_summary(page, scope);
+        return html! {
+            @if !summary.0.is_empty() { h2 { (names::place(page.definition(), scope, page.language)) } (summary) }
+        };
     }
     let all = EvidenceSummary::new(page.view.assessment());
     for record in records {

@@ -3,7 +3,7 @@
 use super::super::names;
 use super::fields::{self, Cosigners, read_choice, read_time, time_field, with_blank};
 use super::page::Page;
-use super::{Routes, act_groups, documents, paper_audit};
+use super::{Routes, accounts, act_groups, documents, paper_audit};
 use crate::warnings::{confirmation_notice, late_admissions_notice};
 use axum::extract::{Path, Query};
 use axum::response::Response;
@@ -263,6 +263,9 @@ fn render_effect_fields(page: &Page, kind: ActKind, form: &FormData) -> Markup {
         constituencies.map(|one| (one.number.to_string(), names::title(&one.title, language).to_owned()));
     html! {
         @if !places.is_empty() || kind.is_confirmation() { (fields::render_place(page, form, &places)) }
+        @if let Some(scope) = fields::read_place(page, &mut form.clone(), &places) {
+            (accounts::render_summary(page, scope))
+        }
         @if kind.covers_territories() { (act_groups::render_territory(page, form)) }
         @for (index, label) in labels.iter().enumerate() {
             (FormField::select(&format!("candidate{index}"), label, candidates.clone()).state(form))

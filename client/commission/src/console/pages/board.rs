@@ -11,6 +11,7 @@ use axum::routing::get;
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 use std::time::Duration;
+use tamga_labels::assessment::EvidenceFormatter;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{State, UnitStatus};
 use tamga_station::pages::kit::{FormData, FormField, url};
@@ -29,9 +30,15 @@ pub(super) fn routes() -> Routes {
 /// Renders the central commission's status board with all its rows. This is used to measure the rendering time.
 #[must_use]
 pub fn render_board(state: &State, board: &Board, language: Language) -> String {
-    let rows = rank_stations(state, &BTreeMap::new(), None, Some(board), board.now_ms);
+    let rows = rank_stations(state, &BTreeMap::new(), None, &[], Some(board), board.now_ms);
     let all: Vec<&BoardRow<'_>> = rows.iter().collect();
     html! { (render_summary(&all, "", "", language)) (render_rows(state, &all, board.now_ms, language)) }.into_string()
+}
+
+/// Returns the rows of the status board for a page's ledger.
+pub(super) fn list_rows<'a>(page: &'a Page, live: Option<&'a Board>) -> Vec<BoardRow<'a>> {
+    let recounts: Vec<_> = paper_audit::list_recounts(page).iter().map(|recount| recount.unit).collect();
+    rank_stations(page.state(), &page.view.irregular, Some(page.view.assessment()), &recounts, live, page.now_ms)
 }
 
 /// Fetches the stations' live status from the enrolment service. On failure, returns a warning to show on the page.
@@ -59,8 +66,7 @@ fn render(page: &Page, filter: &FormData, query: Option<&str>, live: &Result<Opt
     let language = page.language;
     let definition = page.definition();
     let board = live.as_ref().ok().and_then(Option::as_ref);
-    let mut ranked =
-        rank_stations(page.state(), &page.view.irregular, Some(page.view.assessment()), board, page.now_ms);
+    let mut ranked = list_rows(page, board);
     super::super::scans::mark_missing(&mut ranked, page.state(), &page.console.absent_documents.lock());
     let territory = filter.text("territory").parse::<u32>().ok();
     let is_in_area = |row: &&BoardRow<'_>| {
@@ -137,6 +143,7 @@ fn render_summary(rows: &[&BoardRow<'_>], current: &str, area: &str, language: L
 
 fn render_rows(state: &State, rows: &[&BoardRow<'_>], service_ms: u64, language: Language) -> Markup {
     let definition = state.definition();
+    let wording = EvidenceFormatter::new(definition, language);
     html! {
         div.scroll tabindex="0" role="region" aria-label=(language.say("Stations")) { table.wide {
             thead { tr {
@@ -164,7 +171,12 @@ fn render_rows(state: &State, rows: &[&BoardRow<'_>], service_ms: u64, language:
                             (names::title(&territory.title, language))
                         }
                     }
-                    td { (render_status(row, language)) }
+                    td {
+                        (render_status(row, language))
+                        @if let Some(text) = row.slight_difference.and_then(|unit| wording.unit_heading(unit)) {
+                            p.hint { (text) }
+                        }
+                    }
                     td.n { (row.voters) }
                     @if definition.has_roll() {
                         td { (describe_contact(state, row, service_ms, language)) }

@@ -216,6 +216,7 @@ fn render_case(page: &Page, id: &str, form: &FormData) -> Response {
                 dt { (language.say("Act")) } dd { (names::act(page.definition(), act, language)) }
             }
         }
+        (super::accounts::render_summary(page, case.scope))
         (case_history::render(page, &id, &path, form))
         button.quiet.screen type="button" data-print { (language.say("Print")) }
         @if !steps.is_empty() {

@@ -146,9 +146,12 @@ pub(super) fn place_value(scope: Scope) -> String {
     }
 }
 
-/// Lists the stations that this console covers. A station with several units is followed by those units.
+/// Lists the stations that this console covers. A station with several units is followed by those units. An unused
+/// spare is only listed until it has its empty protocol, because it keeps the result open until then.
 pub(super) fn station_places(page: &Page) -> Vec<Scope> {
     let stations = page.definition().stations().values().filter(|station| page.covers_station(station.number));
+    let is_closed = |station| page.state().unit(UnitId { station, unit: 1 }).is_some();
+    let stations = stations.filter(|one| !(page.state().is_unused_spare(one.number) && is_closed(one.number)));
     let places = stations.flat_map(|station| {
         let units = station.units.iter().filter(|_| station.units.len() > 1);
         let units = units.map(|unit| Scope::Unit(UnitId { station: station.number, unit: *unit }));

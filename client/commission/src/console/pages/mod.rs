@@ -17,7 +17,8 @@
 //! | `queue` | the records that wait for signatures, and signing them |
 //! | `key_forms`, `case_history` | the evidence for stations' keys, and a case's steps and documents |
 //! | `delegation`, `notices` | daily keys, and what waits for the user |
-//! | `describe`, `result` | what a record says, and what it does to the result |
+//! | `result` | each contest's status and figures |
+//! | `describe`, `effect` | what a record says, and what it does to the result |
 //! | `fields`, `documents` | form fields that several pages share |
 //!
 //! A form only drafts. It redirects to the new item of the queue, where signers read the record before they sign it.
@@ -31,6 +32,7 @@ mod cases;
 mod delegation;
 mod describe;
 mod documents;
+mod effect;
 mod enrolment;
 mod fields;
 mod import;
@@ -39,6 +41,8 @@ mod keys;
 mod late_admissions;
 mod next;
 mod notices;
+#[cfg(test)]
+mod open_seat_tests;
 mod overview;
 mod page;
 mod paper;

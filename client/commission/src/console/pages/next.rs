@@ -6,7 +6,7 @@ use super::super::steps::{
 };
 use super::fields::{Cosigners, read_signers, render_cosigners};
 use super::page::Page;
-use super::{Routes, paper_audit, queue, result};
+use super::{Routes, paper_audit, places, queue, result};
 use crate::warnings::seal_warnings;
 use axum::extract::Path;
 use axum::response::Response;
@@ -40,7 +40,9 @@ fn render(page: &Page) -> Response {
     // Stage seals are not a territorial commission's business, and the other forms are only for commissions.
     let may_open = |path: &&str| match *path {
         "" | "/cases" | "/paper-audit" => true,
-        path if path.starts_with("/next") || path == "/requests" => page.territory().is_none(),
+        path if path.starts_with("/next") || path.starts_with("/acts/new") || path == "/requests" => {
+            page.territory().is_none()
+        }
         _ => page.is_commission(),
     };
     let render_step = |index: usize, step: &Step| {
@@ -48,7 +50,7 @@ fn render(page: &Page) -> Response {
             li id=(format!("step-{}", step.id)) .done[step.is_done] .todo[!step.is_done]
                 aria-current=[(Some(index) == current).then_some("step")] {
                 @match step.path.filter(may_open).filter(|_| !step.is_done) {
-                    Some(path) => { a href=(page.url(path)) { (step.title) } }
+                    Some(path) => { a href=(places::link(page, path, step.place)) { (step.title) } }
                     None => { (step.title) }
                 }
                 @if let Some(command) = step.command.filter(|_| !step.is_done) { " " code { (command) } }

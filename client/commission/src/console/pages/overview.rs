@@ -1,11 +1,11 @@
 //! The overview: turnout by hour and district, each district's progress, the servers' health and the result.
 
-use super::super::board::{BoardRow, rank_stations};
+use super::super::board::BoardRow;
 use super::super::names;
 use super::super::progress::{Progress, find_hour_ends};
 use super::super::servers::Health;
 use super::super::steps::describe_unwatched;
-use super::board::fetch_live;
+use super::board::{fetch_live, list_rows};
 use super::page::Page;
 use super::{Routes, paper_audit, result};
 use crate::service::Board;
@@ -30,7 +30,7 @@ async fn show(page: Page) -> Response {
 
 pub(super) fn render(page: &Page, live: Option<&Board>) -> Markup {
     let state = page.state();
-    let mut rows = rank_stations(state, &page.view.irregular, Some(page.view.assessment()), live, page.now_ms);
+    let mut rows = list_rows(page, live);
     rows.retain(|row| page.covers_station(row.station.number));
     let hour_ends = find_hour_ends(state, page.now_ms);
     let total = Progress::from_rows(state, &hour_ends, rows.iter());

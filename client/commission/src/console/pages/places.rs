@@ -119,3 +119,8 @@ fn to_value(page: &Page, scope: Scope) -> String {
 pub(super) fn to_query(page: &Page, scope: Scope) -> String {
     tamga_site::encoded(&to_value(page, scope))
 }
+
+/// Returns the address of the form at `path`, with `place` filled in.
+pub(super) fn link(page: &Page, path: &str, place: Option<Scope>) -> String {
+    page.url(&place.map_or_else(|| path.to_owned(), |scope| format!("{path}?place={}", to_query(page, scope))))
+}

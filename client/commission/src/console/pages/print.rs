@@ -5,16 +5,21 @@
 use super::super::names;
 use super::super::steps::has_current_table;
 use super::page::Page;
-use super::{Routes, act_groups, describe, result};
+use super::result::ContestResults;
+use super::{Routes, act_groups, describe};
 use axum::extract::Path;
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use tamga_keys::grouped;
-use tamga_ledger::kinds::Stage;
+use tamga_labels::ballot::is_listed;
+use tamga_labels::number;
 use tamga_ledger::summary::TableChecker;
-use tamga_ledger::tally::territory_results;
+use tamga_ledger::tally::{Outcome, territory_results};
 use tamga_words::say;
+
+/// The most columns of votes that fit across a printed page.
+const COLUMNS_MAX: usize = 5;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -35,11 +40,16 @@ fn render_sheet(page: &Page, path: &str, title: &str, source: &str, content: &Ma
                 p.title { (title) }
             }
             (content)
-            div.signatures { @for role in [language.say("Chair"), language.say("Secretary")] { p { (role) } } }
-            p.hint id="source" {
-                (source) " "
-                (say!(language, "This page shows the ledger as of {time}.", time = page.time(page.view.checked_ms)))
-                br; (language.say("Genesis digest")) ": " code { (grouped(&page.console.plan.election.to_string())) }
+            div.closing {
+                div.signatures {
+                    p { (language.say("Chair")) } p { (language.say("Secretary")) } p { (language.say("Date")) }
+                }
+                p.hint id="source" {
+                    (source) " "
+                    (say!(language, "This page shows the ledger as of {time}.", time = page.time(page.view.checked_ms)))
+                    br; (language.say("Genesis digest")) ": "
+                    code { (grouped(&page.console.plan.election.to_string())) }
+                }
             }
         }
     };
@@ -49,17 +59,15 @@ fn render_sheet(page: &Page, path: &str, title: &str, source: &str, content: &Ma
 async fn show_result(page: Page) -> Response {
     page.blocking(|page| {
         let language = page.language;
-        let source = match page.state().seal(Stage::Results) {
-            Some(leaf) => say!(language, "The results were sealed in entry {leaf}.", leaf),
-            None => language.say("Provisional: the results are not sealed.").to_owned(),
-        };
+        let results = ContestResults::new(page, page.state().legal_at(page.now_ms));
+        let is_voting =
+            results.statuses.iter().all(|status| matches!(status.outcome, Outcome::Voting | Outcome::NoVote));
         let content = html! {
-            @if page.state().seal(Stage::Results).is_none() { p.notice.pending { (source) } }
-            @if page.state().seal(Stage::Voting).is_none() {
-                p { (language.say("The result appears after the Voting seal.")) }
+            @if is_voting { p { (language.say("The result appears after the Voting seal.")) } } @else {
+                (results.render(true)) (render_territories(page))
             }
-            @else { (result::render_current(page)) (render_territories(page)) }
         };
+        let source = format!("{}: {}.", language.say("Entries in the checkpoint"), page.state().size().get());
         render_sheet(page, "/result", language.say("Result"), &source, &content)
     })
     .await
@@ -72,27 +80,35 @@ fn render_territories(page: &Page) -> Markup {
     let [constituency] = definition.constituencies() else { return html! {} };
     let mut results = territory_results(page.state(), &page.state().legal_at(page.now_ms));
     results.retain(|result| definition.territory(result.territory).is_some_and(|known| !known.stations.is_empty()));
+    let listed: Vec<usize> =
+        (0..constituency.positions()).filter(|place| is_listed(definition, constituency, *place)).collect();
+    let has_hidden = results.iter().any(|result| result.hidden_ballots > 0);
     html! {
         @if !results.is_empty() {
-            h2 id="territories-title" { (language.say("Votes by territory")) }
-            div.scroll tabindex="0" role="region" aria-labelledby="territories-title" { table.wide id="territories" {
-                thead { tr {
-                    th { (language.say("Territory")) } th.n { (language.say("Protocols")) }
-                    @for index in 0..constituency.positions() {
-                        th.n { (names::ballot_row(definition, constituency.number, index, language)) }
-                    }
-                    th.n { (language.say("Hidden ballots")) }
+            h2 { (language.say("Votes by territory")) }
+            @for (part, columns) in listed.chunks(COLUMNS_MAX).enumerate() {
+                @let shows_hidden = has_hidden && columns.last() == listed.last();
+                div.scroll.territories tabindex="0" role="region"
+                    aria-label={ (language.say("Votes by territory")) " " (part + 1) } { table.wide {
+                    thead { tr {
+                        th { (language.say("Territory")) }
+                        @if part == 0 { th.n { (language.say("Protocols")) } }
+                        @for index in columns {
+                            th.n { (names::ballot_row(definition, constituency.number, *index, language)) }
+                        }
+                        @if shows_hidden { th.n { (language.say("Hidden ballots")) } }
+                    } }
+                    tbody { @for result in &results {
+                        @let counts = result.constituencies.first().map_or(&[][..], |shown| &shown.counts);
+                        tr {
+                            th scope="row" { (names::territory(definition, result.territory, language)) }
+                            @if part == 0 { td.n { (result.protocols.n) " / " (result.protocols.of) } }
+                            @for index in columns { td.n { (number(*counts.get(*index).unwrap_or(&0), language)) } }
+                            @if shows_hidden { td.n { (number(result.hidden_ballots, language)) } }
+                        }
+                    } }
                 } }
-                tbody { @for result in &results {
-                    @let counts = result.constituencies.first().map_or(&[][..], |shown| &shown.counts);
-                    tr {
-                        th scope="row" { (names::territory(definition, result.territory, language)) }
-                        td.n { (result.protocols.n) " / " (result.protocols.of) }
-                        @for index in 0..constituency.positions() { td.n { (counts.get(index).unwrap_or(&0)) } }
-                        td.n { (result.hidden_ballots) }
-                    }
-                } }
-            } }
+            }
         }
     }
 }

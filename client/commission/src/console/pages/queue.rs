@@ -408,8 +408,8 @@ fn render_item(page: &Page, item: &QueueItem, form: &FormData) -> Response {
                     @if let Some(stage) = stage.filter(|_| page.view.trust.is_some()) {
                         (next::render_seal_warnings(page, stage))
                     }
-                    @if stage == Some(Stage::Results) { (result::render_current(page)) }
-                    (result::render_effect(page, &pending))
+                    @if stage >= Some(Stage::Results) { (result::render_current(page)) }
+                    (super::effect::render(page, &pending))
                 }
                 (key_forms::render_forms(page, &evidence, is_checker))
             }

@@ -25,7 +25,7 @@ fn a_stations_turnout_at_an_official_hour_leaves_out_later_voters() {
     world.admit(2, 2, 2..6);
     world.admit(1, 1, 3..4);
     let ends = find_hour_ends(&world.state, world.time_ms);
-    let rows = rank_stations(&world.state, &BTreeMap::new(), None, None, world.time_ms);
+    let rows = rank_stations(&world.state, &BTreeMap::new(), None, &[], None, world.time_ms);
     let turnout = |station| {
         let progress =
             Progress::from_rows(&world.state, &ends, rows.iter().filter(|row| row.station.number == station));
@@ -88,7 +88,7 @@ fn enrolment_precedes_the_roll_seal_and_a_seal_closes_all_earlier_steps() {
 fn board_lists_late_admissions_of_closed_and_of_unopened_stations() {
     let mut world = World::sealed_without_courier(&late::plan(6));
     assert!(world.identify_offline(1, 1, 3).is_accepted() && world.identify_offline(2, 2, 0).is_accepted());
-    let rows = rank_stations(&world.state, &BTreeMap::new(), None, None, world.time_ms);
+    let rows = rank_stations(&world.state, &BTreeMap::new(), None, &[], None, world.time_ms);
     let listed = rows.iter().filter(|row| row.problems.contains(&StationProblem::LateAdmissions));
     assert_eq!(listed.map(|row| row.station.number).collect::<BTreeSet<_>>(), BTreeSet::from([1, 2]));
 }

@@ -1,8 +1,8 @@
 //! One station: its members, units and keys, and what the commission can do about it.
 
-use super::super::board::{has_unconfirmed_pile, rank_stations};
+use super::super::board::has_unconfirmed_pile;
 use super::super::names;
-use super::board::{describe_contact, fetch_live, render_phone, render_status};
+use super::board::{describe_contact, fetch_live, list_rows, render_phone, render_status};
 use super::fields::{Cosigners, read_choice, read_signers, render_cosigners, with_blank};
 use super::page::Page;
 use super::{Routes, accounts, keys, late_admissions};
@@ -78,7 +78,7 @@ fn render(
 ) -> Response {
     let language = page.language;
     let board = live.as_ref().ok().and_then(Option::as_ref);
-    let rows = rank_stations(page.state(), &page.view.irregular, Some(page.view.assessment()), board, page.now_ms);
+    let rows = list_rows(page, board);
     let Some(row) = rows.iter().find(|row| row.station.number == station) else { return page.not_found() };
     let path = format!("/stations/{station}");
     let has_roll = page.definition().has_roll();

@@ -113,7 +113,7 @@ fn preview_of_an_annulment_shows_only_the_counts_that_change() {
     let (page, _folder) = open_page(&world);
     let act = legal_act("1", Issuer::Court, ActEffect::Annul);
     let draft = page.builder().draft(Scope::Station(1), &[public(&record_key(1))], &act).unwrap();
-    let preview = result::render_effect(&page, &[&draft]).into_string();
+    let preview = super::effect::render(&page, &[&draft]).into_string();
     // The second constituency only loses two uncounted ballots, and both wait for their other stations.
     assert_eq!(["<table", "scope=\"row\"", "<dl"].map(|tag| preview.matches(tag).count()), [1, 2, 0], "{preview}");
     assert!(preview.contains(">9<") && preview.contains("The outcome stays the same."), "{preview}");

@@ -257,6 +257,7 @@ pub(super) fn render_recount_choices(page: &Page, form: &FormData) -> Markup {
                 @let place = names::place(page.definition(), scope, language);
                 @let title = format!("{place}: {}", words::finding(language, Some(recount.finding)));
                 (render_choice(form, "place", &place_value(scope), &title, suggested.contains(&recount.unit)))
+                (super::accounts::render_summary(page, scope))
             }
             @if let Some(error) = form.error("place") { p.error { (error) } }
         }

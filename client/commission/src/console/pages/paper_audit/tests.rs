@@ -1,6 +1,6 @@
 //! Tests the paper audit's forms, and what its pages tell the commission and the signers.
 
-use super::super::super::board::{StationProblem, rank_stations};
+use super::super::super::board::StationProblem;
 use super::super::super::proposal::review;
 use super::super::tests::open_page;
 use super::*;
@@ -119,7 +119,11 @@ fn a_failed_audit_reaches_the_status_board_both_seals_and_the_recount_form() {
     let (unfinished, _folder) = open_page(&world);
     assert!(render_failure(&unfinished).into_string().is_empty() && list_recounts(&unfinished).is_empty());
     for station in 1..=6 {
-        let counts = if station == 1 { vec![10, 1, 1, 0, 0] } else { vec![1, 10, 1, 0, 0] };
+        let counts = match station {
+            1 => vec![10, 1, 1, 0, 0],
+            6 => vec![10, 1, 0, 0, 1],
+            _ => vec![1, 10, 1, 0, 0],
+        };
         let plan = world.state.paper_audits()[0].id;
         let count = AuditCount { plan, condition: 1, counts, mismatches: Vec::new(), line: 12 };
         assert!(world.by_organisations(&[2, 3], Scope::Unit(tamga_test_election::unit(station)), &count).is_accepted());
@@ -133,11 +137,14 @@ fn a_failed_audit_reaches_the_status_board_both_seals_and_the_recount_form() {
     }
     assert!(render_failure(&failed).into_string().contains("Outcome not confirmed"));
     assert!(text_of(render(&failed)).contains(RECOUNTS_PATH));
-    let rows = rank_stations(failed.state(), &BTreeMap::new(), Some(failed.view.assessment()), None, failed.now_ms);
+    let rows = super::super::board::list_rows(&failed, None);
     let disputed = rows.iter().filter(|row| row.problems.contains(&StationProblem::AuditDiffers));
     assert_eq!(disputed.map(|row| row.station.number).collect::<Vec<_>>(), [2, 3, 4, 5, 6]);
 
-    assert_eq!(render_recount_choices(&failed, &FormData::default()).into_string().matches(" checked").count(), 5);
+    // Station 6 differs only slightly, so the board and the form must both say that, and both call for its recount.
+    assert!(rows.iter().all(|row| row.slight_difference.is_some() == (row.station.number == 6)));
+    let choices = render_recount_choices(&failed, &FormData::default()).into_string();
+    assert_eq!([" checked", "differ slightly"].map(|text| choices.matches(text).count()), [5, 1]);
     let chosen = read_recount_choices(&failed, &mut form("place=1-1&place=2-1&place=5-1")).unwrap();
     assert_eq!(chosen, [2, 5].map(|station| Scope::Unit(tamga_test_election::unit(station))));
 }

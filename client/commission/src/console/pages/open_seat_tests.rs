@@ -1,0 +1,119 @@
+//! Tests that the step which would decide an open seat is due, and that the seals warn of that seat.
+
+use super::super::steps::{StepGroup, group_steps, list_steps};
+use super::next::render_seal_warnings;
+use super::tests::{counted, open_page};
+use tamga_ledger::definition::StationLabel;
+use tamga_ledger::kinds::{ActEffect, Issuer, Stage};
+use tamga_ledger::record::Scope;
+use tamga_test_election::protocols::ProtocolsPlan;
+use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
+use tamga_test_election::{World, doubts, unit};
+use tamga_words::Language;
+
+fn list_due(world: &World) -> Vec<&'static str> {
+    let steps = list_steps(&world.state, world.time_ms, Language::En);
+    group_steps(&steps)[&StepGroup::Due].iter().map(|(_, step)| step.id).collect()
+}
+
+fn warn(world: &World, stage: Stage) -> String {
+    render_seal_warnings(&open_page(world).0, stage).into_string()
+}
+
+fn enact(world: &mut World, scope: Scope, effect: ActEffect) {
+    let act = legal_act(&world.sequence.to_string(), Issuer::Court, effect);
+    assert!(world.by_organisations(&[1], scope, &act).is_accepted());
+}
+
+fn seal_results(world: &mut World) {
+    assert!(world.seal_by(&[1, 2], Stage::Results).is_accepted());
+}
+
+#[test]
+fn tie_makes_the_drawing_of_lots_due_before_and_after_the_results_seal() {
+    let mut world = ProtocolsPlan::with_stations(&[3, 3], &[(1, 100), (2, 100)]).found();
+    assert!(world.publish(1, &[50, 30, 10, 0, 0]).is_accepted() && world.publish(2, &[40, 10, 40, 0, 0]).is_accepted());
+    assert!(world.seal_voting_4().is_accepted());
+    assert_eq!(list_due(&world), ["lot"]);
+    let warning = warn(&world, Stage::Results);
+    assert!(warning.contains("Constituency 2. ") && !warning.contains("Constituency 1. "), "{warning}");
+    assert!(warning.contains("Drawing lots: Candidate 1, Candidate 3.") && !warning.contains("for good"), "{warning}");
+    seal_results(&mut world);
+    assert_eq!(list_due(&world), ["lot"]);
+    assert!(warn(&world, Stage::Archive).contains("undecided for good"));
+    enact(&mut world, Scope::Constituency(2), ActEffect::Lot { order: vec![3, 1] });
+    assert_eq!(list_due(&world), ["seal-archive"]);
+    let warning = warn(&world, Stage::Archive);
+    assert!(!warning.contains("undecided") && warning.contains("Constituency 2. This result has changed"), "{warning}");
+}
+
+#[test]
+fn protocol_that_is_missing_at_the_results_seal_needs_a_recount_order_and_then_the_recount() {
+    let mut world = ProtocolsPlan::with_stations(&[3], &[(1, 100); 2]).found();
+    assert!(world.publish(1, &[50, 30, 10, 0, 0]).is_accepted() && world.seal_voting_4().is_accepted());
+    assert_eq!(list_due(&world), ["protocols"]);
+    assert!(warn(&world, Stage::Results).contains("only accepted as an ordered recount"));
+    seal_results(&mut world);
+    assert_eq!(list_due(&world), ["recount"]);
+    enact(&mut world, Scope::Station(2), ActEffect::Recount);
+    assert_eq!(list_due(&world), ["protocols"]);
+}
+
+#[test]
+fn unconfirmed_protocol_makes_its_confirmation_due() {
+    let mut world = counted(6, &[19, 7, 0, 0, 0]);
+    assert!(list_due(&world).contains(&"confirm"));
+    seal_results(&mut world);
+    assert_eq!(list_due(&world), ["confirm"]);
+    doubts::confirm(&mut world, 1);
+    assert_eq!(list_due(&world), ["seal-archive"]);
+}
+
+#[test]
+fn only_an_act_can_decide_once_version_4_has_closed_the_protocols() {
+    let mut world = counted(4, &[9, 3, 0, 0, 0]);
+    seal_results(&mut world);
+    assert_eq!(list_due(&world), ["seal-archive"]);
+    enact(&mut world, Scope::Station(1), ActEffect::Recount);
+    assert_eq!(list_due(&world), ["decision"]);
+}
+
+#[test]
+fn hidden_ballots_that_could_decide_a_seat_need_their_proofs_and_then_the_holders() {
+    let mut world = World::open_4(&Plan4::newest(), &[1, 2, 3, 4]);
+    for (station, voters) in [(1, 0..6), (2, 6..12), (3, 12..24), (4, 24..30)] {
+        world.admit(station, 3, voters);
+    }
+    (1..=4).for_each(|station| world.close_4(station, [0, if station == 3 { 12 } else { 6 }]));
+    assert!(world.seal_voting_4().is_accepted());
+    assert!(world.count_4(3, &[7, 5, 0, 0, 0], &[(1, [0; 5])]).is_accepted());
+    let hidden = [(1, [0; 5]), (2, [4, 2, 0, 0, 0])];
+    for station in [1, 2] {
+        assert!(world.file_protocol(station, &protocol_4(station, &[0; 5], &hidden[1..])).is_accepted());
+    }
+    assert!(world.file_protocol(4, &protocol_4(4, &[], &hidden)).is_accepted());
+    seal_results(&mut world);
+    assert_eq!(list_due(&world), ["proofs"]);
+    assert!(warn(&world, Stage::Archive).contains("Undecided seats: "));
+    for station in [1, 2, 4] {
+        let proven = world.prove(unit(station), &hidden[1..]);
+        assert!(world.file_proof(station, &proven).is_accepted());
+    }
+    assert_eq!(list_due(&world), ["totals"]);
+}
+
+#[test]
+fn unused_spare_station_is_only_named_when_nothing_else_is_missing() {
+    let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100); 3]);
+    plan.extra.station_labels[2] = StationLabel::new(3, String::new(), "spare-1".to_owned(), 100);
+    let mut world = plan.found();
+    let describe = |world: &World| {
+        let steps = list_steps(&world.state, world.time_ms, Language::En);
+        steps.into_iter().find(|step| step.id == "protocols").unwrap().blockers
+    };
+    assert!(world.publish(1, &[50, 30, 10, 0, 0]).is_accepted());
+    assert_eq!(describe(&world), ["No hand protocol: D1/02"]);
+    assert_eq!(super::board::list_rows(&open_page(&world).0, None).len(), 2);
+    assert!(world.publish(2, &[50, 30, 10, 0, 0]).is_accepted());
+    assert_eq!(describe(&world), ["No hand protocol: spare-1"]);
+}
