@@ -78,7 +78,7 @@ impl DecidingStep {
 /// A contest whose outcome depends on uncounted ballots or on a lot.
 #[derive(Debug)]
 pub struct OpenContest<'a> {
-    /// What readers are told about the contest.
+    /// The contest's status.
     pub status: ContestStatus,
     result: &'a CertainResult,
     /// The steps that could decide it, each with the units concerned. It is empty in a parallel count that has all the

@@ -185,8 +185,8 @@ async fn all_outputs_agree_on_stage_standing_and_winners_from_the_count_to_the_a
     falsified.counts[rival as usize - 1] += 3;
     let members = evening.rehearsal.world.keys.members(1);
     evening.file_counts(1, falsified, &Default::default(), &members).await;
-    evening.rehearsal.accepted(closing.opening.as_ref().unwrap()).await;
     evening.seal_voting().await;
+    evening.rehearsal.accepted(closing.opening.as_ref().unwrap()).await;
     let holders = [
         evening.serve("holders serve --folder holder-2").await,
         evening.serve("holders serve --folder holder-3").await,

@@ -84,12 +84,13 @@ fn hidden_ballots_that_could_decide_a_seat_need_their_proofs_and_then_the_holder
     for (station, voters) in [(1, 0..6), (2, 6..12), (3, 12..24), (4, 24..30)] {
         world.admit(station, 3, voters);
     }
-    (1..=4).for_each(|station| world.close_4(station, [0, if station == 3 { 12 } else { 6 }]));
+    (1..=2).for_each(|station| world.admit(station, station, 0..12));
+    (1..).zip([[12, 6], [12, 6], [0, 12], [0, 6]]).for_each(|(station, ballots)| world.close_4(station, ballots));
     assert!(world.seal_voting_4().is_accepted());
     assert!(world.count_4(3, &[7, 5, 0, 0, 0], &[(1, [0; 5])]).is_accepted());
     let hidden = [(1, [0; 5]), (2, [4, 2, 0, 0, 0])];
     for station in [1, 2] {
-        assert!(world.file_protocol(station, &protocol_4(station, &[0; 5], &hidden[1..])).is_accepted());
+        assert!(world.file_protocol(station, &protocol_4(station, &[12, 0, 0, 0, 0], &hidden[1..])).is_accepted());
     }
     assert!(world.file_protocol(4, &protocol_4(4, &[], &hidden)).is_accepted());
     seal_results(&mut world);
