@@ -2,10 +2,10 @@
 
 use super::{ClosedElection, open_totals, read_attribute};
 use serde_json::Value;
-use tamga_client::author::Draft;
+use tamga_client::counting::CountsByConstituency;
 use tamga_client::source::HttpSource;
 use tamga_client::verify::{VerifiedSource, audit};
-use tamga_ledger::kinds::{Basis, Protocol};
+use tamga_ledger::kinds::{Basis, Protocol, ProtocolBasis};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -97,8 +97,11 @@ impl ClosedElection {
         let members = world.keys.members(1);
         let signers: Vec<_> = members.iter().map(public_key).collect();
         let earlier = state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
-        let recount = Protocol { explanation: 1, present: Vec::new(), ..protocol };
-        let draft: Draft = world.record_builder.draft(Scope::Unit(unit(1)), &signers, &recount).unwrap();
+        let (cells, _) =
+            self.audit_code(1).hide_cells(&world.definition, &CountsByConstituency::new(), Some(1)).unwrap();
+        let basis = ProtocolBasis::Recount as u8;
+        let recount = Protocol { basis, cells, explanation: 3, present: Vec::new(), ..protocol };
+        let draft = world.record_builder.draft(Scope::Unit(unit(1)), &signers, &recount).unwrap();
         let draft = draft.with_recount_order(state.election().unwrap(), state.acts(), SystemClock.now_ms()).unwrap();
         let signed = draft.superseding(earlier).unwrap().sign(&members.iter().collect::<Vec<_>>()).unwrap();
         self.rehearsal.accepted(&signed).await;
@@ -184,7 +187,7 @@ async fn all_outputs_agree_on_stage_standing_and_winners_from_the_count_to_the_a
     falsified.counts[favourite as usize - 1] -= 3;
     falsified.counts[rival as usize - 1] += 3;
     let members = evening.rehearsal.world.keys.members(1);
-    evening.file_counts(1, falsified, &Default::default(), &members).await;
+    evening.file_counts(1, falsified, &CountsByConstituency::new(), &members).await;
     evening.seal_voting().await;
     evening.rehearsal.accepted(closing.opening.as_ref().unwrap()).await;
     let holders = [
