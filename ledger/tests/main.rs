@@ -29,6 +29,7 @@ mod rules_v6;
 mod saved;
 mod stated_outcomes;
 mod stations;
+mod status;
 mod store;
 mod stories;
 mod tally;
