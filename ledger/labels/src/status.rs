@@ -30,6 +30,18 @@ pub enum ContestStage {
 }
 
 impl ContestStage {
+    /// Returns the name used in JSON, and in the attribute `data-stage` of pages.
+    #[must_use]
+    pub const fn slug(self) -> &'static str {
+        match self {
+            Self::Counting => "counting",
+            Self::ChangedSinceSeal => "changed-since-seal",
+            Self::Sealed => "sealed",
+            Self::Declared => "declared",
+            Self::Archived => "archived",
+        }
+    }
+
     /// Names the stage, in lower case.
     #[must_use]
     pub const fn label(self, language: Language) -> &'static str {

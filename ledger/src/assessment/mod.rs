@@ -46,6 +46,7 @@ mod summary;
 mod unit;
 
 pub use report::*;
+#[doc(hidden)]
 pub use running::{CurrentResults, RunningResults};
 
 use crate::kinds::Constituency;

@@ -85,7 +85,7 @@ fn render_notice(scene: &Scene, constituency: u32, units_max: usize, title: Opti
     html! {
         div class=(if contest.dispute.is_some() { "evidence band" } else { "evidence note preliminary" }) {
             p { strong { @if let Some(title) = title { (title) } @else { (heading) } } }
-            (render_margin(scene, contest))
+            @for line in scene.wording().explain_sums(contest) { p { (line) } }
             @if let Some(dispute) = &contest.dispute { (render_dispute(scene, constituency, dispute, units_max)) }
             @else {
                 @let units = scene.supplement.needing_attention().into_iter().filter(|one| concerns(one, constituency));
@@ -93,20 +93,6 @@ fn render_notice(scene: &Scene, constituency: u32, units_max: usize, title: Opti
                     @for one in units.take(units_max) { (unit_number(scene, one.unit)) " " }
                     (render_more(scene, contest.units_needing_attention, units_max))
                 }
-            }
-        }
-    }
-}
-
-/// Sets a contest's differences against its margin. A harmless difference can exceed that margin, so this says why.
-fn render_margin(scene: &Scene, contest: &ContestEvidence) -> Markup {
-    let is_harmless = contest.standing == Standing::Settled && !contest.differences.is_empty();
-    html! {
-        @for line in scene.wording().describe_sums(contest) { p { (line) } }
-        @if is_harmless && contest.margin.is_some() {
-            p {
-                (scene.say("The differences cannot close this margin: they widen it, concern other choices, or are \
-                     too small."))
             }
         }
     }
@@ -184,7 +170,7 @@ pub(super) fn render_sums(scene: &Scene) -> Markup {
                 h2 { (scene.constituency_name(known)) }
             }
             (render_heading(scene, contest.constituency))
-            (render_margin(scene, contest))
+            @for line in scene.wording().explain_sums(contest) { p { (line) } }
             @for sum in contest.differences.iter().filter(|_| scene.is_single_office()) {
                 (render_table(scene, AccountTable::from_sum(wording, contest.constituency, sum), &html! {}))
             }

@@ -56,7 +56,7 @@ pub(super) fn render_badge(scene: &Scene, constituency: u32) -> Markup {
     let Some(stage) = scene.supplement.status(constituency).map(|status| status.stage) else { return html! {} };
     let is_shared = scene.supplement.statuses.iter().all(|other| other.stage == stage);
     html! {
-        " " small.stage.shared[is_shared] data-stage=[name_stage(stage)] data-constituency=(constituency) {
+        " " small.stage.shared[is_shared] data-stage=(stage.slug()) data-constituency=(constituency) {
             (stage.label(scene.lang.language()))
         }
     }
@@ -65,7 +65,7 @@ pub(super) fn render_badge(scene: &Scene, constituency: u32) -> Markup {
 /// Renders a standing, and the stage of `statuses`. A snapshot from an earlier release has none of those.
 fn render(scene: &Scene, standing: Standing, statuses: &[ContestStatus], remarks: &Markup) -> Markup {
     let language = scene.lang.language();
-    let stage = statuses.first().and_then(|_| name_stage(earliest_stage(statuses)));
+    let stage = statuses.first().map(|_| earliest_stage(statuses).slug());
     let is_final = !statuses.is_empty() && statuses.iter().all(ContestStatus::is_final);
     let is_outdated = |status: &ContestStatus| status.declaration.or(status.seal).is_some_and(|one| !one.is_current);
     let has_warning = standing >= Standing::Disputed || statuses.iter().any(is_outdated);
@@ -102,9 +102,4 @@ fn render_doubts(scene: &Scene) -> Markup {
             }
         } @else { (evidence::render_attention_link(scene)) }
     }
-}
-
-/// Returns the name that a stage has in JSON.
-fn name_stage(stage: ContestStage) -> Option<String> {
-    serde_json::to_value(stage).ok()?.as_str().map(str::to_owned)
 }

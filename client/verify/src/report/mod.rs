@@ -48,10 +48,10 @@ pub use labels::explain_withheld;
 pub use labels::{about_word, describe_act_subject, effect_word, issuer_word, withheld_word, withheld_word_v4};
 pub use majority::majority_in_words;
 pub use nist::{NIST_FILE, nist_report, nist_report_with};
+pub(crate) use outcome::winner_lines;
 pub use outcome::{advisory_note, is_single_office, outcome_lines, summary_lines};
 #[doc(hidden)]
 pub use outcome::{describe_outcome, result_heading, status_lines, step_lines};
-pub(crate) use outcome::{stage_code, winner_lines};
 pub use programs::{Program, programs};
 #[doc(hidden)]
 pub use receipt::render_receipt_with_evidence;

@@ -111,11 +111,6 @@ pub fn status_lines(status: &ContestStatus, definition: &Definition, language: L
     status.describe_reason(definition, language).into_iter().chain(stage).collect()
 }
 
-/// Returns a stage's name in JSON, which pages repeat in `data-stage`.
-pub(crate) fn stage_code(stage: ContestStage) -> Option<String> {
-    serde_json::to_value(stage).ok()?.as_str().map(str::to_owned)
-}
-
 /// Summarises the election's results for the audit report. Returns no lines before the Voting seal.
 ///
 /// In an election with several constituencies, a decided constituency is summarised by its winners alone. A

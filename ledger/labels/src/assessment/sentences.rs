@@ -73,7 +73,7 @@ impl<'a> EvidenceFormatter<'a> {
     pub fn describe_contest(&self, contest: &ContestEvidence) -> Vec<String> {
         let Some(heading) = self.heading(contest) else { return Vec::new() };
         let mut lines = vec![heading];
-        lines.extend(self.describe_sums(contest));
+        lines.extend(self.explain_sums(contest));
         if let Some(dispute) = &contest.dispute {
             lines.extend(self.describe_disputed_units(dispute));
             lines.push(terms::step(dispute.step, self.language).to_owned());
@@ -117,6 +117,19 @@ impl<'a> EvidenceFormatter<'a> {
             None => contest.margin.map(|lead| self.describe_margin(number, lead)),
         };
         paper.into_iter().chain(sums).chain(margin).collect()
+    }
+
+    /// Like [`describe_sums`](Self::describe_sums). A harmless difference can exceed the margin, so this also says why.
+    #[must_use]
+    pub fn explain_sums(&self, contest: &ContestEvidence) -> Vec<String> {
+        let mut lines = self.describe_sums(contest);
+        if contest.standing == Standing::Settled && !contest.differences.is_empty() && contest.margin.is_some() {
+            let reason = self.language.say(
+                "The differences cannot close this margin: they widen it, concern other choices, or are too small.",
+            );
+            lines.push(reason.to_owned());
+        }
+        lines
     }
 
     fn describe_open_seats(&self, constituency: u32, open: &OpenSeats) -> String {

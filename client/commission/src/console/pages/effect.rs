@@ -172,7 +172,7 @@ fn render_comparison(page: &Page, pair: [Contest<'_>; 2]) -> Markup {
         @if changes || pair[0].status.stage != pair[1].status.stage {
             dl { @for (contest, time) in pair.into_iter().zip([language.say("Now"), language.say("After the act")]) {
                 dt { (time) }
-                dd data-stage=(contest.stage_slug()) {
+                dd data-stage=(contest.status.stage.slug()) {
                     span.badge.stage { (contest.status.stage.label(language)) }
                     @if changes { (render_outcome(page, contest)) }
                 }

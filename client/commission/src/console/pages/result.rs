@@ -84,8 +84,8 @@ impl<'a> ContestResults<'a> {
                     @let steps = own.flat_map(|one| one.steps.keys());
                     @let forms = steps.filter_map(|step| Some((*step, find_form(*step)?)));
                     @let place = Some(Scope::Constituency(contest.constituency.number));
-                    section.contest data-constituency=(contest.constituency.number) data-stage=(contest.stage_slug())
-                        data-standing=(to_slug(serde_json::json!(contest.status.standing))) {
+                    section.contest data-constituency=(contest.constituency.number) data-stage=(contest.status.stage.slug())
+                        data-standing=(contest.status.standing.slug()) {
                         (self.render_status(*contest))
                         @for (step, path) in forms.filter(|_| may_record_acts(page)) {
                             a.button.quiet.screen href=(places::link(page, path, place)) {
@@ -198,20 +198,11 @@ impl<'a> ContestResults<'a> {
 }
 
 impl Contest<'_> {
-    /// Returns the stage's name in JSON, which is the value of `data-stage`.
-    pub(super) fn stage_slug(self) -> String {
-        to_slug(serde_json::json!(self.status.stage))
-    }
-
     /// Returns the number of ballots of annulled units that are still in the opened total.
     pub(super) fn count_annulled_in_total(self) -> u64 {
         let causes = self.result.bound.causes.iter();
         causes.filter(|cause| cause.reason == Reason::AnnulledInTotal).map(|cause| cause.ballots).sum()
     }
-}
-
-fn to_slug(value: serde_json::Value) -> String {
-    serde_json::from_value(value).unwrap_or_default()
 }
 
 fn may_record_acts(page: &Page) -> bool {

@@ -2,7 +2,6 @@
 
 use super::{Section, Summary};
 use crate::evidence::Language;
-use crate::report::stage_code;
 use maud::{Markup, html};
 use std::fmt::Write as _;
 use tamga_words::say;
@@ -30,7 +29,7 @@ impl Summary {
                     (self.recounts.first_sheet(language))
                 }
             }
-            div.outcome data-stage=[self.stage.and_then(stage_code)] { (self.outcome.first_sheet(language)) }
+            div.outcome data-stage=[self.stage.map(|stage| stage.slug())] { (self.outcome.first_sheet(language)) }
             div.sources { (self.sources.first_sheet(language)) }
         }
     }

@@ -6,8 +6,8 @@ use crate::evidence::Language;
 use crate::report::notes::LedgerNotes;
 use crate::report::outcome::summarise;
 use crate::report::programs::{Program, programs};
+use crate::report::result_heading;
 use crate::report::sheet::{details, facts, head, sheet, verify_command};
-use crate::report::{result_heading, stage_code};
 use crate::verify::CertainView;
 use crate::verify::Refutation;
 use maud::{Markup, html};
@@ -88,7 +88,7 @@ pub fn page_with_notes(
         ];
         let texts = html! {
             @if !result.is_empty() { h2 { (result_heading(&certain.statuses, language)) } }
-            @for (stage, lines) in &result { p.text data-stage=[stage.and_then(stage_code)] { (lines.join("\n")) } }
+            @for (stage, lines) in &result { p.text data-stage=[stage.map(|stage| stage.slug())] { (lines.join("\n")) } }
             @for (title, lines) in texts.iter().filter(|(_, lines)| !lines.is_empty()) {
                 h2 { (title) }
                 p.text { (lines.join("\n")) }
