@@ -2,7 +2,7 @@
 
 use crate::rules_v4::certain::counted;
 use crate::rules_v4::{check_story, clean};
-use crate::rules_v5::{enact, under};
+use crate::rules_v5::{QUORUM, enact, under};
 use tamga_labels::status::{ContestStage, ContestStatus, describe_contests};
 use tamga_ledger::assessment::assess_contests;
 use tamga_ledger::ids::{Digest, Maybe};
@@ -15,7 +15,7 @@ use ContestStage::{Archived, ChangedSinceSeal, Counting, Declared, Sealed};
 
 /// Stations 1 and 2 are in the first constituency, and station 3 is in the second.
 fn count_election(rules: u32) -> World {
-    counted(&under(rules, Plan4::new()), [[20, 6, 4, 0, 0], [3, 8, 19, 0, 0], [15, 10, 5, 0, 0]])
+    counted(&under(rules, Plan4::new()), [[20, 6, 4, 0, 0], [2, 8, 20, 0, 0], [15, 10, 5, 0, 0]])
 }
 
 fn describe(world: &World) -> Vec<ContestStatus> {
@@ -34,12 +34,12 @@ fn annulment_after_the_seal_changes_only_its_own_constituency() {
         assert_eq!(list_stages(&world), [(Counting, false); 2]);
         assert_eq!(world.seal_by(&[1, 2], Stage::Results), clean());
         assert_eq!(list_stages(&world), [(Sealed, true); 2]);
-        assert_eq!(enact(&mut world, &[1, 2], Scope::Station(2), ActEffect::Annul), clean());
+        assert_eq!(enact(&mut world, &QUORUM, Scope::Station(2), ActEffect::Annul), clean());
         assert_eq!(list_stages(&world), [(ChangedSinceSeal, false), (Sealed, true)]);
         check_story(&world);
 
         let positions = describe(&world)[0].winners.clone();
-        assert!(enact(&mut world, &[1, 2], Scope::Constituency(1), ActEffect::Elect { positions }).is_accepted());
+        assert!(enact(&mut world, &QUORUM, Scope::Constituency(1), ActEffect::Elect { positions }).is_accepted());
         assert_eq!(list_stages(&world), [(Declared, true), (Sealed, true)]);
         assert_eq!(world.seal_by(&[1, 2], Stage::Archive), clean());
         assert_eq!(list_stages(&world), [(Archived, true); 2]);

@@ -242,7 +242,7 @@ fn leader_that_reads_a_damaged_byte_steps_down_reports_it_and_is_repaired_from_p
     let file = data(hurt).join("ledger/entries/00000000.seg");
     flip(&file, 128 + 64 + 2 + 40);
     let answer = genesis(at(hurt));
-    assert!(answer.status == 500 && answer.text().contains("ask another one"), "{}", answer.text());
+    assert!(answer.status == 500 && answer.text().contains("urn:tamga:problem:internal"), "{}", answer.text());
     let damaged = "urn:tamga:problem:damaged";
     for (path, says) in [
         ("/checkpoint", damaged),
