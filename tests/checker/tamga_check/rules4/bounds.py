@@ -1,4 +1,4 @@
-"""The counts and the bound under revision 2 of the method (certain-results.md, "Revision 2")."""
+"""The counts and the bound under revision 2 of the method (certain-results.md, "The bound")."""
 
 from ..hidden.cells import BALLOTS_MAX
 from ..hidden.context import UnitId
