@@ -76,16 +76,21 @@ fn version_1_grants_cannot_include_version_2_kinds() {
     }
 }
 
-/// The table in docs/reference/RULES.md §15 must match the code.
+/// The lists in docs/reference/RULES.md §15 must match the code.
 #[test]
-fn every_code_is_listed_in_rules_md_with_its_name_and_description() {
+fn every_code_is_listed_in_rules_md_with_its_name() {
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/RULES.md");
     let text = std::fs::read_to_string(path).unwrap();
     let section = text.split("\n## 15.").nth(1).unwrap().split("\n## ").next().unwrap();
-    let rows: Vec<&str> = section.lines().filter(|line| line.starts_with("| ") && line.contains('`')).collect();
-    let refusals = RefusalKind::ALL.iter().map(|code| (code.number(), code.slug(), code.text()));
-    let flags = FlagKind::ALL.iter().map(|code| (code.number(), code.slug(), code.text()));
-    let due: Vec<String> =
-        refusals.chain(flags).map(|(number, name, text)| format!("| {number} | `{name}` | {text} |")).collect();
-    assert_eq!(rows, due);
+    let read_list = |list: &str| {
+        let words: Vec<&str> = list.split_whitespace().collect();
+        let mut codes: Vec<(u16, String)> =
+            words.chunks(2).map(|code| (code[0].parse().unwrap(), code[1].to_owned())).collect();
+        codes.sort();
+        codes
+    };
+    let lists: Vec<_> = section.split("```").skip(1).step_by(2).map(read_list).collect();
+    let refusals: Vec<_> = RefusalKind::ALL.iter().map(|code| (code.number(), code.to_string())).collect();
+    let flags: Vec<_> = FlagKind::ALL.iter().map(|code| (code.number(), code.to_string())).collect();
+    assert_eq!(lists, [refusals, flags]);
 }

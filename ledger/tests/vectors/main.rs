@@ -231,7 +231,7 @@ fn limits_in_format_md_match_the_code() {
     use tamga_ledger::{batch, commitment, court, definition, entry, evidence, history, inquiry, kinds, note, promise};
     let format = format();
     let table: Vec<(&str, usize)> = format
-        .split("| limit | bytes | the sum |")
+        .split("| limit | bytes, or how many |")
         .nth(1)
         .unwrap()
         .lines()
@@ -265,7 +265,7 @@ fn limits_in_format_md_match_the_code() {
         ("decisions of a history", history::HISTORY_STEPS_MAX),
         ("evidence", evidence::EVIDENCE_BYTES_MAX),
         ("receipts in evidence", evidence::RECEIPTS_MAX),
-        ("entries in evidence", evidence::INLINE_BYTES_MAX),
+        ("bytes of entries in evidence", evidence::INLINE_BYTES_MAX),
         ("court's bundle", court::COURT_BYTES_MAX),
         ("checkpoints of a court's bundle", court::LINKS_MAX),
         // The verifier defines this limit as `ARCHIVE_INDEX_BYTES_MAX`, which this crate cannot import.
