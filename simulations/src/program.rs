@@ -4,7 +4,7 @@ use serde::Serialize;
 use std::fmt::Display;
 use std::future::Future;
 use std::process::ExitCode;
-use tokio::signal::unix::{SignalKind, signal};
+use tamga_platform::process::stop_requested;
 
 /// The exit code when a check fails.
 const BAD: u8 = 1;
@@ -20,15 +20,13 @@ pub async fn measure<R: Display + Serialize, E: Display>(
     measurement: impl Future<Output = Result<R, E>>,
     is_good: impl FnOnce(&R) -> bool,
 ) -> ExitCode {
-    let (Ok(mut interrupt), Ok(mut terminate)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))
-    else {
+    let Ok(stop) = stop_requested() else {
         eprintln!("{name}: cannot install the signal handlers that stop the nodes");
         return ExitCode::from(FAILED);
     };
     let measured = tokio::select! {
         biased;
-        _ = interrupt.recv() => return ExitCode::from(FAILED),
-        _ = terminate.recv() => return ExitCode::from(FAILED),
+        () = stop => return ExitCode::from(FAILED),
         measured = measurement => measured.map_err(|error| error.to_string()),
     };
     let printed = measured.and_then(|report| {

@@ -5,14 +5,15 @@
 
 use crate::cluster::NodeProcess;
 use crate::console::Console;
-use crate::day::{Day, DayError};
+use crate::day::Day;
+use crate::error::{OutOfOrder, RunResult, io_error};
 use crate::folder::Folder;
 use crate::measure::{Latencies, Percentiles};
 use crate::population::Visit;
-use crate::recovery::{RecoveryError, TestBed, TestBedSettings, io_error};
+use crate::recovery::{RecoveryError, TestBed, TestBedSettings};
 use crate::scale::{ORDINARY_2025, ORDINARY_MIN, Size};
 use crate::speed::cpu_time;
-use crate::world::{Desk, World, WorldError};
+use crate::world::{Desk, World};
 use clap::Parser;
 use futures::StreamExt as _;
 use serde::Serialize;
@@ -110,7 +111,7 @@ impl fmt::Display for Report {
 ///
 /// # Errors
 /// Fails if a record is rejected or a document does not reach every node. No process is left behind.
-pub async fn run(arguments: &Arguments) -> Result<Report, RecoveryError> {
+pub async fn run(arguments: &Arguments) -> RunResult<Report> {
     let console = Console::default();
     let folder = Folder::new(arguments.dir.as_deref(), "uploads")?;
     let ordinary = arguments.documents.clamp(ORDINARY_MIN, ORDINARY_2025 as u32);
@@ -154,17 +155,13 @@ pub async fn run(arguments: &Arguments) -> Result<Report, RecoveryError> {
     Ok(report)
 }
 
-fn task_failed(error: tokio::task::JoinError) -> RecoveryError {
-    DayError::from(error).into()
-}
-
 /// Identifies `rate` voters a second until `work` ends. Latency counts from the moment at which each voter was due.
 async fn identify_during<T>(
     work: impl Future<Output = T>,
     day: &Day,
     visits: &mut impl Iterator<Item = Visit>,
     rate: u32,
-) -> Result<(T, Percentiles), RecoveryError> {
+) -> RunResult<(T, Percentiles)> {
     let mut work = std::pin::pin!(work);
     let mut arrivals = interval(Duration::from_secs(1) / rate);
     let mut running = JoinSet::new();
@@ -179,16 +176,16 @@ async fn identify_during<T>(
     };
     let latencies = Latencies::default();
     while let Some(joined) = running.join_next().await {
-        latencies.add(joined.map_err(task_failed)??);
+        latencies.add(joined??);
     }
     Ok((output, latencies.percentiles()))
 }
 
-fn find_desk(world: &World, station: u32) -> Result<&Desk, WorldError> {
-    world.desk(station).ok_or(WorldError::Order("a station that does not exist"))
+fn find_desk(world: &World, station: u32) -> RunResult<&Desk> {
+    Ok(world.desk(station).ok_or(OutOfOrder("a station that does not exist"))?)
 }
 
-async fn identify(day: Day, visit: Visit, due: Instant) -> Result<Duration, DayError> {
+async fn identify(day: Day, visit: Visit, due: Instant) -> RunResult<Duration> {
     let desk = find_desk(&day.world, visit.station)?;
     let mut device = desk.device.lock().await;
     let record = day.world.identification(desk, &mut device, &visit)?;
@@ -197,7 +194,7 @@ async fn identify(day: Day, visit: Visit, due: Instant) -> Result<Duration, DayE
 }
 
 /// Has the first `stations` stations take turns to file the documents. Returns the number of retries.
-async fn upload_all(day: &Day, arguments: &Arguments, stations: u32, console: &Console) -> Result<u64, RecoveryError> {
+async fn upload_all(day: &Day, arguments: &Arguments, stations: u32, console: &Console) -> RunResult<u64> {
     let noise = build_noise(arguments.page_kb);
     let began = Instant::now();
     let gap = Duration::from_secs(arguments.spread_s.into()) / arguments.documents;
@@ -209,7 +206,7 @@ async fn upload_all(day: &Day, arguments: &Arguments, stations: u32, console: &C
     let mut retries = 0;
     let mut stored = 0_u32;
     while let Some(joined) = uploads.next().await {
-        retries += joined.map_err(task_failed)??;
+        retries += joined??;
         stored += 1;
         if stored.is_multiple_of(250) {
             console.line(&format!("{stored} documents stored after {} s", began.elapsed().as_secs()));
@@ -234,7 +231,7 @@ pub(crate) fn build_jpeg(mark: &[u8], noise: &[u8]) -> Vec<u8> {
 }
 
 /// Builds a document of distinct JPEG containers around `noise`, and a member's copy of the figures that names it.
-fn build_scan(world: &World, station: u32, noise: &[u8]) -> Result<(Submission, Document), WorldError> {
+fn build_scan(world: &World, station: u32, noise: &[u8]) -> RunResult<(Submission, Document)> {
     let desk = find_desk(world, station)?;
     let new_page = |_| build_jpeg(&world.random::<16>().map(|byte| byte >> 1), noise);
     let pages: [Vec<u8>; PAGES] = std::array::from_fn(new_page);
@@ -253,7 +250,7 @@ fn build_scan(world: &World, station: u32, noise: &[u8]) -> Result<(Submission, 
 }
 
 /// Files one document at the time `due`, and returns the number of retries that its upload needed.
-async fn upload(day: Day, station: u32, noise: Arc<[u8]>, due: Instant) -> Result<u64, DayError> {
+async fn upload(day: Day, station: u32, noise: Arc<[u8]>, due: Instant) -> RunResult<u64> {
     sleep_until(due).await;
     let (record, document) = block_in_place(|| build_scan(&day.world, station, &noise))?;
     day.nodes.submit_expecting_acceptance("the record of a scan", day.nodes.device_of(station), &record).await?;
@@ -272,7 +269,7 @@ async fn upload(day: Day, station: u32, noise: Arc<[u8]>, due: Instant) -> Resul
 }
 
 /// Waits until a node's folder has `count` finished files, and returns their total size.
-async fn wait_for_files(folder: &Path, count: usize) -> Result<u64, RecoveryError> {
+async fn wait_for_files(folder: &Path, count: usize) -> RunResult<u64> {
     let began = Instant::now();
     loop {
         let entries = std::fs::read_dir(folder).map_err(io_error(format!("read {}", folder.display())))?;
@@ -283,7 +280,7 @@ async fn wait_for_files(folder: &Path, count: usize) -> Result<u64, RecoveryErro
         }
         if began.elapsed() > STORED_WITHIN {
             let last = format!("{} has {} of {count}", folder.display(), sizes.len());
-            return Err(RecoveryError::Late { what: "the files", seconds: STORED_WITHIN.as_secs(), last });
+            return Err(RecoveryError::Late { what: "the files", seconds: STORED_WITHIN.as_secs(), last }.into());
         }
         sleep(POLL_INTERVAL).await;
     }

@@ -2,7 +2,8 @@
 //! pass an offline audit.
 
 use crate::console::Console;
-use crate::nodes::{Nodes, NodesError};
+use crate::error::{RunResult, io_error};
+use crate::nodes::Nodes;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
@@ -14,38 +15,12 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk, OsDisk};
 use tamga_verify::documents::{DocumentReport, check_documents, download_documents};
-use tamga_verify::source::{DirectorySource, DownloadError, HttpSource, SourceError, download};
-use tamga_verify::verify::{VerifiedSource, VerifyError, audit};
+use tamga_verify::source::{DirectorySource, HttpSource, download};
+use tamga_verify::verify::{VerifiedSource, audit};
 use tokio::time::sleep;
 
 /// How long to wait for every node to publish a checkpoint that covers the last record.
 const AGREED_WITHIN: Duration = Duration::from_secs(60);
-
-/// An error that prevents the final checks from running.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum AftermathError {
-    /// The nodes did not answer as expected.
-    #[error(transparent)]
-    Nodes(#[from] NodesError),
-    /// The ledger could not be downloaded.
-    #[error("download: {0}")]
-    Download(#[from] DownloadError),
-    /// A node or the downloaded copy could not be read.
-    #[error(transparent)]
-    Source(#[from] SourceError),
-    /// The audit could not be run.
-    #[error("audit: {0}")]
-    Verify(#[from] VerifyError),
-    /// A file operation failed.
-    #[error("{what}: {source}")]
-    Io {
-        /// The operation that failed.
-        what: String,
-        /// The underlying I/O error.
-        source: std::io::Error,
-    },
-}
 
 /// The result of comparing the nodes' latest checkpoints.
 #[derive(Debug)]
@@ -61,8 +36,8 @@ pub struct Agreement {
 /// Waits until every node has published a checkpoint that includes leaf `last`, and compares those checkpoints.
 ///
 /// # Errors
-/// Returns [`AftermathError::Nodes`] if no node returns a checkpoint.
-pub async fn agreement(nodes: &Nodes, last: LeafIndex) -> Result<Agreement, AftermathError> {
+/// Fails if no node returns a checkpoint.
+pub async fn agreement(nodes: &Nodes, last: LeafIndex) -> RunResult<Agreement> {
     let began = Instant::now();
     loop {
         let all = nodes.checkpoints().await;
@@ -106,23 +81,19 @@ pub struct AuditedCopy {
     pub state: State,
     /// The total size of the entries, in bytes.
     pub entry_bytes: u64,
-    /// The duration of the download, in seconds.
-    pub download_seconds: f64,
 }
 
 /// Downloads the ledger from one node and audits the copy offline. This blocks and uses all cores.
 ///
 /// # Errors
 /// Fails if the download or the audit cannot be run. A defect in the ledger is a finding, not an error.
-pub fn examine(url: &str, trust: &Trust, folder: &Path, console: &Console) -> Result<AuditedCopy, AftermathError> {
-    let began = Instant::now();
+pub fn examine(url: &str, trust: &Trust, folder: &Path, console: &Console) -> RunResult<AuditedCopy> {
     let source = HttpSource::new(url)?;
     let mut phase = None;
     let downloaded = download(&source, trust, &OsDisk, folder, |done, total| {
         let phase = phase.get_or_insert_with(|| console.phase("download", total));
         phase.advance(u64::from(done > 0));
     })?;
-    let download_seconds = began.elapsed().as_secs_f64();
     if let Some(phase) = phase {
         phase.finish("");
     }
@@ -139,14 +110,12 @@ pub fn examine(url: &str, trust: &Trust, folder: &Path, console: &Console) -> Re
     let seconds = began.elapsed().as_secs_f64();
     phase.finish(if audited.report.ok { "no findings" } else { "FINDINGS" });
     let entries = audited.report.entries;
-    let bundles = folder_size(&folder.join("tile/entries"))
-        .map_err(|source| AftermathError::Io { what: format!("read {}", folder.display()), source })?;
+    let bundles = folder_size(&folder.join("tile/entries")).map_err(io_error(format!("read {}", folder.display())))?;
     Ok(AuditedCopy {
         report: AuditReport { ok: audited.report.ok, entries, seconds, findings: audited.report.findings },
         state: audited.state,
         // Each entry has a two-byte length prefix.
         entry_bytes: bundles.saturating_sub(2 * entries),
-        download_seconds,
     })
 }
 
@@ -159,7 +128,7 @@ pub(crate) fn examine_documents(
     trust: &Trust,
     folder: &Path,
     audited: &AuditedCopy,
-) -> Result<DocumentReport, AftermathError> {
+) -> RunResult<DocumentReport> {
     let began = Instant::now();
     let source = HttpSource::new(url)?;
     let copy = DirectorySource::new(Arc::new(OsDisk), folder);
@@ -213,7 +182,7 @@ impl DiskUse {
 }
 
 /// Returns the total size of all files under a folder, or 0 if the folder does not exist.
-fn folder_size(folder: &Path) -> std::io::Result<u64> {
+pub fn folder_size(folder: &Path) -> std::io::Result<u64> {
     let mut sum = 0;
     let listing = match std::fs::read_dir(folder) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(0),

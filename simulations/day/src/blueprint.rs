@@ -8,7 +8,6 @@ use std::sync::LazyLock;
 use tamga_author::author::{AuthorError, DefinitionPlan, GenesisPlan};
 use tamga_author::election::ElectionPlan;
 use tamga_ledger::definition::{Definition, ExtraParts, Round, StationLimits, Territory};
-use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{Candidate, DefinitionPart, MajorityRule, Station};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
@@ -78,14 +77,6 @@ impl Blueprint {
         }
         let (parts, definition) = plan.into_all_parts(None, &extra)?;
         Ok(Self { rules, parts, definition, genesis })
-    }
-
-    /// Returns the first round of the presidential election under the newest rules.
-    ///
-    /// # Errors
-    /// [`AuthorError`] if the ledger would reject the definition.
-    pub fn first_round(size: &Size, schedule: &Schedule) -> Result<Self, AuthorError> {
-        Self::president(size, schedule, RULES_VERSION)
     }
 
     /// Returns the first round of the presidential election under rules version 4 or later.
@@ -218,13 +209,14 @@ fn units_without_scanner(stations: &[Station]) -> Vec<UnitId> {
 mod tests {
     use super::*;
     use crate::definition::kind_of;
+    use tamga_ledger::judge::RULES_VERSION;
 
     #[test]
     fn the_presidential_election_has_every_kind_of_station_and_most_regions_at_any_scale() {
         for scale in [0.0005, 0.1, 1.0] {
             let size = Size::at(scale).unwrap();
             let schedule = Schedule::new(&size, 1_000, 500.0, 100);
-            let definition = Blueprint::first_round(&size, &schedule).unwrap().definition;
+            let definition = Blueprint::president(&size, &schedule, RULES_VERSION).unwrap().definition;
             assert_eq!(definition.stations().len(), size.stations() as usize);
             for station in definition.stations().values() {
                 assert_eq!(station.station_kind, kind_of(&size, station.number) as u8);

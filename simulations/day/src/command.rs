@@ -6,7 +6,7 @@ use crate::election_day::run_election;
 use clap::Parser as _;
 use std::process::ExitCode;
 use std::sync::OnceLock;
-use tokio::signal::unix::{Signal, SignalKind, signal};
+use tamga_platform::process::stop_requested;
 
 /// The exit code when a check fails.
 const REFUTED: u8 = 1;
@@ -24,14 +24,13 @@ pub fn run() -> ExitCode {
         Err(error) => return report_failure(&console, &error),
     };
     let code = runtime.block_on(async {
-        let (Ok(mut interrupt), Ok(mut terminate)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))
-        else {
+        let Ok(stop) = stop_requested() else {
             return report_failure(&console, &"cannot install the signal handlers that stop the nodes");
         };
         // A signal drops the run's future, which kills every child process.
         tokio::select! {
             biased;
-            () = wait_for_either(&mut interrupt, &mut terminate) => {
+            () = stop => {
                 console.line("interrupted: stopping the nodes");
                 match verdict.get() {
                     Some(true) => ExitCode::SUCCESS,
@@ -49,13 +48,6 @@ pub fn run() -> ExitCode {
     // After an interrupt, a holder's thread may still be waiting for the nodes that were just stopped.
     runtime.shutdown_background();
     code
-}
-
-async fn wait_for_either(interrupt: &mut Signal, terminate: &mut Signal) {
-    tokio::select! {
-        _ = interrupt.recv() => {}
-        _ = terminate.recv() => {}
-    }
 }
 
 fn report_failure(console: &Console, error: &dyn std::fmt::Display) -> ExitCode {

@@ -5,6 +5,7 @@
 //! The disks are in memory, because two thousand devices on the real disk would slow down the nodes.
 
 use crate::device_disk::DeviceDisk;
+use crate::error::RunResult;
 use crate::nodes::NodesError;
 use std::path::Path;
 use std::sync::Arc;
@@ -56,7 +57,7 @@ impl Devices {
         self.slots.len()
     }
 
-    fn slot(&self, number: usize) -> Result<&DeviceSlot, NodesError> {
+    fn slot(&self, number: usize) -> RunResult<&DeviceSlot> {
         Ok(self.slots.get(number).ok_or(DeviceError::NoNodes)?)
     }
 
@@ -64,21 +65,14 @@ impl Devices {
     ///
     /// # Errors
     /// Fails if the record gets no verdict. A verdict that rejects the record is not an error.
-    pub async fn submit(
-        &self,
-        what: &'static str,
-        number: usize,
-        submission: &Submission,
-    ) -> Result<Judgement, NodesError> {
+    pub async fn submit(&self, what: &'static str, number: usize, submission: &Submission) -> RunResult<Judgement> {
         let device = self.slot(number)?.device.read().await;
         let answered = device.as_ref().ok_or(DeviceError::Closed)?.submit_for_verdict(submission).await?;
         match answered.outcome {
-            SubmitOutcome::Promised { promise, .. } => promise.judged.ok_or(NodesError::NoVerdict { what }),
+            SubmitOutcome::Promised { promise, .. } => Ok(promise.judged.ok_or(NodesError::NoVerdict { what })?),
             SubmitOutcome::Refused { refusal, .. } => {
-                let node = answered.node;
-                let code = refusal.code;
-                let text = refusal.text;
-                Err(NodesError::NotTaken { what, node, code, text })
+                let reason = format!("{}: {}", refusal.code, refusal.text);
+                Err(format!("{what} was rejected by node {} before it was recorded: {reason}", answered.node).into())
             }
         }
     }
@@ -87,8 +81,8 @@ impl Devices {
     /// recovered from the device's disk.
     ///
     /// # Errors
-    /// Returns [`NodesError::Delivery`] if the device cannot reopen its disk.
-    pub async fn power_cut(&self, number: usize, author: &KeyId) -> Result<UsedNumbers, NodesError> {
+    /// Fails if the device cannot reopen its disk.
+    pub async fn power_cut(&self, number: usize, author: &KeyId) -> RunResult<UsedNumbers> {
         let DeviceSlot { disk, client, device } = self.slot(number)?;
         let mut device = device.write().await;
         drop(device.take());
@@ -102,8 +96,8 @@ impl Devices {
     /// Fetches a device's outstanding receipts. Returns the number of records that still have none, which should be 0.
     ///
     /// # Errors
-    /// Returns [`NodesError::Delivery`] if the delivery fails.
-    pub async fn deliver(&self, number: usize) -> Result<usize, NodesError> {
+    /// Fails if the delivery fails.
+    pub async fn deliver(&self, number: usize) -> RunResult<usize> {
         let device = self.slot(number)?.device.read().await;
         let device = device.as_ref().ok_or(DeviceError::Closed)?;
         device.deliver(RECEIPT_WITHIN, |_| {}).await?;

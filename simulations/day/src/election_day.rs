@@ -1,78 +1,30 @@
 //! The program `election-day`: runs one or two rounds, reports on them, and keeps the nodes running if asked to.
 
-use crate::aftermath::AftermathError;
-use crate::arguments::{Arguments, ElectionKind, Options};
-use crate::cluster::{ClusterError, FoundingError, node_binary};
+use crate::arguments::{ElectionKind, Options};
+use crate::cluster::node_binary;
 use crate::console::Console;
-use crate::day::DayError;
+use crate::error::{RunResult, io_error};
 use crate::folder::Folder;
 use crate::round::{RoundNodes, RunInputs};
-use crate::scale::{ScaleError, Size};
+use crate::scale::Size;
 use crate::summary::format_summary;
-use crate::world::WorldError;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::OnceLock;
-use tamga_device::DeviceError;
-
-/// An error that prevents the election from being run.
-#[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "each variant is the part that failed")]
-#[non_exhaustive]
-pub enum RunError {
-    #[error(transparent)]
-    Scale(#[from] ScaleError),
-    #[error(transparent)]
-    Founding(#[from] FoundingError),
-    #[error(transparent)]
-    Cluster(#[from] ClusterError),
-    #[error(transparent)]
-    Device(#[from] DeviceError),
-    #[error(transparent)]
-    World(#[from] WorldError),
-    #[error(transparent)]
-    Day(#[from] DayError),
-    #[error(transparent)]
-    Aftermath(#[from] AftermathError),
-    #[error("{what}: {source}")]
-    Io { what: String, source: std::io::Error },
-    #[error("{0} is not empty; refusing to overwrite another run's keys and ledgers")]
-    FolderUsed(PathBuf),
-    #[error("the presidential election needs --rules 4")]
-    PresidentNeedsRules4,
-    #[error("--all-stations needs a --scale of at least 0.002, so that every station has voters on its roll")]
-    TooFewVoters,
-    #[error("--all-remote-voters needs a --scale of at least 0.15, so that stations also have voters of their own")]
-    TooFewLocalVoters,
-    #[error("the paper audit needs --rules 4")]
-    PaperAuditNeedsRules4,
-}
 
 /// The smallest scale at which every one of the nation's stations has a voter on its roll.
 const ALL_STATIONS_SCALE_MIN: f64 = 0.002;
 /// The smallest scale that leaves voters for the stations' own constituencies after the national remote vote.
 const ALL_REMOTE_VOTERS_SCALE_MIN: f64 = 0.15;
 
-pub(crate) fn io_error(what: String) -> impl FnOnce(std::io::Error) -> RunError {
-    |source| RunError::Io { what, source }
-}
-
-/// Runs the parliamentary election with default options. See [`run_election`].
-///
-/// # Errors
-/// Same as [`run_election`].
-pub async fn run(arguments: &Arguments, console: &Console, verdict: &OnceLock<bool>) -> Result<bool, RunError> {
-    run_election(&arguments.clone().into(), console, verdict).await
-}
-
 /// Runs an election and returns whether every check passed. The result is also stored in `verdict` as soon as it is
 /// known, because this function never returns with `--serve`.
 ///
 /// # Errors
-/// [`RunError`] if the election could not be run. No process is left behind. Files are kept after an error, or if the
+/// Fails if the election could not be run. No process is left behind. Files are kept after an error, or if the
 /// options ask for it.
-pub async fn run_election(options: &Options, console: &Console, verdict: &OnceLock<bool>) -> Result<bool, RunError> {
+pub async fn run_election(options: &Options, console: &Console, verdict: &OnceLock<bool>) -> RunResult<bool> {
     let size = check_options(options)?;
-    let binary = tokio::task::block_in_place(node_binary).map_err(ClusterError::from)?;
+    let binary = tokio::task::block_in_place(node_binary)?;
     let mut folder = Folder::new(options.day.dir.as_deref(), "election-day")?;
     console.line(&format!("data in {}", folder.path.display()));
     let inputs = RunInputs { options, size, binary: &binary, console };
@@ -85,25 +37,30 @@ pub async fn run_election(options: &Options, console: &Console, verdict: &OnceLo
     done
 }
 
-fn check_options(options: &Options) -> Result<Size, RunError> {
+fn check_options(options: &Options) -> RunResult<Size> {
     let size = Size::at(options.day.scale)?;
     if options.election == ElectionKind::President && options.rules < 4 {
-        return Err(RunError::PresidentNeedsRules4);
+        return Err("the presidential election needs --rules 4".into());
     }
     if (options.falsify || options.manual_audit) && options.rules < 4 {
-        return Err(RunError::PaperAuditNeedsRules4);
+        return Err("the paper audit needs --rules 4".into());
     }
     if options.all_remote_voters && options.day.scale < ALL_REMOTE_VOTERS_SCALE_MIN {
-        return Err(RunError::TooFewLocalVoters);
+        return Err(
+            "--all-remote-voters needs a --scale of at least 0.15, so that stations also have voters of their own"
+                .into(),
+        );
     }
     match options.all_stations {
-        true if options.day.scale < ALL_STATIONS_SCALE_MIN => Err(RunError::TooFewVoters),
+        true if options.day.scale < ALL_STATIONS_SCALE_MIN => {
+            Err("--all-stations needs a --scale of at least 0.002, so that every station has voters on its roll".into())
+        }
         true => Ok(size.with_all_stations()),
         false => Ok(size),
     }
 }
 
-async fn run_rounds(inputs: &RunInputs<'_>, folder: &Path, verdict: &OnceLock<bool>) -> Result<bool, RunError> {
+async fn run_rounds(inputs: &RunInputs<'_>, folder: &Path, verdict: &OnceLock<bool>) -> RunResult<bool> {
     let arguments = &inputs.options.day;
     let first_folder = match inputs.options.election {
         ElectionKind::Parliament => folder.to_owned(),

@@ -1,6 +1,6 @@
 //! The working folder of one run.
 
-use crate::election_day::{RunError, io_error};
+use crate::error::{RunResult, io_error};
 use std::path::{Path, PathBuf};
 use tamga_platform::disk::{Disk as _, OsDisk};
 
@@ -14,7 +14,7 @@ pub struct Folder {
 impl Folder {
     /// Sets up the folder for a run. If `wanted` is given, that folder must be empty and is kept after the run.
     /// Otherwise a temporary folder is created.
-    pub fn new(wanted: Option<&Path>, program: &str) -> Result<Self, RunError> {
+    pub fn new(wanted: Option<&Path>, program: &str) -> RunResult<Self> {
         let (path, keep) = match wanted {
             Some(path) => (path.to_owned(), true),
             None => (std::env::temp_dir().join(format!("tamga-{program}-{}", std::process::id())), false),
@@ -23,7 +23,11 @@ impl Folder {
         let path = path.canonicalize().map_err(io_error(format!("find {}", path.display())))?;
         let listing = std::fs::read_dir(&path).map_err(io_error(format!("read {}", path.display())))?;
         if listing.count() > 0 {
-            return Err(RunError::FolderUsed(path));
+            return Err(format!(
+                "{} is not empty; refusing to overwrite another run's keys and ledgers",
+                path.display()
+            )
+            .into());
         }
         Ok(Self { path, keep })
     }

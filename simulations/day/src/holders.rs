@@ -4,16 +4,16 @@
 //! the election's id. All methods block.
 
 use crate::console::Phase;
-use crate::day::DayError;
+use crate::error::RunResult;
 use crate::report::HolderFigures;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tamga_author::author::RecordBuilder;
-use tamga_author::holder::{Holder, HolderKeys, ShareHolderError, read_proofs};
+use tamga_author::holder::{Holder, HolderKeys, read_proofs};
 use tamga_device::{DeviceClient, WantedShare};
-use tamga_keys::{KeyFileError, Passphrases};
+use tamga_keys::Passphrases;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{Holder as HolderCard, Stage};
 use tamga_ledger::state::State;
@@ -32,28 +32,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The number of ciphertexts that a holder keeps in memory at once.
 const SHARES_AT_ONCE: usize = 512;
 
-/// The reason a holder cannot continue.
+/// The error of a holder that has waited in vain for a checkpoint that covers this leaf.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum HolderError {
-    #[error("cannot create its folder: {0}")]
-    Folder(#[from] std::io::Error),
-    #[error(transparent)]
-    Keys(#[from] KeyFileError),
-    #[error(transparent)]
-    Source(#[from] SourceError),
-    #[error(transparent)]
-    Verify(#[from] VerifyError),
-    #[error(transparent)]
-    Holder(#[from] ShareHolderError),
-    #[error("its audit has a finding: {0}")]
-    Finding(String),
-    #[error("no checkpoint covers leaf {0} after {seconds} s", seconds = CHECKPOINT_WITHIN.as_secs())]
-    NoCheckpoint(u64),
-    #[error("the other holder has submitted nothing for {} s", CHECKPOINT_WITHIN.as_secs())]
-    OtherHolderSilent,
-    #[error("{0}")]
-    Stuck(String),
-}
+#[error("a holder saw no checkpoint over leaf {0} in {seconds} s", seconds = CHECKPOINT_WITHIN.as_secs())]
+struct NoCheckpoint(u64);
 
 pub(crate) struct HolderOffice {
     organisation: String,
@@ -80,7 +62,7 @@ impl HolderOffice {
         address: SocketAddr,
         client: DeviceClient,
         clock: Arc<dyn Clock>,
-    ) -> Result<Self, HolderError> {
+    ) -> RunResult<Self> {
         OsDisk.create_dir_all(folder)?;
         HolderKeys::create(&OsDisk, folder, None, &OsEntropy)?;
         Ok(Self {
@@ -113,20 +95,20 @@ impl HolderOffice {
         }
     }
 
-    fn read_keys(&self) -> Result<HolderKeys, HolderError> {
+    fn read_keys(&self) -> RunResult<HolderKeys> {
         Ok(HolderKeys::read(&OsDisk, &self.folder, &Passphrases::nowhere())?)
     }
 
-    fn open(&self, state: &State) -> Result<Holder, HolderError> {
+    fn open(&self, state: &State) -> RunResult<Holder> {
         Ok(Holder::open(self.read_keys()?, state, Arc::new(OsDisk), &self.folder)?)
     }
 
     /// Returns the holder's entry for the Holders record.
-    pub(crate) fn card(&self) -> Result<HolderCard, HolderError> {
+    pub(crate) fn card(&self) -> RunResult<HolderCard> {
         Ok(self.read_keys()?.card(&self.election, &self.organisation)?)
     }
 
-    pub(crate) fn key_test(&self, state: &State) -> Result<Submission, HolderError> {
+    pub(crate) fn key_test(&self, state: &State) -> RunResult<Submission> {
         Ok(self.open(state)?.key_test(&self.record_builder, state)?)
     }
 
@@ -137,7 +119,7 @@ impl HolderOffice {
         mut leaf: u64,
         phase: Option<&Phase<'_>>,
         is_ready: impl Fn(&State) -> bool,
-    ) -> Result<State, HolderError> {
+    ) -> RunResult<State> {
         let mut shown = 0;
         let limit = leaf + 1;
         let mut show_progress = |entries: u64| {
@@ -156,7 +138,7 @@ impl HolderOffice {
                 self.audit_time_before_seal = self.audit_time;
             }
             if let Some(finding) = audited.report.findings.first() {
-                return Err(HolderError::Finding(finding.text.clone()));
+                return Err(format!("a holder's audit has a finding: {}", finding.text).into());
             }
             self.audited_entries = opened.size().get();
             show_progress(self.audited_entries);
@@ -172,11 +154,7 @@ impl HolderOffice {
     /// publishes its sums. Returns once every eligible total has been opened.
     ///
     /// The holder first audits the ledger at least up to `leaf`. Call this on one of the runtime's blocking threads.
-    pub(crate) fn release(
-        &mut self,
-        leaf: u64,
-        submit: impl Fn(&Submission) -> Result<LeafIndex, DayError>,
-    ) -> Result<(), DayError> {
+    pub(crate) fn release(&mut self, leaf: u64, submit: impl Fn(&Submission) -> RunResult<LeafIndex>) -> RunResult {
         let began = Instant::now();
         let audit_time_before = self.audit_time;
         let mut state = self.audit_until(leaf, None, |_| true)?;
@@ -184,14 +162,12 @@ impl HolderOffice {
         loop {
             self.receive_shares(&mut holder, &state)?;
             // An honest day gives the operator nothing to confirm.
-            let round = holder.next_round(&self.record_builder, &state, self.clock.now_ms(), &mut |_| false);
-            let round = round.map_err(HolderError::from)?;
+            let round = holder.next_round(&self.record_builder, &state, self.clock.now_ms(), &mut |_| false)?;
             if round.is_finished() && round.is_complete() {
                 break;
             }
             if round.is_finished() {
-                let text = format!("some totals stay closed: {:?}, {:?}", round.outstanding, round.totals);
-                return Err(HolderError::Stuck(text).into());
+                return Err(format!("some totals stay closed: {:?}, {:?}", round.outstanding, round.totals).into());
             }
             // With nothing to submit, the holder waits for the other one's next record.
             let mut next = self.audited_entries;
@@ -199,9 +175,13 @@ impl HolderOffice {
                 next = submit(record)?.get();
             }
             self.cache.reuse(state);
-            state = self.audit_until(next, None, |_| true).map_err(|error| match error {
-                HolderError::NoCheckpoint(_) if round.records.is_empty() => HolderError::OtherHolderSilent,
-                error => error,
+            state = self.audit_until(next, None, |_| true).map_err(|error| {
+                match error.is::<NoCheckpoint>() && round.records.is_empty() {
+                    true => {
+                        format!("the other holder has submitted nothing for {} s", CHECKPOINT_WITHIN.as_secs()).into()
+                    }
+                    false => error,
+                }
             })?;
         }
         self.audit_time = audit_time_before;
@@ -209,14 +189,18 @@ impl HolderOffice {
         Ok(())
     }
 
-    fn receive_shares(&self, holder: &mut Holder, state: &State) -> Result<(), HolderError> {
+    fn receive_shares(&self, holder: &mut Holder, state: &State) -> RunResult {
         for wanted in holder.wanted(state).chunks(SHARES_AT_ONCE) {
             let requests: Vec<_> = wanted.iter().map(|proof| WantedShare::new(proof.record, proof.digest)).collect();
             let fetch = self.client.fetch_shares(&requests, holder.keys().signer(), self.clock.now_ms(), |_| {});
             let fetched = Handle::current().block_on(fetch);
             if !fetched.missing.is_empty() {
-                let text = format!("no node has {} of its shares: {:?}", fetched.missing.len(), fetched.failures);
-                return Err(HolderError::Stuck(text));
+                return Err(format!(
+                    "no node has {} of a holder's shares: {:?}",
+                    fetched.missing.len(),
+                    fetched.failures
+                )
+                .into());
             }
             let mut failure = None;
             read_proofs(&VerifiedSource::open(&self.source, &self.election)?, wanted, |proof, record| {
@@ -232,11 +216,7 @@ impl HolderOffice {
     }
 }
 
-fn wait_for_checkpoint<'s>(
-    source: &'s HttpSource,
-    election: &ElectionId,
-    leaf: u64,
-) -> Result<VerifiedSource<'s>, HolderError> {
+fn wait_for_checkpoint<'s>(source: &'s HttpSource, election: &ElectionId, leaf: u64) -> RunResult<VerifiedSource<'s>> {
     let began = Instant::now();
     loop {
         let is_overdue = began.elapsed() > CHECKPOINT_WITHIN;
@@ -248,7 +228,7 @@ fn wait_for_checkpoint<'s>(
             Err(error) => return Err(error.into()),
         }
         if is_overdue {
-            return Err(HolderError::NoCheckpoint(leaf));
+            return Err(NoCheckpoint(leaf).into());
         }
         std::thread::sleep(POLL_INTERVAL);
     }

@@ -3,7 +3,6 @@
 //! They all derive from this run's secret seeds, so that twenty thousand keys need no table. A real commission
 //! generates each key where it is used.
 
-use crate::scale::Size;
 use ed25519_dalek::SigningKey;
 use tamga_author::author::Grant;
 use tamga_author::counting::UnitSeed;
@@ -143,11 +142,5 @@ impl AuthorKeys {
     /// Returns the request to register a territorial commission's key.
     pub(crate) fn territory_grant(&self, election: &ElectionId, number: u32) -> KeyGrant {
         Grant::new(HolderClass::Territorial, territory_scope(number)).possess(election, &self.territory(number))
-    }
-
-    /// Returns the number of keys that an election of this size registers.
-    #[must_use]
-    pub fn count(size: &Size) -> u64 {
-        1 + u64::from(size.stations()) * u64::from(2 + MEMBERS)
     }
 }

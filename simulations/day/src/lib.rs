@@ -6,10 +6,11 @@
 //! use std::sync::OnceLock;
 //! use tamga_election_day::arguments::Options;
 //! use tamga_election_day::console::Console;
-//! use tamga_election_day::election_day::{RunError, run_election};
+//! use tamga_election_day::election_day::run_election;
+//! use tamga_election_day::error::RunResult;
 //!
 //! #[tokio::main]
-//! async fn main() -> Result<(), RunError> {
+//! async fn main() -> RunResult {
 //!     let options = Options::parse_from(["election-day", "--scale", "0.002", "--nodes", "3"]);
 //!     let passed = run_election(&options, &Console::default(), &OnceLock::new()).await?;
 //!     assert!(passed, "the ledger should match the simulated votes");
@@ -26,7 +27,7 @@
 //! | the day | [`day`], [`measure`], [`console`] | the phases in order, measurements and progress output |
 //! | other parties | `holders`, `readers` | holders who audit and release the hidden totals; anonymous readers of the site |
 //! | afterwards | [`truth`], [`aftermath`], [`report`], [`tables`], `summary` | audit of a copy, comparison with the voters, the report |
-//! | the program | [`arguments`], [`command`], [`election_day`], `round` | the command line and the steps of a run |
+//! | the program | [`arguments`], [`command`], [`election_day`], [`error`], `round` | the options and steps of a run |
 //!
 //! The simulation knows every ballot, while the ledger sees only what stations would send. The two are compared at the
 //! end.
@@ -44,6 +45,7 @@ pub mod definition;
 pub mod device_disk;
 pub mod devices;
 pub mod election_day;
+pub mod error;
 #[doc(hidden)]
 pub mod folder;
 mod holders;

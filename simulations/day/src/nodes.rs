@@ -2,6 +2,7 @@
 //! resubmitted until it has a verdict.
 
 use crate::devices::Devices;
+use crate::error::{RunError, RunResult};
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_device::{DeliveryError, DeviceClient, DeviceError, DeviceOptions, NodeEndpoint, TcpDial, VerifiedBytes};
@@ -27,37 +28,11 @@ const RECEIPT_WITHIN: Duration = Duration::from_secs(60);
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum NodesError {
-    /// No node gave a usable answer.
-    #[error(transparent)]
-    Device(#[from] DeviceError),
-    /// A device could not store or deliver a record.
-    #[error(transparent)]
-    Delivery(#[from] DeliveryError),
-    /// A node refused the submission, so the record is not in the ledger.
-    #[error("{what} was rejected by node {node} before it was recorded: {code}: {text}")]
-    NotTaken {
-        /// A description of the record.
-        what: &'static str,
-        /// The id of the node that refused the submission.
-        node: u32,
-        /// The error code that the node returned.
-        code: String,
-        /// The node's explanation.
-        text: String,
-    },
     /// A node promised to add the record to the ledger, but gave no verdict in time.
     #[error("{what} was promised, but there was no verdict within {} s", VERDICT_WITHIN.as_secs())]
     NoVerdict {
         /// A description of the record.
         what: &'static str,
-    },
-    /// The record is in the ledger, but no published checkpoint covered it in time.
-    #[error("no published checkpoint covers leaf {leaf} after {} s: {what}", RECEIPT_WITHIN.as_secs())]
-    Unpublished {
-        /// The record's leaf index.
-        leaf: u64,
-        /// A message that gives the latest checkpoint's size, or says why the checkpoint could not be fetched.
-        what: String,
     },
     /// The record is in the ledger, but the rules rejected it.
     #[error("{what} at leaf {leaf} should have been accepted, but got: {verdict}")]
@@ -71,11 +46,10 @@ pub enum NodesError {
     },
 }
 
-impl NodesError {
-    /// Returns whether the error is only a timeout, in which case the same record may be resubmitted.
-    pub(crate) const fn is_timeout(&self) -> bool {
-        matches!(self, Self::NoVerdict { .. } | Self::Delivery(DeliveryError::Nodes(DeviceError::Deadline { .. })))
-    }
+/// Returns whether an error is only a timeout, in which case the same record may be resubmitted.
+pub(crate) fn is_timeout(error: &RunError) -> bool {
+    matches!(error.downcast_ref(), Some(NodesError::NoVerdict { .. }))
+        || matches!(error.downcast_ref(), Some(DeliveryError::Nodes(DeviceError::Deadline { .. })))
 }
 
 /// The clients for one node.
@@ -100,13 +74,13 @@ impl Nodes {
     /// Creates the clients, and the devices for `stations` stations. Must be called within a tokio runtime.
     ///
     /// # Errors
-    /// Returns [`NodesError::Device`] if the endpoints are invalid.
+    /// Fails if the endpoints are invalid.
     pub fn new(
         trust: &Arc<Trust>,
         endpoints: &[NodeEndpoint],
         entropy: &Arc<dyn Entropy>,
         stations: u32,
-    ) -> Result<Self, NodesError> {
+    ) -> RunResult<Self> {
         let options = DeviceOptions { deadline: VERDICT_WITHIN, ..DeviceOptions::default() };
         let client = |endpoints: &[NodeEndpoint]| {
             DeviceClient::new(Arc::clone(trust), endpoints, options, Arc::new(TcpDial), Arc::clone(entropy))
@@ -138,7 +112,7 @@ impl Nodes {
 
     /// Returns a separate client for a participant other than a station. `first` is the index of the node that the
     /// client tries first.
-    pub fn new_client(&self, first: usize) -> Result<DeviceClient, NodesError> {
+    pub fn new_client(&self, first: usize) -> RunResult<DeviceClient> {
         Ok(self.clients_of(first)?.client.for_another_device())
     }
 
@@ -158,12 +132,7 @@ impl Nodes {
     ///
     /// # Errors
     /// Fails if the record gets no verdict. A verdict that rejects the record is not an error.
-    pub async fn submit(
-        &self,
-        what: &'static str,
-        device: usize,
-        submission: &Submission,
-    ) -> Result<Judgement, NodesError> {
+    pub async fn submit(&self, what: &'static str, device: usize, submission: &Submission) -> RunResult<Judgement> {
         self.devices.submit(what, device % self.devices.count().max(1), submission).await
     }
 
@@ -176,27 +145,27 @@ impl Nodes {
         what: &'static str,
         device: usize,
         submission: &Submission,
-    ) -> Result<Judgement, NodesError> {
+    ) -> RunResult<Judgement> {
         let judged = self.submit(what, device, submission).await?;
         if judged.verdict.is_accepted() {
             return Ok(judged);
         }
-        Err(NodesError::Refused { what, leaf: judged.leaf.get(), verdict: judged.verdict })
+        Err(NodesError::Refused { what, leaf: judged.leaf.get(), verdict: judged.verdict }.into())
     }
 
     /// Fetches and verifies a record's receipt, trying the node at index `via` first.
     ///
     /// # Errors
-    /// Returns [`NodesError::Device`] if no valid receipt arrives in time.
-    pub async fn receipt(&self, via: usize, id: &RecordId, leaf: LeafIndex) -> Result<VerifiedBytes, NodesError> {
+    /// Fails if no valid receipt arrives in time.
+    pub async fn receipt(&self, via: usize, id: &RecordId, leaf: LeafIndex) -> RunResult<VerifiedBytes> {
         Ok(self.clients_of(via)?.client.receipt_at(id, leaf, RECEIPT_WITHIN).await?)
     }
 
     /// Waits for a published checkpoint that covers `leaf`, and returns it verified.
     ///
     /// # Errors
-    /// Returns [`NodesError::Unpublished`] if none appears in time.
-    pub async fn checkpoint_over(&self, leaf: u64) -> Result<VerifiedCheckpoint, NodesError> {
+    /// Fails if none appears in time.
+    pub async fn checkpoint_over(&self, leaf: u64) -> RunResult<VerifiedCheckpoint> {
         let began = Instant::now();
         // Ask the nodes in turn, because a sick one may keep serving an old checkpoint.
         let mut via = 0;
@@ -207,7 +176,8 @@ impl Nodes {
                 Err(error) => error.to_string(),
             };
             if began.elapsed() > RECEIPT_WITHIN {
-                return Err(NodesError::Unpublished { leaf, what });
+                let seconds = RECEIPT_WITHIN.as_secs();
+                return Err(format!("no published checkpoint covers leaf {leaf} after {seconds} s: {what}").into());
             }
             via += 1;
             sleep(Duration::from_millis(50)).await;

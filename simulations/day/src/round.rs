@@ -4,10 +4,10 @@ use crate::aftermath::{Agreement, AuditedCopy, DiskUse, agreement, examine, exam
 use crate::arguments::{ElectionKind, Options};
 use crate::blueprint::Blueprint;
 use crate::clock::SimulatedClock;
-use crate::cluster::{Cluster, FoundedElection, FoundingError, NodeProcess, found_election};
+use crate::cluster::{Cluster, FoundedElection, NodeProcess, found_election};
 use crate::console::Console;
-use crate::day::{Day, DayError, ProvenDay};
-use crate::election_day::{RunError, io_error};
+use crate::day::{Day, ProvenDay};
+use crate::error::{OutOfOrder, RunResult, io_error};
 use crate::keys::AuthorKeys;
 use crate::nodes::Nodes;
 use crate::population::{Population, Voter};
@@ -21,7 +21,7 @@ use crate::schedule::Schedule;
 use crate::summary::format_costs;
 use crate::tables;
 use crate::truth::Truth;
-use crate::world::{World, WorldError, WorldInputs};
+use crate::world::World;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
@@ -94,7 +94,7 @@ impl RoundNodes {
     }
 
     /// Returns the disk usage of the node that uses the most space.
-    fn disk_use(&self) -> Result<DiskUse, RunError> {
+    fn disk_use(&self) -> RunResult<DiskUse> {
         let measure = |node: &NodeProcess| {
             DiskUse::measure(&node.data).map_err(io_error(format!("read {}", node.data.display())))
         };
@@ -123,7 +123,7 @@ struct CheckResults {
 
 impl RunInputs<'_> {
     /// Simulates one round of the election and prints its results. The round's files are stored in `folder`.
-    pub(crate) async fn run_round(&self, folder: &Path, runoff: Option<Runoff>) -> Result<FinishedRound, RunError> {
+    pub(crate) async fn run_round(&self, folder: &Path, runoff: Option<Runoff>) -> RunResult<FinishedRound> {
         let started = Instant::now();
         let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
         let may_have_runoff = self.options.election == ElectionKind::President && !self.options.manual_audit;
@@ -135,14 +135,14 @@ impl RunInputs<'_> {
         let mut nodes = self.start_nodes(&founded, folder, &clock).await?;
         let trust = Arc::new(founded.trust.clone());
         let clients = Nodes::new(&trust, &nodes.cluster.endpoints(), &entropy, self.size.stations());
-        let day = Day::new(world, clients.map_err(DayError::from)?, self.options.day.rate).with_clock(clock);
+        let day = Day::new(world, clients?, self.options.day.rate).with_clock(clock);
         let played = match self.play(&day, &founded, folder, &nodes.public_addresses()).await {
             Ok(played) => played,
             Err(error) => {
                 // An earlier problem is often the cause, and a dead node explains more than the timeout that follows.
                 print_problems(&day);
                 nodes.cluster.check_alive()?;
-                return Err(error.into());
+                return Err(error);
             }
         };
         day.return_to_present().await?;
@@ -164,7 +164,7 @@ impl RunInputs<'_> {
         schedule: Schedule,
         clock: &Arc<SimulatedClock>,
         entropy: &Arc<dyn Entropy>,
-    ) -> Result<(FoundedElection, World), RunError> {
+    ) -> RunResult<(FoundedElection, World)> {
         let Self { options, size, console, .. } = *self;
         let phase = console.phase("keys and genesis", 1);
         let has_rules_4 = options.rules >= 4;
@@ -174,7 +174,7 @@ impl RunInputs<'_> {
             (None, ElectionKind::Parliament) => Blueprint::parliament(&size, &schedule, options.rules),
         };
         let organisations = options.day.nodes.max(if has_rules_4 { ORGANISATIONS_MIN } else { 0 });
-        let founded = found_election(blueprint.map_err(FoundingError::from)?, organisations, folder, entropy)?;
+        let founded = found_election(blueprint?, organisations, folder, entropy)?;
         let (keys, first_tags) = match runoff {
             Some(runoff) => (runoff.keys, runoff.first_tags),
             None => (AuthorKeys::new(&**entropy), Vec::new()),
@@ -183,23 +183,14 @@ impl RunInputs<'_> {
         if options.all_remote_voters {
             population.keep_all_remote_voters();
         }
-        let world = World::new(WorldInputs {
-            population,
-            schedule,
-            definition: founded.definition.clone(),
-            trust: founded.trust.clone(),
-            commission: founded.commission().cloned().ok_or(WorldError::Order("no commission"))?,
-            keys,
-            clock: Arc::<SimulatedClock>::clone(clock),
-            entropy: Arc::clone(entropy),
-        })?;
+        let world =
+            World::new(&founded, population, schedule, keys, Arc::<SimulatedClock>::clone(clock), Arc::clone(entropy))?;
         if sample_tags(&world).iter().any(|tag| first_tags.contains(tag)) {
-            return Err(WorldError::Order("a voter has the same tag in both rounds").into());
+            return Err(OutOfOrder("a voter has the same tag in both rounds").into());
         }
         phase.advance(1);
         phase.finish(&format!("election {}", founded.trust.election_id()));
-        let world = world.with_organisations(&founded).with_falsified_counts(options.falsify);
-        Ok((founded, world))
+        Ok((founded, world.with_falsified_counts(options.falsify)))
     }
 
     /// Starts every organisation's node. If the options ask for fewer nodes than that, stops the extra ones afterwards.
@@ -208,7 +199,7 @@ impl RunInputs<'_> {
         founded: &FoundedElection,
         folder: &Path,
         clock: &Arc<SimulatedClock>,
-    ) -> Result<RoundNodes, RunError> {
+    ) -> RunResult<RoundNodes> {
         let running = self.options.day.nodes;
         let phase = self.console.phase("nodes", running.into());
         let mut cluster = Cluster::start_on(Arc::<SimulatedClock>::clone(clock), founded, folder, self.binary).await?;
@@ -228,7 +219,7 @@ impl RunInputs<'_> {
         founded: &FoundedElection,
         folder: &Path,
         addresses: &[SocketAddr],
-    ) -> Result<DayFigures, DayError> {
+    ) -> RunResult<DayFigures> {
         let readers = Readers::start(self.options.readers, day, addresses);
         if !day.world.has_rules_4() {
             let last = day.run(&founded.parts, self.console).await?;
@@ -240,13 +231,7 @@ impl RunInputs<'_> {
     }
 
     /// Compares the nodes with each other, audits a downloaded copy, and compares its results with the votes cast.
-    async fn check(
-        &self,
-        day: &Day,
-        nodes: &RoundNodes,
-        last: LeafIndex,
-        folder: &Path,
-    ) -> Result<CheckResults, RunError> {
+    async fn check(&self, day: &Day, nodes: &RoundNodes, last: LeafIndex, folder: &Path) -> RunResult<CheckResults> {
         let phase = self.console.phase("nodes agree", 1);
         let agreement = agreement(&day.nodes, last).await?;
         phase.advance(1);
@@ -324,7 +309,7 @@ impl RunInputs<'_> {
 
 /// Writes a file that lets a person play the role of the audit boards. It holds the genesis digest, a node's address
 /// and every station's paper ballots.
-fn write_ballot_bags(world: &World, nodes: &RoundNodes, file: &Path) -> Result<(), RunError> {
+fn write_ballot_bags(world: &World, nodes: &RoundNodes, file: &Path) -> RunResult {
     let content = serde_json::json!({
         "genesis": world.trust.election_id().to_string(),
         "node": nodes.public_addresses().first().map(|address| format!("http://{address}")),

@@ -123,13 +123,6 @@ fn clip(text: &str, most: usize) -> String {
     text.chars().take(most).collect()
 }
 
-/// Formats the summary of a simulated day: latencies, sizes, the checkpoint with its cosigners, and check results.
-#[must_use]
-pub fn summary(report: &Report, disk: &DiskUse, checkpoint: &VerifiedCheckpoint) -> String {
-    let seconds = report.wall_seconds;
-    format!("{}\n{}The whole day took {seconds:.1} s\n", details(report, disk, checkpoint), checks(&[report]))
-}
-
 /// Formats the details of a run: latencies, record counts, disk usage, and the checkpoint with its cosigners.
 pub(crate) fn details(report: &Report, disk: &DiskUse, checkpoint: &VerifiedCheckpoint) -> String {
     let mut out = String::from("Latency, ms\n");

@@ -23,7 +23,7 @@ impl Truth {
     #[must_use]
     pub fn from_world(world: &World) -> Self {
         let cell_papers_min = world.cell_papers_min;
-        let expected = world.population.expected_after_races(cell_papers_min, &world.race_winners());
+        let expected = world.population.expected(cell_papers_min, &world.race_winners());
         Self { expected, cell_papers_min }
     }
 

@@ -145,8 +145,7 @@ pub enum Fault {
         /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// Bits flip on the disk. As with `LyingDisk`, `Destroy` and `Wipe`, the damage may be beyond repair: see
-    /// [`Fault::damages`].
+    /// Bits flip on the disk. As with `LyingDisk`, `Destroy` and `Wipe`, the damage may be beyond repair.
     Rot {
         /// The node whose disk is corrupted.
         node: u32,
@@ -401,17 +400,6 @@ impl Fault {
             self,
             Self::HungDisk { .. } | Self::SlowSyncs { .. } | Self::Firewall { .. } | Self::DeviceReachesOnly { .. }
         )
-    }
-
-    /// Returns the node whose disk this fault may damage so badly that the node cannot recover by itself.
-    #[must_use]
-    pub const fn damages(&self) -> Option<u32> {
-        match self {
-            Self::Rot { node, .. } | Self::LyingDisk { node, .. } | Self::Destroy { node } | Self::Wipe { node } => {
-                Some(*node)
-            }
-            _ => None,
-        }
     }
 
     /// Returns the ids of the nodes that this fault names.

@@ -11,7 +11,6 @@ use crate::environment::SimTime;
 pub struct Trace {
     time: SimTime,
     hasher: blake3::Hasher,
-    lines: u64,
     file: Option<BufWriter<File>>,
 }
 
@@ -22,14 +21,13 @@ impl Trace {
     /// Fails if the file cannot be created.
     pub fn new(time: SimTime, file: Option<&Path>) -> std::io::Result<Self> {
         let file = file.map(File::create).transpose()?.map(BufWriter::new);
-        Ok(Self { time, hasher: blake3::Hasher::new(), lines: 0, file })
+        Ok(Self { time, hasher: blake3::Hasher::new(), file })
     }
 
     /// Records an event.
     pub fn note(&mut self, what: impl std::fmt::Display) {
         let line = format!("{:>8} {what}\n", self.time.ms());
         self.hasher.update(line.as_bytes());
-        self.lines += 1;
         if let Some(file) = &mut self.file {
             // A failed write leaves the trace file incomplete, but must not affect the simulation.
             let _ = file.write_all(line.as_bytes());
@@ -39,12 +37,6 @@ impl Trace {
     /// Records an event at a node.
     pub fn node(&mut self, node: u32, what: impl std::fmt::Display) {
         self.note(format_args!("n{node} {what}"));
-    }
-
-    /// Returns the number of lines recorded so far.
-    #[must_use]
-    pub const fn lines(&self) -> u64 {
-        self.lines
     }
 
     /// Flushes the file and returns the hash of all events.

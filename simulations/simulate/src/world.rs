@@ -171,7 +171,7 @@ fn run_here(plan: &Plan, machine: &dyn Machine, trace: Option<&Path>) -> std::io
     let mut world = World::new(plan, machine, time, trace);
     let failure = match catch_unwind(AssertUnwindSafe(|| world.play())) {
         Ok(played) => played.err(),
-        Err(panic) => Some(world.failed("panic", &message(panic.as_ref()))),
+        Err(panic) => Some(world.failed("panic", tamga_platform::panic_text(panic.as_ref()))),
     };
     if let Some(failure) = &failure {
         world.trace.note(format_args!("FAILED {}: {}", failure.what, failure.why));
@@ -187,11 +187,6 @@ fn run_here(plan: &Plan, machine: &dyn Machine, trace: Option<&Path>) -> std::io
     // Skip the teardown: either the process exits next, or this thread's objects are leaked once.
     std::mem::forget(world);
     Ok(outcome)
-}
-
-fn message(panic: &(dyn std::any::Any + Send)) -> String {
-    let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
-    text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "a panic without a message".to_owned())
 }
 
 impl<'a> World<'a> {

@@ -15,7 +15,7 @@ use crate::population::{Event, Population, Visit};
 use crate::scale::Size;
 use crate::schedule::{HOURS, INTERVALS, Schedule};
 use crate::truth::Truth;
-use crate::world::{Desk, Sums, World, WorldInputs};
+use crate::world::{Desk, Sums, World};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::{results_seal, roll_seal, voting_seal_of_units};
@@ -58,18 +58,10 @@ impl DryRun {
         let organisations = if rules >= 4 { 4 } else { 3 };
         let founded = found_election(blueprint, organisations, folder, &entropy).unwrap();
         let clock = Arc::new(ManualClock::at(schedule.opens_ms - 1_000_000));
-        let world = World::new(WorldInputs {
-            population,
-            schedule,
-            definition: founded.definition.clone(),
-            trust: founded.trust.clone(),
-            commission: founded.commission().unwrap().clone(),
-            keys: AuthorKeys::new(&*entropy),
-            clock: Arc::<ManualClock>::clone(&clock),
-            entropy,
-        });
+        let keys = AuthorKeys::new(&*entropy);
+        let world = World::new(&founded, population, schedule, keys, Arc::<ManualClock>::clone(&clock), entropy);
         let mut dry = Self {
-            world: world.unwrap().with_organisations(&founded),
+            world: world.unwrap(),
             state: State::empty(),
             clock,
             measures: Measures::default(),
@@ -212,8 +204,10 @@ impl DryRun {
             }
             // Under the older rules, every scanner sends its own batches and protocol.
             let open = |desk: &Desk| desk.has_scanner() && (desk.abroad || interval < HOURS);
-            self.at_desks(open, |world, desk| Some(world.batch(desk, closes(desk)).unwrap()));
-            self.at_desks(closes, |world, desk| Some(world.closing(desk, tamga_ledger::ids::Nonce([7; 16])).unwrap()));
+            self.at_desks(open, |world, desk| Some(world.staff(desk).batch(closes(desk)).unwrap()));
+            self.at_desks(closes, |world, desk| {
+                Some(world.staff(desk).closing(tamga_ledger::ids::Nonce([7; 16])).unwrap())
+            });
         }
         self.clock.set(self.world.schedule.embargo_ms() + 1);
     }
@@ -229,9 +223,9 @@ impl DryRun {
             return self.count_with_holders();
         }
         let sums = Sums::new(30);
-        self.at_desks(|_| true, |world, desk| Some(world.machine_protocol(desk).unwrap()));
-        self.at_desks(|_| true, |world, desk| world.own_opening(desk).unwrap());
-        self.at_desks(|_| true, |world, desk| Some(world.hand_protocol(desk, &sums).unwrap()));
+        self.at_desks(|_| true, |world, desk| Some(world.staff(desk).machine_protocol().unwrap()));
+        self.at_desks(|_| true, |world, desk| world.staff(desk).own_opening().unwrap());
+        self.at_desks(|_| true, |world, desk| Some(world.staff(desk).hand_protocol(&sums).unwrap()));
         for basis in Basis::ALL {
             for constituency in 1..=30 {
                 if let Some(opening) = self.world.remote_opening(&sums, basis, constituency).unwrap() {

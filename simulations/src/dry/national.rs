@@ -1,13 +1,13 @@
 //! Writes the ledger of a day without a cluster as `tamga download` would, for measuring audits and mirrors.
 
 use super::DryRun;
+use crate::error::RunResult;
 use crate::folder::Folder;
 use crate::population::{Event, Population, Visit};
 use crate::scale::{CONSTITUENCIES, Size};
 use crate::schedule::{HOURS, Schedule};
 use crate::world::Desk;
 use rayon::prelude::*;
-use std::error::Error;
 use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -48,7 +48,7 @@ pub struct Arguments {
 ///
 /// # Errors
 /// Fails if the scale is out of range, or if the folder is not empty or cannot be written.
-pub fn write_copies(arguments: &Arguments) -> Result<(), Box<dyn Error>> {
+pub fn write_copies(arguments: &Arguments) -> RunResult {
     let size = Size::at(arguments.scale)?;
     let folder = Folder::new(Some(&arguments.out), "national-ledger")?;
     let mut schedule = Schedule::new(&size, OPENS_MS, VOTERS_PER_SECOND as f64, 1_000);

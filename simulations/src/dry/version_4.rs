@@ -66,8 +66,8 @@ impl DryRun {
         if self.state.rules() >= 5 {
             self.at_desks(Desk::has_scanner, |world, desk| world.scanner_opening(desk).unwrap());
         } else {
-            self.at_desks(Desk::has_scanner, |world, desk| Some(world.machine_protocol(desk).unwrap()));
-            self.at_desks(Desk::has_scanner, |world, desk| world.own_opening(desk).unwrap());
+            self.at_desks(Desk::has_scanner, |world, desk| Some(world.staff(desk).machine_protocol().unwrap()));
+            self.at_desks(Desk::has_scanner, |world, desk| world.staff(desk).own_opening().unwrap());
         }
         ShareRecipients::from_state(&self.state).unwrap()
     }

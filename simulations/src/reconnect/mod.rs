@@ -13,25 +13,23 @@
 //! |---|---|
 //! | `spools` | fills the devices' spools, as during an outage |
 //! | `storm` | has all devices deliver while voters visit online stations |
-//! | `timeouts` | gives the devices the same timeouts as real stations |
 //! | `report` | formats the table and the JSON, and decides whether the checks passed |
 
 mod report;
 mod spools;
 mod storm;
-mod timeouts;
 
 pub use report::Report;
 
-use crate::aftermath::{AftermathError, agreement, examine};
+use crate::aftermath::{agreement, examine};
 use crate::console::Console;
+use crate::error::RunResult;
 use crate::folder::Folder;
-use crate::recovery::{RecoveryError, TestBed, TestBedSettings};
+use crate::recovery::{TestBed, TestBedSettings};
 use crate::scale::{ORDINARY_MIN, Size};
 use clap::Parser;
 use std::path::PathBuf;
 use std::time::Instant;
-use tamga_device::DeliveryError;
 use tamga_ledger::state::UnitState;
 
 /// The mean roll size, as a multiple of the number of records per device. The smallest roll is a third of the mean
@@ -63,28 +61,11 @@ pub struct Arguments {
     pub dir: Option<PathBuf>,
 }
 
-/// An error that prevents the measurement from running.
-#[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "each variant is the part that failed")]
-#[non_exhaustive]
-pub enum ReconnectError {
-    #[error(transparent)]
-    Stage(#[from] RecoveryError),
-    #[error(transparent)]
-    Device(#[from] DeliveryError),
-    #[error(transparent)]
-    Aftermath(#[from] AftermathError),
-    #[error(transparent)]
-    Folder(#[from] crate::election_day::RunError),
-    #[error("a task of the simulation failed: {0}")]
-    Task(#[from] tokio::task::JoinError),
-}
-
 /// Runs the reconnection measurement.
 ///
 /// # Errors
 /// Fails if the measurement cannot be run. No process is left behind. Failed checks appear in the report instead.
-pub async fn run(arguments: &Arguments) -> Result<Report, ReconnectError> {
+pub async fn run(arguments: &Arguments) -> RunResult<Report> {
     let folder = Folder::new(arguments.dir.as_deref(), "reconnect")?;
     let ordinary = arguments.devices.max(ORDINARY_MIN);
     let roll = u64::from(ordinary) * u64::from(arguments.records.max(10)) * ROLL_TO_SMALLEST;
@@ -95,9 +76,9 @@ pub async fn run(arguments: &Arguments) -> Result<Report, ReconnectError> {
     let began = Instant::now();
     let devices = spools::fill(&test_bed, arguments)?;
     let kept_s = began.elapsed().as_secs_f64();
-    let storm = storm::deliver_all(&test_bed, devices).await?;
-    let agreed = agreement(&test_bed.day.nodes, storm.last).await?;
-    let level_s = storm.began.elapsed().as_secs_f64();
+    let storm::StormResults { began, last, mut report } = storm::deliver_all(&test_bed, devices).await?;
+    let agreed = agreement(&test_bed.day.nodes, last).await?;
+    let level_s = began.elapsed().as_secs_f64();
 
     let rss_mib = test_bed.cluster.nodes.iter().filter_map(crate::cluster::NodeProcess::rss_mib_max).collect();
     let url =
@@ -110,7 +91,7 @@ pub async fn run(arguments: &Arguments) -> Result<Report, ReconnectError> {
     let admitted: u64 = units().map(UnitState::identified).sum();
     test_bed.cluster.stop().await;
 
-    let mut problems = storm.problems;
+    let problems = &mut report.problems;
     if !agreed.agree {
         problems.extend(agreed.words);
     }
@@ -125,20 +106,10 @@ pub async fn run(arguments: &Arguments) -> Result<Report, ReconnectError> {
         release: !cfg!(debug_assertions),
         devices: arguments.devices,
         identified,
-        kept: storm.kept,
         kept_s,
-        judged_s: storm.judged_s,
-        delivered_s: storm.delivered_s,
         level_s,
-        acknowledged: storm.acknowledged,
-        waiting: storm.waiting,
-        lost: identified.saturating_sub(recorded).saturating_sub(storm.waiting),
-        asked_online: storm.asked_online,
-        admitted_online: storm.admitted_online,
-        admitted_twice: storm.admitted_twice,
-        second_votes: storm.second_votes,
-        attempts_failed: storm.attempts_failed,
+        lost: identified.saturating_sub(recorded).saturating_sub(report.waiting),
         rss_mib,
-        problems,
+        ..report
     })
 }

@@ -1,12 +1,12 @@
 //! Fills the devices' spools as during an outage: the members' report that the station is offline, the identifications
 //! of its own voters, and the report that it is online again.
 
-use super::timeouts::DEVICE_OPTIONS;
-use super::{Arguments, ReconnectError};
+use super::Arguments;
 use crate::device_disk::DeviceDisk;
+use crate::error::{OutOfOrder, RunResult};
 use crate::population::Voter;
-use crate::recovery::{RecoveryError, TestBed};
-use crate::world::{Desk, World, WorldError};
+use crate::recovery::TestBed;
+use crate::world::{Desk, World};
 use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
 use std::path::Path;
 use std::sync::Arc;
@@ -16,6 +16,7 @@ use tamga_ledger::kinds::Phase;
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, OsEntropy};
+use tamga_station::PATIENCE;
 
 /// An offline device with spooled records.
 pub(super) struct Spool {
@@ -25,49 +26,42 @@ pub(super) struct Spool {
 }
 
 /// Opens one device for each of the first `arguments.devices` stations and fills its spool, using all cores.
-pub(super) fn fill(test_bed: &TestBed, arguments: &Arguments) -> Result<Vec<Spool>, ReconnectError> {
+pub(super) fn fill(test_bed: &TestBed, arguments: &Arguments) -> RunResult<Vec<Spool>> {
     let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
     let trust = Arc::new(test_bed.day.world.trust.clone());
     let endpoints = test_bed.cluster.endpoints();
     let open = |station: u32| {
         // Each device has its own connections, as it would at a real station.
         let client =
-            DeviceClient::new(Arc::clone(&trust), &endpoints, DEVICE_OPTIONS, Arc::new(TcpDial), Arc::clone(&entropy));
-        let client = client.map_err(RecoveryError::from)?.beginning_at(station as usize);
+            DeviceClient::new(Arc::clone(&trust), &endpoints, PATIENCE, Arc::new(TcpDial), Arc::clone(&entropy));
+        let client = client?.beginning_at(station as usize);
         // Real devices have their own disks. On this machine's disk, their syncs would compete with the nodes'.
         let disk: Arc<dyn Disk> = Arc::new(DeviceDisk::default());
-        Ok::<_, ReconnectError>((station, Device::open(disk, Path::new("/device"), client)?.0))
+        RunResult::Ok((station, Device::open(disk, Path::new("/device"), client)?.0))
     };
     let devices = (1..=arguments.devices).map(open).collect::<Result<Vec<_>, _>>()?;
-    let fill = |(station, device)| {
+    let fill = |(station, device): (u32, Device)| {
         let world = &test_bed.day.world;
-        let desk = world.desk(station).ok_or(WorldError::Order("a device without a station"));
-        let desk = desk.map_err(RecoveryError::from)?;
-        spool_record(&device, &report(world, desk, Phase::OfflineStart)?)?;
+        let desk = world.desk(station).ok_or(OutOfOrder("a device without a station"))?;
+        device.keep(&report(world, desk, Phase::OfflineStart)?)?;
         let mut last = Voter(0);
         for voter in world.population.roll(station).take(arguments.records as usize) {
             last = Voter(voter);
-            spool_record(&device, &identification(world, desk, last)?)?;
+            device.keep(&identification(world, desk, last)?)?;
         }
-        spool_record(&device, &report(world, desk, Phase::OfflineEnd)?)?;
+        device.keep(&report(world, desk, Phase::OfflineEnd)?)?;
         Ok(Spool { device, last })
     };
     tokio::task::block_in_place(|| devices.into_par_iter().map(fill).collect())
 }
 
-fn spool_record(device: &Device, submission: &Submission) -> Result<(), ReconnectError> {
-    device.keep(submission)?;
-    Ok(())
-}
-
-fn report(world: &World, desk: &Desk, which: Phase) -> Result<Submission, ReconnectError> {
+fn report(world: &World, desk: &Desk, which: Phase) -> RunResult<Submission> {
     let members = world.keys.members(desk.unit.station);
-    let signed = world.scribe.phase(&members.iter().collect::<Vec<_>>(), desk.unit, &phase(which));
-    Ok(signed.map_err(WorldError::from).map_err(RecoveryError::from)?)
+    Ok(world.scribe.phase(&members.iter().collect::<Vec<_>>(), desk.unit, &phase(which))?)
 }
 
 /// Builds an offline identification, which has no attestation. It takes the next value of the device's counter.
-fn identification(world: &World, desk: &Desk, voter: Voter) -> Result<Submission, ReconnectError> {
+fn identification(world: &World, desk: &Desk, voter: Voter) -> RunResult<Submission> {
     let mut device = desk.device.blocking_lock();
     device.counter += 1;
     let facts = IdentificationFacts {
@@ -79,6 +73,5 @@ fn identification(world: &World, desk: &Desk, voter: Voter) -> Result<Submission
         device_counter: device.counter,
         attestation: None,
     };
-    let signed = world.scribe.identification(&device.key, &facts);
-    Ok(signed.map_err(WorldError::from).map_err(RecoveryError::from)?)
+    Ok(world.scribe.identification(&device.key, &facts)?)
 }

@@ -1,12 +1,11 @@
 //! Reconnects all devices at the same moment. Like the station's program, each delivers its spooled records, and
 //! retries after a pause if the nodes reject it or do not answer.
 
-use super::ReconnectError;
+use super::Report;
 use super::spools::Spool;
-use super::timeouts::{DELIVER_EVERY, RECEIPT_WITHIN};
+use crate::error::{OutOfOrder, RunResult};
 use crate::population::{Visit, Voter};
-use crate::recovery::{RecoveryError, TestBed};
-use crate::world::WorldError;
+use crate::recovery::TestBed;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -14,6 +13,7 @@ use tamga_device::Device;
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_station::{DELIVER_EVERY, RECEIPT_WITHIN};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -27,19 +27,10 @@ const PROBLEMS_MAX: usize = 10;
 /// The combined results of all devices' deliveries.
 pub(super) struct StormResults {
     pub(super) began: Instant,
-    pub(super) kept: u64,
-    pub(super) judged_s: f64,
-    pub(super) delivered_s: f64,
-    pub(super) acknowledged: u64,
-    pub(super) waiting: u64,
-    pub(super) attempts_failed: u64,
-    pub(super) second_votes: u64,
-    pub(super) asked_online: u64,
-    pub(super) admitted_online: u64,
-    pub(super) admitted_twice: u64,
     /// The highest leaf index among the delivered records.
     pub(super) last: LeafIndex,
-    pub(super) problems: Vec<String>,
+    /// The figures of the deliveries and of the online voters. The others are left at their defaults.
+    pub(super) report: Report,
 }
 
 /// The results of one device's delivery.
@@ -57,7 +48,7 @@ struct Delivery {
 }
 
 /// Makes all devices deliver their spooled records at the same time, and returns when their spools are empty.
-pub(super) async fn deliver_all(test_bed: &TestBed, spools: Vec<Spool>) -> Result<StormResults, ReconnectError> {
+pub(super) async fn deliver_all(test_bed: &TestBed, spools: Vec<Spool>) -> RunResult<StormResults> {
     let voters: Vec<Voter> = spools.iter().map(|spool| spool.last).collect();
     let kept = spools.iter().map(|spool| spool.device.waiting().len() as u64).sum();
     let began = Instant::now();
@@ -69,12 +60,13 @@ pub(super) async fn deliver_all(test_bed: &TestBed, spools: Vec<Spool>) -> Resul
     let day = test_bed.day.clone();
     let ended = Arc::clone(&over);
     let online = tokio::spawn(async move { race_online_stations(&day, &voters, &ended).await });
-    let mut all = Delivery::default();
+    let mut all = Report { kept, ..Report::default() };
+    let mut last = None;
     while let Some(one) = devices.join_next().await {
         let one = one?;
-        all.judged = all.judged.max(one.judged);
-        all.delivered = all.delivered.max(one.delivered);
-        all.last = all.last.max(one.last);
+        all.judged_s = all.judged_s.max(one.judged.unwrap_or_default().as_secs_f64());
+        all.delivered_s = all.delivered_s.max(one.delivered.as_secs_f64());
+        last = last.max(one.last);
         all.acknowledged += one.acknowledged;
         all.second_votes += one.second_votes;
         all.waiting += one.waiting;
@@ -85,21 +77,9 @@ pub(super) async fn deliver_all(test_bed: &TestBed, spools: Vec<Spool>) -> Resul
     let online = online.await??;
     all.problems.extend(online.problems);
     all.problems.truncate(PROBLEMS_MAX);
-    Ok(StormResults {
-        began,
-        kept,
-        judged_s: all.judged.unwrap_or_default().as_secs_f64(),
-        delivered_s: all.delivered.as_secs_f64(),
-        acknowledged: all.acknowledged,
-        waiting: all.waiting,
-        attempts_failed: all.attempts_failed,
-        second_votes: all.second_votes,
-        asked_online: online.asked,
-        admitted_online: online.admitted,
-        admitted_twice: online.twice,
-        last: all.last.max(online.last).unwrap_or(LeafIndex::ZERO),
-        problems: all.problems,
-    })
+    let report =
+        Report { asked_online: online.asked, admitted_online: online.admitted, admitted_twice: online.twice, ..all };
+    Ok(StormResults { began, last: last.max(online.last).unwrap_or(LeafIndex::ZERO), report })
 }
 
 async fn deliver(device: &Device, began: Instant) -> Delivery {
@@ -154,11 +134,7 @@ struct OnlineRaces {
 
 /// Simulates double voting while the spools are being delivered. Each voter has already been identified offline, and
 /// now tries to vote at two online stations at once.
-async fn race_online_stations(
-    day: &crate::day::Day,
-    voters: &[Voter],
-    over: &AtomicBool,
-) -> Result<OnlineRaces, ReconnectError> {
+async fn race_online_stations(day: &crate::day::Day, voters: &[Voter], over: &AtomicBool) -> RunResult<OnlineRaces> {
     let mut found = OnlineRaces::default();
     let mut stations = day.world.desks.iter().rev().map(|desk| desk.unit.station);
     let (Some(one), Some(other)) = (stations.next(), stations.next()) else { return Ok(found) };
@@ -182,10 +158,9 @@ async fn race_online_stations(
     Ok(found)
 }
 
-async fn ask(day: &crate::day::Day, voter: Voter, station: u32) -> Result<Judgement, RecoveryError> {
-    let desk = day.world.desk(station).ok_or(WorldError::Order("a visit to an unknown station"))?;
+async fn ask(day: &crate::day::Day, voter: Voter, station: u32) -> RunResult<Judgement> {
+    let desk = day.world.desk(station).ok_or(OutOfOrder("a visit to an unknown station"))?;
     let mut device = desk.device.lock().await;
     let record = day.world.identification(desk, &mut device, &Visit { voter, station, remote: true })?;
-    let judged = day.nodes.devices.submit("an identification", day.nodes.device_of(station), &record).await;
-    Ok(judged.map_err(crate::day::DayError::from)?)
+    day.nodes.devices.submit("an identification", day.nodes.device_of(station), &record).await
 }

@@ -6,9 +6,12 @@
 //! only admission, the outbox and forwarding are skipped. When the nodes restart, they find a committed log, verify and
 //! judge every record in it, and build their ledgers.
 
+use super::RecoveryError;
 use super::report::Bulk;
-use super::test_bed::{TestBed, folder_size};
-use super::{RecoveryError, io_error};
+use super::test_bed::{POLL_INTERVAL, TestBed};
+use crate::aftermath::folder_size;
+use crate::cluster::NodeProcess;
+use crate::error::{RunResult, io_error};
 use crate::scale::{ROLL_2025, Size};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -56,15 +59,13 @@ pub(super) struct BulkLedger {
 }
 
 /// Builds a ledger of at least `entries` entries, and leaves its nodes running.
-pub(super) async fn make(folder: &Path, entries: u64) -> Result<BulkLedger, RecoveryError> {
+pub(super) async fn make(folder: &Path, entries: u64) -> RunResult<BulkLedger> {
     let voters = entries.saturating_add(super::in_use::VOTERS);
     let scale = (voters as f64 * SPARE / ROLL_2025 as f64).clamp(0.001, 1.0);
     let mut test_bed = TestBed::open(folder, Size::at(scale)?).await?;
     let mut listens = BTreeMap::new();
     for node in &mut test_bed.cluster.nodes {
-        let file = folder.join(format!("node-{}", node.id)).join("node.toml");
-        let config = Config::load(&OsDisk, &file).map_err(|error| RecoveryError::Wrong(error.to_string()))?;
-        listens.insert(node.id, config.listen.peer);
+        listens.insert(node.id, node.config()?.listen.peer);
         node.ask_to_end();
         node.end().await;
     }
@@ -75,7 +76,7 @@ pub(super) async fn make(folder: &Path, entries: u64) -> Result<BulkLedger, Reco
     let began = Instant::now();
     let ids: Vec<u32> = test_bed.cluster.nodes.iter().map(|node| node.id).collect();
     for node in &mut test_bed.cluster.nodes {
-        shorten_log(&folder.join(format!("node-{}", node.id)).join("node.toml"))?;
+        node.configure(shorten_log)?;
         node.restart()?;
     }
     wait_until_ready(&mut test_bed, &ids).await?;
@@ -89,46 +90,41 @@ pub(super) async fn make(folder: &Path, entries: u64) -> Result<BulkLedger, Reco
 
 /// Configures a node to compact its Raft log early, so that a new node has to catch up from the ledger. The bulk load
 /// writes few batches, and by default the Raft log would keep them all.
-fn shorten_log(file: &Path) -> Result<(), RecoveryError> {
-    let wrong = |error: &dyn std::fmt::Display| RecoveryError::Wrong(error.to_string());
-    let mut config = Config::load(&OsDisk, file).map_err(|error| wrong(&error))?;
+fn shorten_log(config: &mut Config) {
     config.tuning.log_entries_kept = Some(LOG_ENTRIES);
     config.tuning.compact_entries = Some(LOG_ENTRIES);
-    tamga_node::provision::write_config(&OsDisk, file, &config).map_err(|error| wrong(&error))
 }
 
 /// Waits until the nodes in `ids` are ready.
-pub(crate) async fn wait_until_ready(test_bed: &mut TestBed, ids: &[u32]) -> Result<(), RecoveryError> {
+pub(crate) async fn wait_until_ready(test_bed: &mut TestBed, ids: &[u32]) -> RunResult {
+    for id in ids {
+        wait_for_node(test_bed.node_mut(*id)?, JUDGED_WITHIN).await?;
+    }
+    Ok(())
+}
+
+/// Waits until one node is ready.
+pub(super) async fn wait_for_node(node: &mut NodeProcess, within: Duration) -> RunResult {
     let began = Instant::now();
-    for node in test_bed.cluster.nodes.iter_mut().filter(|node| ids.contains(&node.id)) {
-        while let Err(last) = node.ready().await {
-            node.check_alive()?;
-            if began.elapsed() > JUDGED_WITHIN {
-                return Err(RecoveryError::Late {
-                    what: "a node to become ready",
-                    seconds: JUDGED_WITHIN.as_secs(),
-                    last,
-                });
-            }
-            sleep(super::test_bed::POLL_INTERVAL).await;
+    while let Err(last) = node.ready().await {
+        node.check_alive()?;
+        if began.elapsed() > within {
+            return Err(RecoveryError::Late { what: "a node to become ready", seconds: within.as_secs(), last }.into());
         }
+        sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }
 
 /// Commits batches of identifications, and returns the number of identifications written.
-async fn replicate(
-    test_bed: &TestBed,
-    listens: &BTreeMap<u32, SocketAddr>,
-    entries: u64,
-) -> Result<u64, RecoveryError> {
+async fn replicate(test_bed: &TestBed, listens: &BTreeMap<u32, SocketAddr>, entries: u64) -> RunResult<u64> {
     let mut replicas = Vec::new();
     for (node, address) in listens {
         replicas.push(replica(test_bed, *node, *address).await?);
     }
     let (leader, term) = wait_for_leader(&replicas).await?;
     let identity = test_bed.founded.nodes.iter().find(|node| u64::from(node.public.id) == leader.status().id.0);
-    let identity = identity.ok_or_else(|| RecoveryError::Wrong("the leader has no keys".to_owned()))?;
+    let identity = identity.ok_or("the leader has no keys")?;
     let (batches, mut written) = mpsc::channel(BATCHES_WAITING);
     let proposer = Proposer {
         proposer: identity.public.id,
@@ -140,10 +136,9 @@ async fn replicate(
     let writing = tokio::task::spawn_blocking(move || write(&day, &proposer, entries, &batches));
     while let Some(batch) = written.recv().await {
         // Propose one at a time, because a batch's number must match its position in the log.
-        let accepted = leader.propose(batch).await;
-        accepted.map_err(|error| RecoveryError::Consensus(error.to_string()))?;
+        leader.propose(batch).await?;
     }
-    let written = writing.await.map_err(|error| RecoveryError::Wrong(error.to_string()))??;
+    let written = writing.await??;
     wait_for_followers(&replicas, &leader).await?;
     for replica in &replicas {
         replica.shutdown().await;
@@ -152,7 +147,7 @@ async fn replicate(
 }
 
 /// Starts a bare consensus replica that stands in for a node and uses that node's Raft log.
-async fn replica(test_bed: &TestBed, node: u32, address: SocketAddr) -> Result<Consensus, RecoveryError> {
+async fn replica(test_bed: &TestBed, node: u32, address: SocketAddr) -> RunResult<Consensus> {
     let folder = test_bed.folder.join(format!("node-{node}")).join("data/raft");
     let cluster = ClusterId(test_bed.founded.trust.election_id().0);
     let config = ConsensusConfig {
@@ -166,8 +161,7 @@ async fn replica(test_bed: &TestBed, node: u32, address: SocketAddr) -> Result<C
         blocking: Arc::new(ThreadPool),
         dialer: Arc::new(TcpDialer),
     };
-    let started = Consensus::start(config, deps, DiscardingApplication::default()).await;
-    let consensus = started.map_err(|error| RecoveryError::Consensus(error.to_string()))?;
+    let consensus = Consensus::start(config, deps, DiscardingApplication::default()).await?;
     let listener = TcpListener::bind(address).await.map_err(io_error(format!("listen on {address}")))?;
     let server = Server::builder().initial_stream_window_size(4 << 20).initial_connection_window_size(16 << 20);
     let serving = server.tcp_nodelay(true).add_service(consensus.raft_service());
@@ -181,7 +175,7 @@ async fn replica(test_bed: &TestBed, node: u32, address: SocketAddr) -> Result<C
     Ok(consensus)
 }
 
-async fn wait_for_leader(replicas: &[Consensus]) -> Result<(Consensus, u64), RecoveryError> {
+async fn wait_for_leader(replicas: &[Consensus]) -> RunResult<(Consensus, u64)> {
     let late = |last: String| RecoveryError::Late { what: "a leader", seconds: WITHIN.as_secs(), last };
     let found = timeout(WITHIN, async {
         loop {
@@ -192,20 +186,20 @@ async fn wait_for_leader(replicas: &[Consensus]) -> Result<(Consensus, u64), Rec
                     return (replica.clone(), status.term);
                 }
             }
-            sleep(super::test_bed::POLL_INTERVAL).await;
+            sleep(POLL_INTERVAL).await;
         }
     });
-    found.await.map_err(|_| late("no node is the leader".to_owned()))
+    found.await.map_err(|_| late("no node is the leader".to_owned()).into())
 }
 
-async fn wait_for_followers(replicas: &[Consensus], leader: &Consensus) -> Result<(), RecoveryError> {
+async fn wait_for_followers(replicas: &[Consensus], leader: &Consensus) -> RunResult {
     let due = leader.status().last_log_index;
     for replica in replicas {
         let mut status = replica.watch_status();
         let there = status.wait_for(|status| status.applied.map(|at| at.index) >= due);
         let there = timeout(WITHIN, there).await;
         let late = RecoveryError::Late { what: "replication", seconds: WITHIN.as_secs(), last: String::new() };
-        there.map_err(|_| late)?.map_err(|error| RecoveryError::Consensus(error.to_string()))?;
+        there.map_err(|_| late)??;
     }
     Ok(())
 }
@@ -237,12 +231,7 @@ struct Proposer {
 }
 
 /// Builds batches of identifications, station by station. This blocks and uses all cores.
-fn write(
-    day: &crate::day::Day,
-    proposer: &Proposer,
-    entries: u64,
-    batches: &mpsc::Sender<Bytes>,
-) -> Result<u64, RecoveryError> {
+fn write(day: &crate::day::Day, proposer: &Proposer, entries: u64, batches: &mpsc::Sender<Bytes>) -> RunResult<u64> {
     let mut written = 0;
     let mut number = 0;
     let mut batch = PendingBatch::default();
@@ -269,13 +258,13 @@ fn write(
     }
     send(batch);
     if written < entries {
-        return Err(RecoveryError::Wrong(format!("the roll only has enough voters for {written} entries")));
+        return Err(format!("the roll only has enough voters for {written} entries").into());
     }
     Ok(written)
 }
 
 /// Builds the records with which a station identifies every voter on its own roll.
-fn identify_station(day: &crate::day::Day, station: u32) -> Result<Vec<Item>, RecoveryError> {
+fn identify_station(day: &crate::day::Day, station: u32) -> RunResult<Vec<Item>> {
     let world = &day.world;
     let Some(desk) = world.desk(station) else { return Ok(Vec::new()) };
     let mut device = desk.device.blocking_lock();

@@ -4,12 +4,11 @@
 //! the organisations add a *new* node, as they would in practice. The time runs from the start of its process until it
 //! has the whole ledger and is ready.
 
-use super::RecoveryError;
 use super::bulk::wait_until_ready;
 use super::report::CatchUp;
 use super::test_bed::TestBed;
 use crate::cluster::node_binary;
-use crate::world::WorldError;
+use crate::error::{OutOfOrder, RunResult};
 use tamga_author::author::{node_add, node_set_role};
 use tamga_device::SubmitOutcome;
 use tamga_ledger::kinds::NodeRole;
@@ -23,15 +22,14 @@ use tokio::time::Instant;
 const NEW: u32 = 4;
 
 /// Adds a node and measures the time that it takes to catch up.
-pub(super) async fn measure(mut test_bed: TestBed) -> Result<CatchUp, RecoveryError> {
-    let organisation = test_bed.founded.organisations.first().ok_or(WorldError::Order("no organisations"))?;
+pub(super) async fn measure(mut test_bed: TestBed) -> RunResult<CatchUp> {
+    let organisation = test_bed.founded.organisations.first().ok_or(OutOfOrder("no organisations"))?;
     let name = organisation.name.clone();
-    let node =
-        generate_node(&OsEntropy, NEW, &format!("{name}/node-{NEW}")).map_err(crate::cluster::ClusterError::from)?;
+    let node = generate_node(&OsEntropy, NEW, &format!("{name}/node-{NEW}"))?;
     decide(&test_bed, &node_add(&name, NodeRole::Learner, node.public.clone())).await?;
 
-    let entries = test_bed.status(1).await.map_err(RecoveryError::Wrong)?.applied_size;
-    let peers: Result<Vec<Peer>, RecoveryError> = test_bed
+    let entries = test_bed.status(1).await?.applied_size;
+    let peers: RunResult<Vec<Peer>> = test_bed
         .cluster
         .nodes
         .iter()
@@ -53,16 +51,14 @@ pub(super) async fn measure(mut test_bed: TestBed) -> Result<CatchUp, RecoveryEr
 }
 
 /// Submits a decision signed by all organisations, and requires it to be accepted.
-async fn decide(test_bed: &TestBed, change: &tamga_ledger::kinds::Governance) -> Result<(), RecoveryError> {
+async fn decide(test_bed: &TestBed, change: &tamga_ledger::kinds::Governance) -> RunResult {
     let organisations = &test_bed.founded.organisations;
     let keys: Vec<_> = organisations.iter().map(|organisation| sign::public_key(&organisation.record)).collect();
-    let draft = test_bed.day.world.scribe.governance(&keys, change).map_err(WorldError::from)?;
-    let shares = organisations.iter().map(|organisation| draft.share(&organisation.record));
-    let shares = shares.collect::<Result<Vec<_>, _>>().map_err(WorldError::from)?;
-    let record = draft.merge(&shares).map_err(WorldError::from)?;
+    let draft = test_bed.day.world.scribe.governance(&keys, change)?;
+    let record = draft.sign(&organisations.iter().map(|organisation| &organisation.record).collect::<Vec<_>>())?;
     // The nodes have restarted since the day began, so their public ports have changed.
     let clients = super::failover::clients(test_bed, &[1, 2, 3])?;
-    let client = clients.first().ok_or_else(|| RecoveryError::Wrong("no node is left".to_owned()))?;
+    let client = clients.first().ok_or("no node is left")?;
     let answered = client.submit_for_verdict(&record).await?;
     match answered.outcome {
         SubmitOutcome::Promised { promise, .. }
@@ -70,6 +66,6 @@ async fn decide(test_bed: &TestBed, change: &tamga_ledger::kinds::Governance) ->
         {
             Ok(())
         }
-        other => Err(RecoveryError::Wrong(format!("a decision about nodes was not accepted: {other:?}"))),
+        other => Err(format!("a decision about nodes was not accepted: {other:?}").into()),
     }
 }

@@ -5,9 +5,11 @@
 //! node is restarted and must catch up before the next kill.
 
 use super::RecoveryError;
+use super::bulk::wait_for_node;
 use super::report::Failover;
-use super::test_bed::{POLL_INTERVAL, TestBed};
+use super::test_bed::TestBed;
 use crate::cluster::NodeProcess;
+use crate::error::RunResult;
 use crate::scale::Size;
 use std::path::Path;
 use std::sync::Arc;
@@ -28,7 +30,7 @@ const WITHIN: Duration = Duration::from_secs(60);
 
 /// Kills the leader `kills` times, and measures each failover. If `silent` is set, the leader is suspended instead of
 /// killed.
-pub(crate) async fn measure(folder: &Path, kills: u32, silent: bool) -> Result<Failover, RecoveryError> {
+pub(crate) async fn measure(folder: &Path, kills: u32, silent: bool) -> RunResult<Failover> {
     let mut test_bed = TestBed::open(folder, Size::at(SCALE)?).await?;
     let mut times_ms = Vec::new();
     let mut next = 0;
@@ -39,7 +41,7 @@ pub(crate) async fn measure(folder: &Path, kills: u32, silent: bool) -> Result<F
     Ok(Failover::from_times(times_ms))
 }
 
-async fn measure_once(test_bed: &mut TestBed, next: &mut u64, silent: bool) -> Result<Duration, RecoveryError> {
+async fn measure_once(test_bed: &mut TestBed, next: &mut u64, silent: bool) -> RunResult<Duration> {
     let ids: Vec<u32> = test_bed.cluster.nodes.iter().map(|node| node.id).collect();
     test_bed
         .wait_for_status(&ids, "one leader", WITHIN, |status| status.leader.is_some() && !status.catching_up)
@@ -51,12 +53,12 @@ async fn measure_once(test_bed: &mut TestBed, next: &mut u64, silent: bool) -> R
             leader = Some(*id);
         }
     }
-    let leader = leader.ok_or_else(|| RecoveryError::Wrong("no node is the leader".to_owned()))?;
+    let leader = leader.ok_or("no node is the leader")?;
     let others: Vec<u32> = ids.iter().copied().filter(|id| *id != leader).collect();
     let clients = clients(test_bed, &others)?;
     // Sign the records in advance, so that signing is not timed.
     let records = records(test_bed, next, WITHIN.as_millis() as u64 / EVERY.as_millis() as u64 / 10).await?;
-    let node = node_of(test_bed, leader)?;
+    let node = test_bed.node_mut(leader)?;
     // Start timing before the signal, so that the figure includes the kernel's work.
     let killed = Instant::now();
     if silent {
@@ -65,30 +67,14 @@ async fn measure_once(test_bed: &mut TestBed, next: &mut u64, silent: bool) -> R
         node.kill().await;
     }
     let took = first_verdict(clients, records, killed).await?;
-    let node = node_of(test_bed, leader)?;
+    let node = test_bed.node_mut(leader)?;
     node.kill().await;
     node.restart()?;
-    let began = Instant::now();
-    while let Err(last) = node.ready().await {
-        node.check_alive()?;
-        if began.elapsed() > WITHIN {
-            return Err(RecoveryError::Late {
-                what: "the killed node to become ready",
-                seconds: WITHIN.as_secs(),
-                last,
-            });
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+    wait_for_node(node, WITHIN).await?;
     Ok(took)
 }
 
-fn node_of(test_bed: &mut TestBed, id: u32) -> Result<&mut NodeProcess, RecoveryError> {
-    let node = test_bed.cluster.nodes.iter_mut().find(|node| node.id == id);
-    node.ok_or_else(|| RecoveryError::Wrong(format!("there is no node {id}")))
-}
-
-pub(crate) fn clients(test_bed: &TestBed, nodes: &[u32]) -> Result<Vec<DeviceClient>, RecoveryError> {
+pub(crate) fn clients(test_bed: &TestBed, nodes: &[u32]) -> RunResult<Vec<DeviceClient>> {
     let options = DeviceOptions { deadline: WITHIN, wait: Duration::from_secs(20), ..DeviceOptions::default() };
     let trust = Arc::new(test_bed.founded.trust.clone());
     let at = |id: &&NodeProcess| nodes.contains(&id.id);
@@ -102,7 +88,7 @@ pub(crate) fn clients(test_bed: &TestBed, nodes: &[u32]) -> Result<Vec<DeviceCli
 
 /// Builds identifications of voters at their home stations. After the last voter it wraps around to the first. The
 /// ledger rejects the repeated identifications, which is harmless because a rejection also counts as a verdict.
-async fn records(test_bed: &TestBed, next: &mut u64, count: u64) -> Result<Vec<Submission>, RecoveryError> {
+async fn records(test_bed: &TestBed, next: &mut u64, count: u64) -> RunResult<Vec<Submission>> {
     let mut records = Vec::new();
     let world = &test_bed.day.world;
     for _ in 0..count {
@@ -114,11 +100,7 @@ async fn records(test_bed: &TestBed, next: &mut u64, count: u64) -> Result<Vec<S
     Ok(records)
 }
 
-async fn first_verdict(
-    clients: Vec<DeviceClient>,
-    records: Vec<Submission>,
-    killed: Instant,
-) -> Result<Duration, RecoveryError> {
+async fn first_verdict(clients: Vec<DeviceClient>, records: Vec<Submission>, killed: Instant) -> RunResult<Duration> {
     let (sender, mut receiver) = mpsc::unbounded_channel();
     let mut asking = JoinSet::new();
     let mut due = interval(EVERY);

@@ -1,12 +1,12 @@
 //! Measures how a large ledger affects its users: verdict latency, write throughput, proof latency and audit speed.
 
-use super::RecoveryError;
 use super::report::InUse;
 use super::test_bed::{TestBed, median};
 use crate::aftermath::{AuditedCopy, examine};
 use crate::cluster::NodeProcess;
 use crate::cluster::probe::get;
 use crate::console::Console;
+use crate::error::{RunResult, io_error};
 use crate::speed::{Load, RunningCluster};
 use tokio::time::Instant;
 
@@ -21,7 +21,7 @@ const PROOFS: u64 = 1_000;
 
 /// Measures latency, throughput, memory use and audit speed on a ledger that has already admitted the first `entries`
 /// voters.
-pub(super) async fn measure(test_bed: TestBed, entries: u64) -> Result<(TestBed, InUse), RecoveryError> {
+pub(super) async fn measure(test_bed: TestBed, entries: u64) -> RunResult<(TestBed, InUse)> {
     let population = &test_bed.day.world.population;
     let voters = (1..=population.size().ordinary).flat_map(|station| population.roll(station));
     let written = usize::try_from(entries).unwrap_or(usize::MAX);
@@ -46,33 +46,33 @@ pub(super) async fn measure(test_bed: TestBed, entries: u64) -> Result<(TestBed,
 }
 
 /// Returns the median latency of an inclusion proof, in ms.
-async fn proofs(test_bed: &TestBed, entries: u64) -> Result<f64, RecoveryError> {
-    let node = test_bed.cluster.nodes.first().ok_or_else(|| RecoveryError::Wrong("no nodes".to_owned()))?;
+async fn proofs(test_bed: &TestBed, entries: u64) -> RunResult<f64> {
+    let node = test_bed.cluster.nodes.first().ok_or("no nodes")?;
     let mut times = Vec::new();
     for number in 0..PROOFS {
         // Spread the requests over the ledger, with a step that is coprime to most sizes.
         let path = format!("/api/v1/proofs/inclusion?leaf={}", number * 7_919_999 % entries);
         let began = Instant::now();
-        let answer = get(node.public_address(), &path).await.map_err(super::io_error("ask for a proof"))?;
+        let answer = get(node.public_address(), &path).await.map_err(io_error("ask for a proof"))?;
         times.push(began.elapsed().as_secs_f64() * 1_000.0);
         if !answer.starts_with("HTTP/1.1 200") {
-            return Err(RecoveryError::Wrong(format!("no proof: {answer}")));
+            return Err(format!("no proof: {answer}").into());
         }
     }
     Ok(median(&mut times))
 }
 
 /// Audits a downloaded copy and returns the number of entries audited per second.
-fn audit(test_bed: &TestBed) -> Result<f64, RecoveryError> {
+fn audit(test_bed: &TestBed) -> RunResult<f64> {
     let url =
         test_bed.cluster.nodes.first().map(|node| format!("http://{}", node.public_address())).unwrap_or_default();
     let copy = test_bed.folder.join("copy");
     let examined = tokio::task::block_in_place(|| examine(&url, &test_bed.day.world.trust, &copy, &Console::default()));
-    let AuditedCopy { report, .. } = examined.map_err(|error| RecoveryError::Wrong(error.to_string()))?;
-    std::fs::remove_dir_all(&copy).map_err(super::io_error("remove the copy"))?;
+    let AuditedCopy { report, .. } = examined?;
+    std::fs::remove_dir_all(&copy).map_err(io_error("remove the copy"))?;
     if report.ok {
         Ok(report.entries as f64 / report.seconds)
     } else {
-        Err(RecoveryError::Wrong(format!("the audit has findings: {:?}", report.findings)))
+        Err(format!("the audit has findings: {:?}", report.findings).into())
     }
 }

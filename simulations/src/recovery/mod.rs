@@ -19,15 +19,14 @@ mod test_bed;
 
 pub use report::{Bulk, CatchUp, Failover, InUse, Report, Restart};
 
+pub(crate) use crate::error::io_error;
 pub(crate) use bulk::wait_until_ready;
 pub(crate) use failover::{clients, measure as measure_failover};
 pub(crate) use test_bed::{TestBed, TestBedSettings};
 
-use crate::cluster::{BinaryError, ClusterError, FoundingError};
-use crate::day::DayError;
+use crate::error::{RunError, RunResult};
 use crate::folder::Folder;
 use crate::scale::ScaleError;
-use crate::world::WorldError;
 use clap::Parser;
 use std::path::{Path, PathBuf};
 use tamga_device::DeviceError;
@@ -67,39 +66,22 @@ pub enum RecoveryError {
     #[error(transparent)]
     Scale(#[from] ScaleError),
     #[error(transparent)]
-    Founding(#[from] FoundingError),
-    #[error(transparent)]
-    Cluster(#[from] ClusterError),
-    #[error(transparent)]
-    Binary(#[from] BinaryError),
-    #[error(transparent)]
     Device(#[from] DeviceError),
     #[error(transparent)]
-    World(#[from] WorldError),
-    #[error(transparent)]
-    Day(#[from] DayError),
-    #[error(transparent)]
-    Folder(#[from] crate::election_day::RunError),
+    Run(#[from] RunError),
     #[error("{what}: {source}")]
     Io { what: String, source: std::io::Error },
-    #[error("consensus: {0}")]
-    Consensus(String),
     #[error("timed out after {seconds} s waiting for {what}: {last}")]
     Late { what: &'static str, seconds: u64, last: String },
     #[error("{0}")]
     Wrong(String),
 }
 
-pub(crate) fn io_error(what: impl Into<String>) -> impl FnOnce(std::io::Error) -> RecoveryError {
-    let what = what.into();
-    |source| RecoveryError::Io { what, source }
-}
-
 /// Runs the measurements that the arguments select.
 ///
 /// # Errors
 /// Fails if a measurement cannot be run. No process is left behind.
-pub async fn run(arguments: &Arguments) -> Result<Report, RecoveryError> {
+pub async fn run(arguments: &Arguments) -> RunResult<Report> {
     let folder = Folder::new(arguments.dir.as_deref(), "recovery")?;
     let mut report = Report::of_this_machine();
     if arguments.kills > 0 {
@@ -113,12 +95,7 @@ pub async fn run(arguments: &Arguments) -> Result<Report, RecoveryError> {
 }
 
 /// Builds a ledger of `entries` entries, and runs the restart, latency, throughput and catch-up measurements on it.
-pub(crate) async fn measure_ledger(
-    folder: &Path,
-    entries: u64,
-    restarts: u32,
-    report: &mut Report,
-) -> Result<(), RecoveryError> {
+pub(crate) async fn measure_ledger(folder: &Path, entries: u64, restarts: u32, report: &mut Report) -> RunResult {
     let ledger = bulk::make(&within(folder, "bulk")?, entries).await?;
     report.bulk = Some(ledger.timings.clone());
     let (test_bed, restart) = restart::measure(ledger, restarts).await?;
@@ -129,7 +106,7 @@ pub(crate) async fn measure_ledger(
     Ok(())
 }
 
-fn within(folder: &Path, name: &str) -> Result<PathBuf, RecoveryError> {
+fn within(folder: &Path, name: &str) -> RunResult<PathBuf> {
     let path = folder.join(name);
     std::fs::create_dir(&path).map_err(io_error(format!("create {}", path.display())))?;
     Ok(path)

@@ -1,17 +1,17 @@
 //! Measures the time from starting a node's process until `/readyz` returns 200, both after a clean shutdown and after
 //! a SIGKILL. The ledger has its full size, and the other nodes keep running.
 
-use super::RecoveryError;
 use super::bulk::{BulkLedger, wait_until_ready};
 use super::report::Restart;
 use super::test_bed::{TestBed, median};
+use crate::error::RunResult;
 use std::time::Instant;
 
 /// The id of the node that is restarted.
 const NODE: u32 = 2;
 
 /// Restarts one node `restarts` times after a clean shutdown, and as many times after a SIGKILL.
-pub(super) async fn measure(ledger: BulkLedger, restarts: u32) -> Result<(TestBed, Restart), RecoveryError> {
+pub(super) async fn measure(ledger: BulkLedger, restarts: u32) -> RunResult<(TestBed, Restart)> {
     let BulkLedger { mut test_bed, timings } = ledger;
     let mut orderly = Vec::new();
     let mut killed = Vec::new();
@@ -30,9 +30,8 @@ pub(super) async fn measure(ledger: BulkLedger, restarts: u32) -> Result<(TestBe
     Ok((test_bed, restart))
 }
 
-async fn measure_once(test_bed: &mut TestBed, kill: bool) -> Result<f64, RecoveryError> {
-    let node = test_bed.cluster.nodes.iter_mut().find(|node| node.id == NODE);
-    let node = node.ok_or_else(|| RecoveryError::Wrong(format!("there is no node {NODE}")))?;
+async fn measure_once(test_bed: &mut TestBed, kill: bool) -> RunResult<f64> {
+    let node = test_bed.node_mut(NODE)?;
     if kill {
         node.kill().await;
     } else {

@@ -1,19 +1,18 @@
 //! A test bed for measurements: a cluster of real nodes with an election whose polls are open.
 
-use super::{RecoveryError, io_error};
+use super::RecoveryError;
 use crate::blueprint::Blueprint;
 use crate::cluster::probe::get;
-use crate::cluster::{
-    Cluster, FoundedElection, FoundingError, Ground, Loopback, NodeProcess, found_election, node_binary,
-};
+use crate::cluster::{Cluster, FoundedElection, Ground, Loopback, NodeProcess, found_election, node_binary};
 use crate::console::Console;
-use crate::day::{Day, DayError};
+use crate::day::Day;
+use crate::error::RunResult;
 use crate::keys::AuthorKeys;
 use crate::nodes::Nodes;
 use crate::population::{Population, Visit, Voter};
 use crate::scale::Size;
 use crate::schedule::Schedule;
-use crate::world::{World, WorldError, WorldInputs};
+use crate::world::World;
 use serde::Deserialize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -63,35 +62,26 @@ pub(crate) struct TestBed {
 
 impl TestBed {
     /// Founds an election of this size under the newest rules, starts its nodes and opens its polls.
-    pub(super) async fn open(folder: &Path, size: Size) -> Result<Self, RecoveryError> {
+    pub(super) async fn open(folder: &Path, size: Size) -> RunResult<Self> {
         Self::open_with(folder, size, TestBedSettings::default()).await
     }
 
     /// Like [`open`](Self::open), but with the given settings.
-    pub(crate) async fn open_with(folder: &Path, size: Size, settings: TestBedSettings) -> Result<Self, RecoveryError> {
+    pub(crate) async fn open_with(folder: &Path, size: Size, settings: TestBedSettings) -> RunResult<Self> {
         let TestBedSettings { ground, nodes, seed, interval } = settings;
         let binary = tokio::task::block_in_place(node_binary)?;
         let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         let interval_ms = u64::try_from(interval.as_millis()).unwrap_or(u64::MAX);
         let schedule = Schedule::new(&size, clock.now_ms(), RATE, interval_ms);
-        let blueprint = Blueprint::parliament(&size, &schedule, RULES_VERSION).map_err(FoundingError::from)?;
+        let blueprint = Blueprint::parliament(&size, &schedule, RULES_VERSION)?;
         let founded = found_election(blueprint, nodes, folder, &entropy)?;
         let population = Population::with_definition(seed, size, &founded.definition);
         let cluster = Cluster::start_on(ground, &founded, folder, &binary).await?;
-        let world = World::new(WorldInputs {
-            population,
-            schedule,
-            definition: founded.definition.clone(),
-            trust: founded.trust.clone(),
-            commission: founded.commission().cloned().ok_or(WorldError::Order("no commission"))?,
-            keys: AuthorKeys::new(&*entropy),
-            clock,
-            entropy: Arc::clone(&entropy),
-        })?;
-        let nodes = Nodes::new(&Arc::new(founded.trust.clone()), &cluster.endpoints(), &entropy, size.stations())
-            .map_err(DayError::from)?;
-        let day = Day::new(world.with_organisations(&founded), nodes, None);
+        let world =
+            World::new(&founded, population, schedule, AuthorKeys::new(&*entropy), clock, Arc::clone(&entropy))?;
+        let nodes = Nodes::new(&Arc::new(founded.trust.clone()), &cluster.endpoints(), &entropy, size.stations())?;
+        let day = Day::new(world, nodes, None);
         let addresses: Vec<_> = cluster.nodes.iter().map(NodeProcess::public_address).collect();
         day.prepare_with_holders(&founded.parts, folder, &addresses, &Console::default()).await?;
         Ok(Self { folder: folder.to_owned(), founded, cluster, day })
@@ -113,7 +103,7 @@ impl TestBed {
         what: &'static str,
         within: Duration,
         good: impl Fn(&Status) -> bool,
-    ) -> Result<(), RecoveryError> {
+    ) -> RunResult {
         let began = Instant::now();
         for node in nodes {
             loop {
@@ -123,12 +113,17 @@ impl TestBed {
                     Err(error) => error,
                 };
                 if began.elapsed() > within {
-                    return Err(RecoveryError::Late { what, seconds: within.as_secs(), last });
+                    return Err(RecoveryError::Late { what, seconds: within.as_secs(), last }.into());
                 }
                 sleep(POLL_INTERVAL).await;
             }
         }
         Ok(())
+    }
+
+    /// Returns the process of node `id`.
+    pub(super) fn node_mut(&mut self, id: u32) -> RunResult<&mut NodeProcess> {
+        self.cluster.nodes.iter_mut().find(|node| node.id == id).ok_or_else(|| format!("there is no node {id}").into())
     }
 
     /// Returns a simulated event in which the voter arrives at their home station.
@@ -153,15 +148,4 @@ pub(crate) struct Status {
 pub(super) fn median(times: &mut [f64]) -> f64 {
     times.sort_by(f64::total_cmp);
     times.get(times.len() / 2).copied().unwrap_or(0.0)
-}
-
-/// Returns the total size of all files in a folder and its subfolders.
-pub(super) fn folder_size(folder: &Path) -> Result<u64, RecoveryError> {
-    let mut sum = 0;
-    for entry in std::fs::read_dir(folder).map_err(io_error(format!("read {}", folder.display())))? {
-        let entry = entry.map_err(io_error(format!("read {}", folder.display())))?;
-        let metadata = entry.metadata().map_err(io_error(format!("look at {}", entry.path().display())))?;
-        sum += if metadata.is_dir() { folder_size(&entry.path())? } else { metadata.len() };
-    }
-    Ok(sum)
 }

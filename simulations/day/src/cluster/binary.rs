@@ -2,31 +2,15 @@
 //! running program.
 
 use super::cargo::{TEST_SELECTION, build};
+use crate::error::{RunResult, io_error};
 use std::path::{Path, PathBuf};
-
-/// An error in locating or building a program.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum BinaryError {
-    /// The path of the running executable is unknown.
-    #[error("cannot locate the running executable: {0}")]
-    Whereabouts(std::io::Error),
-    /// The cargo build failed.
-    #[error("building the program failed: {0}")]
-    Build(String),
-    /// The program does not exist at the expected path.
-    #[error(
-        "{0} does not exist: build the workspace in the same profile (`cargo build --release`), or start this with `cargo demo`"
-    )]
-    Missing(PathBuf),
-}
 
 /// Returns the path of `tamga-node` next to the running executable. When run through cargo, this first builds
 /// `tamga-node` in the current profile.
 ///
 /// # Errors
 /// Fails if the program cannot be built or does not exist.
-pub fn node_binary() -> Result<PathBuf, BinaryError> {
+pub fn node_binary() -> RunResult<PathBuf> {
     program("tamga-simulations", "tamga-node", "tamga-node")
 }
 
@@ -37,8 +21,8 @@ pub fn node_binary() -> Result<PathBuf, BinaryError> {
 ///
 /// # Errors
 /// Fails if the program cannot be built or does not exist.
-pub fn program(asker: &str, package: &str, name: &str) -> Result<PathBuf, BinaryError> {
-    let this = std::env::current_exe().map_err(BinaryError::Whereabouts)?;
+pub fn program(asker: &str, package: &str, name: &str) -> RunResult<PathBuf> {
+    let this = std::env::current_exe().map_err(io_error("cannot locate the running executable"))?;
     let mut folder = this.parent().unwrap_or_else(|| Path::new("."));
     // Cargo puts test executables in `deps`.
     let test = folder.file_name().is_some_and(|last| last == "deps");
@@ -49,7 +33,9 @@ pub fn program(asker: &str, package: &str, name: &str) -> Result<PathBuf, Binary
     if let Some(cargo) = std::env::var_os("CARGO") {
         // The package selection determines the libraries' features. A different one would recompile them all.
         let selection = if test { &TEST_SELECTION[..] } else { &["--package", package, "--package", asker] };
-        build(Path::new(&cargo), folder, selection, &[name]).map_err(BinaryError::Build)?;
+        build(Path::new(&cargo), folder, selection, &[name])
+            .map_err(|error| format!("building the program failed: {error}"))?;
     }
-    if binary.is_file() { Ok(binary) } else { Err(BinaryError::Missing(binary)) }
+    let advice = "build the workspace in the same profile (`cargo build --release`), or start this with `cargo demo`";
+    if binary.is_file() { Ok(binary) } else { Err(format!("{} does not exist: {advice}", binary.display()).into()) }
 }

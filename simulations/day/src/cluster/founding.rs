@@ -1,18 +1,16 @@
 //! The founding ceremony: creates each organisation's keys and certificates, and the genesis record that they all sign.
 
 use crate::blueprint::Blueprint;
-use crate::population::Population;
-use crate::schedule::Schedule;
+use crate::error::RunResult;
 use ed25519_dalek::SigningKey;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_author::author::{AuthorError, GenesisDraft, GenesisPlan};
+use tamga_author::author::{GenesisDraft, GenesisPlan};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{DefinitionPart, Title};
 use tamga_ledger::submission::Submission;
-use tamga_ledger::trust::{Trust, TrustError};
-use tamga_node::provision::{self, GeneratedNode, GeneratedOrganisation, ProvisionError};
+use tamga_ledger::trust::Trust;
+use tamga_node::provision::{self, GeneratedNode, GeneratedOrganisation};
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::Entropy;
 
@@ -58,45 +56,16 @@ impl FoundedElection {
     }
 }
 
-/// An error in founding an election.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum FoundingError {
-    /// A key could not be generated or written.
-    #[error(transparent)]
-    Provision(#[from] ProvisionError),
-    /// The definition or the genesis record could not be built.
-    #[error(transparent)]
-    Author(#[from] AuthorError),
-    /// The genesis record does not verify.
-    #[error(transparent)]
-    Trust(#[from] TrustError),
-}
-
-/// Creates the keys and genesis record of a parliamentary rehearsal under the newest rules. See [`found_election`].
-///
-/// # Errors
-/// Same as [`found_election`].
-pub fn found(
-    population: &Population,
-    schedule: &Schedule,
-    nodes: u32,
-    folder: &Path,
-    entropy: &Arc<dyn Entropy>,
-) -> Result<FoundedElection, FoundingError> {
-    found_election(Blueprint::parliament(population.size(), schedule, RULES_VERSION)?, nodes, folder, entropy)
-}
-
 /// Founds an election with `nodes` organisations and writes their record keys below `folder`.
 ///
 /// # Errors
-/// [`FoundingError`] if a key cannot be written or the ledger would reject the genesis record.
+/// Fails if a key cannot be written or the ledger would reject the genesis record.
 pub fn found_election(
     blueprint: Blueprint,
     nodes: u32,
     folder: &Path,
     entropy: &Arc<dyn Entropy>,
-) -> Result<FoundedElection, FoundingError> {
+) -> RunResult<FoundedElection> {
     let organisations = ORGANISATIONS
         .into_iter()
         .take(nodes as usize)
@@ -114,7 +83,7 @@ pub fn found_with_organisations(
     names: impl IntoIterator<Item = (String, Title)>,
     folder: &Path,
     entropy: &Arc<dyn Entropy>,
-) -> Result<FoundedElection, FoundingError> {
+) -> RunResult<FoundedElection> {
     let Blueprint { rules, parts, definition, genesis } = blueprint;
     let mut generated = Vec::new();
     let mut organisations = Vec::new();
@@ -141,17 +110,20 @@ mod tests {
     use super::*;
     use crate::definition;
     use crate::scale::Size;
+    use crate::schedule::Schedule;
+    use tamga_ledger::judge::RULES_VERSION;
     use tamga_platform::entropy::SeededEntropy;
 
     #[test]
     fn genesis_record_is_marked_as_a_rehearsal_and_signed_by_all() {
         let folder = tempfile::tempdir().unwrap();
         let entropy: Arc<dyn Entropy> = Arc::new(SeededEntropy::new(1));
-        let population = Population::new(1, Size::at(0.01).unwrap());
-        let schedule = Schedule::new(population.size(), 1_000, 500.0, 100);
+        let size = Size::at(0.01).unwrap();
+        let schedule = Schedule::new(&size, 1_000, 500.0, 100);
         for (nodes, quorum) in [(3, 3), (5, 4), (7, 5)] {
             let folder = folder.path().join(nodes.to_string());
-            let founded = found(&population, &schedule, nodes, &folder, &entropy).unwrap();
+            let blueprint = Blueprint::parliament(&size, &schedule, RULES_VERSION).unwrap();
+            let founded = found_election(blueprint, nodes, &folder, &entropy).unwrap();
             assert_eq!(founded.nodes.len(), nodes as usize);
             let election = founded.trust.election();
             assert!(election.origin_prefix.starts_with("rehearsal.") && election.real == 0);

@@ -16,19 +16,20 @@ mod ground;
 pub mod probe;
 mod process;
 
-pub use binary::{BinaryError, node_binary, program};
-pub use founding::{FoundedElection, FoundingError, found, found_election, found_with_organisations};
+pub use binary::{node_binary, program};
+pub use founding::{FoundedElection, found_election, found_with_organisations};
 pub use ground::{Ground, Loopback};
 pub use process::NodeProcess;
 #[doc(hidden)]
 pub use process::read_rss_mib_max;
 
+use crate::error::{RunResult, io_error};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_device::{NodeEndpoint, Transport};
-use tamga_node::config::{ConfigError, Peer};
-use tamga_node::provision::{self, GeneratedNode, ProvisionError};
+use tamga_node::config::Peer;
+use tamga_node::provision::{self, GeneratedNode};
 use tamga_platform::disk::{Disk, OsDisk};
 use tamga_platform::port::ReservedPort;
 use tokio::time::{Instant, sleep};
@@ -36,27 +37,10 @@ use tokio::time::{Instant, sleep};
 /// The time limit for the nodes to elect a leader and become ready.
 const READY_WITHIN: Duration = Duration::from_secs(60);
 
-/// An error in starting or running the cluster.
+/// The error of a node that is no longer running.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ClusterError {
-    /// A node's files could not be written.
-    #[error(transparent)]
-    Provision(#[from] ProvisionError),
-    /// A node's configuration is invalid.
-    #[error(transparent)]
-    Config(#[from] ConfigError),
-    /// The node's program could not be found or built.
-    #[error(transparent)]
-    Binary(#[from] BinaryError),
-    /// An operating system call failed.
-    #[error("{what}: {source}")]
-    Io {
-        /// The operation that failed.
-        what: String,
-        /// The underlying I/O error.
-        source: std::io::Error,
-    },
     /// A node exited unexpectedly.
     #[error("node {node} exited unexpectedly ({status}); its log {log} ends with:\n{tail}")]
     Ended {
@@ -69,23 +53,6 @@ pub enum ClusterError {
         /// The last lines of the node's log.
         tail: String,
     },
-    /// A node did not become ready in time.
-    #[error("node {node} is not ready after {waited_s} s: {what}; its log is {log}")]
-    NotReady {
-        /// The node's id.
-        node: u32,
-        /// The time spent waiting, in seconds.
-        waited_s: u64,
-        /// The reason that the node gives for not being ready.
-        what: String,
-        /// The path of the node's log.
-        log: PathBuf,
-    },
-}
-
-pub(crate) fn io_error(what: impl Into<String>) -> impl FnOnce(std::io::Error) -> ClusterError {
-    let what = what.into();
-    |source| ClusterError::Io { what, source }
 }
 
 /// A set of running nodes. Dropping it kills them.
@@ -96,24 +63,16 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Writes each node's files, starts all nodes, and waits until they are ready.
+    /// Writes each node's files, starts all nodes in the given environment, and waits until they are ready.
     ///
     /// # Errors
     /// Fails if a node cannot be started or does not become ready. No process is left running in that case.
-    pub async fn start(founded: &FoundedElection, folder: &Path, binary: &Path) -> Result<Self, ClusterError> {
-        Self::start_on(Arc::new(Loopback), founded, folder, binary).await
-    }
-
-    /// Like [`start`](Self::start), but runs the nodes in the given environment instead of on loopback.
-    ///
-    /// # Errors
-    /// Same as [`start`](Self::start).
     pub async fn start_on(
         ground: Arc<dyn Ground>,
         founded: &FoundedElection,
         folder: &Path,
         binary: &Path,
-    ) -> Result<Self, ClusterError> {
+    ) -> RunResult<Self> {
         let genesis = folder.join("genesis.cbor");
         provision::write_genesis(&OsDisk, &genesis, &founded.genesis)?;
         for node in &founded.nodes {
@@ -151,13 +110,7 @@ impl Cluster {
     ///
     /// # Errors
     /// Fails if the node's files cannot be written or its process cannot be started.
-    pub fn join(
-        &mut self,
-        node: &GeneratedNode,
-        folder: &Path,
-        binary: &Path,
-        peers: Vec<Peer>,
-    ) -> Result<(), ClusterError> {
+    pub fn join(&mut self, node: &GeneratedNode, folder: &Path, binary: &Path, peers: Vec<Peer>) -> RunResult {
         let id = node.public.id;
         let genesis = folder.join("genesis.cbor");
         let folder = node_folder(folder, id);
@@ -171,7 +124,7 @@ impl Cluster {
         Ok(())
     }
 
-    async fn wait_ready(&mut self) -> Result<(), ClusterError> {
+    async fn wait_ready(&mut self) -> RunResult {
         let began = Instant::now();
         let mut ready = 0;
         while ready < self.nodes.len() {
@@ -183,8 +136,10 @@ impl Cluster {
                 Ok(()) => ready += 1,
                 Err(what) if began.elapsed() > READY_WITHIN => {
                     let waited_s = READY_WITHIN.as_secs();
-                    let log = node.log.clone();
-                    return Err(ClusterError::NotReady { node: node.id, waited_s, what, log });
+                    let log = node.log.display();
+                    return Err(
+                        format!("node {} is not ready after {waited_s} s: {what}; its log is {log}", node.id).into()
+                    );
                 }
                 Err(_) => sleep(Duration::from_millis(50)).await,
             }
@@ -209,12 +164,6 @@ impl Cluster {
     /// Returns [`ClusterError::Ended`] for the first node that has exited.
     pub fn check_alive(&mut self) -> Result<(), ClusterError> {
         self.nodes.iter_mut().try_for_each(NodeProcess::check_alive)
-    }
-
-    /// Returns the highest peak resident memory of any node, in MiB.
-    #[must_use]
-    pub fn rss_mib_max(&self) -> u64 {
-        self.nodes.iter().filter_map(NodeProcess::rss_mib_max).max().unwrap_or(0)
     }
 
     /// Shuts down all nodes and waits for them. A node that does not exit in time is killed.

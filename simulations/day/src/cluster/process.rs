@@ -3,7 +3,8 @@
 //! The child is killed when its handle is dropped, so it does not outlive an error, an interrupt or an unwinding panic.
 //! It is only ever signalled by its own process id.
 
-use super::{ClusterError, Ground, io_error, probe};
+use super::{ClusterError, Ground, probe};
+use crate::error::{RunResult, io_error};
 use serde::Deserialize;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -66,7 +67,7 @@ impl NodeProcess {
         config: &Path,
         folder: &Path,
         peer_port: ReservedPort,
-    ) -> Result<Self, ClusterError> {
+    ) -> RunResult<Self> {
         let log = folder.join("node.log");
         let out = std::fs::File::create(&log).map_err(io_error(format!("create {}", log.display())))?;
         let child = spawn(id, &*ground, binary, config, out)?;
@@ -108,8 +109,8 @@ impl NodeProcess {
     /// ports.
     ///
     /// # Errors
-    /// Returns [`ClusterError::Io`] if the log cannot be opened or the process cannot be started.
-    pub fn restart(&mut self) -> Result<(), ClusterError> {
+    /// Fails if the log cannot be opened or the process cannot be started.
+    pub fn restart(&mut self) -> RunResult {
         let log = &self.log;
         let out = std::fs::File::options().append(true).open(log);
         let out = out.map_err(io_error(format!("open {}", log.display())))?;
@@ -189,8 +190,8 @@ impl NodeProcess {
     /// Reads the node's configuration file.
     ///
     /// # Errors
-    /// Returns [`ClusterError::Config`] if the file cannot be read or is invalid.
-    pub fn config(&self) -> Result<Config, ClusterError> {
+    /// Fails if the file cannot be read or is invalid.
+    pub fn config(&self) -> RunResult<Config> {
         Ok(Config::load(&OsDisk, &self.config)?)
     }
 
@@ -198,7 +199,7 @@ impl NodeProcess {
     ///
     /// # Errors
     /// Fails if the file cannot be read or written.
-    pub fn configure(&self, change: impl FnOnce(&mut Config)) -> Result<(), ClusterError> {
+    pub fn configure(&self, change: impl FnOnce(&mut Config)) -> RunResult {
         let mut config = self.config()?;
         change(&mut config);
         Ok(provision::write_config(&OsDisk, &self.config, &config)?)
@@ -241,13 +242,7 @@ impl NodeProcess {
     }
 }
 
-fn spawn(
-    id: u32,
-    ground: &dyn Ground,
-    binary: &Path,
-    config: &Path,
-    out: std::fs::File,
-) -> Result<Child, ClusterError> {
+fn spawn(id: u32, ground: &dyn Ground, binary: &Path, config: &Path, out: std::fs::File) -> RunResult<Child> {
     let err = out.try_clone().map_err(io_error("share the log file"))?;
     let mut command = match ground.tracer(id).as_slice() {
         [tracer, arguments @ ..] => {

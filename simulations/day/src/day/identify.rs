@@ -1,8 +1,9 @@
 //! Identifies a voter at one device, or at two devices at the same time.
 
-use super::{Day, DayError};
+use super::Day;
+use crate::error::{OutOfOrder, RunResult};
 use crate::population::{Event, Visit};
-use crate::world::{Desk, Device, WorldError};
+use crate::world::{Desk, Device};
 use std::sync::atomic::Ordering;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::promise::Judgement;
@@ -20,7 +21,7 @@ impl Day {
         event: Event,
         intended: Option<Instant>,
         sample: bool,
-    ) -> Result<(), DayError> {
+    ) -> RunResult {
         match event {
             Event::Admission(visit) => {
                 let (began, record, judged) = self.attempt(&visit, intended).await?;
@@ -42,15 +43,11 @@ impl Day {
         Ok(())
     }
 
-    fn desk_of(&self, visit: &Visit) -> Result<&Desk, DayError> {
-        Ok(self.world.desk(visit.station).ok_or(WorldError::Order("a visit to an unknown station"))?)
+    fn desk_of(&self, visit: &Visit) -> RunResult<&Desk> {
+        Ok(self.world.desk(visit.station).ok_or(OutOfOrder("a visit to an unknown station"))?)
     }
 
-    async fn attempt(
-        &self,
-        visit: &Visit,
-        intended: Option<Instant>,
-    ) -> Result<(Instant, RecordId, Judgement), DayError> {
+    async fn attempt(&self, visit: &Visit, intended: Option<Instant>) -> RunResult<(Instant, RecordId, Judgement)> {
         let desk = self.desk_of(visit)?;
         let mut device = desk.device.lock().await;
         self.identify_voter(desk, &mut device, visit, intended).await
@@ -64,7 +61,7 @@ impl Day {
         device: &mut Device,
         visit: &Visit,
         intended: Option<Instant>,
-    ) -> Result<(Instant, RecordId, Judgement), DayError> {
+    ) -> RunResult<(Instant, RecordId, Judgement)> {
         let began = intended.unwrap_or_else(Instant::now);
         let submission: Submission = self.world.identification(desk, device, visit)?;
         let judged = self.submit(desk, &submission).await?;
@@ -72,7 +69,7 @@ impl Day {
         Ok((began, submission.signed.id(), judged))
     }
 
-    async fn submit(&self, desk: &Desk, submission: &Submission) -> Result<Judgement, DayError> {
+    async fn submit(&self, desk: &Desk, submission: &Submission) -> RunResult<Judgement> {
         let device = self.nodes.device_of(desk.unit.station);
         let judged = self.nodes.devices.submit("an identification", device, submission).await?;
         self.last_leaf.fetch_max(judged.leaf.get(), Ordering::Relaxed);
@@ -81,7 +78,7 @@ impl Day {
 
     /// Cuts the power to a station's device and restarts it. The device must recover its identification counter from
     /// disk and fetch the outstanding receipts.
-    pub(super) async fn restart(&self, place: usize, last: bool) -> Result<(), DayError> {
+    pub(super) async fn restart(&self, place: usize, last: bool) -> RunResult {
         let desk = self.desk_at(place)?;
         let number = self.nodes.device_of(desk.unit.station);
         let device = desk.device.lock().await;
@@ -140,13 +137,7 @@ impl Day {
     }
 
     /// Identifies one voter at two stations at once, through two nodes. Exactly one station must admit the voter.
-    async fn race(
-        &self,
-        interval: usize,
-        one: &Visit,
-        other: &Visit,
-        intended: Option<Instant>,
-    ) -> Result<(), DayError> {
+    async fn race(&self, interval: usize, one: &Visit, other: &Visit, intended: Option<Instant>) -> RunResult {
         let (first, second) = if one.station < other.station { (one, other) } else { (other, one) };
         let here = self.desk_of(first)?;
         let there = self.desk_of(second)?;

@@ -27,14 +27,14 @@ pub(crate) use version_4::ProvenDay;
 
 use crate::clock::SimulatedClock;
 use crate::console::Console;
-use crate::holders::HolderError;
+use crate::error::{OutOfOrder, RunResult, io_error};
 use crate::measure::Measures;
-use crate::nodes::{Nodes, NodesError};
-use crate::world::{Desk, World, WorldError};
+use crate::nodes::Nodes;
+use crate::world::{Desk, World};
+use futures::TryFutureExt as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
-use tamga_device::documents::UploadError;
 use tamga_ledger::kinds::DefinitionPart;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::{LeafIndex, TreeHead};
@@ -51,39 +51,7 @@ const STATIONS_AT_ONCE: usize = 256;
 /// The maximum number of devices that restart at the same time after a power cut. Each restarted device fetches two
 /// hours' worth of receipts. Without a limit, the nodes would be too busy to process identifications.
 const RESTARTS_AT_ONCE: usize = 16;
-
-/// An error that stops the simulated day.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum DayError {
-    /// The cluster did not answer, or gave an unexpected answer.
-    #[error(transparent)]
-    Nodes(#[from] NodesError),
-    /// The simulation could not build a record.
-    #[error(transparent)]
-    World(#[from] WorldError),
-    /// A task panicked or was cancelled.
-    #[error("a task of the simulation failed: {0}")]
-    Task(#[from] tokio::task::JoinError),
-    /// An operation of a simulated holder failed.
-    #[error("a holder failed: {0}")]
-    Holder(#[source] Box<dyn std::error::Error + Send + Sync>),
-    /// The temporary storage for hand protocols and cell proofs failed.
-    #[error("cannot store proven protocols: {0}")]
-    Storage(#[source] std::io::Error),
-    /// The simulated time could not be passed to the nodes.
-    #[error("cannot advance the simulated clock: {0}")]
-    Clock(#[source] std::io::Error),
-    /// The nodes did not store the image of a protocol.
-    #[error("cannot upload the image of a protocol: {0}")]
-    Upload(#[from] UploadError),
-}
-
-impl From<HolderError> for DayError {
-    fn from(error: HolderError) -> Self {
-        Self::Holder(Box::new(error))
-    }
-}
+const CLOCK_FAILED: &str = "cannot advance the simulated clock";
 
 /// A simulated election day and all its participants. It is cheap to clone.
 #[derive(Debug, Clone)]
@@ -133,8 +101,9 @@ impl Day {
     ///
     /// # Errors
     /// Returns an error if the day cannot continue. Other unexpected outcomes are recorded as problems in [`Measures`].
-    pub async fn run(&self, parts: &[DefinitionPart], console: &Console) -> Result<LeafIndex, DayError> {
-        self.prepare(parts, console).await?;
+    pub async fn run(&self, parts: &[DefinitionPart], console: &Console) -> RunResult<LeafIndex> {
+        self.define(parts, console).await?;
+        self.enrol_and_open(console).await?;
         self.vote(console).await?;
         let sums = self.count(console).await?;
         self.attach_scans(console).await?;
@@ -146,7 +115,7 @@ impl Day {
     }
 
     /// Fetches all outstanding receipts, including those for the records of the commission and the stations' members.
-    async fn collect_receipts(&self) -> Result<(), DayError> {
+    async fn collect_receipts(&self) -> RunResult {
         for_each(None, 0..self.nodes.devices.count(), STATIONS_AT_ONCE, |device| {
             let day = self.clone();
             async move {
@@ -160,16 +129,7 @@ impl Day {
         .await
     }
 
-    /// Runs the phases of the election that take place before the first voter arrives.
-    ///
-    /// # Errors
-    /// Same as [`run`](Self::run).
-    pub async fn prepare(&self, parts: &[DefinitionPart], console: &Console) -> Result<(), DayError> {
-        self.define(parts, console).await?;
-        self.enrol_and_open(console).await
-    }
-
-    async fn enrol_and_open(&self, console: &Console) -> Result<(), DayError> {
+    async fn enrol_and_open(&self, console: &Console) -> RunResult {
         // A second round has its keys in the definition.
         if self.world.definition.carried_keys().is_none() {
             self.register_keys(console).await?;
@@ -179,25 +139,38 @@ impl Day {
         self.open_stations(console).await
     }
 
+    /// Runs a phase in which every station does its `work`. Each task gets the station's index in the list.
+    async fn run_stations<W>(
+        &self,
+        console: &Console,
+        name: &'static str,
+        at_once: usize,
+        work: impl Fn(Self, usize) -> W,
+    ) -> RunResult
+    where
+        W: Future<Output = RunResult> + Send + 'static,
+    {
+        let phase = console.phase(name, self.world.desks.len() as u64);
+        for_each(Some(&phase), 0..self.world.desks.len(), at_once, |place| work(self.clone(), place).map_ok(|()| 1))
+            .await?;
+        phase.finish("");
+        Ok(())
+    }
+
     /// Submits a record from the commission, requires it to be accepted, and returns its leaf index. The commission's
     /// devices are used in rotation.
-    async fn send(&self, what: &'static str, submission: &Submission) -> Result<LeafIndex, DayError> {
+    async fn send(&self, what: &'static str, submission: &Submission) -> RunResult<LeafIndex> {
         let device = self.next_office.fetch_add(1, Ordering::Relaxed) % self.nodes.offices().max(1);
         self.send_through(device, what, submission).await
     }
 
     /// Submits a record signed by a station's members through the station's device, requires it to be accepted, and
     /// returns its leaf index.
-    async fn send_from(&self, desk: &Desk, what: &'static str, submission: &Submission) -> Result<LeafIndex, DayError> {
+    async fn send_from(&self, desk: &Desk, what: &'static str, submission: &Submission) -> RunResult<LeafIndex> {
         self.send_through(self.nodes.device_of(desk.unit.station), what, submission).await
     }
 
-    async fn send_through(
-        &self,
-        device: usize,
-        what: &'static str,
-        submission: &Submission,
-    ) -> Result<LeafIndex, DayError> {
+    async fn send_through(&self, device: usize, what: &'static str, submission: &Submission) -> RunResult<LeafIndex> {
         let judged = self.nodes.submit_expecting_acceptance(what, device, submission).await?;
         let leaf = judged.leaf;
         let is_expected = |code| {
@@ -212,7 +185,7 @@ impl Day {
 
     /// Waits for a published checkpoint that covers everything sent so far, and returns its head for use in a stage
     /// seal.
-    async fn head(&self) -> Result<TreeHead, DayError> {
+    async fn head(&self) -> RunResult<TreeHead> {
         Ok(self.nodes.checkpoint_over(self.last_leaf()).await?.checkpoint().head())
     }
 
@@ -221,8 +194,8 @@ impl Day {
     }
 
     /// Returns the station at index `place` of the station list.
-    fn desk_at(&self, place: usize) -> Result<&Desk, WorldError> {
-        self.world.desks.get(place).ok_or(WorldError::Order("a station that does not exist"))
+    fn desk_at(&self, place: usize) -> RunResult<&Desk> {
+        Ok(self.world.desks.get(place).ok_or(OutOfOrder("a station that does not exist"))?)
     }
 
     /// Returns whether `flag` only says that a slow machine fell behind compressed hours on the real clock.
@@ -232,10 +205,10 @@ impl Day {
 
     /// Skips to `at_ms` once everything sent so far is published. On the real clock, it waits instead. No record may be
     /// in flight.
-    async fn advance_to(&self, at_ms: u64) -> Result<(), DayError> {
+    async fn advance_to(&self, at_ms: u64) -> RunResult {
         if let Some(clock) = &self.clock {
             self.nodes.checkpoint_over(self.last_leaf()).await?;
-            block_in_place(|| clock.skip_to(at_ms)).map_err(DayError::Clock)?;
+            block_in_place(|| clock.skip_to(at_ms)).map_err(io_error(CLOCK_FAILED))?;
         }
         loop {
             let now_ms = self.world.now_ms();
@@ -248,9 +221,9 @@ impl Day {
     }
 
     /// Ends the simulated time, so that the nodes have the real one from now on.
-    pub(crate) async fn return_to_present(&self) -> Result<(), DayError> {
+    pub(crate) async fn return_to_present(&self) -> RunResult {
         let Some(clock) = &self.clock else { return Ok(()) };
         self.nodes.checkpoint_over(self.last_leaf()).await?;
-        block_in_place(|| clock.skip_to(u64::MAX)).map_err(DayError::Clock)
+        block_in_place(|| clock.skip_to(u64::MAX)).map_err(io_error(CLOCK_FAILED))
     }
 }

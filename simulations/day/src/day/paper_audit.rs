@@ -1,11 +1,11 @@
 //! The paper audit: the plan, the dice roll, and rounds of counting until the audit ends.
 
+use super::Day;
 use super::tasks::for_each;
-use super::{Day, DayError};
 use crate::console::Console;
+use crate::error::{OutOfOrder, RunError, RunResult};
 use crate::holders::HolderOffice;
 use crate::nodes::NodesError;
-use crate::world::WorldError;
 use std::sync::Arc;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{AuditMethod, AuditPlan};
@@ -24,15 +24,16 @@ const UNITS_PER_BOARD: usize = 16;
 const PLAN_DELAY_MS: u64 = 1_000;
 const PLAN_DELAY_MS_MAX: u64 = 64_000;
 
+/// Returns whether the ledger has rejected a plan because the time of its dice roll had passed.
+fn is_too_late(error: &RunError) -> bool {
+    let too_late = Verdict::Refused(Refusal::AuditOutOfOrder);
+    matches!(error.downcast_ref(), Some(NodesError::Refused { verdict, .. }) if *verdict == too_late)
+}
+
 impl Day {
     /// Audits every constituency whose outcome is decided in `state`. `office` is one of the holders, and its audited
     /// ledger state is used to compute the sample of units.
-    pub(super) async fn audit_paper(
-        &self,
-        state: &State,
-        office: &mut HolderOffice,
-        console: &Console,
-    ) -> Result<(), DayError> {
+    pub(super) async fn audit_paper(&self, state: &State, office: &mut HolderOffice, console: &Console) -> RunResult {
         let decided = certain_results(state).into_iter().filter(|result| result.is_decided());
         let constituencies: Vec<u32> = decided.map(|result| result.constituency).collect();
         if constituencies.is_empty() {
@@ -53,7 +54,7 @@ impl Day {
             if pending.is_empty() {
                 return Ok(());
             }
-            let audit = Arc::new(state.paper_audit(&plan).cloned().ok_or(WorldError::Order("no audit plan"))?);
+            let audit = Arc::new(state.paper_audit(&plan).cloned().ok_or(OutOfOrder("no audit plan"))?);
             let boards: Vec<_> = (next_board..).zip(pending.chunks(UNITS_PER_BOARD)).collect();
             next_board += boards.len() as u32;
             if audit.method.is_some() {
@@ -82,18 +83,14 @@ impl Day {
         state: &State,
         constituencies: Vec<u32>,
         method: Option<AuditMethod>,
-    ) -> Result<(RecordId, u64), DayError> {
+    ) -> RunResult<(RecordId, u64)> {
         let mut plan = AuditPlan { constituencies, risk_limit_ppm: RISK_LIMIT_PPM, roll_ms: 0 };
         let mut delay_ms = PLAN_DELAY_MS;
         loop {
             plan.roll_ms = self.world.now_ms() + self.world.trust.election().checkpoint_interval_ms + delay_ms;
             let record = self.world.audit_plan(state, &plan, method)?;
             match self.send("the audit plan", &record).await {
-                Err(DayError::Nodes(NodesError::Refused { verdict, .. }))
-                    if verdict == Verdict::Refused(Refusal::AuditOutOfOrder) && delay_ms < PLAN_DELAY_MS_MAX =>
-                {
-                    delay_ms *= 2;
-                }
+                Err(error) if is_too_late(&error) && delay_ms < PLAN_DELAY_MS_MAX => delay_ms *= 2,
                 sent => return sent.map(|_| (record.signed.id(), plan.roll_ms)),
             }
         }

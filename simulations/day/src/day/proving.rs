@@ -3,9 +3,10 @@
 //! All stations prove their hidden cells before any of them submits, so that the time to accept the proofs does not
 //! include proving them. In between, the records wait in files: the nation's would take about 200 MB of memory.
 
-use super::tasks::for_each;
-use super::{Day, DayError, STATIONS_AT_ONCE};
+use super::{Day, STATIONS_AT_ONCE};
 use crate::console::Console;
+use crate::error::{RunResult, io_error};
+use crate::nodes::is_timeout;
 use crate::report::ProofFigures;
 use crate::world::Desk;
 use std::io;
@@ -19,6 +20,7 @@ use tamga_ledger::verdict::Verdict;
 
 /// How long a station keeps resubmitting a record. Busy nodes defer proofs when many stations finish together.
 const ACCEPTED_WITHIN: Duration = Duration::from_secs(30 * 60);
+const STORAGE_FAILED: &str = "cannot store proven protocols";
 
 /// Stores every station's hand protocol and cell proofs until they are submitted, and measures the cost of proving.
 struct ProofStore {
@@ -60,41 +62,33 @@ impl Day {
         recipients: ShareRecipients,
         folder: &Path,
         console: &Console,
-    ) -> Result<ProofFigures, DayError> {
-        std::fs::create_dir_all(folder).map_err(DayError::Storage)?;
+    ) -> RunResult<ProofFigures> {
+        std::fs::create_dir_all(folder).map_err(io_error(STORAGE_FAILED))?;
         let store = Arc::new(ProofStore { folder: folder.to_owned(), recipients, figures: Mutex::default() });
-        let stations = self.world.desks.len();
-
-        let phase = console.phase("proving hidden counts", stations as u64);
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        for_each(Some(&phase), 0..stations, cores, |place| {
-            let day = self.clone();
+        let prove = |day: Self, place| {
             let store = Arc::clone(&store);
-            async move { tokio::task::spawn_blocking(move || day.prove(place, &store)).await?.map(|()| 1) }
-        })
-        .await?;
-        phase.finish("");
+            async move { tokio::task::spawn_blocking(move || day.prove(place, &store)).await? }
+        };
+        self.run_stations(console, "proving hidden counts", cores, prove).await?;
 
-        let phase = console.phase("hand protocols and proofs", stations as u64);
         let all_proven = Instant::now();
-        for_each(Some(&phase), 0..stations, STATIONS_AT_ONCE, |place| {
-            let day = self.clone();
+        let submit = |day: Self, place| {
             let store = Arc::clone(&store);
-            async move { day.submit_proven(place, &store, all_proven).await.map(|()| 1) }
-        })
-        .await?;
-        phase.finish("");
+            async move { day.submit_proven(place, &store, all_proven).await }
+        };
+        self.run_stations(console, "hand protocols and proofs", STATIONS_AT_ONCE, submit).await?;
 
-        std::fs::remove_dir_all(folder).map_err(DayError::Storage)?;
+        std::fs::remove_dir_all(folder).map_err(io_error(STORAGE_FAILED))?;
         Ok(store.figures().clone())
     }
 
-    fn prove(&self, place: usize, store: &ProofStore) -> Result<(), DayError> {
+    fn prove(&self, place: usize, store: &ProofStore) -> RunResult {
         let desk = self.desk_at(place)?;
         let began = Instant::now();
         let records = self.world.prove_hand_count(desk, &store.recipients)?;
         let seconds = began.elapsed().as_secs_f64();
-        store.save(desk, &records).map_err(DayError::Storage)?;
+        store.save(desk, &records).map_err(io_error(STORAGE_FAILED))?;
 
         let mut figures = store.figures();
         if records.len() > 1 {
@@ -112,14 +106,13 @@ impl Day {
         Ok(())
     }
 
-    async fn submit_proven(&self, place: usize, store: &ProofStore, all_proven: Instant) -> Result<(), DayError> {
+    async fn submit_proven(&self, place: usize, store: &ProofStore, all_proven: Instant) -> RunResult {
         let desk = self.desk_at(place)?;
         let mut index = 0;
-        while let Some(record) = store.load(desk, index).map_err(DayError::Storage)? {
+        while let Some(record) = store.load(desk, index).map_err(io_error(STORAGE_FAILED))? {
             let what = if index == 0 { "a hand protocol" } else { "a proof of hidden cells" };
             while let Err(error) = self.send_from(desk, what, &record).await {
-                let is_timeout = matches!(&error, DayError::Nodes(error) if error.is_timeout());
-                if !is_timeout || all_proven.elapsed() > ACCEPTED_WITHIN {
+                if !is_timeout(&error) || all_proven.elapsed() > ACCEPTED_WITHIN {
                     return Err(error);
                 }
             }

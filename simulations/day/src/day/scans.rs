@@ -1,8 +1,8 @@
 //! Attaches an image of each station's signed protocol, and compares the audit's findings with what was sent.
 
-use super::tasks::for_each;
-use super::{Day, DayError};
+use super::Day;
 use crate::console::Console;
+use crate::error::RunResult;
 use tamga_ledger::documents::{Document, Secrecy};
 use tamga_ledger::submission::Submission;
 use tamga_verify::documents::DocumentReport;
@@ -12,21 +12,14 @@ const UPLOADS_AT_ONCE: usize = 16;
 
 impl Day {
     /// Has every station name the image of its protocol in a record, and upload it unless it shows hidden counts.
-    pub(super) async fn attach_scans(&self, console: &Console) -> Result<(), DayError> {
-        let phase = console.phase("images of protocols", self.world.desks.len() as u64);
-        for_each(Some(&phase), 0..self.world.desks.len(), UPLOADS_AT_ONCE, |place| {
-            let day = self.clone();
-            async move {
-                let desk = day.desk_at(place)?;
-                let scan = day.world.scan_protocol(desk)?;
-                day.send_from(desk, "the record of an image", &scan.record).await?;
-                day.upload(place, &scan.record, &scan.document, scan.secrecy).await?;
-                Ok(1)
-            }
-        })
-        .await?;
-        phase.finish("");
-        Ok(())
+    pub(super) async fn attach_scans(&self, console: &Console) -> RunResult {
+        let attach = |day: Self, place| async move {
+            let desk = day.desk_at(place)?;
+            let scan = day.world.scan_protocol(desk)?;
+            day.send_from(desk, "the record of an image", &scan.record).await?;
+            day.upload(place, &scan.record, &scan.document, scan.secrecy).await
+        };
+        self.run_stations(console, "images of protocols", UPLOADS_AT_ONCE, attach).await
     }
 
     /// Uploads the pages of an accepted record's document that `secrecy` allows, through the node at index `via`.
@@ -36,7 +29,7 @@ impl Day {
         record: &Submission,
         document: &Document,
         secrecy: Secrecy,
-    ) -> Result<(), DayError> {
+    ) -> RunResult {
         let uploaded = self.nodes.new_client(via)?.upload_document(record.signed.id(), document, secrecy).await?;
         // Every simulated document has one page.
         let pages = if uploaded.stored > 0 { &self.measures.stored_pages } else { &self.measures.withheld_pages };

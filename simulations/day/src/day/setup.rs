@@ -1,10 +1,11 @@
 //! The phases before election day: the definition, the keys and the voter roll.
 
+use super::Day;
 use super::tasks::for_each;
-use super::{Day, DayError};
 use crate::console::Console;
+use crate::error::RunResult;
 use crate::keys::MEMBERS;
-use crate::world::{Desk, World, WorldError};
+use crate::world::{Desk, World};
 use tamga_author::author::roll_seal;
 use tamga_ledger::kinds::{DefinitionPart, GRANTS_MAX, KeyGrant};
 
@@ -16,10 +17,10 @@ const STATIONS_PER_REGISTRATION: usize = GRANTS_MAX / (MEMBERS as usize + 2);
 
 impl Day {
     /// Submits the definition's parts one at a time, because they must arrive in order.
-    pub(super) async fn define(&self, parts: &[DefinitionPart], console: &Console) -> Result<(), DayError> {
+    pub(super) async fn define(&self, parts: &[DefinitionPart], console: &Console) -> RunResult {
         let phase = console.phase("definition", parts.len() as u64);
         let world = &self.world;
-        let records = world.scribe.definition(&world.commission, parts).map_err(WorldError::from)?;
+        let records = world.scribe.definition(&world.commission, parts)?;
         for record in &records {
             self.send("a definition part", record).await?;
             phase.advance(1);
@@ -30,7 +31,7 @@ impl Day {
 
     /// Registers the national keys and then the stations' keys. If the election has territorial commissions, they sign
     /// the stations' registrations.
-    pub(super) async fn register_keys(&self, console: &Console) -> Result<(), DayError> {
+    pub(super) async fn register_keys(&self, console: &Console) -> RunResult {
         let world = &self.world;
         let phase = console.phase("keys", world.desks.len() as u64);
         self.register(None, &world.national_grants()).await?;
@@ -53,7 +54,7 @@ impl Day {
         Ok(())
     }
 
-    async fn register(&self, territory: Option<u32>, grants: &[KeyGrant]) -> Result<(), DayError> {
+    async fn register(&self, territory: Option<u32>, grants: &[KeyGrant]) -> RunResult {
         for record in self.world.register_keys(territory, grants)? {
             self.send("a registration of keys", &record).await?;
         }
@@ -61,7 +62,7 @@ impl Day {
     }
 
     /// Submits the voter roll. Stations run concurrently, but each station's chunks are sent in order.
-    pub(super) async fn load_roll(&self, console: &Console) -> Result<(), DayError> {
+    pub(super) async fn load_roll(&self, console: &Console) -> RunResult {
         let size = *self.world.population.size();
         let phase = console.phase("roll", size.roll);
         for_each(Some(&phase), 1..=size.ordinary, AT_ONCE, |station| {
@@ -79,11 +80,11 @@ impl Day {
         Ok(())
     }
 
-    pub(super) async fn seal_roll(&self, console: &Console) -> Result<(), DayError> {
+    pub(super) async fn seal_roll(&self, console: &Console) -> RunResult {
         let phase = console.phase("Roll seal", 1);
         let head = self.head().await?;
         let world = &self.world;
-        let seal = world.scribe.seal(&world.commission, &roll_seal(&head)).map_err(WorldError::from)?;
+        let seal = world.scribe.seal(&world.commission, &roll_seal(&head))?;
         self.send("the Roll seal", &seal).await?;
         phase.advance(1);
         phase.finish("");

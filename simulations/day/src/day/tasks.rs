@@ -1,7 +1,7 @@
 //! Runs tasks with bounded concurrency.
 
-use super::DayError;
 use crate::console::Phase;
+use crate::error::RunResult;
 use tokio::task::JoinSet;
 
 /// Runs `work` on every item, at most `at_once` at a time. Each task returns the number of steps by which it advances
@@ -11,12 +11,12 @@ pub(super) async fn for_each<T, F, W>(
     items: impl IntoIterator<Item = T>,
     at_once: usize,
     mut work: F,
-) -> Result<(), DayError>
+) -> RunResult
 where
     F: FnMut(T) -> W,
-    W: Future<Output = Result<u64, DayError>> + Send + 'static,
+    W: Future<Output = RunResult<u64>> + Send + 'static,
 {
-    let mut tasks: JoinSet<Result<u64, DayError>> = JoinSet::new();
+    let mut tasks: JoinSet<RunResult<u64>> = JoinSet::new();
     let mut items = items.into_iter();
     loop {
         while tasks.len() < at_once

@@ -3,11 +3,12 @@
 //! The commission's holder tests its key and then stays away, so the totals are opened without the commission.
 
 use super::tasks::for_each;
-use super::{Day, DayError, STATIONS_AT_ONCE};
+use super::{Day, STATIONS_AT_ONCE};
 use crate::console::Console;
-use crate::holders::{HolderError, HolderOffice};
+use crate::error::{OutOfOrder, RunResult};
+use crate::holders::HolderOffice;
 use crate::report::{HolderFigures, ProofFigures};
-use crate::world::{HOLDERS, WorldError};
+use crate::world::HOLDERS;
 use std::net::SocketAddr;
 use std::path::Path;
 use tamga_author::counting::ShareRecipients;
@@ -37,7 +38,7 @@ impl Day {
         addresses: &[SocketAddr],
         audits_paper: bool,
         console: &Console,
-    ) -> Result<ProvenDay, DayError> {
+    ) -> RunResult<ProvenDay> {
         self.define(parts, console).await?;
         let (mut offices, recipients) = self.appoint_holders(folder, addresses, console).await?;
         let absent = offices.remove(0).figures();
@@ -69,13 +70,13 @@ impl Day {
             let state = block_in_place(|| second.audit_until(self.last_leaf(), None, |_| true))?;
             self.send("the Results seal", &self.world.seal_results_jointly(&state, &state.head())?).await?;
         }
-        let last = LeafIndex::new(self.last_leaf()).map_err(|_| WorldError::Order("too many records"))?;
+        let last = LeafIndex::new(self.last_leaf()).map_err(|_| OutOfOrder("too many records"))?;
         self.collect_receipts().await?;
         Ok(ProvenDay { last, proofs, holders })
     }
 
-    /// Like [`prepare`](Self::prepare), for an election with holders, who keep their files under `folder` and read the
-    /// ledger from `addresses`.
+    /// Runs the phases before the first voter arrives, in an election with holders. They keep their files under
+    /// `folder`, and read the ledger from `addresses`.
     ///
     /// # Errors
     /// Same as [`run`](Self::run).
@@ -85,7 +86,7 @@ impl Day {
         folder: &Path,
         addresses: &[SocketAddr],
         console: &Console,
-    ) -> Result<(), DayError> {
+    ) -> RunResult {
         self.define(parts, console).await?;
         self.appoint_holders(folder, addresses, console).await?;
         self.enrol_and_open(console).await
@@ -99,7 +100,7 @@ impl Day {
         name: &'static str,
         console: &Console,
         is_ready: impl Fn(&State) -> bool,
-    ) -> Result<State, DayError> {
+    ) -> RunResult<State> {
         let phase = console.phase(name, self.last_leaf() + 1);
         let state = block_in_place(|| office.audit_until(self.last_leaf(), Some(&phase), is_ready))?;
         phase.finish(office.organisation());
@@ -112,7 +113,7 @@ impl Day {
         folder: &Path,
         addresses: &[SocketAddr],
         console: &Console,
-    ) -> Result<(Vec<HolderOffice>, ShareRecipients), DayError> {
+    ) -> RunResult<(Vec<HolderOffice>, ShareRecipients)> {
         let phase = console.phase("holders test their keys", HOLDERS as u64);
         let election = *self.world.scribe.election();
         let mut offices = Vec::new();
@@ -132,10 +133,10 @@ impl Day {
             phase.advance(1);
         }
         phase.finish("");
-        Ok((offices, recipients.ok_or(WorldError::Order("no holders"))?))
+        Ok((offices, recipients.ok_or(OutOfOrder("no holders"))?))
     }
 
-    async fn send_machine_counts(&self, console: &Console) -> Result<(), DayError> {
+    async fn send_machine_counts(&self, console: &Console) -> RunResult {
         let desks = &self.world.desks;
         let places: Vec<usize> = (0..desks.len()).filter(|place| desks[*place].has_scanner()).collect();
         let phase = console.phase("machine counts", places.len() as u64);
@@ -152,7 +153,7 @@ impl Day {
     }
 
     /// Has two organisations confirm the honest protocols that the ledger cannot corroborate.
-    async fn confirm_protocols(&self, office: &mut HolderOffice, console: &Console) -> Result<(), DayError> {
+    async fn confirm_protocols(&self, office: &mut HolderOffice, console: &Console) -> RunResult {
         let state = self.audit(office, "audit before the confirmations", console, |_| true)?;
         let acts = self.world.confirm_protocols(&state)?;
         drop(state);
@@ -168,11 +169,7 @@ impl Day {
 
     /// Brings each holder up to date with the ledger. All holders then work concurrently to open the totals of hidden
     /// cells.
-    async fn release_totals(
-        &self,
-        mut offices: Vec<HolderOffice>,
-        console: &Console,
-    ) -> Result<Vec<HolderOffice>, DayError> {
+    async fn release_totals(&self, mut offices: Vec<HolderOffice>, console: &Console) -> RunResult<Vec<HolderOffice>> {
         for office in &mut offices {
             self.audit(office, "a holder's audit", console, |_| true)?;
         }
@@ -197,7 +194,7 @@ impl Day {
 
     /// Submits the territorial commissions' signed summary tables. Districts go first, because a region's table may be
     /// built from those of its districts.
-    async fn sign_territorial_tables(&self, office: &mut HolderOffice, console: &Console) -> Result<(), DayError> {
+    async fn sign_territorial_tables(&self, office: &mut HolderOffice, console: &Console) -> RunResult {
         let territories = self.world.definition.territories();
         if territories.is_empty() {
             return Ok(());
@@ -215,8 +212,8 @@ impl Day {
     }
 }
 
-fn first_office(offices: &mut [HolderOffice]) -> Result<&mut HolderOffice, HolderError> {
-    offices.first_mut().ok_or(HolderError::Stuck("no holder is present".to_owned()))
+fn first_office(offices: &mut [HolderOffice]) -> RunResult<&mut HolderOffice> {
+    Ok(offices.first_mut().ok_or("no holder is present")?)
 }
 
 /// Returns whether the nodes have published the admission tables, without which the Voting seal is rejected.

@@ -1,8 +1,9 @@
 //! The voting phases, from the zero reports to the last voter abroad.
 
 use super::tasks::for_each;
-use super::{Day, DayError, STATIONS_AT_ONCE};
+use super::{Day, STATIONS_AT_ONCE};
 use crate::console::{Console, Phase};
+use crate::error::{RunError, RunResult};
 use crate::population::{Event, Voter};
 use crate::schedule::{CURVE, HOURS};
 use std::collections::HashSet;
@@ -31,18 +32,18 @@ const RECEIPTS_TIMED: u64 = 1_000;
 struct VotersInFlight {
     permits: Arc<Semaphore>,
     tracker: TaskTracker,
-    failed: Arc<Mutex<Option<DayError>>>,
+    failed: Arc<Mutex<Option<RunError>>>,
     /// The voters whose first identification attempt has not been answered yet. The set stays small, because the number
     /// of concurrent identifications is limited.
     unanswered: Arc<Mutex<HashSet<Voter>>>,
 }
 
 impl VotersInFlight {
-    fn fail(&self, error: DayError) {
+    fn fail(&self, error: RunError) {
         self.failed.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(error);
     }
 
-    fn check(&self) -> Result<(), DayError> {
+    fn check(&self) -> RunResult {
         match self.failed.lock().unwrap_or_else(PoisonError::into_inner).take() {
             Some(error) => Err(error),
             None => Ok(()),
@@ -54,7 +55,7 @@ impl VotersInFlight {
     }
 
     /// Waits for all identifications in progress, and returns the first error.
-    async fn drain(&mut self) -> Result<(), DayError> {
+    async fn drain(&mut self) -> RunResult {
         self.tracker.close();
         self.tracker.wait().await;
         self.tracker = TaskTracker::new();
@@ -63,28 +64,20 @@ impl VotersInFlight {
 }
 
 impl Day {
-    pub(super) async fn open_stations(&self, console: &Console) -> Result<(), DayError> {
-        let phase = console.phase("stations open", self.world.desks.len() as u64);
+    pub(super) async fn open_stations(&self, console: &Console) -> RunResult {
         // The ledger flags a station that opens early.
         self.advance_to(self.world.schedule.opens_ms).await?;
         let seen = self.nodes.checkpoint_over(0).await?.checkpoint().size.get();
-        let places = 0..self.world.desks.len();
-        for_each(Some(&phase), places, STATIONS_AT_ONCE, |place| {
-            let day = self.clone();
-            async move {
-                let desk = day.desk_at(place)?;
-                day.send_from(desk, "a zero report", &day.world.opening(desk, seen)?).await?;
-                Ok(1)
-            }
-        })
-        .await?;
-        phase.finish("");
-        Ok(())
+        let open = |day: Self, place| async move {
+            let desk = day.desk_at(place)?;
+            day.send_from(desk, "a zero report", &day.world.opening(desk, seen)?).await.map(drop)
+        };
+        self.run_stations(console, "stations open", STATIONS_AT_ONCE, open).await
     }
 
     /// Simulates the voting hours, and closes the stations. For each official hour, voters arrive, and the time then
     /// advances to that hour. The embargo has ended when this returns.
-    pub(super) async fn vote(&self, console: &Console) -> Result<(), DayError> {
+    pub(super) async fn vote(&self, console: &Console) -> RunResult {
         let phase = console.phase("identifications", self.world.population.size().voting);
         let at_once = if self.rate.is_some() { VOTERS_WAITING_MAX } else { VOTERS_AT_ONCE };
         let mut in_flight = VotersInFlight {
@@ -94,7 +87,7 @@ impl Day {
             unanswered: Arc::default(),
         };
         // An hour's last steps run while the next hour's voters arrive, but never overtake those of an earlier hour.
-        let mut scanning: Option<JoinHandle<Result<(), DayError>>> = None;
+        let mut scanning: Option<JoinHandle<RunResult>> = None;
         for (interval, (label, _)) in CURVE.iter().enumerate() {
             phase.note(&format!("until {label}"));
             self.admit(interval, &in_flight, &phase).await?;
@@ -116,7 +109,7 @@ impl Day {
     }
 
     /// Starts a task for each voter who arrives during the given interval of the voting day.
-    async fn admit(&self, interval: usize, in_flight: &VotersInFlight, phase: &Phase<'_>) -> Result<(), DayError> {
+    async fn admit(&self, interval: usize, in_flight: &VotersInFlight, phase: &Phase<'_>) -> RunResult {
         let began = Instant::now();
         let sample_every = (self.world.population.size().voting / RECEIPTS_TIMED).max(1);
         for (number, event) in (0_u64..).zip(self.world.population.events(interval)) {
@@ -161,7 +154,7 @@ impl Day {
 
     /// Ends an interval at each open station: its device loses power, and under rules version 3 its scanner sends a
     /// batch. Domestic stations close at 20:00, and stations abroad close after the last interval.
-    async fn end_interval(&self, interval: usize) -> Result<(), DayError> {
+    async fn end_interval(&self, interval: usize) -> RunResult {
         let country_closes = interval + 1 == HOURS;
         let all_close = interval == HOURS;
         let open = (0..self.world.desks.len()).filter(|place| {
@@ -174,7 +167,7 @@ impl Day {
                 let desk = day.desk_at(place)?;
                 let last = all_close || (country_closes && !desk.abroad);
                 if !day.world.has_rules_4() {
-                    day.send_from(desk, "a ballot batch", &day.world.batch(desk, last)?).await?;
+                    day.send_from(desk, "a ballot batch", &day.world.staff(desk).batch(last)?).await?;
                     day.measures.batches.count();
                 }
                 if last {

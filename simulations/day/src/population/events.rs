@@ -116,6 +116,7 @@ impl Population {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::definition::kind_of;
     use crate::scale::Size;
     use crate::schedule::INTERVALS;
     use std::collections::BTreeSet;
@@ -144,7 +145,8 @@ mod tests {
                         (3, vec![visit])
                     }
                 };
-                assert!(visits.iter().all(|visit| population.open_in(visit.station, interval)));
+                let is_abroad = |visit: &Visit| kind_of(population.size(), visit.station) == StationKind::Abroad;
+                assert!(interval < HOURS || visits.iter().all(is_abroad));
                 counts[kind] += 1;
                 if kind < 2 {
                     assert!(admitted.insert(visits[0].voter));

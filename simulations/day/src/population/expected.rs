@@ -16,32 +16,14 @@ pub struct ExpectedTotals {
     pub remote: Vec<Vec<u64>>,
 }
 
-impl ExpectedTotals {
-    /// Returns the total number of ballots in all constituencies.
-    #[must_use]
-    pub fn ballots(&self) -> u64 {
-        self.machine.iter().flatten().sum()
-    }
-}
-
 impl Population {
     /// Computes the expected totals by adding up every voter's ballot. A station's simulated hand count can only differ
-    /// from its machine count if the station has at least `cell_papers_min` ballots.
-    #[must_use]
-    pub fn expected(&self, cell_papers_min: u64) -> ExpectedTotals {
-        self.expected_after_races(cell_papers_min, &BTreeMap::new())
-    }
-
-    /// Like [`expected`](Self::expected), but accounts for voters who were identified at two stations at once.
-    /// `race_winners` maps each such voter to the station that admitted them.
+    /// from its machine count if the station has at least `cell_papers_min` ballots. `race_winners` maps each voter who
+    /// was identified at two stations at once to the station that admitted them.
     ///
     /// The outcome of a race cannot be predicted from the seed. The outcome matters because it affects the counts at
     /// stations that publish their visitors' votes.
-    pub(crate) fn expected_after_races(
-        &self,
-        cell_papers_min: u64,
-        race_winners: &BTreeMap<Voter, u32>,
-    ) -> ExpectedTotals {
+    pub(crate) fn expected(&self, cell_papers_min: u64, race_winners: &BTreeMap<Voter, u32>) -> ExpectedTotals {
         let zeros = |constituency: u32| vec![0_u64; self.positions(constituency)];
         let mut remote: Vec<Vec<u64>> = (1..=self.constituencies.len() as u32).map(zeros).collect();
         let stations = 1..=if self.has_single_ballot { self.size.stations() } else { self.size.ordinary };
@@ -71,7 +53,7 @@ impl Population {
     }
 
     /// Returns how many stations hide ballots of each constituency (index 0 is constituency 1). The arguments are those
-    /// of [`expected_after_races`](Self::expected_after_races).
+    /// of [`expected`](Self::expected).
     pub(crate) fn stations_with_hidden_ballots(
         &self,
         cell_papers_min: u64,
@@ -109,31 +91,32 @@ mod tests {
     use crate::blueprint::Blueprint;
     use crate::scale::Size;
     use crate::schedule::Schedule;
+    use tamga_ledger::judge::RULES_VERSION;
 
     #[test]
     fn presidential_ballot_counts_at_the_station_that_admitted_the_voter_first() {
         let size = Size::at(0.001).unwrap();
-        let blueprint = Blueprint::first_round(&size, &Schedule::new(&size, 1_000, 500.0, 100)).unwrap();
+        let blueprint = Blueprint::president(&size, &Schedule::new(&size, 1_000, 500.0, 100), RULES_VERSION).unwrap();
         let population = Population::with_definition(11, size, &blueprint.definition);
         let visit = (0..size.voting).map(|place| population.visit(place)).find(|visit| visit.remote).unwrap();
         let winner = visit.station % size.stations() + 1;
 
-        let mut own = population.expected(10).own;
+        let mut own = population.expected(10, &BTreeMap::new()).own;
         own[visit.station as usize - 1][population.choice(visit.voter)] -= 1;
         own[winner as usize - 1][population.choice(visit.voter)] += 1;
-        assert_eq!(population.expected_after_races(10, &BTreeMap::from([(visit.voter, winner)])).own, own);
+        assert_eq!(population.expected(10, &BTreeMap::from([(visit.voter, winner)])).own, own);
     }
 
     #[test]
     fn every_ballot_is_counted_once_by_machine_and_by_hand() {
         let population = Population::new(11, Size::at(0.005).unwrap());
-        let expected = population.expected(10);
-        assert_eq!(expected.ballots(), population.size().voting);
+        let expected = population.expected(10, &BTreeMap::new());
+        assert_eq!(expected.machine.iter().flatten().sum::<u64>(), population.size().voting);
         assert_eq!(expected.hand.iter().flatten().sum::<u64>(), population.size().voting);
         let apart: u64 = expected.own.iter().chain(&expected.remote).flatten().sum();
         assert_eq!(apart, population.size().voting);
         assert_ne!(expected.hand, expected.machine);
-        assert_eq!(expected, Population::new(11, Size::at(0.005).unwrap()).expected(10));
+        assert_eq!(expected, Population::new(11, Size::at(0.005).unwrap()).expected(10, &BTreeMap::new()));
         // A few percent of the ballots are invalid.
         let invalid: u64 = expected.machine.iter().filter_map(|row| row.last()).sum();
         assert!(invalid * 100 / population.size().voting < 6 && invalid > 0);

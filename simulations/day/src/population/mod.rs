@@ -20,7 +20,7 @@ pub use expected::ExpectedTotals;
 pub(crate) use expected::add;
 pub use hand::hand_count;
 
-use crate::definition::{self, StationKind, kind_of};
+use crate::definition::{self, StationKind};
 use crate::random::{Permutation, Randomness, below};
 use crate::scale::{REMOTE_2025, Size, VOTED_2025};
 use crate::schedule::{CURVE, HOURS, INTERVALS, cumulative};
@@ -104,12 +104,6 @@ impl Population {
     #[must_use]
     pub const fn size(&self) -> &Size {
         &self.size
-    }
-
-    /// Returns the election's constituencies.
-    #[must_use]
-    pub fn constituencies(&self) -> &[Constituency] {
-        &self.constituencies
     }
 
     /// Returns the number of ballot positions in a constituency, or 0 if it does not exist.
@@ -233,12 +227,6 @@ impl Population {
             StationKind::Abroad => (self.size.ordinary + self.size.remote, self.size.abroad),
         };
         before + below(bits, u64::from(count)) as u32 + 1
-    }
-
-    /// Returns whether a station is still open during the given interval of the simulated day.
-    #[must_use]
-    pub fn open_in(&self, station: u32, interval: usize) -> bool {
-        interval < HOURS || kind_of(&self.size, station) == StationKind::Abroad
     }
 }
 

@@ -1,6 +1,7 @@
 //! The commission's nationwide sums of remote ballots, and of stations' own counts that are too small to show.
 
-use super::{World, WorldError};
+use super::World;
+use crate::error::{OutOfOrder, RunResult};
 use std::sync::{Mutex, PoisonError};
 use tamga_author::author::admitted_root;
 use tamga_author::counting::{Aggregator, CountingError, Opening};
@@ -50,13 +51,8 @@ impl World {
     ///
     /// # Errors
     /// Fails if no cell was added to the total, or if the record cannot be signed.
-    pub fn remote_opening(
-        &self,
-        sums: &Sums,
-        basis: Basis,
-        constituency: u32,
-    ) -> Result<Option<Submission>, WorldError> {
-        let opening = sums.opening(basis, constituency).ok_or(WorldError::Order("a sum without any contributions"))?;
+    pub fn remote_opening(&self, sums: &Sums, basis: Basis, constituency: u32) -> RunResult<Option<Submission>> {
+        let opening = sums.opening(basis, constituency).ok_or(OutOfOrder("a sum without any contributions"))?;
         if (1..self.cell_papers_min).contains(&opening.papers()) {
             return Ok(None);
         }

@@ -1,6 +1,6 @@
 //! One station: its identification device, its ballot scanner and its ballot boxes.
 
-use super::WorldError;
+use crate::error::RunResult;
 use crate::keys::AuthorKeys;
 use ed25519_dalek::SigningKey;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -144,10 +144,7 @@ impl Desk {
     }
 
     /// Builds the scanner's next ballot batch, which commits to the ballots scanned since the previous batch.
-    ///
-    /// # Errors
-    /// Returns [`WorldError::Counting`] if the batch cannot be built.
-    pub fn batch(&self, last: bool) -> Result<BallotBatch, WorldError> {
+    pub fn batch(&self, last: bool) -> RunResult<BallotBatch> {
         let mut boxes = self.boxes();
         let batch = {
             let Boxes { builder, pending, .. } = &mut *boxes;

@@ -24,18 +24,18 @@ pub use organisations::{HOLDERS, THRESHOLD};
 #[doc(hidden)]
 pub use staff::StationStaff;
 
+use crate::cluster::FoundedElection;
 use crate::definition::{FORM, FORM_VERSION};
+use crate::error::{OutOfOrder, RunResult};
 use crate::keys::AuthorKeys;
 use crate::population::{Population, Visit, Voter};
 use crate::schedule::Schedule;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use tamga_author::author::{AuthorError, IdentificationFacts, Mode, RecordBuilder};
-use tamga_author::counting::CountingError;
+use tamga_author::author::{IdentificationFacts, Mode, RecordBuilder};
 use tamga_author::registry::{PersonalNumber, Registry, TagKeys};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::documents::DocumentError;
 use tamga_ledger::ids::{RollLeaf, Tag};
 use tamga_ledger::kinds::{AttestedVoter, Form};
 use tamga_ledger::sign;
@@ -46,24 +46,6 @@ use tamga_platform::entropy::{Entropy, random_bytes};
 
 /// The personal number of the first simulated voter. Real personal numbers never start with 9.
 const PERSONAL_NUMBER_FIRST: u64 = 90_000_000_000_000;
-
-/// An error in building a simulated record. These errors are never caused by the cluster.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum WorldError {
-    /// The record could not be built or signed.
-    #[error(transparent)]
-    Author(#[from] AuthorError),
-    /// The ballots could not be counted, or a commitment to their counts could not be created.
-    #[error(transparent)]
-    Counting(#[from] CountingError),
-    /// The picture of a protocol is not a valid document.
-    #[error(transparent)]
-    Document(#[from] DocumentError),
-    /// The simulation's steps ran in the wrong order.
-    #[error("the simulation is out of order: {0}")]
-    Order(&'static str),
-}
 
 /// The election and all parties outside the cluster.
 #[derive(Debug)]
@@ -100,31 +82,24 @@ pub struct World {
     entropy: Arc<dyn Entropy>,
 }
 
-/// The inputs for creating a [`World`].
-#[derive(Debug)]
-#[expect(missing_docs, reason = "each field is the one of the same name in `World`")]
-pub struct WorldInputs {
-    pub population: Population,
-    pub schedule: Schedule,
-    pub definition: Definition,
-    pub trust: Trust,
-    pub commission: SigningKey,
-    pub keys: AuthorKeys,
-    pub clock: Arc<dyn Clock>,
-    pub entropy: Arc<dyn Entropy>,
-}
-
 impl World {
     /// Creates a world in which nobody has voted yet.
     ///
     /// # Errors
-    /// Returns [`WorldError::Counting`] if ballots cannot be counted under the definition.
-    pub fn new(inputs: WorldInputs) -> Result<Self, WorldError> {
-        let WorldInputs { population, schedule, definition, trust, commission, keys, clock, entropy } = inputs;
+    /// Fails if ballots cannot be counted under the definition.
+    pub fn new(
+        founded: &FoundedElection,
+        population: Population,
+        schedule: Schedule,
+        keys: AuthorKeys,
+        clock: Arc<dyn Clock>,
+        entropy: Arc<dyn Entropy>,
+    ) -> RunResult<Self> {
+        let FoundedElection { definition, trust, .. } = founded;
         let election = *trust.election_id();
         let (registry_half, commission_half) = keys.tags();
         let stations = definition.stations().values();
-        let desks = stations.map(|station| Desk::new(&keys, station, &definition)).collect::<Result<_, _>>()?;
+        let desks = stations.map(|station| Desk::new(&keys, station, definition)).collect::<Result<_, _>>()?;
         // The parliamentary definition has several forms, and the presidential one has only its own.
         let form = definition.form(FORM, FORM_VERSION).or_else(|| definition.forms().values().next());
         Ok(Self {
@@ -132,15 +107,15 @@ impl World {
             registry: Registry::new(election, keys.registry(), Arc::clone(&entropy)),
             tags: TagKeys::new(election, registry_half, commission_half),
             cell_papers_min: u64::from(trust.election().cell_papers_min),
-            form: form.cloned().ok_or(WorldError::Order("no protocol form"))?,
-            organisations: Vec::new(),
+            form: form.cloned().ok_or(OutOfOrder("no protocol form"))?,
+            commission: founded.commission().cloned().ok_or(OutOfOrder("no commission"))?,
+            organisations: founded.organisations.iter().map(|organisation| organisation.record.clone()).collect(),
             is_falsified: false,
             race_winners: Mutex::default(),
             population,
             schedule,
-            definition,
-            trust,
-            commission,
+            definition: definition.clone(),
+            trust: trust.clone(),
             keys,
             desks,
             clock,
@@ -196,10 +171,7 @@ impl World {
     }
 
     /// Builds the records that carry one station's voter roll.
-    ///
-    /// # Errors
-    /// Returns [`WorldError::Author`] if a record cannot be built.
-    pub fn roll(&self, station: u32) -> Result<Vec<Submission>, WorldError> {
+    pub fn roll(&self, station: u32) -> RunResult<Vec<Submission>> {
         let leaves: Vec<RollLeaf> =
             self.population.roll(station).map(|voter| self.tag(Voter(voter)).roll_leaf()).collect();
         if leaves.is_empty() {
@@ -209,10 +181,7 @@ impl World {
     }
 
     /// Builds the identification of a voter at a station's device, with a fresh attestation from the registry.
-    ///
-    /// # Errors
-    /// Returns [`WorldError::Author`] if the record cannot be built.
-    pub fn identification(&self, desk: &Desk, device: &mut Device, visit: &Visit) -> Result<Submission, WorldError> {
+    pub fn identification(&self, desk: &Desk, device: &mut Device, visit: &Visit) -> RunResult<Submission> {
         let voter = AttestedVoter {
             unit: desk.unit,
             device: sign::public_key(&device.key).id(),

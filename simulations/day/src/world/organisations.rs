@@ -1,7 +1,7 @@
 //! The records that organisations and territorial commissions sign since rules version 4.
 
-use super::{Desk, World, WorldError};
-use crate::cluster::FoundedElection;
+use super::{Desk, World};
+use crate::error::{OutOfOrder, RunResult};
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeSet;
 use tamga_author::author::results_seal;
@@ -20,17 +20,9 @@ pub const HOLDERS: usize = 3;
 pub const THRESHOLD: u8 = 2;
 
 impl World {
-    /// Stores the organisations' record keys. Under rules version 4, they are needed to add a second signature to the
-    /// commission's records.
-    #[must_use]
-    pub fn with_organisations(mut self, founded: &FoundedElection) -> Self {
-        self.organisations = founded.organisations.iter().map(|organisation| organisation.record.clone()).collect();
-        self
-    }
-
     /// Returns the key of the organisation that adds the second signature to the commission's records.
-    fn second_signer(&self) -> Result<&SigningKey, WorldError> {
-        self.organisations.get(1).ok_or(WorldError::Order("no second organisation"))
+    fn second_signer(&self) -> RunResult<&SigningKey> {
+        Ok(self.organisations.get(1).ok_or(OutOfOrder("no second organisation"))?)
     }
 
     /// Returns the names of the organisations that act as holders.
@@ -39,10 +31,7 @@ impl World {
     }
 
     /// Builds the record that names the holders, signed by all organisations.
-    ///
-    /// # Errors
-    /// [`WorldError::Author`] if the record cannot be signed.
-    pub fn name_holders(&self, holders: Vec<Holder>) -> Result<Submission, WorldError> {
+    pub fn name_holders(&self, holders: Vec<Holder>) -> RunResult<Submission> {
         let signers: Vec<&SigningKey> = self.organisations.iter().collect();
         Ok(self.scribe.write(Scope::Election, &signers, &Holders { threshold: THRESHOLD, holders })?)
     }
@@ -75,10 +64,7 @@ impl World {
 
     /// Builds the records that register these keys. Their author is the commission of `territory`, or the central
     /// commission if that is `None`.
-    ///
-    /// # Errors
-    /// [`WorldError`] if a record cannot be signed.
-    pub fn register_keys(&self, territory: Option<u32>, grants: &[KeyGrant]) -> Result<Vec<Submission>, WorldError> {
+    pub fn register_keys(&self, territory: Option<u32>, grants: &[KeyGrant]) -> RunResult<Vec<Submission>> {
         let author = territory.map_or_else(|| self.commission.clone(), |number| self.keys.territory(number));
         if !self.has_rules_4() {
             return Ok(self.scribe.register_keys(&author, grants)?);
@@ -87,7 +73,7 @@ impl World {
     }
 
     /// Builds a territorial commission's summary table from the protocols in an audited state.
-    pub(crate) fn territorial_table(&self, state: &State, territory: u32) -> Result<Submission, WorldError> {
+    pub(crate) fn territorial_table(&self, state: &State, territory: u32) -> RunResult<Submission> {
         let table = compute_territorial_table(state, territory, 1, &self.form, &state.legal());
         Ok(self.scribe.write(Scope::Election, &[&self.keys.territory(territory)], &table)?)
     }
@@ -95,17 +81,14 @@ impl World {
     /// Builds the acts in which the commission and a second organisation confirm the hand protocols that the ledger
     /// cannot corroborate (rules version 5). They confirm a protocol only if its station counted the ballots honestly.
     /// Each act comes with the document that it names.
-    ///
-    /// # Errors
-    /// [`WorldError`] if a record cannot be signed.
-    pub fn confirm_protocols(&self, state: &State) -> Result<Vec<(Submission, Document)>, WorldError> {
+    pub fn confirm_protocols(&self, state: &State) -> RunResult<Vec<(Submission, Document)>> {
         let causes = certain_results(state).into_iter().flat_map(|result| result.bound.causes);
         let unconfirmed = causes.filter(|cause| cause.remedy == Remedy::Confirmation).flat_map(|cause| cause.units);
         let mut units: BTreeSet<UnitId> = unconfirmed.map(|listed| listed.unit).collect();
         units.retain(|unit| !self.falsifies(unit.station));
         let confirm = |unit: UnitId| {
             let protocol = state.unit(unit).and_then(|recorded| recorded.protocol(Basis::Hand));
-            let protocol = protocol.ok_or(WorldError::Order("a confirmation before the hand protocol"))?.id;
+            let protocol = protocol.ok_or(OutOfOrder("a confirmation before the hand protocol"))?.id;
             let text = format!("Demo: the ballots of station {} match its signed voter list.\n", unit.station);
             let document = Document::from_file(text.as_bytes())?;
             let act = LegalAct {
@@ -124,10 +107,7 @@ impl World {
     }
 
     /// Builds the Results seal from an audited state, signed by the commission and a second organisation.
-    ///
-    /// # Errors
-    /// [`WorldError`] if the record cannot be signed.
-    pub fn seal_results_jointly(&self, state: &State, head: &TreeHead) -> Result<Submission, WorldError> {
+    pub fn seal_results_jointly(&self, state: &State, head: &TreeHead) -> RunResult<Submission> {
         let seal = results_seal(head, results_digest(state, self.now_ms()));
         let signers = [&self.commission, self.second_signer()?];
         let draft = self.scribe.draft(Scope::Election, &signers.map(tamga_ledger::sign::public_key), &seal)?;

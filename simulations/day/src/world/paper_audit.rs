@@ -1,6 +1,7 @@
 //! The paper ballots, the scanners that may misread them on purpose, and the records of the paper audit.
 
-use super::{Desk, World, WorldError};
+use super::{Desk, World};
+use crate::error::{OutOfOrder, RunResult};
 use crate::population::hand_count;
 use crate::random::below;
 use ed25519_dalek::SigningKey;
@@ -83,25 +84,25 @@ impl World {
         state: &State,
         plan: &AuditPlan,
         method: Option<AuditMethod>,
-    ) -> Result<Submission, WorldError> {
+    ) -> RunResult<Submission> {
         let signers: Vec<&SigningKey> = self.organisations.iter().collect();
         let keys: Vec<_> = self.organisations.iter().map(public_key).collect();
         Ok(self.scribe.audit_plan_with(&keys, plan, method)?.with_claim(state, self.now_ms())?.sign(&signers)?)
     }
 
     /// Simulates the dice roll that seeds the paper audit, and builds the record for it.
-    pub(crate) fn audit_seed(&self, plan: RecordId) -> Result<Submission, WorldError> {
+    pub(crate) fn audit_seed(&self, plan: RecordId) -> RunResult<Submission> {
         let dice = (0..DICE).map(|die| below(self.population.randomness().fact("dice", die), 10).to_string()).collect();
         let signers: Vec<&SigningKey> = self.organisations.iter().collect();
         Ok(self.scribe.write(Scope::Election, &signers, &AuditSeed { plan, dice })?)
     }
 
-    fn record_key_of(&self, organisation: u32) -> Result<&SigningKey, WorldError> {
-        self.organisations.get(organisation as usize).ok_or(WorldError::Order("too few organisations for a board"))
+    fn record_key_of(&self, organisation: u32) -> RunResult<&SigningKey> {
+        Ok(self.organisations.get(organisation as usize).ok_or(OutOfOrder("too few organisations for a board"))?)
     }
 
     /// Builds the records in which the organisations give their members of `boards` a key for the assigned units.
-    pub(crate) fn delegate_boards(&self, boards: &[(u32, &[PendingCount])]) -> Result<Vec<Submission>, WorldError> {
+    pub(crate) fn delegate_boards(&self, boards: &[(u32, &[PendingCount])]) -> RunResult<Vec<Submission>> {
         let mut records = Vec::new();
         for organisation in BOARD_ORGANISATIONS {
             let record_key = self.record_key_of(organisation)?;
@@ -122,15 +123,10 @@ impl World {
 
     /// Counts the piles that `pending` names, and builds the record. The members of `board` sign it with their own
     /// keys, or with their organisations' record keys if the plan has no method.
-    pub(crate) fn audit_count(
-        &self,
-        audit: &PaperAudit,
-        board: u32,
-        pending: &PendingCount,
-    ) -> Result<Submission, WorldError> {
+    pub(crate) fn audit_count(&self, audit: &PaperAudit, board: u32, pending: &PendingCount) -> RunResult<Submission> {
         let unit = pending.unit;
         let found = self.desk(unit.station).zip(audit.frozen.units.get(&unit));
-        let (desk, frozen) = found.ok_or(WorldError::Order("a count of a unit that is not under audit"))?;
+        let (desk, frozen) = found.ok_or(OutOfOrder("a count of a unit that is not under audit"))?;
         let bag = self.ballot_bag(desk);
         let counts_of = |constituency: u32| {
             bag.counts.get(&constituency).cloned().unwrap_or_else(|| vec![0; self.population.positions(constituency)])

@@ -1,6 +1,7 @@
 //! Draws a picture of a station's paper protocol, and builds the record that names it.
 
-use super::{Desk, World, WorldError};
+use super::{Desk, World};
+use crate::error::{OutOfOrder, RunResult};
 use flate2::write::ZlibEncoder;
 use flate2::{Compression, Crc};
 use std::io::{self, Write as _};
@@ -35,10 +36,10 @@ pub struct Scan {
 impl World {
     /// Scans the station's signed hand protocol. The remote ballots are on a separate sheet, which is not scanned.
     #[doc(hidden)]
-    pub fn scan_protocol(&self, desk: &Desk) -> Result<Scan, WorldError> {
-        let (id, protocol) = desk.boxes().hand_protocol.clone().ok_or(WorldError::Order("a scan of no protocol"))?;
+    pub fn scan_protocol(&self, desk: &Desk) -> RunResult<Scan> {
+        let (id, protocol) = desk.boxes().hand_protocol.clone().ok_or(OutOfOrder("a scan of no protocol"))?;
         let page = draw_protocol(desk.unit.station, &protocol, &self.random());
-        let picture = encode_png(&page).map_err(|_| WorldError::Order("a picture that cannot be compressed"))?;
+        let picture = encode_png(&page).map_err(|_| OutOfOrder("a picture that cannot be compressed"))?;
         let document = Document::from_pages(&[NewPage { is_own_sheet: true, ..NewPage::main(&picture) }])?;
         let body = Countersign {
             target: Maybe(Some(id)),

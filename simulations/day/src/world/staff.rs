@@ -2,9 +2,10 @@
 //!
 //! The simulated members only supply figures. The station program's own [`UnitRecords`] turns them into records.
 
+use super::Sums;
 use super::desk::{Boxes, Desk};
-use super::{Sums, WorldError};
 use crate::definition::FORM;
+use crate::error::{OutOfOrder, RunResult};
 use crate::keys::AuthorKeys;
 use crate::population::hand_count;
 use crate::random::Randomness;
@@ -19,7 +20,7 @@ use tamga_ledger::trust::Trust;
 use tamga_station::filing::{UnitRecords, VoterFigures};
 use tamga_station::{Field, Figures};
 
-/// One station's members and scanner. [`World`](super::World) documents the methods of the same names.
+/// One station's members and scanner.
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct StationStaff<'a> {
@@ -37,12 +38,15 @@ pub struct StationStaff<'a> {
 
 #[doc(hidden)]
 impl StationStaff<'_> {
-    pub fn batch(&self, last: bool) -> Result<Submission, WorldError> {
+    /// Builds the next ballot batch of a scanner that sends its own records, as all scanners do under rules version 3.
+    pub fn batch(&self, last: bool) -> RunResult<Submission> {
         let batch = self.desk.batch(last)?;
         Ok(self.builder.ballot_batch(&self.keys.scanner(self.desk.unit.station), self.desk.unit, &batch)?)
     }
 
-    pub fn closing(&self, salt: Nonce) -> Result<Submission, WorldError> {
+    /// Builds the final report that follows a scanner's own last [`batch`](Self::batch). It includes the salted digest
+    /// of the scanner's protocol.
+    pub fn closing(&self, salt: Nonce) -> RunResult<Submission> {
         let mut boxes = self.desk.boxes();
         if self.desk.has_scanner() {
             let (protocol, _) = self.fill_in_protocol(&boxes, &boxes.counted)?;
@@ -54,19 +58,24 @@ impl StationStaff<'_> {
         self.sign(self.desk.unit, &close_phase(self.list_total, boxes.counters, digest))
     }
 
-    pub fn machine_protocol(&self) -> Result<Submission, WorldError> {
+    /// Signs the scanner's protocol that the unit committed to in its [`closing`](Self::closing).
+    pub fn machine_protocol(&self) -> RunResult<Submission> {
         let protocol = self.desk.boxes().machine_protocol.clone();
-        self.sign_protocol(&protocol.ok_or(WorldError::Order("a machine protocol before the final report"))?)
+        self.sign_protocol(&protocol.ok_or(OutOfOrder("a machine protocol before the final report"))?)
     }
 
-    pub fn own_opening(&self) -> Result<Option<Submission>, WorldError> {
+    /// Builds the record that reveals the sum of a scanner's own batches for the station's constituency. Returns `None`
+    /// if that count must stay hidden.
+    pub fn own_opening(&self) -> RunResult<Option<Submission>> {
         let boxes = self.desk.boxes();
         let Some(home) = self.shown_constituency(&boxes) else { return Ok(None) };
-        let opening = boxes.builder.opening(home).ok_or(WorldError::Order("an opening before the last batch"))?;
+        let opening = boxes.builder.opening(home).ok_or(OutOfOrder("an opening before the last batch"))?;
         self.sign(self.desk.unit, &opening.body()).map(Some)
     }
 
-    pub fn hand_protocol(&self, sums: &Sums) -> Result<Submission, WorldError> {
+    /// Builds the hand protocol under rules version 3, after the last batch. The openings of its hidden cells and of
+    /// the scanner's are added to the commission's `sums`.
+    pub fn hand_protocol(&self, sums: &Sums) -> RunResult<Submission> {
         let (protocol, openings) = self.count_by_hand()?;
         for opening in &openings {
             sums.add(opening)?;
@@ -75,13 +84,13 @@ impl StationStaff<'_> {
         let shown = self.shown_constituency(&boxes);
         for constituency in self.definition.constituencies().iter().filter(|one| Some(one.number) != shown) {
             let opening = boxes.builder.opening(constituency.number);
-            sums.add(&opening.ok_or(WorldError::Order("a hand count before the last batch"))?)?;
+            sums.add(&opening.ok_or(OutOfOrder("a hand count before the last batch"))?)?;
         }
         Ok(protocol)
     }
 
     /// Has all members sign a record about `unit`.
-    pub(super) fn sign(&self, unit: UnitId, body: &impl Body) -> Result<Submission, WorldError> {
+    pub(super) fn sign(&self, unit: UnitId, body: &impl Body) -> RunResult<Submission> {
         Ok(self.builder.write(
             Scope::Unit(unit),
             &self.keys.members(self.desk.unit.station).iter().collect::<Vec<_>>(),
@@ -100,7 +109,7 @@ impl StationStaff<'_> {
     }
 
     /// Counts the ballots, and returns the signed protocol and the openings of its cells.
-    pub(super) fn count_by_hand(&self) -> Result<(Submission, Vec<Opening>), WorldError> {
+    pub(super) fn count_by_hand(&self) -> RunResult<(Submission, Vec<Opening>)> {
         let mut boxes = self.desk.boxes();
         let mut counts = boxes.counted.clone();
         if let Some(randomness) = self.miscounts
@@ -115,7 +124,7 @@ impl StationStaff<'_> {
         Ok((record, openings))
     }
 
-    fn sign_protocol(&self, protocol: &Protocol) -> Result<Submission, WorldError> {
+    fn sign_protocol(&self, protocol: &Protocol) -> RunResult<Submission> {
         let members = self.keys.members(self.desk.unit.station);
         Ok(self.builder.protocol(&members.iter().collect::<Vec<_>>(), self.desk.unit, self.form, protocol, None)?)
     }
@@ -127,11 +136,7 @@ impl StationStaff<'_> {
     }
 
     /// Types `counts` into the station program, together with the lines that it cannot fill in itself.
-    fn fill_in_protocol(
-        &self,
-        boxes: &Boxes,
-        counts: &CountsByConstituency,
-    ) -> Result<(Protocol, Vec<Opening>), WorldError> {
+    fn fill_in_protocol(&self, boxes: &Boxes, counts: &CountsByConstituency) -> RunResult<(Protocol, Vec<Opening>)> {
         let filing = self.filing();
         let sheet = filing.sheet(self.form, counts.keys().copied());
         let figure = |value: u64| u32::try_from(value).unwrap_or(u32::MAX);

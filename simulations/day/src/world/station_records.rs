@@ -1,11 +1,11 @@
 //! The records that a station's members sign: the zero report, the closing form, the scanner's counts and the hand
 //! protocol.
 
-use super::{Desk, StationStaff, Sums, World, WorldError};
+use super::{Desk, StationStaff, World};
+use crate::error::RunResult;
 use ed25519_dalek::SigningKey;
 use tamga_author::author::{close_phase, open_phase};
 use tamga_author::counting::{ShareRecipients, UnitSeed};
-use tamga_ledger::ids::Nonce;
 use tamga_ledger::kinds::{MemberRole, Setup, UnitSetup};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
@@ -16,7 +16,8 @@ impl World {
         self.keys.members(desk.unit.station)
     }
 
-    fn staff<'a>(&'a self, desk: &'a Desk) -> StationStaff<'a> {
+    /// Returns a station's members and scanner.
+    pub fn staff<'a>(&'a self, desk: &'a Desk) -> StationStaff<'a> {
         StationStaff {
             builder: &self.scribe,
             trust: &self.trust,
@@ -37,10 +38,7 @@ impl World {
     }
 
     /// Builds a station's zero report, the record that it submits when it opens.
-    ///
-    /// # Errors
-    /// Returns [`WorldError::Author`] if the record cannot be built.
-    pub fn opening(&self, desk: &Desk, checkpoint_size_seen: u64) -> Result<Submission, WorldError> {
+    pub fn opening(&self, desk: &Desk, checkpoint_size_seen: u64) -> RunResult<Submission> {
         let members = self.members(desk);
         let mut phase = open_phase(self.list_total(desk));
         phase.checkpoint_size_seen = checkpoint_size_seen;
@@ -58,7 +56,7 @@ impl World {
     ///
     /// # Errors
     /// Fails if the scanner's counts cannot be committed to, or if a record cannot be built.
-    pub fn close_station(&self, desk: &Desk) -> Result<Vec<Submission>, WorldError> {
+    pub fn close_station(&self, desk: &Desk) -> RunResult<Vec<Submission>> {
         let mut boxes = desk.boxes();
         let mut records = Vec::new();
         if desk.has_scanner() {
@@ -78,10 +76,7 @@ impl World {
 
     /// Builds the record that reveals the scanner's counts from [`close_station`](Self::close_station). Returns `None`
     /// if the station program would not send it before the hand protocol.
-    ///
-    /// # Errors
-    /// Returns [`WorldError::Author`] if the record cannot be built.
-    pub fn scanner_opening(&self, desk: &Desk) -> Result<Option<Submission>, WorldError> {
+    pub fn scanner_opening(&self, desk: &Desk) -> RunResult<Option<Submission>> {
         let boxes = desk.boxes();
         let scanned = boxes.counted.values().flatten().sum();
         let voters = self.staff(desk).voter_figures(&boxes);
@@ -90,54 +85,11 @@ impl World {
         safe.map(|opening| self.staff(desk).sign(desk.unit, opening)).transpose()
     }
 
-    /// Builds the next ballot batch of a scanner that sends its own records, as all scanners do under rules version 3.
-    ///
-    /// # Errors
-    /// Fails if the batch or its record cannot be built.
-    pub fn batch(&self, desk: &Desk, last: bool) -> Result<Submission, WorldError> {
-        self.staff(desk).batch(last)
-    }
-
-    /// Builds the final report that follows a scanner's own last [`batch`](Self::batch). It includes the salted digest
-    /// of the scanner's protocol.
-    ///
-    /// # Errors
-    /// Fails if the protocol or the record cannot be built.
-    pub fn closing(&self, desk: &Desk, salt: Nonce) -> Result<Submission, WorldError> {
-        self.staff(desk).closing(salt)
-    }
-
-    /// Signs the scanner's protocol that the unit committed to in its [`closing`](Self::closing).
-    ///
-    /// # Errors
-    /// Returns [`WorldError::Order`] if the final report has not been built yet.
-    pub fn machine_protocol(&self, desk: &Desk) -> Result<Submission, WorldError> {
-        self.staff(desk).machine_protocol()
-    }
-
-    /// Builds the record that reveals the sum of a scanner's own batches for the station's constituency. Returns `None`
-    /// if that count must stay hidden.
-    ///
-    /// # Errors
-    /// Fails if the last batch has not been built yet, or if the record cannot be signed.
-    pub fn own_opening(&self, desk: &Desk) -> Result<Option<Submission>, WorldError> {
-        self.staff(desk).own_opening()
-    }
-
-    /// Builds the hand protocol under rules version 3. The openings of its hidden cells and of the scanner's are added
-    /// to the commission's `sums`.
-    ///
-    /// # Errors
-    /// Fails if the last batch has not been built yet, or if the record cannot be built.
-    pub fn hand_protocol(&self, desk: &Desk, sums: &Sums) -> Result<Submission, WorldError> {
-        self.staff(desk).hand_protocol(sums)
-    }
-
     /// Builds the hand protocol under rules version 4, followed by the proofs of its hidden cells, if it has any.
     ///
     /// # Errors
-    /// [`WorldError`] if a cell cannot be proven or a record cannot be signed.
-    pub fn prove_hand_count(&self, desk: &Desk, recipients: &ShareRecipients) -> Result<Vec<Submission>, WorldError> {
+    /// Fails if a cell cannot be proven or a record cannot be signed.
+    pub fn prove_hand_count(&self, desk: &Desk, recipients: &ShareRecipients) -> RunResult<Vec<Submission>> {
         let (protocol, openings) = self.staff(desk).count_by_hand()?;
         let members = self.members(desk);
         let proofs = self.scribe.cell_proofs(&members.iter().collect::<Vec<_>>(), desk.unit, recipients, &openings)?;
