@@ -10,6 +10,6 @@
 
 pub mod admin;
 pub mod holder;
-mod live_pages;
+pub mod live_pages;
 pub mod office;
 pub mod start;

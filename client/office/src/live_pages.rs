@@ -37,24 +37,32 @@ impl From<Failure> for Translations {
     }
 }
 
+/// Binds a server for `pages` on this machine. Its address has a new secret token.
+pub async fn bind_pages(port: u16, pages: Router, output: &Output) -> Result<LocalServer, Failure> {
+    let token = hex::encode(random_bytes::<32>(&OsEntropy));
+    let server = LocalServer::bind(port, token, output.language()).await.map_err(library_error)?;
+    server.handle().mount(pages);
+    Ok(server)
+}
+
+/// Tells the user to open an address that has a secret token.
+pub fn describe_private_address(address: &str, output: &Output) -> String {
+    say!(
+        output.language(),
+        "Open this address in a browser on this machine, and do not show it to anyone:\n{address}",
+        address
+    )
+}
+
 /// Serves `pages` on the loopback address, and prints their address. Returns when the program is asked to stop.
 pub(crate) async fn serve_pages(command: &str, browser: &BrowserArgs, pages: Router, output: &Output) -> CliResult {
-    let language = output.language();
-    let token = hex::encode(random_bytes::<32>(&OsEntropy));
-    let server = LocalServer::bind(browser.port, token, language).await.map_err(library_error)?;
     let assets = Router::new()
         .route("/live.js", get(async || script(include_str!("live.js"))))
         .route("/live.css", get(async || stylesheet(include_str!("live.css"))));
-    server.handle().mount(pages.merge(assets));
+    let server = bind_pages(browser.port, pages.merge(assets), output).await?;
     let stop = stop_requested().map_err(library_error)?;
     let address = &server.handle().address();
-    output.print(command, "serving", &json!({ "address": address }), || {
-        say!(
-            language,
-            "Open this address in a browser on this machine, and do not show it to anyone:\n{address}",
-            address
-        )
-    });
+    output.print(command, "serving", &json!({ "address": address }), || describe_private_address(address, output));
     if !browser.no_browser {
         // The address has been printed, so a missing browser is not an error.
         let _ = open_browser(address);

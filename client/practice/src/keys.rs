@@ -47,12 +47,8 @@ impl Keys {
         Ok(write_key(&OsDisk, &self.folder.join(name), Purpose::Standby, &generate(), None)?)
     }
 
-    pub(crate) fn path(&self, owner: &str) -> PathBuf {
-        self.folder.join(owner).join(Purpose::Record.file())
-    }
-
     pub(crate) fn read_file(&self, owner: &str) -> StepResult<KeyFile> {
-        Ok(KeyFile::read_path(&OsDisk, &self.path(owner), Purpose::Record)?)
+        Ok(KeyFile::read_path(&OsDisk, &self.file_of(owner), Purpose::Record)?)
     }
 
     fn load(&self, owner: &str, passphrase: Option<&Passphrase>) -> StepResult<SigningKey> {
@@ -60,7 +56,7 @@ impl Keys {
         if let Some(key) = unlocked.get(owner) {
             return Ok(key.clone());
         }
-        let key = if self.path(owner).exists() {
+        let key = if self.file_of(owner).exists() {
             match self.read_file(owner)?.unlock(&Passphrases::fixed(PASSPHRASE))? {
                 Key::Memory(key) => *key,
                 Key::Device(_) => return Err("a practice key must be in a file".into()),

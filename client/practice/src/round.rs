@@ -222,7 +222,7 @@ fn open_station(
 /// Serves a station's pages, and returns their start address.
 fn serve_station(cluster: &Cluster, station: &Station, tasks: &mut JoinSet<()>) -> StepResult<String> {
     let members = MEMBERS.lines().zip(member_key_names(station.number()));
-    let members = members.map(|(name, key)| SigningMember { name: name.to_owned(), key: cluster.keys.path(&key) });
+    let members = members.map(|(name, key)| SigningMember { name: name.to_owned(), key: cluster.keys.file_of(&key) });
     let pages = StationPages::new(SitePlan {
         desk: Arc::clone(&station.desk),
         members: members.collect(),

@@ -7,11 +7,10 @@ mod job;
 mod pages;
 mod report;
 
+use crate::live_pages::bind_pages;
 use args::StartArgs;
 use serde::Serialize;
-use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::process::open_browser;
-use tamga_web::LocalServer;
 use tamga_words::say;
 use tamga_workflows::support::error::{CliResult, library_error};
 use tamga_workflows::support::output::Output;
@@ -25,9 +24,7 @@ pub fn run(arguments: &StartArgs, output: &Output) -> CliResult {
     let language = output.language();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
     runtime.block_on(async {
-        let token = hex::encode(random_bytes::<32>(&OsEntropy));
-        let server = LocalServer::bind(arguments.port, token, language).await.map_err(library_error)?;
-        server.handle().mount(pages::router());
+        let server = bind_pages(arguments.port, pages::router(), output).await?;
         let info = ServerInfo { address: server.handle().address() };
         let address = &info.address;
         output.print("start", "serving", &info, || {

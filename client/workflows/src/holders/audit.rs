@@ -5,7 +5,7 @@ use crate::support::audit::report_failed_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{Failure, library_error, write_error};
 use crate::support::ledger::require_shares;
-use crate::support::output::{Output, advance};
+use crate::support::output::Output;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -53,10 +53,8 @@ impl HolderAudit {
             }
             lock => lock.ok(),
         };
-        let bar = output.progress("auditing entries");
-        let audited = audit_with_cache(opened, &mut self.cache, |done, all| advance(&bar, done, all));
-        bar.finish_and_clear();
-        let audited = audited?;
+        let audited =
+            output.progress("auditing entries").run(|progress| audit_with_cache(opened, &mut self.cache, progress))?;
         if let Some(why) = &audited.memory_unused {
             output.print_notice(&output.language().translate_error(why));
         }

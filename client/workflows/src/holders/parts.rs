@@ -26,7 +26,7 @@ use tamga_keys::Key;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_verify::verify::{FailureKind, VerifiedSource};
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
 use zeroize::Zeroizing;
 
@@ -145,11 +145,7 @@ pub(super) fn check_drill(holders: &Path, answers: &[PathBuf], disk: &Arc<dyn Di
         });
         lines.collect::<Vec<_>>().join("\n")
     };
-    if drill.missing.is_empty() {
-        output.print_verified(NAME, &drill, text);
-        return Ok(());
-    }
-    Err(output.report_refutation(NAME, &drill, text))
+    output.report_check(NAME, drill.missing.is_empty(), &drill, text)
 }
 
 fn read_encrypted_part(path: &Path, disk: &Arc<dyn Disk>) -> Result<SealedPart, Failure> {
@@ -226,11 +222,7 @@ pub(super) fn inspect(parts: &[PathBuf], key: &HolderKeyArgs, disk: &Arc<dyn Dis
         lines
             + &say!(language, "{intact} of {all} files are intact", intact = inspection.intact.len(), all = parts.len())
     };
-    if inspection.closed.is_empty() {
-        output.print_verified(NAME, &inspection, text);
-        return Ok(());
-    }
-    Err(output.report_refutation(NAME, &inspection, text))
+    output.report_check(NAME, inspection.closed.is_empty(), &inspection, text)
 }
 
 #[derive(Serialize)]
@@ -396,12 +388,7 @@ pub(super) fn decrypt_parts(
         }
     }
     let text = || format_outcomes(&units.closed, units.open.len(), output.language());
-    if units.closed.is_empty() {
-        output.print_verified(NAME, &units, text);
-        return Ok(());
-    }
-    output.print(NAME, "refuted", &units, text);
-    Err(Failure::Reported(FailureKind::Refuted))
+    output.report_check(NAME, units.closed.is_empty(), &units, text)
 }
 
 /// Writes a unit's decrypted part (its secret counts) without overwriting a different one.

@@ -18,7 +18,6 @@ use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
-use tamga_verify::verify::FailureKind;
 use tamga_verify::words::TextOptions;
 use tamga_words::{Language, say};
 
@@ -63,8 +62,7 @@ pub fn run(arguments: &HolderArgs, yes: bool, timeout_s: u64, disk: &Arc<dyn Dis
         output.print_verified(NAME, &report, text);
         return Ok(());
     }
-    output.print(NAME, "unchecked", &report, text);
-    Err(Failure::Reported(FailureKind::Unchecked))
+    Err(output.report_failed_check(NAME, None, &report, text))
 }
 
 /// Describes the progress of each total, and what is outstanding.

@@ -14,7 +14,6 @@ use tamga_author::holder::ShareFault;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::record::UnitId;
 use tamga_platform::disk::Disk;
-use tamga_verify::verify::FailureKind;
 use tamga_words::{Language, say};
 
 /// How many polling intervals `verify --follow` waits between checks.
@@ -72,15 +71,10 @@ impl ShareReport {
 
     fn print(&self, output: &Output) -> CliResult {
         let text = || self.text(output.language());
-        if !self.invalid.is_empty() {
-            return Err(output.report_refutation(NAME, self, text));
+        if self.invalid.is_empty() && !self.unavailable.is_empty() {
+            return Err(output.report_failed_check(NAME, None, self, text));
         }
-        if !self.unavailable.is_empty() {
-            output.print(NAME, "unchecked", self, text);
-            return Err(Failure::Reported(FailureKind::Unchecked));
-        }
-        output.print_verified(NAME, self, text);
-        Ok(())
+        output.report_check(NAME, self.invalid.is_empty(), self, text)
     }
 }
 

@@ -70,12 +70,7 @@ pub(super) fn run(place: &SourceArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
         totals,
         is_single_office,
     };
-    let text = || status.text(output.language());
-    if !untested.is_empty() {
-        return Err(output.report_refutation(NAME, &status, text));
-    }
-    output.print_verified(NAME, &status, text);
-    Ok(())
+    output.report_check(NAME, untested.is_empty(), &status, || status.text(output.language()))
 }
 
 fn total_view(state: &State, constituency: u32) -> TotalView {

@@ -25,7 +25,7 @@ pub mod propose;
 mod send_set;
 pub mod sets;
 mod sign;
-mod signatures;
+pub mod signatures;
 pub mod signing_args;
 mod submit;
 mod warning;

@@ -4,28 +4,36 @@ use super::signing_args::NumberingArgs;
 use crate::support::error::Failure;
 use crate::support::keys::load_record_key;
 use crate::support::output::Output;
+use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_author::author::{BrokenRelation, Draft};
 use tamga_keys::Key;
 use tamga_ledger::ids::KeyId;
 use tamga_platform::disk::Disk;
 
-/// Loads the key that signs the request for a sequence number, if one was given.
-pub(super) fn load_reservation_key(
-    numbering: &NumberingArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<Option<Key>, Failure> {
-    numbering.reserve_with.as_ref().map(|path| load_record_key(disk, path, &numbering.passphrase, output)).transpose()
+/// The unlocked keys that were given with `--submit-with` and `--reserve-with`.
+pub(super) struct DraftKeys<'a> {
+    numbering: &'a NumberingArgs,
+    pub(super) signers: Vec<Key>,
+    pub(super) reserving: Option<Key>,
 }
 
-/// Loads the signing keys given with `--submit-with`, if any.
-pub(super) fn load_signing_keys(
-    numbering: &NumberingArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<Vec<Key>, Failure> {
-    numbering.submit_with.iter().map(|path| load_record_key(disk, path, &numbering.passphrase, output)).collect()
+impl<'a> DraftKeys<'a> {
+    pub(super) fn load(numbering: &'a NumberingArgs, disk: &Arc<dyn Disk>, output: &Output) -> Result<Self, Failure> {
+        let load = |path: &PathBuf| load_record_key(disk, path, &numbering.passphrase, output);
+        let signers = numbering.submit_with.iter().map(load).collect::<Result<_, _>>()?;
+        Ok(Self { numbering, signers, reserving: numbering.reserve_with.as_ref().map(load).transpose()? })
+    }
+
+    /// Returns the key that signs the request for a sequence number, if one was given.
+    pub(super) fn key(&self) -> Option<&Key> {
+        self.reserving.as_ref().or(self.signers.first())
+    }
+
+    pub(super) fn propose(&self, draft: Draft) -> Proposal<'_> {
+        let NumberingArgs { sequence, yes, .. } = *self.numbering;
+        Proposal { draft, soft: &[], labels: &[], sequence, key: self.key(), signers: &self.signers, yes }
+    }
 }
 
 /// A draft record that still has to be given a sequence number and written to a file.

@@ -2,7 +2,7 @@
 
 use super::describe::{RecordSummary, read_wording};
 use super::family::CommandFamily;
-use super::proposal::{Proposal, load_reservation_key, load_signing_keys};
+use super::proposal::{DraftKeys, Proposal};
 use super::signatures::sign_with_keys;
 use super::signing_args::NumberingArgs;
 use super::submit::{confirm_if_irreversible, submit_to_source};
@@ -29,19 +29,8 @@ pub fn write_draft(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
-    let signers = load_signing_keys(numbering, disk, output)?;
-    let key = load_reservation_key(numbering, disk, output)?;
-    let key = key.as_ref().or(signers.first());
-    let proposal = Proposal {
-        draft,
-        soft: &[],
-        labels: &[],
-        sequence: numbering.sequence,
-        key,
-        signers: &signers,
-        yes: numbering.yes,
-    };
-    propose(family, opened, proposal, out, disk, output)
+    let keys = DraftKeys::load(numbering, disk, output)?;
+    propose(family, opened, keys.propose(draft), out, disk, output)
 }
 
 /// Like [`write_draft`], but also prints warnings for the signing members, and takes keys that are already unlocked.

@@ -18,7 +18,7 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
-use tamga_verify::verify::{FailureKind, VerifiedSource};
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
 
 /// The outcome of submitting a file with several records.
@@ -164,14 +164,10 @@ impl SetOutcome {
             (None, Some(size)) => say!(language, "  published: the checkpoint of size {size} covers them", size),
             (None, None) => format!("  {}", language.say("not published yet")),
         };
-        if self.accepted {
-            output.print_verified(family.name(), self, text);
-            return Ok(());
+        let is_rejected = self.records.iter().any(|one| !one.accepted && one.verdict.is_some());
+        if !self.accepted && !is_rejected {
+            return Err(output.report_failed_check(family.name(), None, self, text));
         }
-        if self.records.iter().any(|one| !one.accepted && one.verdict.is_some()) {
-            return Err(output.report_refutation(family.name(), self, text));
-        }
-        output.print(family.name(), "unchecked", self, text);
-        Err(Failure::Reported(FailureKind::Unchecked))
+        output.report_check(family.name(), self.accepted, self, text)
     }
 }

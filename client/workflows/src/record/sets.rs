@@ -7,7 +7,7 @@ use super::describe::{describe_record, read_wording};
 use super::family::CommandFamily;
 use super::proposal::Proposal;
 use super::send_set::send_set;
-use super::signatures::{find_signature_files, signature_path, signed_path};
+use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
 use super::signing_args::{MergeArgs, SignArgs, SubmitArgs};
 use crate::support::args::NodeArgs;
 use crate::support::documents::DocumentSender;
@@ -276,15 +276,7 @@ fn read_signatures(paths: &[PathBuf], disk: &Arc<dyn Disk>) -> Result<Vec<Vec<Sh
 }
 
 fn merge_signatures(set: DraftSet, signatures: &[Vec<Share>]) -> Result<SignedSet, Failure> {
-    let signed: Vec<_> = signatures.iter().filter_map(|shares| Some(shares.first()?.key.id())).collect();
-    let missing: Vec<String> =
-        set.signers().iter().filter(|id| !signed.contains(id)).map(ToString::to_string).collect();
-    if !missing.is_empty() {
-        return Err(usage_error!(
-            "cli.keys_not_signed",
-            "these keys have not signed yet: {keys}",
-            keys = missing.join(", ")
-        ));
-    }
+    let firsts: Vec<Share> = signatures.iter().filter_map(|shares| shares.first().cloned()).collect();
+    ensure_all_signed(set.signers(), &firsts)?;
     set.merge(signatures).map_err(library_error)
 }

@@ -145,7 +145,7 @@ pub(super) fn merge_record(
         shares.push(share);
     }
     if beside {
-        ensure_all_signed(&draft, &shares)?;
+        ensure_all_signed(&draft.record().signers, &shares)?;
     }
     let submission = draft.merge(&shares).map_err(library_error)?;
     let out = arguments.out.clone().unwrap_or_else(|| signed_path(&arguments.draft));

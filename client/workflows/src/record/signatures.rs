@@ -47,8 +47,7 @@ pub(super) fn find_signature_files(draft: &Path, disk: &Arc<dyn Disk>) -> Result
 }
 
 /// Returns an error listing the keys that have not signed yet, if there are any.
-pub(super) fn ensure_all_signed(draft: &Draft, shares: &[Share]) -> CliResult {
-    let signers = &draft.record().signers;
+pub(super) fn ensure_all_signed(signers: &[KeyId], shares: &[Share]) -> CliResult {
     let missing = signers.iter().filter(|key| !shares.iter().any(|share| share.key.id() == **key));
     let missing: Vec<String> = missing.map(ToString::to_string).collect();
     if missing.is_empty() {
@@ -59,9 +58,9 @@ pub(super) fn ensure_all_signed(draft: &Draft, shares: &[Share]) -> CliResult {
 }
 
 /// Signs a draft locally with all required keys.
-pub(super) fn sign_with_keys(draft: Draft, keys: &[Key]) -> Result<Submission, Failure> {
+pub fn sign_with_keys(draft: Draft, keys: &[Key]) -> Result<Submission, Failure> {
     let shares =
         keys.iter().map(|key| draft.share_with(key.signer())).collect::<Result<Vec<_>, _>>().map_err(library_error)?;
-    ensure_all_signed(&draft, &shares)?;
+    ensure_all_signed(&draft.record().signers, &shares)?;
     draft.merge(&shares).map_err(library_error)
 }

@@ -129,13 +129,7 @@ fn submit_to_nodes(
     let Publication { size, waits_for } = sender.wait_for_publication(&record, leaf, output);
     content.published = size;
     content.waits_for = waits_for;
-    let text = || format_publication(&content, language);
-    if accepted {
-        output.print_verified(family.name(), &content, text);
-        Ok(())
-    } else {
-        Err(output.report_refutation(family.name(), &content, text))
-    }
+    output.report_check(family.name(), accepted, &content, || format_publication(&content, language))
 }
 
 /// Asks the node whether the ledger would reject the record now. If so, fails as if the record had been rejected.

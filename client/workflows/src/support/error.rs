@@ -250,6 +250,21 @@ impl Output {
         Failure::Reported(FailureKind::Refuted)
     }
 
+    /// Prints a command's result with the outcome "verified" if it `holds`. Otherwise reports it as refuted.
+    pub fn report_check<T: Serialize>(
+        &self,
+        command: &str,
+        holds: bool,
+        content: &T,
+        text: impl FnOnce() -> String,
+    ) -> CliResult {
+        if !holds {
+            return Err(self.report_refutation(command, content, text));
+        }
+        self.print_verified(command, content, text);
+        Ok(())
+    }
+
     /// Prints the result of a check that did not pass, and returns the matching failure. The outcome is "refuted" only
     /// if there is a refutation, and "unchecked" otherwise.
     pub fn report_failed_check<T: Serialize>(

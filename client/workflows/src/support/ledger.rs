@@ -3,11 +3,12 @@
 use super::args::ScopeArgs;
 use super::error::{CliResult, Failure, draft_error, usage_error};
 use super::labels::abbreviate_list;
-use super::output::{Output, advance};
-use std::collections::BTreeSet;
+use super::output::Output;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use tamga_author::author::RecordBuilder;
 use tamga_author::drafting::DraftError;
+use tamga_author::registry::scan_accepted;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
@@ -15,7 +16,7 @@ use tamga_ledger::kinds::{Form, Kind, LegalAct};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
 use tamga_ledger::submission::record_of;
-use tamga_ledger::tree::TILE_WIDTH;
+use tamga_ledger::tree::LeafIndex;
 use tamga_platform::entropy::OsEntropy;
 use tamga_verify::verify::{VerifiedSource, definition, find_record, over_entries, prove};
 
@@ -84,39 +85,14 @@ pub fn read_accepted_records(
     kind: Kind,
     output: &Output,
 ) -> Result<Vec<AcceptedRecord>, Failure> {
-    let size = opened.size().get();
-    let mut bundles = BTreeSet::new();
-    let mut listed = 0;
-    while listed < size
-        && let Some(page) = opened.files.source().leaves_of_kind(kind, listed)?.filter(|page| page.end > listed)
-    {
-        bundles.extend(page.leaves.into_iter().filter(|leaf| *leaf < size).map(|leaf| leaf / TILE_WIDTH));
-        listed = page.end;
-    }
-    if listed < size {
-        bundles.extend(listed / TILE_WIDTH..size.div_ceil(TILE_WIDTH));
-    }
-    let accepted = |(leaf, bytes): (u64, Vec<u8>)| {
-        let entry = Entry::from_bytes(&bytes).ok().filter(|entry| entry.verdict.is_accepted())?;
-        let record = record_of(&entry).filter(|record| record.kind == kind as u16)?;
-        Some(AcceptedRecord {
-            leaf,
-            time_ms: entry.time_ms,
-            id: RecordId::from_record_bytes(&record.to_bytes()),
-            record,
-        })
-    };
-    let bar = output.progress("reading");
     let mut records = Vec::new();
-    for (done, index) in (1..).zip(&bundles) {
-        let bundle = opened.files.entries(*index, opened.size())?;
-        if let Some(error) = bundle.fault {
-            return Err(error.into());
-        }
-        records.extend((index * TILE_WIDTH..).zip(bundle.entries).filter_map(accepted));
-        advance(&bar, done, bundles.len() as u64);
-    }
-    bar.finish_and_clear();
+    let keep = |leaf: LeafIndex, entry: Vec<u8>, record: &Record| {
+        let id = RecordId::from_record_bytes(&record.to_bytes());
+        let time_ms = Entry::from_bytes(&entry).map_or(0, |entry| entry.time_ms);
+        records.push(AcceptedRecord { leaf: leaf.get(), time_ms, id, record: record.clone() });
+        Ok(ControlFlow::Continue(()))
+    };
+    output.progress("reading").run(|progress| scan_accepted(opened, &[kind], 0, keep, progress))?;
     Ok(records)
 }
 
@@ -165,10 +141,7 @@ pub fn scan_entries<T>(
     output: &Output,
     read: impl FnOnce(&mut dyn Iterator<Item = (u64, Vec<u8>)>) -> T,
 ) -> Result<T, Failure> {
-    let bar = output.progress("reading entries");
-    let result = over_entries(opened, |done, all| advance(&bar, done, all), read);
-    bar.finish_and_clear();
-    Ok(result?)
+    Ok(output.progress("reading entries").run(|progress| over_entries(opened, progress, read))?)
 }
 
 /// Whether the election has rules version 4 or later.

@@ -1,5 +1,6 @@
 //! Passes a workflow's report, notices, progress and questions to whoever runs it: a terminal or a page.
 
+use crate::Progress;
 use serde::Serialize;
 use std::io;
 use std::sync::Arc;
@@ -59,6 +60,13 @@ impl ProgressBar {
 
     pub fn hidden() -> Self {
         Self::new(drop)
+    }
+
+    /// Shows the progress that `task` reports, until it returns.
+    pub fn run<T>(self, task: impl FnOnce(Progress<'_>) -> T) -> T {
+        let outcome = task(&|done, all| advance(&self, done, all));
+        self.finish_and_clear();
+        outcome
     }
 
     pub fn set_length(&self, length: u64) {

@@ -9,7 +9,7 @@ use super::concurrent::map_in_rounds;
 use super::embargo::is_held_by_embargo;
 use super::error::{CliResult, Failure, draft_error, library_error, localized_error};
 use super::ledger::record_builder;
-use super::output::{Output, advance};
+use super::output::Output;
 use super::signers::signer_name;
 use super::verdict::{ReportedVerdict, objection_name};
 use serde::Serialize;
@@ -262,9 +262,7 @@ fn number_from_published(opened: &VerifiedSource<'_>, draft: Draft, output: &Out
 }
 
 fn next_published_sequence(opened: &VerifiedSource<'_>, author: &KeyId, output: &Output) -> Result<u64, Failure> {
-    let bar = output.progress("reading");
-    let last = last_sequence(opened, author, |done, all| advance(&bar, done, all))?;
-    bar.finish_and_clear();
+    let last = output.progress("reading").run(|progress| last_sequence(opened, author, progress))?;
     let next = last.saturating_add(1);
     let size = opened.size();
     let name = signer_name(opened, author);

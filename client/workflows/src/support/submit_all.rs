@@ -133,12 +133,7 @@ pub fn submit_all(
         content.waits_for = waits_for;
     }
     let text = || format_list_publication(&content, output.language());
-    if content.stopped.is_none() {
-        output.print_verified(name, &content, text);
-        Ok(())
-    } else {
-        Err(output.report_refutation(name, &content, text))
-    }
+    output.report_check(name, content.stopped.is_none(), &content, text)
 }
 
 /// Reports that the records were neither signed nor sent, because the ledger would reject the first one. The output has

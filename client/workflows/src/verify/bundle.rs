@@ -7,7 +7,7 @@ use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
 use crate::support::files::{companion_path, write_file};
 use crate::support::ledger::{find_station, read_labels};
-use crate::support::output::{Output, advance, headline};
+use crate::support::output::{Output, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::io::ErrorKind;
@@ -61,9 +61,7 @@ pub fn run(arguments: &BundleArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         body: &read_body,
         tool: concat!("tamga ", env!("CARGO_PKG_VERSION")).to_owned(),
     };
-    let bar = output.progress("reading bundles");
-    let bundle = make(&opened, &request, |done, all| advance(&bar, done, all));
-    bar.finish_and_clear();
+    let bundle = output.progress("reading bundles").run(|progress| make(&opened, &request, progress));
     let bundle = bundle.map_err(|error| match error {
         MakeError::Verify(error) => Failure::Verify(error),
         MakeError::Court(error) => Failure::Verify(VerifyError::Court(error)),
@@ -262,11 +260,9 @@ pub(super) fn verify_bundle_with_ledger(
         return Err(usage_error!("cli.ledger_older_than_bundle", "this copy of the ledger is older than the bundle"));
     }
     let (_, state) = require_audit(NAME, &opened, language, output)?;
-    let bar = output.progress("reading bundles");
-    let findings =
-        LedgerFindings::new(&bundle.subject, &verified, &opened, &state, |done, all| advance(&bar, done, all));
-    bar.finish_and_clear();
-    let findings = findings?;
+    let findings = output
+        .progress("reading bundles")
+        .run(|progress| LedgerFindings::new(&bundle.subject, &verified, &opened, &state, progress))?;
     if let Some(path) = page {
         let report = court_report_with_documents(bundle, &verified, Some(&findings), &documents, language);
         write_file(disk, path, report.as_bytes())?;

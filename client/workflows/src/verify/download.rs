@@ -3,7 +3,7 @@
 use super::args::DownloadArgs;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, describe_failure};
-use crate::support::output::{Output, advance};
+use crate::support::output::Output;
 use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
@@ -31,10 +31,9 @@ struct DownloadOutput<'a> {
 pub fn run(arguments: &DownloadArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
-    let bar = output.progress("copying files");
     let folder = &arguments.folder;
-    let done = download(&*source, &opened.trust, &**disk, folder, |done, all| advance(&bar, done, all));
-    bar.finish_and_clear();
+    let done =
+        output.progress("copying files").run(|progress| download(&*source, &opened.trust, &**disk, folder, progress));
     let DownloadSummary { checkpoint, files, kept, bytes, confidential, archived } = done?;
     let copy_documents = || {
         let copy = DirectorySource::new(Arc::clone(disk), folder);

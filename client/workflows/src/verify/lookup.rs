@@ -2,7 +2,7 @@
 
 use crate::support::error::{Failure, usage_error};
 use crate::support::ledger::read_accepted_records;
-use crate::support::output::{Output, advance};
+use crate::support::output::Output;
 use std::str::FromStr;
 use tamga_labels::paper::code_in;
 use tamga_ledger::ids::{ParseIdError, RecordId};
@@ -46,9 +46,7 @@ pub(super) fn prove_named(
 ) -> Result<(Receipt, VerifiedReceipt), Failure> {
     let (asked, leaf) = match name {
         RecordName::Id(id) => {
-            let bar = output.progress("searching bundles");
-            let found = find_record(opened, id, |done, all| advance(&bar, done, all));
-            bar.finish_and_clear();
+            let found = output.progress("searching bundles").run(|progress| find_record(opened, id, progress));
             (*id, found?)
         }
         RecordName::PaperCode(code) => find_protocol(opened, code, output)?,

@@ -58,8 +58,8 @@ use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk, Open, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::open_files::raise_open_files;
+use tamga_platform::process::stop_requested;
 use tamga_words::Language;
-use tokio::signal::unix::{SignalKind, signal};
 use tracing_subscriber::EnvFilter;
 
 /// Exit code: an operation or a check failed.
@@ -241,7 +241,7 @@ fn run_node(path: &Path, until_input_ends: bool, passphrases: Passphrases) -> Re
         let metrics = install_metrics().map_err(|error| failure(FAILED)(&error))?;
         metrics::gauge!("tamga_open_files_max").set(open_files as f64);
         let deps = NodeDeps { readers: Some(readers.handle().clone()), ..deps(passphrases, Some(metrics)) };
-        let signal = shutdown_signal().map_err(|error| failure(FAILED)(&error))?;
+        let signal = stop_requested().map_err(|error| failure(FAILED)(&error))?;
         let shutdown = async {
             tokio::select! {
                 () = signal => {}
@@ -407,17 +407,6 @@ fn install_metrics() -> Result<PrometheusHandle, BuildError> {
         .set_buckets_for_metric(Matcher::Suffix("_seconds".to_owned()), &seconds)?
         .set_buckets(&counts)?
         .install_recorder()
-}
-
-fn shutdown_signal() -> std::io::Result<impl Future<Output = ()> + Send> {
-    let mut terminate = signal(SignalKind::terminate())?;
-    let mut interrupt = signal(SignalKind::interrupt())?;
-    Ok(async move {
-        tokio::select! {
-            _ = terminate.recv() => {}
-            _ = interrupt.recv() => {}
-        }
-    })
 }
 
 /// Waits until standard input is closed.

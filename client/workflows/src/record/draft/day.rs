@@ -10,7 +10,7 @@ use crate::record::day_args::{
     BasisName, CountersArgs, CustodyEventArgs, DayCommonArgs, DayRecord, FindingName, ProtocolArgs, SetupName,
 };
 use crate::record::family::CommandFamily;
-use crate::record::proposal::{Proposal, load_reservation_key, load_signing_keys};
+use crate::record::proposal::{DraftKeys, Proposal};
 use crate::record::propose::propose;
 use crate::record::sets::{FollowUpRecords, propose_set};
 use crate::support::args::AuditCacheArgs;
@@ -59,9 +59,7 @@ pub(crate) fn draft_day_record(
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let keys = resolve_signers(arguments, kind, &opened, disk)?;
-    let key = load_reservation_key(&arguments.numbering, disk, output)?;
-    let own_keys = load_signing_keys(&arguments.numbering, disk, output)?;
-    let key = key.as_ref().or(own_keys.first());
+    let own_keys = DraftKeys::load(&arguments.numbering, disk, output)?;
     let drafter = DayDrafter {
         opened: &opened,
         scope: scope_from_args(&arguments.about, Some(&opened))?,
@@ -70,7 +68,7 @@ pub(crate) fn draft_day_record(
         output,
     };
     let mut extras = DraftExtras::default();
-    let mut draft = drafter.build(kind, &arguments.roles, key, &mut extras)?;
+    let mut draft = drafter.build(kind, &arguments.roles, own_keys.key(), &mut extras)?;
     if let Some(earlier) = arguments.supersedes {
         draft = draft.superseding(earlier).map_err(library_error)?;
     }
@@ -102,8 +100,7 @@ pub(crate) fn draft_day_record(
     let followers =
         FollowUpRecords { drafts: proofs, notice_by: needs_notice(kind, &draft, &opened)?.then_some(&keys[..]) };
     let is_alone = followers.drafts.is_empty() && followers.notice_by.is_none() && !matches!(kind, DayRecord::Proof(_));
-    let sequence = arguments.numbering.sequence;
-    let proposal = Proposal { draft, soft: &soft, labels: &labels, sequence, key, signers: &own_keys, yes };
+    let proposal = Proposal { soft: &soft, labels: &labels, yes, ..own_keys.propose(draft) };
     if is_alone {
         return propose(family, &opened, proposal, &arguments.out, disk, output);
     }

@@ -3,7 +3,7 @@
 
 use crate::record::family::CommandFamily;
 use crate::record::legal_args::ActCommonArgs;
-use crate::record::proposal::{Proposal, load_reservation_key, load_signing_keys};
+use crate::record::proposal::{DraftKeys, Proposal};
 use crate::record::propose::{numbered_path, propose};
 use crate::record::warning::print_warning;
 use crate::support::audit::require_audit;
@@ -58,17 +58,14 @@ pub(super) fn draft_endorsements(
     let scope = scope_from_args(&arguments.about, Some(opened))?;
     let text = format!("{} {}", arguments.number, arguments.date);
     let statement = Statement { topic: ENDORSEMENT_TOPIC, subject: Maybe(Some(Digest(record.0))), text };
-    let numbering = &arguments.numbering;
-    let keys = load_signing_keys(numbering, disk, output)?;
-    let reserving = load_reservation_key(numbering, disk, output)?;
+    let keys = DraftKeys::load(&arguments.numbering, disk, output)?;
     for (number, organisation) in (1..).zip(organisations) {
         let draft = record_builder(opened).draft(scope, &[*organisation], &statement).map_err(library_error)?;
-        let own = keys.iter().find(|key| key.signer().public_key() == *organisation);
+        let own = keys.signers.iter().find(|key| key.signer().public_key() == *organisation);
         // Any other key fails to sign, with the usual error.
-        let signers = own.map_or(&keys[..], std::slice::from_ref);
-        let key = own.or(reserving.as_ref().filter(|key| key.signer().public_key() == *organisation));
-        let proposal =
-            Proposal { draft, soft: &[], labels: &[], sequence: numbering.sequence, key, signers, yes: numbering.yes };
+        let signers = own.map_or(&keys.signers[..], std::slice::from_ref);
+        let key = own.or(keys.reserving.as_ref().filter(|key| key.signer().public_key() == *organisation));
+        let proposal = Proposal { key, signers, ..keys.propose(draft) };
         propose(family, opened, proposal, &numbered_path(&arguments.out, number), disk, output)?;
     }
     Ok(())

@@ -11,7 +11,7 @@ use crate::record::change::consequences::warn_of_consequences;
 use crate::record::change::{NodeChange, check_in_order, read_decision};
 use crate::record::family::CommandFamily;
 use crate::record::governance_args::{DecisionCommonArgs, DecisionKind, NodeChangeArgs, PolicyArgs};
-use crate::record::proposal::{Proposal, load_reservation_key, load_signing_keys};
+use crate::record::proposal::DraftKeys;
 use crate::record::propose::write_draft;
 use crate::record::sets::{FollowUpRecords, propose_set};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, unknown_organisation, usage_error};
@@ -228,14 +228,9 @@ pub(crate) fn draft_decision(
         usage_error!("cli.nothing_to_change", "the ledger already has this node with these keys: nothing to change")
     })?;
     if matches!(decision, DecisionKind::Node(_)) {
-        let numbering = &arguments.numbering;
-        let signers = load_signing_keys(numbering, disk, output)?;
-        let key = load_reservation_key(numbering, disk, output)?;
-        let key = key.as_ref().or(signers.first());
-        let sequence = numbering.sequence;
-        let proposal = Proposal { draft, soft: &[], labels: &[], sequence, key, signers: &signers, yes: numbering.yes };
+        let keys = DraftKeys::load(&arguments.numbering, disk, output)?;
         let rest = FollowUpRecords { drafts: drafts.collect(), notice_by: None };
-        return propose_set(family, &opened, (proposal, rest), &arguments.out, disk, output);
+        return propose_set(family, &opened, (keys.propose(draft), rest), &arguments.out, disk, output);
     }
     if let Some(decision) = read_decision(draft.record()) {
         warn_of_consequences(&opened, &decision, output);

@@ -7,7 +7,7 @@ use crate::record::duplicates::ensure_new;
 use crate::record::family::CommandFamily;
 use crate::record::legal_args::{ActCommonArgs, ActKind, CaseCategory, CaseDraftArgs, CaseStep};
 use crate::record::outcomes::claim_outcome;
-use crate::record::proposal::{Proposal, load_reservation_key, load_signing_keys};
+use crate::record::proposal::{DraftKeys, Proposal};
 use crate::record::propose::{numbered_path, propose, write_draft};
 use crate::record::warning::print_warning;
 use crate::support::audit::require_audit;
@@ -216,13 +216,10 @@ fn propose_all(
         count
     );
     output.print_notice(&format!("tamga: {warning}"));
-    let numbering = &arguments.numbering;
-    let signers = load_signing_keys(numbering, disk, output)?;
-    let key = load_reservation_key(numbering, disk, output)?;
-    let key = key.as_ref().or(signers.first());
-    for (number, (draft, outlook)) in (1..).zip(number_drafts(opened, drafts, (numbering.sequence, key), output)?) {
-        let sequence = Some(outlook.sequence());
-        let proposal = Proposal { draft, soft: &[], labels: &[], sequence, key, signers: &signers, yes: numbering.yes };
+    let keys = DraftKeys::load(&arguments.numbering, disk, output)?;
+    let numbered = number_drafts(opened, drafts, (arguments.numbering.sequence, keys.key()), output)?;
+    for (number, (draft, outlook)) in (1..).zip(numbered) {
+        let proposal = Proposal { sequence: Some(outlook.sequence()), ..keys.propose(draft) };
         propose(family, opened, proposal, &numbered_path(&arguments.out, number), disk, output)?;
     }
     Ok(())

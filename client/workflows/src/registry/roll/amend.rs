@@ -7,8 +7,8 @@ use super::unread_columns::confirm_unread_columns;
 use crate::registry::args::{AmendmentBasisName, RollAmendArgs};
 use crate::support::error::{CliResult, draft_error, library_error, usage_error};
 use crate::support::files::hash_file;
+use crate::support::output::Output;
 use crate::support::output::Question;
-use crate::support::output::{Output, advance};
 use crate::support::source::open_source;
 use crate::support::submit_all::{report_unsent, submit_all};
 use serde::Serialize;
@@ -35,9 +35,7 @@ pub(crate) fn run(arguments: &RollAmendArgs, disk: &Arc<dyn Disk>, output: &Outp
     if arguments.add_only {
         confirm_unread_columns(&arguments.roll, &arguments.ignore_column, &**disk)?;
     }
-    let bar = output.progress("reading");
-    let (recorded, sealed) = rolls_and_seal(&opened, |done, all| advance(&bar, done, all))?;
-    bar.finish_and_clear();
+    let (recorded, sealed) = output.progress("reading").run(|progress| rolls_and_seal(&opened, progress))?;
     if let Some(other) = roll.stations().keys().find(|station| !recorded.contains_key(station)) {
         return Err(usage_error!(
             "cli.no_roll_for_station",

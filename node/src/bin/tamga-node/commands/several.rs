@@ -8,6 +8,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
+use tamga_platform::process::stop_requested;
 
 use tamga_node::config::Config;
 use tamga_platform::disk::OsDisk;
@@ -17,7 +18,7 @@ use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::sleep;
 
 use super::doctor::is_ready;
-use crate::{FAILED, Failure, MISUSED, failure, shutdown_signal};
+use crate::{FAILED, Failure, MISUSED, failure};
 
 /// The name of each node's log file, created next to its configuration.
 const LOG: &str = "node.log";
@@ -33,7 +34,7 @@ async fn run_all(paths: &[PathBuf], passphrase_file: Option<&Path>) -> Result<()
     // Load every configuration before starting any node.
     let load = |path: &PathBuf| Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error));
     let configs = paths.iter().map(load).collect::<Result<Vec<_>, _>>()?;
-    let shutdown = shutdown_signal().map_err(|error| failure(FAILED)(&error))?;
+    let shutdown = stop_requested().map_err(|error| failure(FAILED)(&error))?;
     let (stop, stopped) = watch::channel(false);
     let mut nodes = JoinSet::new();
     let mut fault = None;

@@ -15,17 +15,17 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::device::DeviceOptions;
-use tamga_client::station::pages::kit::LocalServer;
 use tamga_commission::console::{ConnectToNodes, Console, ConsolePlan};
 use tamga_commission::service::{ACCESS_BYTES_MAX, ServiceClient};
 use tamga_keys::{KeyFile, Purpose, check_mode};
 use tamga_ledger::ids::ElectionId;
+use tamga_office::live_pages::{bind_pages, describe_private_address};
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
-use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_platform::entropy::OsEntropy;
 use tamga_platform::process::{open_browser, stop_requested};
-use tamga_words::{Language, Message, say};
+use tamga_words::{Language, Message};
 use tokio::time::{sleep, timeout};
 
 /// How long the address is held back for the first audit. Forms cannot be submitted until that audit has finished.
@@ -63,10 +63,7 @@ pub(crate) fn run(arguments: &CommissionArgs, disk: &Arc<dyn Disk>, output: &Out
 }
 
 async fn serve(console: &Arc<Console>, arguments: &CommissionArgs, output: &Output) -> CliResult {
-    let language = output.language();
-    let token = hex::encode(random_bytes::<32>(&OsEntropy));
-    let server = LocalServer::bind(arguments.port, token, language).await.map_err(library_error)?;
-    server.handle().mount(console.pages());
+    let server = bind_pages(arguments.port, console.pages(), output).await?;
     let stop = stop_requested().map_err(library_error)?;
     let (_admin_port, admin) = open_admin_port(arguments.admin, Arc::clone(console)).await?;
     let warn = || print_warnings(&console.take_warnings(), output);
@@ -79,11 +76,7 @@ async fn serve(console: &Arc<Console>, arguments: &CommissionArgs, output: &Outp
     let info = ConsoleInfo { address: server.handle().address(), admin };
     let address = &info.address;
     output.print("commission", "serving", &info, || {
-        say!(
-            language,
-            "Open this address in a browser on this machine, and do not show it to anyone:\n{address}",
-            address
-        ) + &describe_admin_port(info.admin.as_deref())
+        describe_private_address(address, output) + &describe_admin_port(info.admin.as_deref())
     });
     if !arguments.no_browser {
         // The address has been printed, so a missing browser is not an error.

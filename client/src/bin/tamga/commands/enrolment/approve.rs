@@ -12,15 +12,13 @@ use crate::support::sender::NodeClient;
 use crate::support::source::open_source;
 use serde_json::json;
 use std::sync::Arc;
-use tamga_client::author::{AuthorError, Draft};
 use tamga_client::verify::VerifiedSource;
 use tamga_commission::service::approve;
-use tamga_keys::Key;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::record::Scope;
-use tamga_ledger::submission::Submission;
 use tamga_platform::disk::Disk;
 use tamga_words::say;
+use tamga_workflows::record::signatures::sign_with_keys;
 
 const FORMS_BYTES_MAX: u64 = 1 << 20;
 
@@ -46,7 +44,7 @@ pub(super) fn run(arguments: &EnrolmentApproveArgs, disk: &Arc<dyn Disk>, output
     let bar = output.progress("registering keys");
     let submitted = (1..).zip(drafts).try_for_each(|(done, draft)| -> Result<(), Failure> {
         let (draft, _) = number_draft(&opened, draft, (None, keys.first()), output)?;
-        let answer = client.submit_for_verdict(&sign(draft, &keys).map_err(library_error)?)?;
+        let answer = client.submit_for_verdict(&sign_with_keys(draft, &keys)?)?;
         advance(&bar, done, records as u64);
         answer.accepted.then_some(()).ok_or_else(|| {
             let verdict = answer.verdict.describe(output.language());
@@ -66,9 +64,4 @@ pub(super) fn run(arguments: &EnrolmentApproveArgs, disk: &Arc<dyn Disk>, output
         say!(output.language(), "Approved forms: {forms}. Accepted records: {records}.", forms, records)
     });
     Ok(())
-}
-
-fn sign(draft: Draft, keys: &[Key]) -> Result<Submission, AuthorError> {
-    let shares = keys.iter().map(|key| draft.share_with(key.signer())).collect::<Result<Vec<_>, _>>()?;
-    draft.merge(&shares)
 }

@@ -6,7 +6,7 @@ use crate::support::admin::{describe_admin_port, keep_printing, open_admin_port,
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::follow::{follow_sources, open_sources, verify_any_source};
 use crate::support::nodes::{assign_nodes, not_a_node_error, pinned_nodes};
-use crate::support::output::{Output, advance};
+use crate::support::output::Output;
 use crate::support::pins::{PinnedServer, resolve_site};
 use crate::support::source::{open_each_source, open_source};
 use serde_json::json;
@@ -64,10 +64,7 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: 
         Arc::new(EnrolmentService::open(plan, EnrolmentService::read_election(&opened)?).map_err(library_error)?);
     print_warnings(&service.take_warnings(), output);
     // Otherwise a spent code would look unused until the ledger has been read.
-    let bar = output.progress("reading keys");
-    let updated = service.update(&opened, 0, |done, all| advance(&bar, done, all));
-    bar.finish_and_clear();
-    updated?;
+    output.progress("reading keys").run(|progress| service.update(&opened, 0, progress))?;
     if let Some(registry) = service.find_unknown_registry() {
         return Err(usage_error!(
             "cli.registry_not_signed",

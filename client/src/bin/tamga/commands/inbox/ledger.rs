@@ -10,7 +10,7 @@ use crate::support::error::{CliResult, Failure, invalid_file, library_error, usa
 use crate::support::files::{read_file, write_file, write_json};
 use crate::support::keys::load_record_key;
 use crate::support::labels::abbreviate_list;
-use crate::support::output::{Output, advance};
+use crate::support::output::Output;
 use crate::support::pins::resolve_addresses;
 use crate::support::sender::find_nodes;
 use crate::support::source::open_source;
@@ -42,9 +42,7 @@ pub(super) fn run(command: &InboxLedgerCommand, disk: &Arc<dyn Disk>, output: &O
         InboxLedgerCommand::Records(arguments) => decide_records(arguments, disk, output),
         InboxLedgerCommand::File { folder } => {
             let inbox = open_inbox(folder, disk)?;
-            let bar = output.progress("submitting");
-            let report = ledger::file_with_progress(&inbox, &|done, all| advance(&bar, done, all));
-            bar.finish_and_clear();
+            let report = output.progress("submitting").run(|progress| ledger::file_with_progress(&inbox, progress));
             let report = report.map_err(filing_failure)?;
             output.print(NAME, "filed", &report, || report.text(output.language()));
             Ok(())
@@ -246,9 +244,9 @@ fn import_official(arguments: &InboxOfficialArgs, disk: &Arc<dyn Disk>, output: 
     let kept = inbox.keep_official_table(&table, &file.input.bytes).map_err(library_error)?;
     file.save(&**disk, output)?;
     let as_of_ms = date.on_day_of(SystemClock.now_ms());
-    let bar = output.progress("submitting");
-    let report = session.import_official(as_of_ms, source, &table, *partial, &|done, all| advance(&bar, done, all));
-    bar.finish_and_clear();
+    let report = output
+        .progress("submitting")
+        .run(|progress| session.import_official(as_of_ms, source, &table, *partial, progress));
     let report = report.map_err(filing_failure)?;
     let OfficialTable {
         digest,

@@ -15,7 +15,6 @@ use serde::Serialize;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_client::source::Source;
-use tamga_client::station::pages::kit::LocalServer;
 use tamga_client::verify::VerifiedSource;
 use tamga_commission::audit_board::keys::KeyFolder;
 use tamga_commission::audit_board::{BoardLedger, BoardMember, board_pages, board_pages_with_folder};
@@ -24,10 +23,11 @@ use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::kinds::{AuditCount, Body, PileCount};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
+use tamga_office::live_pages::{bind_pages, describe_private_address};
 use tamga_platform::disk::Disk;
-use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_platform::entropy::OsEntropy;
 use tamga_platform::process::open_browser;
-use tamga_words::{Language, say};
+use tamga_words::Language;
 
 /// The audit board's access to the ledger. It audits the ledger in full when reading, and submits records to the nodes.
 struct NodeLedger {
@@ -139,17 +139,9 @@ pub(super) fn serve(arguments: &BoardArgs, disk: &Arc<dyn Disk>, output: &Output
     };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
     runtime.block_on(async {
-        let token = hex::encode(random_bytes::<32>(&OsEntropy));
-        let server = LocalServer::bind(arguments.port, token, output.language()).await.map_err(library_error)?;
-        server.handle().mount(pages);
+        let server = bind_pages(arguments.port, pages, output).await?;
         let content = BoardOutput { address: server.handle().address() };
-        output.print(NAME, "serving", &content, || {
-            say!(
-                output.language(),
-                "Open this address in a browser on this machine, and do not show it to anyone:\n{address}",
-                address = content.address
-            )
-        });
+        output.print(NAME, "serving", &content, || describe_private_address(&content.address, output));
         // The address has been printed, so the board can open it by hand if this fails.
         let _ = open_browser(&content.address);
         server.serve().await.map_err(library_error)

@@ -8,11 +8,10 @@ use args::{ElectionName, PracticeArgs};
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_office::live_pages::bind_pages;
 use tamga_platform::paths::config_folder;
 use tamga_platform::process::{open_browser, stop_requested};
 use tamga_practice::{ElectionKind, Practice};
-use tamga_web::LocalServer;
 use tamga_words::say;
 
 #[derive(Serialize)]
@@ -42,9 +41,7 @@ pub(crate) fn run(arguments: &PracticeArgs, output: &Output) -> CliResult {
 
 async fn serve(practice: &Arc<Practice>, folder: &Path, arguments: &PracticeArgs, output: &Output) -> CliResult {
     let language = output.language();
-    let token = hex::encode(random_bytes::<32>(&OsEntropy));
-    let server = LocalServer::bind(arguments.port, token, language).await.map_err(library_error)?;
-    server.handle().mount(practice.pages());
+    let server = bind_pages(arguments.port, practice.pages(), output).await?;
     let stop = stop_requested().map_err(library_error)?;
     let info = PracticeInfo { address: server.handle().address(), folder };
     let address = &info.address;

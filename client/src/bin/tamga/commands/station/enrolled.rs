@@ -9,12 +9,12 @@ use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::station::enrolment::{StationApp, StationPlan};
+use tamga_office::live_pages::describe_private_address;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::paths::config_folder;
 use tamga_platform::process::open_browser;
-use tamga_words::say;
 
 #[derive(Serialize)]
 struct StationAddresses<'a> {
@@ -42,13 +42,7 @@ pub(super) fn run(arguments: &StationArgs, disk: &Arc<dyn Disk>, output: &Output
         let app = StationApp::listen(plan).await.map_err(library_error)?;
         let address = app.address();
         let info = StationAddresses { address: &address, device: app.device_address(), folder: &folder };
-        output.print(NAME, "serving", &info, || {
-            say!(
-                output.language(),
-                "Open this address in a browser on this machine, and do not show it to anyone:\n{address}",
-                address
-            )
-        });
+        output.print(NAME, "serving", &info, || describe_private_address(&address, output));
         if !arguments.no_browser {
             // The address has been printed, so a missing browser is not an error.
             let _ = open_browser(&address);

@@ -23,6 +23,7 @@ use tamga_client::station::pages::{Pages, SigningMember, SitePlan};
 use tamga_client::station::{Attestor, Desk, DeskPlan, PATIENCE, StationCard};
 use tamga_keys::Key;
 use tamga_ledger::record::UnitId;
+use tamga_office::live_pages::describe_private_address;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
@@ -185,14 +186,7 @@ fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
             from_folder,
             pack_signed,
         };
-        output.print(NAME, "serving", &info, || {
-            let address = &info.address;
-            say!(
-                output.language(),
-                "Open this address in a browser on this machine, and do not show it to anyone:\n{address}",
-                address
-            )
-        });
+        output.print(NAME, "serving", &info, || describe_private_address(&info.address, output));
         pages.serve().await.map_err(library_error)
     })
 }

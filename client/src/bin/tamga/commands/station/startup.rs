@@ -5,7 +5,7 @@ use super::saved::{SAVED_ELECTION_FILE, SavedElection};
 use crate::support::error::{Failure, describe_verify_error, invalid_file, usage_error};
 use crate::support::files::read_file;
 use crate::support::nodes::{NodeAddress, assign_nodes, not_a_node_error, pinned_nodes};
-use crate::support::output::{Output, advance};
+use crate::support::output::Output;
 use crate::support::pins::{PinnedServer, resolve_address};
 use crate::support::source::open_source;
 use ed25519_dalek::SigningKey;
@@ -205,9 +205,7 @@ fn take_snapshot(
     let definition = if has_definition { None } else { definition(&opened)? };
     let mut rejects_signer = false;
     if let Some(signer) = new_signer {
-        let bar = output.progress("reading keys");
-        let is_valid = is_registry_key(&opened, &signer, |done, all| advance(&bar, done, all));
-        bar.finish_and_clear();
+        let is_valid = output.progress("reading keys").run(|progress| is_registry_key(&opened, &signer, progress));
         rejects_signer = !is_valid?;
     }
     let VerifiedSource { genesis, history, .. } = opened;
