@@ -8,6 +8,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+#[path = "../../ledger/words/tests/complete/lexer.rs"]
+mod lexer;
+
 /// The node's inner modules, from the bottom up. Each may only import those before it, so no two stages import each
 /// other, and none imports `core` or a listener.
 const NODE_LAYERS: [&str; 10] =
@@ -27,54 +30,17 @@ type Segments = Vec<String>;
 type Imports = BTreeMap<Segments, BTreeSet<Segments>>;
 
 /// Splits source code into words, `::` and single punctuation marks, leaving out comments and literals.
-fn tokenize(source: &str) -> Vec<&str> {
-    let mut tokens = Vec::new();
-    let mut rest = source.trim_start();
-    while let Some(first) = rest.chars().next() {
-        if let Some(length) = ignored_length(rest) {
-            rest = rest[length..].trim_start();
-            continue;
+fn tokenize(source: &str) -> Vec<String> {
+    let mut tokens: Vec<String> = Vec::new();
+    for token in lexer::tokenise(source) {
+        match (token, tokens.last_mut()) {
+            (lexer::Token::Mark(':'), Some(last)) if last == ":" => last.push(':'),
+            (lexer::Token::Mark(mark), _) => tokens.push(mark.into()),
+            (lexer::Token::Word(word), _) => tokens.push(word),
+            (lexer::Token::Text(_) | lexer::Token::Doc(_), _) => {}
         }
-        let length = match rest.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(rest.len()) {
-            0 if rest.starts_with("::") => 2,
-            0 => first.len_utf8(),
-            word => word,
-        };
-        tokens.push(&rest[..length]);
-        rest = rest[length..].trim_start();
     }
     tokens
-}
-
-/// Returns the length of the comment, string or character literal at the start of `text`, if there is one.
-fn ignored_length(text: &str) -> Option<usize> {
-    let through = |from: usize, end: &str| text[from..].find(end).map_or(text.len(), |at| from + at + end.len());
-    if text.starts_with("//") {
-        return Some(through(2, "\n"));
-    }
-    if text.starts_with("/*") {
-        return Some(through(2, "*/"));
-    }
-    if let Some(raw) = text.strip_prefix('r').or_else(|| text.strip_prefix("br")) {
-        let quoted = raw.trim_start_matches('#');
-        let end = format!("\"{}", &raw[..raw.len() - quoted.len()]);
-        return quoted.starts_with('"').then(|| through(text.len() - quoted.len() + 1, &end));
-    }
-    let mut chars = text.char_indices();
-    let quote = chars.next()?.1;
-    // A single quote may also start a lifetime.
-    let is_char = quote == '\'' && (text[1..].starts_with('\\') || text.chars().nth(2) == Some('\''));
-    if quote != '"' && !is_char {
-        return None;
-    }
-    while let Some((at, c)) = chars.next() {
-        if c == '\\' {
-            chars.next();
-        } else if c == quote {
-            return Some(at + 1);
-        }
-    }
-    Some(text.len())
 }
 
 /// Parses the path or `use` tree at the start of `tokens`. Adds each path in it to `paths`, along with the name that it
@@ -158,8 +124,8 @@ impl SourceTree {
             file.pop();
         }
         let tokens = tokenize(source);
-        self.add_module(&file, &file, &tokens);
-        self.words.insert(file, tokens.into_iter().map(str::to_owned).collect());
+        self.add_module(&file, &file, &tokens.iter().map(String::as_str).collect::<Vec<_>>());
+        self.words.insert(file, tokens.into_iter().collect());
     }
 
     fn add_module<'a>(&mut self, file: &Segments, module: &Segments, mut tokens: &'a [&'a str]) {

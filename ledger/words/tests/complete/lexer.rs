@@ -1,4 +1,4 @@
-//! Just enough of a Rust lexer to tell string literals from comments.
+//! Just enough of a Rust lexer to tell string literals from comments. `tests/tests/layout.rs` includes this file.
 
 use Token::{Doc, Mark, Text, Word};
 
@@ -27,6 +27,8 @@ pub(crate) fn tokenise(source: &str) -> Vec<Token> {
                 }
             }
             line.len() + 2
+        } else if rest.starts_with("/*") {
+            rest.find("*/").map_or(rest.len(), |end| end + 2)
         } else if first == '"' {
             let (text, length) = parse_literal(rest);
             tokens.push(Text(text));
@@ -41,12 +43,12 @@ pub(crate) fn tokenise(source: &str) -> Vec<Token> {
             }
         } else if first.is_alphanumeric() || first == '_' {
             let end = rest.find(|one: char| !one.is_alphanumeric() && one != '_').unwrap_or(rest.len());
-            if rest[..end] == *"r" && rest[end..].starts_with(['"', '#']) {
-                let hashes = rest[1..].chars().take_while(|one| *one == '#').count();
+            if matches!(&rest[..end], "r" | "br") && rest[end..].starts_with(['"', '#']) {
+                let hashes = rest[end..].chars().take_while(|one| *one == '#').count();
                 let close = format!("\"{}", "#".repeat(hashes));
-                let from = hashes + 2;
+                let from = end + hashes + 1;
                 match rest.get(from..).and_then(|text| text.find(&close)) {
-                    Some(length) if rest[hashes + 1..].starts_with('"') => {
+                    Some(length) if rest[end + hashes..].starts_with('"') => {
                         tokens.push(Text(rest[from..from + length].to_owned()));
                         from + length + close.len()
                     }
