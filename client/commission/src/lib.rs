@@ -4,7 +4,6 @@ pub mod audit_board;
 pub mod console;
 #[doc(hidden)]
 pub mod health;
-mod new_passphrase;
 pub mod service;
 #[doc(hidden)]
 pub use tamga_workflows::warnings;

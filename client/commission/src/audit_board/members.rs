@@ -3,12 +3,12 @@
 use super::pages::{organisation_title, refresh_button, render_page};
 use super::view::BoardView;
 use super::{Board, BoardMember};
-use crate::new_passphrase;
 use crate::service::fingerprint;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use maud::{Markup, html};
 use std::sync::Arc;
+use tamga_station::enrolment::new_passphrase;
 use tamga_station::pages::kit::{FormData, FormField, redirect, url};
 use tamga_words::Language;
 
@@ -69,7 +69,7 @@ pub(super) fn render(view: &BoardView, form: &FormData, language: Language) -> R
         form method="post" action=(url(language, MEMBERS_PATH)) autocomplete="off" {
             (form.render_errors(language))
             (FormField::select("organisation", language.say("Organisation"), organisations).state(form))
-            (new_passphrase::render(form, language))
+            (new_passphrase::render(form, language, false))
             button #create { (language.say("Create the key")) }
         }
     };

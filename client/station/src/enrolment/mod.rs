@@ -22,6 +22,7 @@
 //! | `sync` | sends requests and heartbeats, and fetches the offline voter list |
 //! | `case_texts` | sends the texts of the station's cases to the commission |
 //! | `replace` | replaces a member's key with the remaining members' signatures |
+//! | `new_passphrase` | the fields and checks of a new passphrase |
 //! | `pages` | the browser interface |
 //!
 //! Invariants: no secret key leaves the computer. The service is trusted only for addresses; the definition, the
@@ -37,6 +38,7 @@ mod elections;
 mod error;
 mod folder;
 mod messages;
+pub mod new_passphrase;
 mod pages;
 mod registry_pin;
 mod replace;

@@ -8,7 +8,6 @@ use super::super::signing::key_folder;
 use super::fields::{read_choice, render_choice, with_blank};
 use super::page::Page;
 use super::{Routes, keys};
-use crate::new_passphrase;
 use crate::service::fingerprint;
 use axum::response::Response;
 use axum::routing::get;
@@ -17,6 +16,7 @@ use tamga_author::author::Draft;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{DelegatedGrant, Delegation, Kind, RecordKind};
 use tamga_ledger::state::KeyEntry;
+use tamga_station::enrolment::new_passphrase;
 use tamga_station::pages::kit::{FormData, FormField};
 use tamga_verify::court::record_kind_name;
 use tamga_words::say;
@@ -111,7 +111,7 @@ fn render(page: &Page, form: &FormData) -> Response {
                     }
                     (FormField::radios("purpose", language.say("What the key is for"), purposes).value("daily")
                         .state(form))
-                    (new_passphrase::render(form, language))
+                    (new_passphrase::render(form, language, false))
                     button id="review" { (language.say("Review before signing")) }
                 }
             }

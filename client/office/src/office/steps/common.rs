@@ -13,6 +13,7 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::OsDisk;
 use tamga_station::enrolment::fingerprint;
+use tamga_station::enrolment::new_passphrase;
 use tamga_web::{FormData, FormField};
 use tamga_words::Language;
 use tamga_workflows::support::error::{CliResult, library_error};
@@ -161,7 +162,7 @@ fn show_key(round: &Round<'_>, form: &FormData) -> Card {
 }
 
 fn take_key(round: &Round<'_>, form: &mut FormData) -> CliResult {
-    round.check_new_passphrase("passphrase", form);
+    new_passphrase::check(form, "passphrase", round.language);
     if form.has_errors() {
         return Ok(());
     }

@@ -16,6 +16,7 @@ use tamga_keys::{OrganisationCard, Passphrase};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Title;
 use tamga_platform::disk::OsDisk;
+use tamga_station::enrolment::new_passphrase;
 use tamga_web::{FormData, FormField};
 use tamga_workflows::prepare::organisation_keys::create_missing_keys;
 use tamga_workflows::support::error::{CliResult, library_error};
@@ -70,7 +71,7 @@ fn show_keys(round: &Round<'_>, form: &FormData) -> Card {
 
 fn create_keys(round: &Round<'_>, form: &mut FormData) -> CliResult {
     let [ky, ru, en] = ["ky", "ru", "en"].map(|name| form.read_required(name, round.language).unwrap_or_default());
-    round.check_new_passphrase("passphrase", form);
+    new_passphrase::check(form, "passphrase", round.language);
     if form.has_errors() {
         return Ok(());
     }

@@ -14,6 +14,7 @@ use std::path::PathBuf;
 use tamga_import_page::{TableField, name_fields};
 use tamga_keys::{Passphrases, Purpose, read_key};
 use tamga_platform::disk::OsDisk;
+use tamga_station::enrolment::new_passphrase;
 use tamga_web::{FormData, FormField};
 use tamga_workflows::support::error::{CliResult, describe_failure, library_error};
 use tamga_workflows::support::programs::Readiness;
@@ -114,7 +115,7 @@ fn show_import(round: &Round<'_>, form: &FormData) -> Card {
 fn import(round: &Round<'_>, form: &mut FormData) -> CliResult {
     let language = round.language;
     if !round.path("second.tag").is_file() {
-        round.check_new_passphrase("second", form);
+        new_passphrase::check(form, "second", round.language);
     }
     if form.get("second") == Some(passphrase(form)) {
         form.reject("second", language.say("The two officers need different passphrases."));

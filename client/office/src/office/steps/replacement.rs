@@ -16,6 +16,7 @@ use tamga_ledger::ids::Digest;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_station::enrolment::HexBytes;
+use tamga_station::enrolment::new_passphrase;
 use tamga_web::{FormData, FormField};
 use tamga_words::say;
 use tamga_workflows::support::error::{CliResult, library_error, write_error};
@@ -118,7 +119,7 @@ fn show_new_node(round: &Round<'_>, form: &FormData) -> Card {
 }
 
 fn create_node(round: &Round<'_>, form: &mut FormData) -> CliResult {
-    round.check_new_passphrase("passphrase", form);
+    new_passphrase::check(form, "passphrase", round.language);
     if form.has_errors() {
         return Ok(());
     }

@@ -7,7 +7,6 @@ use maud::{Markup, html};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
-use tamga_keys::{PASSPHRASE_CHARACTERS_MIN, PassphraseError};
 use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_web::{FormData, FormField};
@@ -201,19 +200,6 @@ impl<'a> Round<'a> {
                     self.language.say("The same passphrase again"), form))
             }
         }
-    }
-
-    /// Checks a new passphrase, and rejects its field if it is too short or was mistyped.
-    pub(super) fn check_new_passphrase(&self, name: &str, form: &mut FormData) {
-        let typed = form.get(name).unwrap_or_default();
-        let error = if typed.chars().count() < PASSPHRASE_CHARACTERS_MIN {
-            PassphraseError::Short
-        } else if form.get(&[name, "-again"].concat()) != Some(typed) {
-            PassphraseError::Different
-        } else {
-            return;
-        };
-        form.reject(name, self.language.translate_error(&error));
     }
 
     /// Says which parties a step is waiting for.

@@ -12,6 +12,7 @@ use tamga_commission::service::{Party, issue_access_file};
 use tamga_keys::{NodeCard, grouped};
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::OsEntropy;
+use tamga_station::enrolment::new_passphrase;
 use tamga_web::{FormData, FormField, url};
 use tamga_words::Language;
 use tamga_workflows::support::error::{CliResult, Failure, describe_failure, library_error};
@@ -68,7 +69,7 @@ fn show_creation(round: &Round<'_>, form: &FormData) -> Card {
 }
 
 fn create_node(round: &Round<'_>, form: &mut FormData) -> CliResult {
-    round.check_new_passphrase("passphrase", form);
+    new_passphrase::check(form, "passphrase", round.language);
     match round.role() {
         Role::Server { node, .. } if !form.has_errors() => set_up_node(round, *node, form),
         _ => Ok(()),

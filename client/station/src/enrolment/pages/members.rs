@@ -3,15 +3,14 @@
 //! The remaining members can approve a replacement here. Otherwise the new key goes to the commission with a key form,
 //! and the old one works until two organisations have replaced it.
 
-use super::{
-    MEMBERS_PATH, Shared, describe, key_form, read_new_passphrase, read_seat, render_new_passphrase, render_role,
-};
+use super::{MEMBERS_PATH, Shared, describe, key_form, read_seat, render_role};
 use crate::ReportOutcome;
 use crate::enrolment::app::App;
 use crate::enrolment::code::fingerprint;
 use crate::enrolment::error::EnrolmentError;
 use crate::enrolment::folder::Member;
 use crate::enrolment::messages::{Role, Seat};
+use crate::enrolment::new_passphrase;
 use crate::enrolment::request::MEMBERS_MAX;
 use crate::enrolment::session::Session;
 use crate::pages::StationPages;
@@ -166,7 +165,7 @@ fn render_new_key(
                 div {
                     (if seat.is_some() { name_field.hint(hint) } else { name_field })
                     (render_role(language, form, seat.map_or(Role::Member, |seat| seat.role)))
-                    (render_new_passphrase(language, form, false))
+                    (new_passphrase::render(form, language, false))
                 }
                 div {
                     @if can_sign {
@@ -190,7 +189,7 @@ async fn create_key(
 ) -> Response {
     let Some((desk, session, index)) = open_member(&app, &index) else { return redirect(language, MEMBERS_PATH) };
     let seat = read_seat(&mut form, language);
-    let passphrase = read_new_passphrase(&mut form, language);
+    let passphrase = new_passphrase::read(&mut form, language);
     let old = session.settings.members.get(index).and_then(|member| member.current.as_ref());
     if old.is_some() && desk.desk().counting().has_unsent_protocol() {
         // The ledger would reject a protocol that carries the old key's signature.

@@ -31,9 +31,7 @@ use axum::extract::State;
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
-use std::collections::BTreeSet;
 use std::sync::Arc;
-use tamga_keys::{PASSPHRASE_CHARACTERS_MIN, Passphrase};
 use tamga_tables::read::plain;
 use tamga_words::{Language, ToMessage, say};
 
@@ -116,47 +114,6 @@ fn describe(error: &impl ToMessage, language: Language) -> String {
     }
     let mut letters = text.chars();
     letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).chain(['.']).collect()
-}
-
-/// Renders the two fields for a new passphrase.
-fn render_new_passphrase(language: Language, form: &FormData, takes_focus: bool) -> Markup {
-    let hint = say!(
-        language,
-        "At least {length} characters, such as four unrelated words. Tell it to nobody: it is your signature.",
-        length = PASSPHRASE_CHARACTERS_MIN
-    );
-    let first = FormField::password("passphrase", language.say("New passphrase")).hint(&hint).state(form);
-    html! {
-        (if takes_focus { first.autofocus() } else { first })
-        (FormField::password("passphrase-again", language.say("Repeat the passphrase")).state(form))
-    }
-}
-
-fn read_new_passphrase(form: &mut FormData, language: Language) -> Option<Passphrase> {
-    let passphrase = Passphrase::new(form.get("passphrase").unwrap_or_default());
-    if passphrase.as_str().chars().count() < PASSPHRASE_CHARACTERS_MIN {
-        let length = PASSPHRASE_CHARACTERS_MIN;
-        form.reject("passphrase", say!(language, "The passphrase needs at least {length} characters.", length));
-    } else if is_guessable(passphrase.as_str()) {
-        form.reject("passphrase", language.say("This passphrase is easy to guess. Use four unrelated words."));
-    } else if form.get("passphrase") != form.get("passphrase-again") {
-        form.reject("passphrase", language.say("The two passphrases differ. Type both again."));
-    } else {
-        return Some(passphrase);
-    }
-    None
-}
-
-/// Whether a passphrase has hardly any different characters, has no letter, or runs along the keyboard or the alphabet.
-fn is_guessable(passphrase: &str) -> bool {
-    const RUNS: [&str; 4] = [
-        "qwertyuiopasdfghjklzxcvbnm",
-        "йцукенгшщзхъфывапролджэячсмитьбю",
-        "abcdefghijklmnopqrstuvwxyz",
-        "абвгдеёжзийклмнопрст",
-    ];
-    let letters: String = passphrase.to_lowercase().chars().filter(|key| key.is_alphabetic()).collect();
-    passphrase.chars().collect::<BTreeSet<_>>().len() < 6 || RUNS.iter().any(|run| run.contains(&letters))
 }
 
 /// Renders the drop-down list for choosing a member's role.

@@ -1,9 +1,7 @@
 //! The first steps on a new computer: the sheet's code, the election, and each member's passphrase.
 
 use super::switch::render_previous_election;
-use super::{
-    Shared, action, describe, finish_step, read_new_passphrase, read_seat, render_new_passphrase, render_role,
-};
+use super::{Shared, action, describe, finish_step, read_seat, render_role};
 use crate::context::{DESKS_MAX, desks_max};
 use crate::enrolment::app::{App, Stage};
 use crate::enrolment::carry_over::CarryOver;
@@ -12,6 +10,7 @@ use crate::enrolment::connection::ServiceConnection;
 use crate::enrolment::error::{EnrolmentError, Rejection};
 use crate::enrolment::folder::MemberKey;
 use crate::enrolment::messages::Role;
+use crate::enrolment::new_passphrase;
 use crate::enrolment::request::MEMBERS_MAX;
 use crate::enrolment::session::{Invitation, Session};
 use crate::pages::kit::{FormData, FormField, PageLanguage};
@@ -273,7 +272,7 @@ fn render_member(session: &Session, index: usize, language: Language, form: &For
         p { (say!(language, "{role}. Type your own passphrase while the others look away.", role = seat.role.title(language))) }
         form method="post" action=(action(language, "member")) autocomplete="off" {
             input type="hidden" name="index" value=(index);
-            (render_new_passphrase(language, form, true))
+            (new_passphrase::render(form, language, true))
             button { (language.say("Create my key")) }
             " "
             button.quiet #absent formaction=(action(language, "absent")) formnovalidate {
@@ -291,7 +290,7 @@ fn render_unlisted_member(index: usize, language: Language, form: &FormData) -> 
             input type="hidden" name="index" value=(index);
             (FormField::text("name", language.say("Full name")).state(form).autofocus())
             (render_role(language, form, if index == 0 { Role::Chair } else { Role::Member }))
-            (render_new_passphrase(language, form, false))
+            (new_passphrase::render(form, language, false))
             button { (language.say("Create my key")) }
         }
     }
@@ -354,7 +353,7 @@ async fn add_member(State(app): Shared, PageLanguage(language): PageLanguage, mu
             Some(member) => member.newest_key().is_none().then(|| member.appointed.clone()),
             None => is_additional.then(|| read_seat(&mut form, language)).flatten(),
         };
-        match seat.and_then(|seat| Some((seat, read_new_passphrase(&mut form, language)?))) {
+        match seat.and_then(|seat| Some((seat, new_passphrase::read(&mut form, language)?))) {
             Some((seat, passphrase)) => session.create_key(index, seat, &passphrase),
             None => Ok(()),
         }
@@ -394,7 +393,6 @@ async fn restart(State(app): Shared, PageLanguage(language): PageLanguage, form:
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::enrolment::pages::is_guessable;
 
     #[test]
     fn only_the_polling_room_option_enrols_as_the_first_desk() {
@@ -402,13 +400,5 @@ mod tests {
         assert_eq!(places.filter(|place| place.is_none_or(|place| place == (1, None))).count(), 1);
         assert_eq!(parse_place("box1"), Some((2, None)));
         assert_eq!(["1", "box0", "desk1", "box4294967295"].map(parse_place), [None; 4]);
-    }
-
-    #[test]
-    fn repeats_digits_and_keyboard_runs_are_not_passphrases() {
-        for weak in ["111111111111", "abababababab", "199012310001", "qwertyuiop12", "Йцукенгшщзхъ"] {
-            assert!(is_guessable(weak), "{weak}");
-        }
-        assert!(!is_guessable("тоо суу талаа бир"));
     }
 }

@@ -1,0 +1,67 @@
+//! The two fields in which somebody chooses a new key's passphrase. Every page that creates a key checks it here.
+#![doc(hidden)]
+
+use crate::pages::kit::{FormData, FormField};
+use maud::{Markup, html};
+use std::collections::BTreeSet;
+use tamga_keys::{PASSPHRASE_CHARACTERS_MIN, Passphrase};
+use tamga_words::{Language, say};
+
+/// Renders both fields.
+#[must_use]
+pub fn render(form: &FormData, language: Language, takes_focus: bool) -> Markup {
+    let hint = say!(
+        language,
+        "At least {length} characters, such as four unrelated words. Tell it to nobody: it is your signature.",
+        length = PASSPHRASE_CHARACTERS_MIN
+    );
+    let first = FormField::password("passphrase", language.say("New passphrase")).hint(&hint).state(form);
+    html! {
+        (if takes_focus { first.autofocus() } else { first })
+        (FormField::password("passphrase-again", language.say("Repeat the passphrase")).state(form))
+    }
+}
+
+/// Checks the passphrase. Returns it only if no field of the form has been rejected, so read the other fields first.
+pub fn read(form: &mut FormData, language: Language) -> Option<Passphrase> {
+    check(form, "passphrase", language);
+    (!form.has_errors()).then(|| Passphrase::new(form.get("passphrase").unwrap_or_default()))
+}
+
+/// Rejects the field `name` if its passphrase is too short, is easy to guess, or differs from the field `name-again`.
+pub fn check(form: &mut FormData, name: &str, language: Language) {
+    let passphrase = Passphrase::new(form.get(name).unwrap_or_default());
+    let length = PASSPHRASE_CHARACTERS_MIN;
+    if passphrase.as_str().chars().count() < length {
+        form.reject(name, say!(language, "The passphrase needs at least {length} characters.", length));
+    } else if is_guessable(passphrase.as_str()) {
+        form.reject(name, language.say("This passphrase is easy to guess. Use four unrelated words."));
+    } else if form.get(name) != form.get(&format!("{name}-again")) {
+        form.reject(name, language.say("The two passphrases differ. Type both again."));
+    }
+}
+
+/// Whether a passphrase has hardly any different characters, has no letter, or runs along the keyboard or the alphabet.
+fn is_guessable(passphrase: &str) -> bool {
+    const RUNS: [&str; 4] = [
+        "qwertyuiopasdfghjklzxcvbnm",
+        "йцукенгшщзхъфывапролджэячсмитьбю",
+        "abcdefghijklmnopqrstuvwxyz",
+        "абвгдеёжзийклмнопрст",
+    ];
+    let letters: String = passphrase.to_lowercase().chars().filter(|key| key.is_alphabetic()).collect();
+    passphrase.chars().collect::<BTreeSet<_>>().len() < 6 || RUNS.iter().any(|run| run.contains(&letters))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn repeats_digits_and_keyboard_runs_are_not_passphrases() {
+        for weak in ["111111111111", "abababababab", "199012310001", "qwertyuiop12", "Йцукенгшщзхъ"] {
+            assert!(is_guessable(weak), "{weak}");
+        }
+        assert!(!is_guessable("тоо суу талаа бир"));
+    }
+}
