@@ -269,16 +269,6 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
         "one node of three waits for the others for ever",
     ),
     (
-        "docs/guides/older-versions.md",
-        "tamga protocols enter kg-2025 protocols.xlsx",
-        "needs a workbook: client/tests/cli/protocols.rs",
-    ),
-    (
-        "docs/guides/older-versions.md",
-        "tamga record submit drafts/protocols.drafts",
-        "as above; the story of the holders runs it too",
-    ),
-    (
         "docs/guides/election-files.md",
         "tamga election import",
         "needs a commission's own lists: client/tests/definition.rs",
@@ -291,8 +281,6 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/guides/election-files.md", "tamga election verify-second-round", "as above: client/tests/legal_choices.rs"),
     ("docs/guides/election-files.md", "tamga election revocations", "as above"),
     ("docs/guides/election-files.md", "tamga election copy-revocations", "as above"),
-    ("docs/guides/election-files.md", "tamga ceremony draft draft.cbor --election second", "as above"),
-    ("docs/guides/election-files.md", "tamga roll import voters.csv --genesis NEW_DIGEST", "as above"),
     ("docs/guides/operations.md", "tamga-node keygen --node 3", "needs a device: ledger/keys/tests/softhsm.rs"),
     ("docs/guides/operations.md", "sudo ", "changes the machine: `.ci/release` tries the packages"),
     (
@@ -318,8 +306,6 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/guides/station.md", "tamga registry pack", "as above"),
     ("docs/guides/station.md", "tamga station run", "as above"),
     ("docs/guides/station.md", "tamga registry serve", "as above"),
-    ("docs/guides/station.ky.md", "tamga ", "a translation: the commands are those of docs/guides/station.md"),
-    ("docs/guides/station.ru.md", "tamga ", "as above"),
     ("docs/reference/certain-results.md", "tamga results", "needs territories: client/tests/certain.rs"),
 ];
 

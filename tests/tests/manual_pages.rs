@@ -73,3 +73,14 @@ async fn a_table_gets_a_mapping_and_is_checked() {
         reader.follow_step(&step).await;
     }
 }
+
+#[tokio::test]
+async fn annotated_examples_are_accepted() {
+    let mut reader = Reader::new();
+    reader.copy_from_repository("docs/guides/examples");
+    reader.copy_from_repository("client/data/samples");
+    reader.run(0, "tamga election check docs/guides/examples/election.toml").await;
+    // The sample contains errors. An invalid mapping would give exit code 2.
+    let check = "tamga protocols check --form ru-20fz-12 --mapping docs/guides/examples/mapping.toml";
+    reader.run(1, &format!("{check} client/data/samples/protocols-utf8.csv")).await;
+}

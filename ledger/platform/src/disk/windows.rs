@@ -1,4 +1,4 @@
-//! File operations on Windows. `docs/guides/windows.md` lists the differences that users can notice.
+//! File operations on Windows. `docs/guides/install.md` lists the differences that users can notice.
 
 use std::fs::{File, OpenOptions};
 use std::io;
