@@ -48,7 +48,7 @@ async function open(link, selector, options = {}) {
 async function check(page, selector, name) {
   await page.waitForSelector(selector);
   await page.waitForLoadState();
-  if (process.env.TAMGA_GALLERY) await page.screenshot({ path: join(pictures, `inbox-${name}.png`), fullPage: true });
+  if (process.env.TAMGA_GALLERY === "1") await page.screenshot({ path: join(pictures, `inbox-${name}.png`), fullPage: true });
   /** @type {import("axe-core").AxeResults} */
   const { violations } = await page.evaluate(`${axe}; axe.run({ runOnly: ["wcag2a", "wcag2aa"] })`);
   assert.deepEqual(violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), [], name);

@@ -10,7 +10,7 @@ import { mkdirSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { chromium } from "playwright-core";
 import { INSTALLED, SERVER_PORTS, Server, runDrill } from "./deployment.mjs";
-import { GALLERY, screenshot } from "./gallery.mjs";
+import { GALLERY, illustrate, screenshot } from "./gallery.mjs";
 import { checkAccessibility, expect } from "./keyboard.mjs";
 import { Pages, carry, effort, findPorts, locateKeys, now, passphraseOf, root, start, textOf } from "./machines.mjs";
 import { attempt, codeIn, fileProtocol, follow, order, record, repeated, report, seal, take } from "./office-steps.mjs";
@@ -79,6 +79,10 @@ async function inspect(pages, path, name) {
   await checkAccessibility(page).catch((error) => faults.push(String(error)));
   await page.close();
 }
+/** Takes a picture for the commission's guides. @param {Pages} pages @param {string} path @param {string} name @param {string} [selector] */
+async function depict(pages, path, name, selector) {
+  if (now.round === 1) await illustrate(context, `${pages.address}&to=/en${path}`, `commission-${name}`, selector);
+}
 
 step("the commission's server invites the others");
 let port = await findPorts(7 * SERVER_PORTS);
@@ -89,6 +93,7 @@ const host = await startOffice("server-cec", port);
 await inspect(host, "", "setup");
 await host.post("", { commission: "cec", ...nextPorts() });
 for (const organisation of ORGANISATIONS.slice(1)) await host.post("", { invite: "organisation", organisation });
+await depict(host, "", "invite", "#invitations");
 /** Starts a machine's office, and types its invitation. @param {string} party */
 async function admit(party) {
   if (!/^(server|office)/.test(party)) await host.post("", { invite: "party", party });
@@ -104,6 +109,7 @@ const offices = await byName(ORGANISATIONS, (name) => admit(`office-${name}`));
 const commission = named(offices, "cec");
 await byName(ORGANISATIONS, (name) => take(named(offices, name), "keys", { ky: name, ru: name, en: name, ...repeated(named(offices, name)) }));
 await inspect(commission, "", "define");
+await depict(commission, "", "define", "#define-1");
 const [, rules = ""] = await commission.until("", /name="rules"[^>]*>([^<]*)/);
 const membersAt = (/** @type {number} */ index) =>
   ["Айгуль", "Бермет", "Чолпон"].map((name) => `${["Абдиева", "Бакирова", "Жумаева", "Кадырова", "Маматова"][index]} ${name}`);
@@ -145,6 +151,7 @@ async function found() {
   const id = String(ids.cec);
   expect(Object.values(ids).every((other) => other === id), "the organisations read out different ids");
   if (now.round === 1) await inspect(named(offices, "university"), "", "sign");
+  await depict(named(offices, "university"), "", "found", "#sign-1");
   reads(await attempt(named(offices, "lawyers"), "sign", { id: "ab".repeat(32) }), "nothing was signed");
   await byName(ORGANISATIONS, (name) => take(named(offices, name), "sign", { id }));
   expect((await attempt(registry, "pin", { id: "ab".repeat(32) })).includes('role="alert"'), "an office accepts another election's id");
@@ -163,6 +170,7 @@ async function prepare() {
   const keys = await Promise.all(fingerprints.map(async (code) => (await central.until("/requests", new RegExp(`value="(\\w+)"[^>]*> ${code}`)))[1] ?? ""));
   if (now.round === 1) {
     await inspect(central, "/requests", "requests");
+    await depict(central, "/requests", "keys");
     await record([central, university], "/requests", { key: keys.slice(0, 3), with: "university" }, () => ({ unverified: "yes" }));
   }
   await record([central, university, observers], "/requests", { key: keys.slice(-3), threshold: 2 });
@@ -309,6 +317,7 @@ const stations = await Promise.all(STATIONS.map(async (number, position) => {
   return { number, pages, form, members: membersAt(position), passphrases: PASSPHRASES };
 }));
 await inspect(first.central, "/next", "next");
+await depict(first.central, "/enrolment", "enrol");
 await record([first.central, first.university], "/enrolment/approve", { codes: stations.map(({ form }) => form).join("\n"), with: "university" },
   (html) => Object.fromEntries(stations.map(({ number, form }) => [html.match(`name="(form-${number}-[^"]*)`)?.[1] ?? "unsampled", form])));
 
@@ -318,6 +327,9 @@ reads((await first.central.until("/result", /Second round/)).input ?? "", "This 
 reads(await first.central.get("/overview"), "38.33 %", "23 of 60", "Ленинская 2 2 2 2");
 reads(await first.central.get("/next"), "Found the second round");
 for (const path of ["overview", "result", "acts"]) await inspect(first.central, `/${path}`, path);
+await depict(first.central, "/overview", "day");
+await depict(first.central, "/result", "result");
+await depict(first.central, "/next", "next");
 await inspect(first.central, (await first.central.until("/acts", /href="\/en(\/acts\/\d+)"[^>]*>1,/))[1] ?? "", "act");
 await inspect(first.lenin, (await first.lenin.until("/tables", /href="\/en(\/tables\/[^"]+)"/))[1] ?? "", "table");
 
@@ -334,6 +346,8 @@ for (const [organisation, organisationConsole] of Object.entries({ university: f
 }
 await board.stop();
 await seal([first.central, first.lawyers], "results", { with: "lawyers" });
+await depict(first.central, "/next/seal/archive", "archive");
+await depict(commission, "", "second-round", "#define-2 details");
 
 step("the registry's machine is switched off, which the console reports");
 await registry.stop();

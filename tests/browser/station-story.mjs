@@ -12,7 +12,7 @@ import { addSigner, openIncoming, review, shows } from "./console.mjs";
 import { DISTRICT, ELECTION, country, voter } from "./country-world.mjs";
 import { enrolStation, openStation, readFormCode, typeNewPassphrase, typeSheet, waitForDesk } from "./enrolment.mjs";
 import { until } from "./founding.mjs";
-import { GALLERY, screenshot } from "./gallery.mjs";
+import { GALLERY, illustrate, screenshot } from "./gallery.mjs";
 import { checkAccessibility, expect, fill, go, press, reads, tabTo, tick, typeText } from "./keyboard.mjs";
 import { cardLines, scan } from "./reader.mjs";
 import * as day from "./station-day.mjs";
@@ -29,6 +29,19 @@ const MEMBERS = [
   "Осмонова Чолпон Эркиновна", "Сатыбалдиев Нурбек Алмазович", "Токтогулова Жылдыз Маратовна", "Усенов Бакыт Жолдошевич",
   "Шаршеева Венера Иманалиевна", "Эсенаманов Руслан Дуйшөнович", "Ысакова Мээрим Канатовна",
 ];
+/** The pages that the station's guide shows: each picture's name, and the element that it shows. @type {Record<string, [string, string?]>} */
+const PICTURES = {
+  "enrolment-code": ["station-enrol"],
+  opening: ["station-open", 'details:has(input[name="phase"][value="1"])'],
+  desks: ["station-desks"],
+  "confirm-name": ["station-confirm"],
+  "answer-ballot": ["station-answer"],
+  "scanner-saved": ["station-scanner"],
+  closing: ["station-close", 'details:has(input[name="phase"][value="7"])'],
+  "protocol-entry": ["station-protocol"],
+  "protocol-signing": ["station-sign"],
+  checklist: ["station-finish"],
+};
 
 /** Turns the presidential definition into one with two constituencies of 15 candidates. @param {string} definition */
 function toParliamentary(definition) {
@@ -77,6 +90,7 @@ const problems = [];
  */
 async function shoot(page, name) {
   await screenshot(page, { path: `${out}/${name}.png` });
+  if (PICTURES[name]) await illustrate(page.context(), page.url(), ...PICTURES[name]);
   if (!GALLERY || !/^(answer|already|confirm|desk|enrolment-(code|desk-)|equipment|opening|closing$|paper|protocol-review)/.test(name)) return;
   const copy = await page.context().newPage();
   for (const language of ["ky", "ru", "en"]) {
@@ -155,6 +169,7 @@ await page.waitForSelector("#passphrase0-1-error");
 await day.inspect(station, "wrong-passphrase");
 await day.openPolls(station, { desks: 2 });
 await day.openPolls(village);
+await illustrate(page.context(), page.url(), "station-offline", 'details:has(input[name="phase"][value="4"])');
 
 await day.visit(station, "/desks");
 await day.inspect(station, "desks");

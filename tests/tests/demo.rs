@@ -21,7 +21,7 @@ use tamga_simulations::election_day::run_election;
 use tamga_simulations::scale::Size;
 use tamga_simulations::schedule::cumulative;
 use tamga_test_election::tools;
-use tamga_tests::program::{run, tamga};
+use tamga_tests::program::{Program, run, tamga};
 
 const SCALE: f64 = 0.0005;
 
@@ -131,12 +131,8 @@ async fn every_reader_of_a_presidential_demo_and_the_python_package_give_the_sam
 async fn take_the_readme_picture() {
     let chromium = tools::chromium();
     with_demo(&format!("--scale {SCALE} --election president"), "round-1", async |demo| {
-        let picture = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/images/results-site.png");
-        let screenshot = format!("--screenshot={}", picture.display());
-        let profile = format!("--user-data-dir={}", demo.path("browser"));
         let page = format!("http://{}/en/", demo.node);
-        let options = ["--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--window-size=1280,1100"];
-        run(chromium, &[&options[..], &[&profile, &screenshot, &page]].concat()).await.ended_with(0);
+        Program::from_browser_script("readme-picture.mjs").arg(chromium).arg(page).check().await;
     })
     .await;
 }
