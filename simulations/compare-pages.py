@@ -22,7 +22,7 @@ def main() -> None:
     given = parser.parse_args()
     with open_bench(Path(), find_tools(["wrk", "nginx"])) as bench:
         rows = compare_pages(bench, Node(given.node), given.stations, Turns(3, 3))
-    print(json.dumps(rows, indent=1) if given.json else format_pages(rows, with_records=False))
+    print(json.dumps(rows, indent=1) if given.json else format_pages(rows))
 
 
 if __name__ == "__main__":

@@ -2,8 +2,8 @@
 
 Without a PART, all parts run. Each part's result is stored in simulations/benchmarks/results, so parts can be run on
 different days. The tables are written once every part has a result from the same machine and the same code; only
-`copies` and `president` may be missing. Commits that change only Markdown files or simulations/benchmarks count as the
-same code.
+`copies`, `president` and `protocols` may be missing. Commits that change only Markdown files or simulations/benchmarks
+count as the same code. The tables show the main figures, and --json prints all of them.
 """
 
 import argparse

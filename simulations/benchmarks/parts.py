@@ -131,4 +131,4 @@ PARTS = {
     "president": Part("both rounds of a national election", 80, [*DAY, "tamga"], ["time"], measure_president),
 }
 # The tables are written without these parts if they have no result.
-OPTIONAL_PARTS = ["copies", "president"]
+OPTIONAL_PARTS = ["copies", "president", "protocols"]

@@ -60,7 +60,7 @@ def build_figures() -> dict[str, Figures]:
     return {
         "readers": {"rows": pages},
         "verdicts": {"rate": 500, "readers": 1_000}
-        | {case: {"verdict_ms": LATENCY, "node_mean_ms": 5.0} for case in ("quiet", "mixed", "saturated", "files")},
+        | {case: {"verdict_ms": LATENCY} for case in ("quiet", "mixed", "saturated")},
         "throughput": {"etcd": "etcd Version: 3.9.9", "rows": rows},
         "recovery": {
             "failover": {system: {"p50_ms": ms, "max_ms": 2 * ms} for system, ms in failover.items()},
@@ -182,15 +182,15 @@ class WritingTest(RepositoryTest):
         self.assertEqual(written.count(f"`{self.first_commit[:8]}`"), 2)
         self.assertEqual(written.count("Test CPU"), 2)
         for row in [
-            "| home page | 3,000 | 12,000 | 0.25 | 20 ms | 498 |",
-            "| records a second, 1,000 clients | 10,000 | 4,000 | 0.40 | 5,000 |",
-            "| median latency, 1 client | 1.0 ms | 2.5 ms | 2.5 | 2.0 ms |",
-            "| a holder, from the Voting seal to its release | 41 s | 41 s | 41 s |",
-            "| a holder that starts after the last proof | 72 s | 72 s | 72 s |",
-            "| accepting all proofs | 120 s | no proofs | no proofs |",
-            "| the whole simulation | 30 min | 30 min | 30 min |",
-            "| the leader stops responding | median 1.0 s, at most 2.0 s |",
-            "| a node's peak memory in a national election | 256 MiB |",
+            "| home page | 3,000 | 12,000 | 0.25 | 20 ms |\n",
+            "| records a second, 1,000 clients | 10,000 | 4,000 | 0.40 |\n",
+            "| median latency, 1 client | 1.0 ms | 2.5 ms | 2.5 |\n",
+            "| a holder's release, after the Voting seal | 41 s | 41 s |\n",
+            "| a holder that starts after the last proof | 72 s | 72 s |\n",
+            "| accepting all proofs | 120 s | none |\n",
+            "| the leader stops responding | 1.0 s, 2.0 s |\n",
+            "| a node's memory | 256 MiB | 1.0 GiB | 4.0 |\n",
+            "a table of 3,694 protocols takes 50 s, and 90 MiB on a node.\n",
         ]:
             self.assertIn(row, written)
 
@@ -198,9 +198,9 @@ class WritingTest(RepositoryTest):
         def find_first_limit() -> str:
             return format_tables(load_results(self.results, PARTS), is_complete=True)["limits"].splitlines()[2]
 
-        self.assertEqual(find_first_limit(), "| a node's disk, without scans | 2.0 GB | 20 GB | 4.0 GB | 2.0 |")
+        self.assertEqual(find_first_limit(), "| a node's disk, without scans | 2.0 GB | 4.0 GB | 2.0 |")
         self.store("president", figures={"rounds": [build_round(800, 10**9, proofs=0)]})
-        self.assertEqual(find_first_limit(), "| a node's memory | 800 MiB | 7.8 GiB | 1.0 GiB | 1.3 |")
+        self.assertEqual(find_first_limit(), "| a node's memory | 800 MiB | 1.0 GiB | 1.3 |")
 
     def test_results_from_another_machine_are_refused(self) -> None:
         self.store("outage", machine=MACHINE | {"cores": 4})
@@ -217,6 +217,12 @@ class WritingTest(RepositoryTest):
         (self.results / "president.json").unlink()
         self.assertTrue(self.run_command("--write")["written"])
         self.assertIn("| quantity | parliament |\n", self.read_pages())
+
+    def test_page_says_that_protocols_were_not_measured_but_a_trial_of_another_part_does_not(self) -> None:
+        (self.results / "protocols.json").unlink()
+        self.assertTrue(self.run_command("--write")["written"])
+        self.assertIn("protocols was not measured", self.read_pages())
+        self.assertEqual(list(format_tables(load_results(self.results, ["readers"]), is_complete=False)), ["readers"])
 
     def test_damaged_result_is_named(self) -> None:
         for text in ("{", "[]", "{}"):
@@ -236,10 +242,16 @@ class WritingTest(RepositoryTest):
         self.run_command("--write")
         file = self.root / page.PAGE
         text = file.read_text()
-        file.write_text(text + " word" * (2_000 - len(text.split())))
+        file.write_text(text + " word" * (900 - len(text.split())))
         self.assertEqual(self.run_command("--write")["exit_code"], 0)
         file.write_text(file.read_text() + " more")
-        self.assert_nothing_is_written(["--write"], 3, "2001 words")
+        self.assert_nothing_is_written(["--write"], 3, "901 words")
+
+    def test_real_page_has_room_for_every_part(self) -> None:
+        stored = load_results(cli.ROOT / source.RESULTS, PARTS)
+        results = load_results(self.results, PARTS) | stored
+        texts = page.fill_pages(cli.ROOT, format_tables(results, is_complete=True))
+        self.assertNotIn("was not measured at this commit", texts[page.PAGE])
 
 
 class RunningTest(RepositoryTest):
@@ -248,8 +260,8 @@ class RunningTest(RepositoryTest):
         report = self.run_command("inbox")
         self.assertEqual(report["results"]["inbox"]["commit"], source.read_commit(self.root))
         self.assertEqual(load_results(self.results, ["inbox"]), report["results"])
-        self.assertIn("every station's copy | 77 s |", self.read_pages())
-        self.assertIn(f"| commit | `{self.first_commit[:8]}` |", self.read_pages())
+        self.assertIn("every station's copy | 77 s, 80 MiB |", self.read_pages())
+        self.assertIn(f"Commit `{self.first_commit[:8]}` was measured on 2020-01-02 to ", self.read_pages())
         self.assertEqual(list(self.work.iterdir()), [])
 
     def test_part_that_runs_after_a_change_of_code_is_stored_but_not_mixed_with_the_others(self) -> None:
