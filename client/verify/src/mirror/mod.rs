@@ -19,7 +19,9 @@
 //!     ─► audit ─► move files into place ─► publish the checkpoint
 //! ```
 //!
-//! A crash or failure before the last step leaves the previous copy published and intact.
+//! A crash or failure before the last step leaves the previous copy published and intact. An interrupted audit
+//! starts over, or the source could swap the files that were already audited. The pages are computed here, because a
+//! node's are not signed.
 //!
 //! Every file in the published folder has been verified, including those left by an interrupted update. A tile or
 //! bundle is never overwritten. Downloaded data that fails verification is discarded, except for its checkpoint.

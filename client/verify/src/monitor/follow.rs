@@ -1,5 +1,5 @@
 //! Audits new entries as they are published. The audit state is only kept in memory, so it restarts from leaf 0
-//! whenever the monitor does.
+//! whenever the monitor does. Stored verdicts would have to be trusted.
 
 use crate::source::{BundleContents, LedgerFiles, Source, SourceError};
 use std::collections::BTreeSet;

@@ -195,7 +195,7 @@ fn is_complete(row: &ConstituencyResult, official: Option<&CertainResult>) -> bo
     row.hand.coverage.is_complete() && has_hidden_counts && row.recounts().is_empty()
 }
 
-/// Returns the UTC date on which the first ordinary station opens, or the first station of any kind if there are no
+/// Returns the local date on which the first ordinary station opens, or the first station of any kind if there are no
 /// ordinary ones.
 fn voting_day(definition: &Definition) -> String {
     let opens = |ordinary: bool| {

@@ -1,5 +1,5 @@
 //! `tamga ceremony`: the organisations create an election's genesis record, each on its own machine
-//! (docs/guides/founding.md).
+//! (docs/guides/founding.md). It needs no node, so the signers need not trust one.
 //!
 //! ```text
 //! card (each organisation) ─► draft (one) ─► sign: read, compare aloud, type the digest (each) ─► tamga-node join

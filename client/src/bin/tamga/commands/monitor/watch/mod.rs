@@ -121,6 +121,7 @@ fn print_round(round: &Round, output: &Output, language: Language) {
 }
 
 /// Waits for a random duration between 0.5 and 1.5 times `interval_s`. Returns `false` if the user quits.
+/// With a fixed interval, a server could tell the truth only while it is watched.
 fn wait(interval_s: u64, screen: Option<&Screen>) -> bool {
     let random = u64::from_be_bytes(random_bytes(&OsEntropy));
     let interval_ms = interval_s.saturating_mul(1_000).clamp(1, 86_400_000);
