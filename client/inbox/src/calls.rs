@@ -113,6 +113,7 @@ fn find_reason(
         _ if signals.contains(&(station, SignalKind::Refused)) => CallReason::Refused,
         Some((_, reason)) => CallReason::SetAside(reason),
         None if signals.contains(&(station, SignalKind::Arrived)) => CallReason::Arrived,
+        None if election.definition().is_spare(station) => return None,
         None => CallReason::Silent,
     })
 }

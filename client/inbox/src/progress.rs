@@ -105,6 +105,12 @@ impl Progress {
         }
         let mut tallies: BTreeMap<u32, Tally> = BTreeMap::new();
         for station in election.definition().stations().values() {
+            let is_used = state.copies.for_unit(station.number, 1).next().is_some()
+                || view.counts.contains_key(&station.number)
+                || view.disputed.contains(&station.number);
+            if election.definition().is_spare(station.number) && !is_used {
+                continue;
+            }
             let protocols = progress.add_station(state, election, view, station);
             let Some(ballot) = election.ballot(station.number) else { continue };
             let tally = tallies.entry(ballot.number).or_default();

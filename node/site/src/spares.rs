@@ -16,7 +16,7 @@ pub fn is_unused_spare(definition: &Definition, view: &View, supplement: &Supple
     let is_used = |unit: &UnitView| unit.hand.iter().any(has_votes) || unit.machine.iter().any(has_figures);
     definition.is_spare(station)
         // The view of a parallel count has no protocols.
-        && !definition.is_parallel()
+        && supplement.parallel.as_ref().is_none_or(|report| report.station(station).is_none())
         && !view.units_of(station).iter().any(|unit| is_used(unit))
         && supplement.units_of(station).iter().all(|details| details.hidden.is_none_or(|cells| cells.ballots == 0))
 }

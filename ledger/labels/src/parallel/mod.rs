@@ -31,7 +31,7 @@ use tamga_ledger::tally::{
 pub struct ParallelReport {
     /// The figures of the whole count.
     pub overview: Overview,
-    /// Every station, in order of number.
+    /// Every station, in order of number. A spare is only listed once it has a copy or official figures.
     pub stations: Vec<StationReport>,
     /// The stations whose official figures differ from a copy or have changed, largest difference first.
     differing: Vec<u32>,
@@ -159,7 +159,11 @@ impl ParallelReport {
     pub fn new(state: &State, certain: &[CertainResult]) -> Option<Self> {
         let definition = state.definition();
         definition.parallel()?;
-        let stations: Vec<_> = definition.stations().keys().map(|number| StationReport::new(state, *number)).collect();
+        let is_listed = |one: &StationReport| {
+            !definition.is_spare(one.station) || !one.copies.is_empty() || !one.official.is_empty()
+        };
+        let stations = definition.stations().keys().map(|number| StationReport::new(state, *number));
+        let stations: Vec<_> = stations.filter(is_listed).collect();
         let mut differing: Vec<&StationReport> = stations.iter().filter(|one| one.has_difference()).collect();
         differing.sort_by_key(|one| Reverse((one.differs_from_copy, one.largest_difference)));
         let differing: Vec<u32> = differing.into_iter().map(|one| one.station).collect();

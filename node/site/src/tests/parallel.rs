@@ -8,7 +8,7 @@ use http::StatusCode;
 use serde_json::json;
 use tamga_labels::parallel::StationReport;
 use tamga_ledger::assessment::{Source, assess};
-use tamga_ledger::definition::Territory;
+use tamga_ledger::definition::{StationLabel, Territory};
 use tamga_ledger::documents::Document;
 use tamga_ledger::kinds::Election;
 use tamga_ledger::parallel::reveal_sample;
@@ -294,4 +294,18 @@ fn comparison_for_offline_bundles_agrees_with_the_assessment() {
             }
         }
     }
+}
+
+#[test]
+fn spare_station_is_listed_only_once_it_has_a_copy() {
+    let mut plan = plan();
+    plan.founding.rules = 6;
+    let code = |station: u32| if station > 2 { format!("spare-{station}") } else { station.to_string() };
+    plan.extra.station_labels = (1..=4).map(|one| StationLabel::new(one, String::new(), code(one), 30)).collect();
+    let site = TestSite::new(&plan.election(), &count(&plan, 3, &TRUE_COUNTS));
+    assert_eq!(["stations/3", "stations/4"].map(|page| site.status(page)), [StatusCode::OK, StatusCode::NOT_FOUND]);
+    let files = site.write(&mut MirrorFiles::default());
+    let mentions = |text: &&str| files.iter().any(|(name, file)| name.contains("stations") && file.contains(*text));
+    assert_eq!(["stations/3", "stations/4"].iter().map(mentions).collect::<Vec<_>>(), [true, false]);
+    assert_eq!(files.iter().find(|(_, file)| file.contains("spare-4")).map(|(name, _)| name), None);
 }
