@@ -248,6 +248,21 @@ fn check_and_analyse_see_the_same_stations_with_merged_or_missing_regions() {
 }
 
 #[test]
+fn unfinished_rows_are_left_out_with_or_without_a_mapping() {
+    let folder = Folder::new();
+    let mark = |(index, row): (usize, &str)| format!("{row};{}\n", ["Статус", "черновик", "завершён"][index.min(2)]);
+    folder.write("marked.csv", &folder.read("protocols.csv").lines().enumerate().map(mark).collect::<String>());
+    for layout in ["", LAYOUT] {
+        let is_counted = |options: &str| {
+            let analysis = folder.analyse(&format!("table marked.csv {layout} {options}"));
+            [0, 1].map(|index| analysis["stations"][index]["status"] == "counted")
+        };
+        assert_eq!(is_counted(""), [false, true], "{layout}");
+        assert_eq!(is_counted("--ignore-column Статус"), [true, true], "{layout}");
+    }
+}
+
+#[test]
 fn a_sample_is_drawn_once_and_checked_against_its_commitment() {
     let folder = Folder::new();
     let draw = documented("tamga analyse sample table").replace("stations.xlsx", "protocols.csv").replace("400", "30");

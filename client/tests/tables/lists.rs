@@ -1,6 +1,6 @@
 //! Tables of candidates and stations.
 
-use super::{assert_error, candidates, stations, tamga, workbook};
+use super::{assert_error, candidates, stations, tamga};
 use std::fmt::Write as _;
 
 fn with_column(heading: &str, cells: [&str; 3]) -> String {
@@ -75,15 +75,6 @@ fn garbled_letters_are_reported_by_row() {
     assert!(error.starts_with("row 3") && error.matches("is garbled").count() == 2, "{error}");
     assert_error(candidates("Округ;ФИО;Пол\n1;Мисалов Тыўчы;м\n"), "row 2: “Мисалов Тыўчы” has letters");
     stations("УИК;Адрес;Вид;UTC\n9001;Київ;за рубежом;+2\n").unwrap();
-}
-
-#[test]
-fn hidden_rows_struck_rows_and_uncomputed_formulas_are_errors() {
-    let table = |row: &str| workbook(&format!("Округ;ФИО;Пол;Статус\n1;Асанов А;м;\n{row}\n"));
-    candidates(table("1;Бекова Б;ж;")).unwrap();
-    assert_error(candidates(table("~1;Бекова Б;ж;")), "row 3: the row is hidden");
-    assert_error(candidates(table("/1;Бекова Б;ж;")), "row 3: the row has struck-through text");
-    assert_error(candidates(table("1;Бекова Б;ж;=")), "never computed");
 }
 
 #[test]

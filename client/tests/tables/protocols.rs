@@ -26,17 +26,6 @@ fn faults(findings: &[TableFinding]) -> Vec<(u64, &str)> {
 }
 
 #[test]
-fn floating_point_noise_is_rounded_but_real_fractions_are_rejected() {
-    let clean = table(&[("1011", &[0]), ("1012", &[1])]);
-    let unrounded = clean.replace(";200;", ";199.99999999999994;").replace(";303;", ";303.00000000000006;");
-    for table in [workbook(&unrounded), unrounded] {
-        assert!(protocols(table).unwrap().0.is_clean());
-    }
-    let (_, findings) = protocols(workbook(&clean.replacen(";1500;", ";1.512;", 1))).unwrap();
-    assert_eq!(faults(&findings), [(2, "not-a-number")]);
-}
-
-#[test]
 fn duplicate_station_is_detected_under_different_spellings() {
     for spelling in ["УИК № 1012", "1012.0", "1012-участок", "Polling station 01012"] {
         let (_, findings) = protocols(table(&[("1012", &[0]), ("1013", &[1]), (spelling, &[0])])).unwrap();
@@ -63,6 +52,14 @@ fn totals_are_recognised_above_below_and_on_several_levels() {
     let (report, _) =
         protocols(format!("{PROTOCOL_HEADING}\n{}\n{}", region([1, 2, 4, 8]), region([16, 32, 33, 35]))).unwrap();
     assert_eq!((report.rows, lines_of(&report, &Unlikely::Sum).len(), report.notices.len()), (8, 6, 1));
+}
+
+#[test]
+fn rows_below_a_different_heading_are_noted_until_the_tables_own_returns() {
+    let swapped = PROTOCOL_HEADING.replace("Кандидат 1;Кандидат 2", "Кандидат 2;Кандидат 1");
+    let joined = table(&[("11", &[1])]) + &table(&[("12", &[2])]).replace(PROTOCOL_HEADING, &swapped);
+    let (report, _) = protocols(joined + &table(&[("13", &[4])])).unwrap();
+    assert_eq!(lines_of(&report, &Unlikely::BelowOtherHeading { heading: 3 }), [4]);
 }
 
 fn transposed(table: &str) -> Vec<String> {

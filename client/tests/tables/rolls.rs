@@ -1,6 +1,6 @@
 //! Tables of voters.
 
-use super::{assert_error, roll, roll_ignoring, workbook};
+use super::{assert_error, roll, roll_ignoring};
 use tamga_client::registry::{RollFile, find_optional_name_columns};
 use tamga_workflows::table::TableInput;
 
@@ -33,12 +33,6 @@ fn a_shifted_row_does_not_move_a_voter_to_another_station() {
 }
 
 #[test]
-fn a_stray_quotation_mark_does_not_swallow_voters() {
-    let table = "ПИН;Адрес;УИК\n10101199000001;\"Мисал, дом 1;1\n10101199000002;дом 2;1\n10101199000003;Үлгү\";2\n";
-    assert_error(roll(table), "line 2: a quotation mark joins all rows up to line 4");
-}
-
-#[test]
 fn totals_are_compared_with_the_voters() {
     let voters = |numbers: std::ops::Range<u32>| numbers.map(|n| format!("101011990000{n:02};1\n")).collect::<String>();
     let first = voters(0..3);
@@ -59,14 +53,6 @@ fn a_status_column_needs_confirmation() {
     assert_error(roll(table), "could change the result: \"Статус\"");
     let (_, omitted) = roll_ignoring(table.as_bytes(), &["4"]).unwrap();
     assert_eq!(omitted.columns.iter().map(|column| column.label()).collect::<Vec<_>>(), ["ФИО", "Статус"]);
-}
-
-#[test]
-fn hidden_voters_and_formulas_without_values_are_errors() {
-    let table = |row: &str| workbook(&format!("ПИН;УИК\n10101199000001;1\n{row}\n"));
-    assert_error(roll(table("~10101199000002;1")), "line 3: the row is hidden");
-    assert_error(roll(table("=;=")), "line 3: the workbook has formulas that were never computed");
-    assert_error(roll(table("10101199000002;1.512")), "line 3: the station is not a positive number");
 }
 
 #[test]

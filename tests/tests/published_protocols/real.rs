@@ -118,14 +118,12 @@ async fn georgia_2018_elects_its_president() {
 
 #[tokio::test]
 #[ignore = ".ci/release: needs outside data"]
-async fn georgia_2020_allocates_its_list_seats_before_the_cap() {
+async fn georgia_2020_allocates_its_list_seats() {
     let options = "--rule closed-lists --seats 120 --parameter method=largest-remainder --parameter threshold=1% \
-                   --candidates data/parties.csv";
+                   --parameter cap=60 --candidates data/parties.csv";
     let election = RealElection::publish("ge-2020-parliament", "lists.csv", options).await;
-    let mut official = read_official("ge-2020-parliament");
+    let official = read_official("ge-2020-parliament");
     assert_eq!(election.map_votes(0), official["list_votes"]);
-    official["list_seats"]["n41"] = json!(61);
-    official["list_seats"]["n5"] = json!(35);
     assert_eq!(election.map_seats(0), official["list_seats"]);
 }
 

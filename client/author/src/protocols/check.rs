@@ -1,33 +1,31 @@
 //! Checks a whole table: parses each row's figures, and tests every relation for which the row has figures.
 
-mod cells;
 mod classify;
 mod parse;
 mod relations;
-mod survey;
 
-use super::areas::AreaTracker;
-use super::columns::Columns;
-use super::finding::{CheckReport, RelationReport, RowFault, RowLocation, TableFinding};
+use super::columns::{Columns, excerpt};
+use super::finding::{CheckReport, FaultKind, RelationReport, RowFault, RowLocation, TableFinding};
 use super::heading;
 use super::malformed::MalformedReason;
 use super::mapping::Mapping;
 use super::neighbours::Neighbours;
 use super::notice::{Unlikely, note};
 use super::rows::{KEPT_FIGURES_MAX, KEPT_ROWS_MAX, ProtocolTable, RowCollector};
-use super::stated_sums::StatedSums;
-use super::sums::Sums;
 use crate::document::Problems;
 use crate::election::FormFile;
 use crate::election::form_lines::find_ballot_lines;
-use crate::table::TableInput;
-use cells::excerpt;
-use std::collections::{BTreeSet, HashMap};
+use crate::table::cells::PlaceFiller;
+use crate::table::scanner::{RowKind, RowScanner};
+use crate::table::{GridRow, ReadingError, StatusColumn, TableInput};
+use classify::{StatedSums, has_numbered_stations};
+use std::collections::HashMap;
 use std::io::{self, Read};
-use survey::{has_numbered_stations, infer_marks};
 use tamga_ledger::forms::Operand;
-use tamga_tables::read::{Defect, Marks, Row, TableError, plain};
+use tamga_tables::read::{Defect, Heading, Marks, Row, TableError, plain};
 
+/// The most letters of a cell that a finding repeats.
+const EXCERPT_LETTERS_MAX: usize = 80;
 /// The maximum number of protocols in a table. Duplicate detection keeps 24 bytes for each.
 const ROWS_MAX: u64 = 50_000_000;
 /// The number of rows between progress reports.
@@ -72,6 +70,12 @@ impl From<TableError> for CheckError {
             TableError::Empty => heading::MappingMismatch::Ends.into(),
             other => Self::Table(other.to_string()),
         }
+    }
+}
+
+impl From<ReadingError> for CheckError {
+    fn from(error: ReadingError) -> Self {
+        Self::Table(error.to_string())
     }
 }
 
@@ -127,33 +131,39 @@ pub fn read_corrected(
     progress: impl FnMut(u64, u64),
 ) -> Result<ProtocolTable, CheckError> {
     let checker = check_rows(table, input, form, mapping, Some(RowCollector::default()), |_| Ok(()), progress)?;
-    Ok(checker.collector.unwrap_or_default().finish(&checker.columns, checker.mapping.unique, checker.report))
+    Ok(checker.collector.unwrap_or_default().finish(&checker.columns, checker.report))
 }
 
 fn check_rows<'a>(
     table: impl Read,
     input: &TableInput,
     form: &'a FormFile,
-    mapping: &Mapping,
+    mapping: &'a Mapping,
     collector: Option<RowCollector>,
     mut sink: impl FnMut(TableFinding) -> io::Result<()>,
     mut progress: impl FnMut(u64, u64),
 ) -> Result<Checker<'a>, CheckError> {
     let mut table = input.open_uncorrected(table, &mapping.format)?.resolving_units(mapping.needs_resolved_units());
-    let (mapping, columns) = heading::read(&mut table, input, &form.form, mapping)?;
-    let marks = infer_marks(&mut table, &mapping, &columns)?;
-    let skipped: BTreeSet<u64> = input.skipped_rows.iter().copied().collect();
-    let mut checker = Checker::new(form, mapping, columns, marks);
-    checker.collector = collector;
-    checker.has_numbered_stations = has_numbered_stations(&mut table, &checker.columns)?;
+    let columns = heading::read(&mut table, input, &form.form, mapping)?;
+    let heading = Heading { names: columns.names.clone(), ..Heading::default() };
+    let key = columns.identity[3].unwrap_or_default();
+    let mut scanner = RowScanner::new(&mut table, &heading, key, columns.figures().flatten().collect(), input)?;
+    let mut first_rows = Vec::new();
+    table.peek_rows(|row| {
+        first_rows.extend((!row.is_empty()).then(|| GridRow::from_row(&row, heading.names.len())));
+        true
+    })?;
+    let mut checker = Checker { collector, ..Checker::new(form, mapping, columns, &first_rows, input)? };
     loop {
         let read_bytes = table.read_bytes();
-        let Some(row) = table.next_unchecked_row()? else { break };
-        if skipped.contains(&row.line) {
+        let Some(source) = table.next_unchecked_row()? else { break };
+        let (kind, row) = scanner.scan(&source);
+        checker.other_heading = scanner.other_heading.filter(|line| *line < row.line);
+        if scanner.is_skipped(row.line) {
             checker.report.skipped += 1;
             input.log.lock().skipped.push(row.line);
         } else {
-            checker.check_row(&row, &mut sink)?;
+            checker.check_row(&source, kind, row, &mut sink)?;
         }
         let done = checker.report.rows + checker.report.skipped;
         if done > ROWS_MAX {
@@ -166,7 +176,7 @@ fn check_rows<'a>(
             progress(read_bytes, done);
         }
     }
-    checker.finish(&mut sink).map_err(CheckError::Write)?;
+    checker.verify_sums(&mut sink).map_err(CheckError::Write)?;
     progress(table.read_bytes(), checker.report.rows + checker.report.skipped);
     if checker.report.rows == 0 {
         // An empty export must not be reported as a clean election.
@@ -177,7 +187,7 @@ fn check_rows<'a>(
 
 struct Checker<'a> {
     form: &'a FormFile,
-    mapping: Mapping,
+    mapping: &'a Mapping,
     columns: Columns,
     /// The number format of each column.
     marks: Vec<Marks>,
@@ -188,8 +198,12 @@ struct Checker<'a> {
     report: CheckReport,
     /// The line on which each station was first seen, keyed by a 16-byte hash of its identity.
     seen: HashMap<[u8; 16], u64>,
-    areas: AreaTracker,
-    sums: Sums,
+    /// The current row's region, constituency and commission.
+    area: [String; 3],
+    fillers: [PlaceFiller; 3],
+    statuses: Vec<StatusColumn>,
+    /// The line of the different heading that the current row is below.
+    other_heading: Option<u64>,
     stated: StatedSums,
     has_numbered_stations: bool,
     neighbours: Neighbours,
@@ -201,7 +215,14 @@ struct Checker<'a> {
 }
 
 impl<'a> Checker<'a> {
-    fn new(form: &'a FormFile, mapping: Mapping, columns: Columns, marks: Vec<Marks>) -> Self {
+    /// Prepares a check. The `first_rows` show how the table writes its numbers, stations and statuses.
+    fn new(
+        form: &'a FormFile,
+        mapping: &'a Mapping,
+        columns: Columns,
+        first_rows: &[GridRow],
+        input: &TableInput,
+    ) -> Result<Self, CheckError> {
         let mut testable = Vec::new();
         let mut relations = Vec::new();
         for (relation, named) in form.form.relations.iter().zip(&form.relations) {
@@ -217,57 +238,46 @@ impl<'a> Checker<'a> {
                 broken: 0,
             });
         }
-        let ballot_lines = find_ballot_lines(&form.form);
-        let report = CheckReport { relations, unused_columns: columns.unused(), ..CheckReport::default() };
-        let seen = HashMap::new();
-        let sums = Sums::default();
-        let figures = Vec::new();
-        let mapped = Vec::new();
-        Self {
+        let unused_columns = columns.list_unused().map(|column| columns.name(column)).collect();
+        let heeded = columns.list_unused().filter(|column| !input.ignores(&columns.names, *column));
+        Ok(Self {
             form,
             mapping,
+            marks: parse::infer_marks(mapping, &columns, first_rows)?,
+            statuses: heeded.filter_map(|at| StatusColumn::recognise(at, &columns.names[at], first_rows)).collect(),
+            has_numbered_stations: has_numbered_stations(&columns, first_rows),
             columns,
-            marks,
             testable,
-            ballot_lines,
-            report,
-            seen,
-            areas: AreaTracker::default(),
-            sums,
+            ballot_lines: find_ballot_lines(&form.form),
+            report: CheckReport { relations, unused_columns, ..CheckReport::default() },
+            seen: HashMap::new(),
+            area: Default::default(),
+            fillers: Default::default(),
+            other_heading: None,
             stated: StatedSums::default(),
-            has_numbered_stations: false,
             neighbours: Neighbours::default(),
-            figures,
-            mapped,
+            figures: Vec::new(),
+            mapped: Vec::new(),
             collector: None,
-        }
+        })
     }
 
     fn check_row(
         &mut self,
-        row: &Row<'_>,
+        source: &Row<'_>,
+        kind: RowKind,
+        row: GridRow,
         sink: &mut impl FnMut(TableFinding) -> io::Result<()>,
     ) -> Result<(), CheckError> {
-        if row.is_empty() {
-            self.report.empty += 1;
+        if self.passes_over(source, kind, &row) {
             return Ok(());
         }
-        if self.is_skipped(row) {
-            self.report.skipped += 1;
-            self.stated.add_subheading();
-            return Ok(());
+        if let Some(fault) = self.check_shape(source) {
+            // The cells may have shifted, so the row stays in the previous row's area.
+            return self.report_row(source, vec![fault], None, sink).map_err(CheckError::Write);
         }
-        if self.is_subheading(row) {
-            self.note(Unlikely::Subheading, row);
-            self.sums.start_group();
-            self.stated.add_subheading();
-            return Ok(());
-        }
-        if let Some(fault) = self.check_shape(row) {
-            return self.check_protocol(row, vec![fault], false, sink).map_err(CheckError::Write);
-        }
-        let faults = self.read(row);
-        if self.is_sum(row) {
+        let faults = self.read(source, &row);
+        if self.is_sum(source, kind) {
             return Ok(());
         }
         // Every row would lack the same figures, and sound protocols would be reported as malformed.
@@ -275,70 +285,72 @@ impl<'a> Checker<'a> {
             return Err(TableError::Row { line: row.line, defect: Defect::Uncomputed }.into());
         }
         if !faults.iter().any(|fault| fault.what == MalformedReason::Blank) {
-            self.sums.add(&self.mapped);
             self.stated.add(&self.mapped);
         }
-        self.check_protocol(row, faults, true, sink).map_err(CheckError::Write)
+        self.check_protocol(source, row, faults, sink).map_err(CheckError::Write)
     }
 
-    /// Verifies the table's totals rows. If a suspected totals row turns out not to be one, it is checked as a
-    /// protocol.
-    fn finish(&mut self, sink: &mut impl FnMut(TableFinding) -> io::Result<()>) -> io::Result<()> {
-        for (row, is_sum) in self.stated.release() {
-            let row = row.row();
-            if is_sum {
-                self.report.sums += 1;
-                self.note(Unlikely::Sum, &row);
-            } else {
-                let faults = self.read(&row);
-                self.note(Unlikely::Unnumbered, &row);
-                self.check_protocol(&row, faults, true, sink)?;
-            }
+    /// Checks a row whose figures have just been read, with these `faults`.
+    fn check_protocol(
+        &mut self,
+        source: &Row<'_>,
+        mut row: GridRow,
+        mut faults: Vec<RowFault>,
+        sink: &mut impl FnMut(TableFinding) -> io::Result<()>,
+    ) -> io::Result<()> {
+        let is_blank = faults.iter().any(|fault| fault.what == MalformedReason::Blank);
+        self.enter_area(source, &mut row);
+        faults.extend(self.check_identity(source));
+        faults.extend(source.defect().map(|defect| self.fault(source, None, MalformedReason::Row(defect))));
+        let accepted = faults.is_empty();
+        let doubt = self.note_doubt(source, &row);
+        self.report_row(source, faults, doubt, sink)?;
+        // In a blank form, every relation would hold trivially. An analysis does not use the rows in doubt.
+        if is_blank || (doubt.is_some() && self.collector.is_some()) {
+            return Ok(());
         }
-        for (what, place) in std::mem::take(&mut self.stated).into_notices() {
-            note(&mut self.report.notices, what, || place);
+        self.check_relations(source, accepted, sink)?;
+        // Analysis does not use these notices, which take much of the time.
+        if self.collector.is_none() {
+            self.note_unlikely_figures(source);
         }
         Ok(())
     }
 
-    /// Checks one row as a protocol and updates the report's counters. `read` is true if the row's figures were parsed.
-    fn check_protocol(
+    /// Notes a row that the table itself puts in doubt, and returns why an analysis cannot use its figures.
+    fn note_doubt(&mut self, source: &Row<'_>, row: &GridRow) -> Option<FaultKind> {
+        if let Some(heading) = self.other_heading {
+            self.note(Unlikely::BelowOtherHeading { heading }, source);
+            return Some(FaultKind::NotANumber);
+        }
+        let status = self.statuses.iter().find(|status| status.marks(row))?;
+        self.note(Unlikely::Unfinished { heading: self.columns.names[status.column].clone() }, source);
+        Some(FaultKind::Blank)
+    }
+
+    /// Counts a protocol, keeps it for an analysis, and reports its faults.
+    fn report_row(
         &mut self,
         row: &Row<'_>,
-        mut faults: Vec<RowFault>,
-        read: bool,
+        faults: Vec<RowFault>,
+        doubt: Option<FaultKind>,
         sink: &mut impl FnMut(TableFinding) -> io::Result<()>,
     ) -> io::Result<()> {
-        self.report.rows += 1;
-        // The cells of a row with the wrong shape may have shifted, so it stays in the previous row's area.
-        let is_new_area = read && self.areas.advance(row, &self.columns);
-        // Skip a blank form: with all zeros, every relation would hold trivially.
-        let filled = read && !faults.iter().any(|fault| fault.what == MalformedReason::Blank);
-        if read {
-            let [region, constituency, ..] = self.columns.identity;
-            let cell = |place: Option<usize>| place.and_then(|place| row.cell(place)).unwrap_or_default().trim_ascii();
-            // Without a constituency column, all rows count as one constituency and the region is ignored.
-            self.neighbours.set_constituency([constituency.and(region), constituency].map(cell));
-            faults.extend(self.check_identity(row));
-            faults.extend(row.defect().map(|defect| self.fault(row, None, MalformedReason::Row(defect))));
-        }
         if let Some(collector) = &mut self.collector {
-            collector.enter_area(&self.areas, is_new_area);
-            collector.add(row, &self.columns, &self.figures, &faults);
+            let mut kinds = doubt.into_iter().chain(faults.iter().map(|fault| fault.kind));
+            let figures = match kinds.find(|kind| *kind != FaultKind::DuplicatePrecinct) {
+                Some(kind) => Err(kind),
+                None => Ok(self.figures.iter().map(|figure| figure.unwrap_or(0)).collect()),
+            };
+            let station = self.columns.identity[3].map(|column| row.text(column)).unwrap_or_default();
+            collector.add(self.area.clone(), &station, figures);
         }
-        let accepted = faults.is_empty();
-        self.report.accepted += u64::from(accepted);
-        self.report.malformed += u64::from(!accepted);
+        self.report.rows += 1;
+        self.report.accepted += u64::from(faults.is_empty());
+        self.report.malformed += u64::from(!faults.is_empty());
         for fault in faults {
             *self.report.faults.entry(fault.kind.code()).or_default() += 1;
             sink(TableFinding::Fault(fault))?;
-        }
-        if filled {
-            self.check_relations(row, accepted, sink)?;
-            // Analysis does not use these notices, which take much of the time.
-            if self.collector.is_none() {
-                self.note_unlikely_figures(row);
-            }
         }
         Ok(())
     }
@@ -346,7 +358,7 @@ impl<'a> Checker<'a> {
     fn place(&self, row: &Row<'_>) -> RowLocation {
         let [region, constituency, commission, precinct] = self.columns.identity.map(|column| {
             let cell = plain(&row.text(column?));
-            (!cell.is_empty()).then(|| excerpt(&cell))
+            (!cell.is_empty()).then(|| excerpt(&cell, EXCERPT_LETTERS_MAX))
         });
         RowLocation { line: row.line, region, constituency, commission, precinct }
     }

@@ -1,8 +1,7 @@
 //! Locates a table's heading, and diagnoses the root cause when a mapping does not fit it.
 
 use super::check::CheckError;
-use super::columns::Columns;
-use super::corrections::list_single_roles;
+use super::columns::{Columns, list_single_roles};
 use super::mapping::Mapping;
 use crate::table::{Role, TableInput};
 use std::io::Read;
@@ -71,16 +70,15 @@ impl LeadingRow {
     }
 }
 
-/// Consumes the heading rows. Returns the mapping with the user's corrections, and its columns.
+/// Consumes the heading rows. Returns the columns of the mapping, with the user's corrections.
 pub(super) fn read<R: Read>(
     table: &mut Table<R>,
     input: &TableInput,
     form: &Form,
     given: &Mapping,
-) -> Result<(Mapping, Columns), CheckError> {
-    let roles = list_single_roles(form);
-    input.offer_roles(&[&roles[..], &[Role::Votes]].concat())?;
-    let mapping = &given.without_corrected(input, &roles);
+) -> Result<Columns, CheckError> {
+    input.offer_roles(&[list_single_roles(form), vec![Role::Votes]].concat())?;
+    let mapping = &given.without_corrected(input);
     table.transpose_station_columns()?;
     // Neither `header_rows` nor `names_row` exceeds `HEADER_ROWS_MAX`.
     let header_rows = mapping.header_rows.map(|rows| rows as usize);
@@ -106,20 +104,14 @@ pub(super) fn read<R: Read>(
         }
         None => find(table, mapping, &above)?,
     };
-    let corrected =
-        given.with_corrections(input, &roles, &names).map_err(|error| CheckError::Table(error.to_string()))?;
-    let columns = Columns::resolve(&corrected, names).map_err(|problems| match diagnose(table, mapping, &above) {
-        Some(cause) => {
-            input.log.lock().question = None;
-            cause.into()
-        }
-        None => CheckError::Columns(problems),
+    let columns = Columns::resolve(given, form, names, input).map_err(|error| {
+        let cause = matches!(error, CheckError::Columns(_)).then(|| diagnose(table, mapping, &above)).flatten();
+        cause.inspect(|_| input.log.lock().question = None).map_or(error, CheckError::from)
     })?;
-    columns.log(input, &roles);
     for _ in 0..header_rows.unwrap_or_default() {
         table.next_unchecked_row()?;
     }
-    Ok((corrected, columns))
+    Ok(columns)
 }
 
 /// Detects and consumes the table's header rows, and returns the column names. Used when the column mapping does not
@@ -154,8 +146,7 @@ fn diagnose<R: Read>(table: &Table<R>, mapping: &Mapping, above: &[LeadingRow]) 
         return Some(MappingMismatch::Separator { said, said_cells, other, cells, right });
     }
     let named = mapping.named_columns().len() as u64;
-    let faults =
-        |row: &LeadingRow| Columns::resolve(mapping, row.cells.clone()).map_or_else(|problems| problems.total, |_| 0);
+    let faults = |row: &LeadingRow| mapping.find_figures(&row.cells).err().unwrap_or(0);
     if named > 1 && above.iter().all(|row| faults(row) >= named) {
         let first = above.iter().find(|row| row.cells.iter().any(|cell| !cell.is_empty()))?;
         let cells = first.cells.iter().take(5).map(|cell| cell.chars().take(40).collect::<String>());
@@ -168,9 +159,8 @@ fn diagnose<R: Read>(table: &Table<R>, mapping: &Mapping, above: &[LeadingRow]) 
 
 /// Whether a row has numbers, and no words, in the columns where the mapping expects figures.
 fn is_protocol(cells: &[String], mapping: &Mapping) -> bool {
-    let Ok(columns) = Columns::resolve(mapping, vec![String::new(); cells.len()]) else { return false };
-    let cells: Vec<&String> = columns.figures().flatten().filter_map(|index| cells.get(index)).collect();
-    let read: Vec<_> = cells.iter().map(|cell| Marks::default().read(cell)).collect();
+    let Ok(columns) = mapping.find_figures(&vec![String::new(); cells.len()]) else { return false };
+    let read: Vec<_> = columns.into_iter().map(|index| Marks::default().read(&cells[index])).collect();
     let whole: Vec<u64> = read.iter().flatten().copied().collect();
     // Consecutive numbers (1, 2, 3) are probably line codes used as headings.
     let counts = whole.len() > 2 && whole.windows(2).all(|pair| pair[0] + 1 == pair[1]);

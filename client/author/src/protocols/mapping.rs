@@ -2,8 +2,10 @@
 //! format.
 
 use crate::document::{Document, Problems, Section, TextOrNumber, WithSpan};
+use crate::table::Role;
 use std::ops::Range;
 use tamga_ledger::kinds::Form;
+use tamga_tables::read::vocabulary::is_unit;
 use tamga_tables::read::{Encoding, Format};
 
 /// Maximum number of columns in a table.
@@ -52,16 +54,13 @@ pub(super) enum Candidates {
     Matching(MappedColumn),
 }
 
-/// A rule for skipping rows that are not protocols, such as totals and subheadings.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Skip {
-    pub(super) column: MappedColumn,
-    /// The patterns to match, in which `*` matches any text.
-    pub(super) equals: Vec<String>,
-}
-
-/// The mapping file's keys for the columns that identify a row's polling station.
-pub(super) const IDENTITY: [&str; 4] = ["region", "constituency", "commission", "precinct"];
+/// The mapping file's key and the role of each column that identifies a row's polling station.
+pub(super) const IDENTITY: [(&str, Role); 4] = [
+    ("region", Role::Region),
+    ("constituency", Role::Constituency),
+    ("commission", Role::District),
+    ("precinct", Role::Station),
+];
 
 /// A parsed mapping file, which says which column of a table holds each figure of a protocol.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -75,19 +74,14 @@ pub struct Mapping {
     pub(super) names_row: u64,
     pub(super) thousands: Vec<char>,
     pub(super) decimal: Option<char>,
-    /// The columns that identify a row's polling station, in the order of [`IDENTITY`].
-    pub(super) identity: [Option<MappedColumn>; 4],
-    /// For each `identity` column, whether it is part of the key that uniquely identifies a station.
+    /// The column of each role, other than the candidates' votes.
+    pub(super) columns: Vec<(Role, MappedColumn)>,
+    /// For each of [`IDENTITY`], whether it is part of the key that uniquely identifies a station.
     pub(super) unique: [bool; 4],
-    /// The column for each line of the form, or `None` if the table lacks that line.
-    pub(super) lines: Vec<Option<MappedColumn>>,
     pub(super) candidates: Option<Candidates>,
-    /// The indexes of the columns that the user has taken out of `candidates`.
-    pub(super) not_candidates: Vec<usize>,
     pub(super) empty: EmptyCells,
-    pub(super) against_all: Option<MappedColumn>,
-    pub(super) invalid: Option<MappedColumn>,
-    pub(super) skip: Vec<Skip>,
+    /// The columns by which rows that are not protocols are skipped, each with patterns in which `*` matches any text.
+    pub(super) skip: Vec<(MappedColumn, Vec<String>)>,
 }
 
 impl Mapping {
@@ -117,14 +111,10 @@ impl Mapping {
             names_row: 1,
             thousands: Vec::new(),
             decimal: None,
-            identity: [const { None }; 4],
+            columns: Vec::new(),
             unique: [false; 4],
-            lines: Vec::new(),
             candidates: None,
-            not_candidates: Vec::new(),
             empty: EmptyCells::Malformed,
-            against_all: None,
-            invalid: None,
             skip: Vec::new(),
         };
         if let Some(section) = file.section("file") {
@@ -178,24 +168,18 @@ impl Mapping {
     }
 
     fn read_identity(&mut self, identify: &Section<'_, '_>) {
-        for (index, key) in IDENTITY.iter().enumerate() {
-            self.identity[index] = self.column(identify, key);
-            self.unique[index] = self.identity[index].is_some();
-        }
+        let keys = IDENTITY.map(|(key, _)| key);
+        let is_mapped = IDENTITY.map(|(key, role)| self.read_role(identify, key, role));
         if !identify.has("precinct") {
             identify
                 .problem(&identify.span(), "precinct is missing: name the column that identifies the polling station");
         }
-        if identify.has("unique") {
-            self.unique = [false; 4];
-        }
+        self.unique = if identify.has("unique") { [false; 4] } else { is_mapped };
         for name in identify.texts("unique") {
-            match IDENTITY.iter().position(|key| *key == name.value) {
-                Some(index) if self.identity[index].is_some() => self.unique[index] = true,
+            match keys.iter().position(|key| *key == name.value) {
+                Some(index) if is_mapped[index] => self.unique[index] = true,
                 Some(_) => identify.problem(&name.span, format!("{} is not mapped to a column above", name.value)),
-                None => {
-                    identify.problem(&name.span, format!("{:?} matches none of {}", name.value, IDENTITY.join(", ")))
-                }
+                None => identify.problem(&name.span, format!("{:?} matches none of {}", name.value, keys.join(", "))),
             }
         }
         identify.finish();
@@ -204,7 +188,7 @@ impl Mapping {
     fn read_lines(&mut self, file: &Section<'_, '_>, lines: &Section<'_, '_>, form: &Form) {
         let absent = file.texts("absent");
         for line in &form.lines {
-            let column = self.column(lines, &line.code);
+            self.read_role(lines, &line.code, Role::Line(line.code.clone()));
             let is_absent = absent.iter().any(|code| code.value == line.code);
             if !lines.has(&line.code) && !is_absent {
                 let what = format!(
@@ -217,7 +201,6 @@ impl Mapping {
             if lines.has(&line.code) && is_absent {
                 lines.problem(&lines.span(), format!("line {} is both mapped and listed in `absent`", line.code));
             }
-            self.lines.push(column);
         }
         let known = |code: &str| form.lines.iter().any(|line| line.code == code);
         let unknown = |code: &str| format!("form {} version {} does not have line {code}", form.code, form.version);
@@ -227,8 +210,8 @@ impl Mapping {
     }
 
     fn read_votes(&mut self, votes: &Section<'_, '_>) {
-        self.against_all = self.column(votes, "against_all");
-        self.invalid = self.column(votes, "invalid");
+        self.read_role(votes, "against_all", Role::AgainstAll);
+        self.read_role(votes, "invalid", Role::Invalid);
         if let Some(empty) = votes.word("empty", &[("malformed", EmptyCells::Malformed), ("zero", EmptyCells::Zero)]) {
             self.empty = empty.value;
         }
@@ -273,7 +256,7 @@ impl Mapping {
             );
         }
         skip.finish();
-        self.skip.extend(column.map(|column| Skip { column, equals }));
+        self.skip.extend(column.map(|column| (column, equals)));
     }
 
     /// Returns the header patterns that the mapping uses to select individual columns.
@@ -283,13 +266,26 @@ impl Mapping {
             Candidates::Range { from, to } => std::iter::once(from).chain(to).collect(),
             Candidates::Matching(_) => Vec::new(),
         });
-        let single = self.identity.iter().chain(&self.lines).chain([&self.against_all, &self.invalid]).flatten();
-        let all = single.chain(candidates).chain(self.skip.iter().map(|skip| &skip.column));
+        let single = self.columns.iter().map(|(_, column)| column);
+        let all = single.chain(candidates).chain(self.skip.iter().map(|(column, _)| column));
         all.filter_map(|named| match &named.column {
             ColumnRef::Header(name) => Some(name.as_str()),
             ColumnRef::Number(_) => None,
         })
         .collect()
+    }
+
+    /// Returns whether the mapping refers to the names above headings such as "votes", and not to those headings.
+    pub(super) fn needs_resolved_units(&self) -> bool {
+        let names = self.named_columns();
+        !names.is_empty()
+            && !matches!(self.candidates, Some(Candidates::Matching(_)))
+            && !names.iter().any(|name| name.contains('*') || is_unit(name))
+    }
+
+    /// Gives a role to the column under `key`, and returns whether there is one.
+    fn read_role(&mut self, section: &Section<'_, '_>, key: &str, role: Role) -> bool {
+        self.column(section, key).map(|column| self.columns.push((role, column))).is_some()
     }
 
     fn column(&self, section: &Section<'_, '_>, key: &str) -> Option<MappedColumn> {

@@ -15,35 +15,18 @@ const VOTES_MIN: u64 = 50;
 /// totals are discarded.
 const CONSTITUENCIES_MAX: usize = 512;
 
-/// A region and a constituency's number or name, as written in the table. The region is needed because some regions
-/// restart the numbering at 1.
-type Constituency = [Vec<u8>; 2];
-
-/// Running vote totals for each constituency in the table.
+/// Running vote totals for each constituency, by its region and its name. Some regions restart the numbering at 1.
 #[derive(Debug, Default)]
-pub(super) struct Neighbours {
-    votes: HashMap<Constituency, Votes>,
-    current: Constituency,
-}
+pub(super) struct Neighbours(HashMap<[String; 2], Votes>);
 
 impl Neighbours {
-    /// Sets the current row's region and constituency. An empty cell takes the value from the row above, because
-    /// spreadsheets save a merged cell's value only in its first row.
-    pub(super) fn set_constituency(&mut self, cells: [&[u8]; 2]) {
-        for (current, cell) in self.current.iter_mut().zip(cells) {
-            if !cell.is_empty() {
-                cell.clone_into(current);
-            }
-        }
-    }
-
     /// Returns whether the row's votes seem to be shifted by one column, judging by the other stations in its
     /// constituency. Votes that do not seem shifted are added to the constituency's totals.
-    pub(super) fn is_shifted(&mut self, votes: &[u64]) -> bool {
-        if self.votes.len() >= CONSTITUENCIES_MAX && !self.votes.contains_key(&self.current) {
-            self.votes.clear();
+    pub(super) fn is_shifted(&mut self, constituency: [String; 2], votes: &[u64]) -> bool {
+        if self.0.len() >= CONSTITUENCIES_MAX && !self.0.contains_key(&constituency) {
+            self.0.clear();
         }
-        self.votes.entry(self.current.clone()).or_default().is_shifted(votes)
+        self.0.entry(constituency).or_default().is_shifted(votes)
     }
 }
 
@@ -89,11 +72,11 @@ impl Votes {
 
 #[cfg(test)]
 mod tests {
-    use super::Neighbours;
+    use super::Votes;
 
     #[test]
     fn shifted_vote_columns_are_detected_but_a_stronghold_is_not_flagged() {
-        let mut table = Neighbours::default();
+        let mut table = Votes::default();
         assert!((0..20).all(|row| !table.is_shifted(&[400 + row, 250 - row, 40, 10])));
         assert!(table.is_shifted(&[10, 410, 240, 45]) && table.is_shifted(&[250, 40, 10, 400]));
         assert!(
@@ -101,17 +84,5 @@ mod tests {
                 && !table.is_shifted(&[10, 20, 10, 500])
                 && !table.is_shifted(&[0, 9, 5, 1])
         );
-    }
-
-    #[test]
-    fn empty_cells_inherit_the_constituency_of_the_row_above() {
-        let mut table = Neighbours::default();
-        for (constituency, votes) in [("1", [400, 250, 40, 10]), ("2", [10, 400, 250, 40])] {
-            table.set_constituency([b"", constituency.as_bytes()]);
-            assert!(!table.is_shifted(&votes));
-            table.set_constituency([b"", b""]);
-            assert!((0..20).all(|_| !table.is_shifted(&votes)));
-        }
-        assert!(table.is_shifted(&[400, 250, 40, 10]));
     }
 }

@@ -44,6 +44,16 @@ pub enum Unlikely {
     Subheading,
     /// The row has no station number, although other rows do. It was checked as a protocol, but it may be a totals row.
     Unnumbered,
+    /// A column that the mapping does not use marks the row as unfinished or as a test.
+    Unfinished {
+        /// The column's heading.
+        heading: String,
+    },
+    /// The row is below a heading that differs from the table's own, so its columns may hold something else.
+    BelowOtherHeading {
+        /// The line of that heading.
+        heading: u64,
+    },
 }
 
 impl Unlikely {
@@ -70,6 +80,12 @@ impl Unlikely {
             Self::Unnumbered => language
                 .say("rows without a station number, checked as protocols: if they are totals, they do not match their rows")
                 .to_owned(),
+            Self::Unfinished { heading } => {
+                say!(language, "rows that the column “{heading}” marks as unfinished or as a test", heading)
+            }
+            Self::BelowOtherHeading { heading } => {
+                say!(language, "rows below the different heading in line {heading}", heading)
+            }
             Self::Exchanged { one, other } => {
                 say!(language, "all relations hold if lines {one} and {other} are swapped", one, other)
             }

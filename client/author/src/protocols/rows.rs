@@ -1,10 +1,9 @@
 //! Keeps the figures of a table's protocols in memory, for callers that analyse them.
 
-use super::areas::AreaTracker;
 use super::columns::Columns;
-use super::finding::{CheckReport, FaultKind, RowFault};
+use super::finding::{CheckReport, FaultKind};
 use std::collections::HashMap;
-use tamga_tables::read::{Row, plain};
+use tamga_tables::read::plain;
 
 /// The maximum number of protocols that [`read`](super::read) keeps.
 pub const KEPT_ROWS_MAX: usize = 250_000;
@@ -56,43 +55,27 @@ pub struct ProtocolRow {
     pub breaks_hard_relation: bool,
 }
 
-/// Collects the protocols while a table is being checked.
+/// Collects the protocols of a table.
 #[derive(Debug, Default)]
-pub(super) struct RowCollector {
-    table: ProtocolTable,
-    /// The previous row's area.
-    area: Option<usize>,
+pub(crate) struct RowCollector {
+    pub(crate) table: ProtocolTable,
     known_areas: HashMap<[String; 3], usize>,
     figures: usize,
 }
 
 impl RowCollector {
-    pub(super) fn add(&mut self, row: &Row<'_>, columns: &Columns, figures: &[Option<u64>], faults: &[RowFault]) {
-        let mut kinds = faults.iter().map(|fault| fault.kind);
-        let figures = match kinds.find(|kind| *kind != FaultKind::DuplicatePrecinct) {
-            Some(kind) => Err(kind),
-            None => Ok(figures.iter().map(|figure| figure.unwrap_or(0)).collect::<Vec<_>>()),
-        };
+    /// Adds a station's row. `area` has its region, constituency and commission.
+    pub(crate) fn add(&mut self, area: [String; 3], station: &str, figures: Result<Vec<u64>, FaultKind>) {
+        let area = *self.known_areas.entry(area).or_insert_with_key(|area| {
+            self.table.areas.push(area.each_ref().map(|name| label(name)));
+            self.table.areas.len() - 1
+        });
         self.figures += figures.as_ref().map_or(0, Vec::len);
-        let station = columns.identity[3].map(|column| label(&row.text(column))).unwrap_or_default();
-        let area = self.area.unwrap_or_default();
-        self.table.rows.push(ProtocolRow { area, station, figures, breaks_hard_relation: false });
-    }
-
-    /// Sets the area of the rows that follow.
-    pub(super) fn enter_area(&mut self, areas: &AreaTracker, has_changed: bool) {
-        if has_changed || self.area.is_none() {
-            let index = self.known_areas.entry(areas.names().map(str::to_owned)).or_insert_with_key(|area| {
-                self.table.areas.push(area.clone());
-                self.table.areas.len() - 1
-            });
-            self.area = Some(*index);
-        }
-        self.table.filled_rows = areas.filled_rows;
+        self.table.rows.push(ProtocolRow { area, station: label(station), figures, breaks_hard_relation: false });
     }
 
     /// Records that the row that was added last breaks a hard relation.
-    pub(super) fn mark_broken(&mut self) {
+    pub(crate) fn mark_broken(&mut self) {
         if let Some(row) = self.table.rows.last_mut() {
             row.breaks_hard_relation = true;
         }
@@ -102,9 +85,9 @@ impl RowCollector {
         self.table.rows.len() > KEPT_ROWS_MAX || self.figures > KEPT_FIGURES_MAX
     }
 
-    pub(super) fn finish(self, columns: &Columns, unique: [bool; 4], report: CheckReport) -> ProtocolTable {
+    pub(super) fn finish(self, columns: &Columns, report: CheckReport) -> ProtocolTable {
         let heading = |column: &usize| columns.names.get(*column).map(|name| label(name)).unwrap_or_default();
-        let [region, constituency, commission, _] = unique;
+        let [region, constituency, commission, _] = columns.unique;
         ProtocolTable {
             candidates: columns.candidates.iter().flatten().map(heading).collect(),
             has_line: columns.lines.iter().map(Option::is_some).collect(),

@@ -1,11 +1,13 @@
 //! Reads each station's territories, roll and votes from a table that comes without a form, for `tamga analyse`.
 
+use super::cells::GridCell;
 use super::{
     Grid, GridRow, Notice, Problem, Question, ReadingError, Role, RowProblem, TableInput, TableReading,
     find_ballot_number, is_named_by,
 };
 use crate::election::FormFile;
-use crate::protocols::{FaultKind, KEPT_ROWS_MAX, ProtocolRow, ProtocolTable, RelationReport, label};
+use crate::election::import::list_rows;
+use crate::protocols::{FaultKind, KEPT_ROWS_MAX, ProtocolTable, RelationReport, RowCollector, label};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use tamga_tables::read::{listed, station_key};
 
@@ -53,7 +55,7 @@ pub struct AnalysedTable {
 
 impl AnalysedTable {
     pub fn read(input: &TableInput, wanted: WantedVotes<'_>) -> Result<Self, ReadingError> {
-        let mut grid = Grid::read_at_most(input, KEPT_ROWS_MAX).map_err(|error| match error {
+        let mut grid = Grid::read_at_most(input, KEPT_ROWS_MAX, false).map_err(|error| match error {
             ReadingError::UnknownColumn { name, headings } => {
                 ReadingError::from_other(InferError::UnknownColumn { name, headings })
             }
@@ -69,6 +71,7 @@ impl AnalysedTable {
             recognise_figures(&mut grid, input)?;
         }
         grid.remove_totals(|_| true);
+        clear_unfinished_rows(&mut grid, input);
         let name = |column: &usize| match &grid.roles[*column] {
             Some(Role::Candidate(name)) => label(name),
             _ => label(&grid.label(*column)),
@@ -92,6 +95,28 @@ impl AnalysedTable {
         grid.notices.extend((count > 0).then_some(Notice::RepeatedNumbers { count }));
         let form = FormFile::parse("form", FORM).map_err(|problems| ReadingError::from_other(problems.to_string()))?;
         Ok(Self { form, table, reading: grid.to_reading(), problems })
+    }
+}
+
+/// Empties the ballots of the rows that are marked as unfinished, so that their stations have not reported yet.
+fn clear_unfinished_rows(grid: &mut Grid, input: &TableInput) {
+    let piles = grid.select(Role::is_ballots);
+    let mut marked: BTreeMap<&String, BTreeSet<u64>> = BTreeMap::new();
+    for doubt in grid.doubts.iter().filter(|_| !piles.is_empty()) {
+        if let Problem::Unfinished { heading, .. } = &doubt.problem {
+            marked.entry(heading).or_default().insert(*doubt.lines.start());
+        }
+    }
+    let is_overruled = |heading: &String| {
+        grid.headings.iter().position(|other| other == heading).is_some_and(|at| input.ignores(&grid.headings, at))
+    };
+    marked.retain(|heading, _| !is_overruled(heading));
+    for (heading, lines) in marked {
+        for row in grid.rows.iter_mut().filter(|row| lines.contains(&row.line)) {
+            piles.iter().for_each(|column| row.cells[*column] = GridCell::Blank);
+        }
+        let rows = list_rows(&Vec::from_iter(lines));
+        grid.notices.push(Notice::UnfinishedRows { heading: heading.clone(), rows });
     }
 }
 
@@ -233,7 +258,8 @@ fn read_rows(grid: &Grid, votes: &[usize], empty_is_zero: bool, problems: &mut V
         Ok::<_, Problem>(figures)
     };
     let places = [Role::Region, Role::Constituency, Role::District];
-    let mut table = ProtocolTable {
+    let mut collector = RowCollector::default();
+    collector.table = ProtocolTable {
         has_line: lines.iter().map(|columns| !columns.is_empty()).collect(),
         has_against_all: !piles[0].is_empty(),
         has_invalid: !piles[1].is_empty(),
@@ -242,13 +268,8 @@ fn read_rows(grid: &Grid, votes: &[usize], empty_is_zero: bool, problems: &mut V
         ..ProtocolTable::default()
     };
     let places = places.map(|role| grid.list_texts(&[role]));
-    let mut areas = HashMap::new();
     for (index, (row, station)) in grid.rows.iter().zip(grid.list_texts(&[Role::Station])).enumerate() {
         let names = places.each_ref().map(|texts| &texts[index]);
-        let area = *areas.entry(names).or_insert_with(|| {
-            table.areas.push(names.map(|name| label(name)));
-            table.areas.len() - 1
-        });
         let stated = grid.read_sum(row, &lines[2], false).ok().filter(|_| !lines[2].is_empty());
         let adds_up = stated == Some(grid.sum(row, &valid));
         let figures = match read(row, &standing[names[1]], adds_up) {
@@ -260,9 +281,13 @@ fn read_rows(grid: &Grid, votes: &[usize], empty_is_zero: bool, problems: &mut V
             }
         };
         let breaks_hard_relation = figures.is_ok() && stated.is_some() && !adds_up;
-        table.report.broken_hard += u64::from(breaks_hard_relation);
-        table.rows.push(ProtocolRow { area, station: label(&station), figures, breaks_hard_relation });
+        collector.add(names.map(String::clone), &station, figures);
+        if breaks_hard_relation {
+            collector.mark_broken();
+            collector.table.report.broken_hard += 1;
+        }
     }
+    let mut table = collector.table;
     table.report.relations.extend((!lines[2].is_empty()).then(|| RelationReport {
         code: "1".to_owned(),
         expression: "L3 = @valid".to_owned(),

@@ -2,13 +2,12 @@
 //!
 //! A doubt never changes a figure. It names the row that causes it, so that the user can overrule it.
 
-use super::grid::GridCell;
 use super::{Grid, GridRow, Notice, Problem, ReadingError, Role, TableInput};
 use crate::election::import::list_rows;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::str::FromStr;
-use tamga_tables::read::{is_one_of, mentions_removal, same_heading, words};
+use tamga_tables::read::{Marks, is_one_of, mentions_removal, words};
 
 /// Words for a finished count, in a heading or a status.
 const FINISHED: &[&str] = &[
@@ -116,67 +115,56 @@ fn is_unfinished_status(text: &str) -> bool {
     has_word(&words, UNFINISHED) || (has_word(&words, NO) && has_word(&words, FINISHED)) || mentions_removal(text)
 }
 
-impl Grid {
-    /// Returns whether a row is a heading that differs from the table's own, as where two exports were joined.
-    pub(super) fn is_other_heading(&self, row: &GridRow, known: &BTreeSet<String>) -> bool {
-        let Some(GridCell::Text(key)) = row.cells.get(self.key) else { return false };
-        if key.0.contains(char::is_numeric) || !self.rows.last().is_some_and(GridRow::has_digits) {
-            return false;
-        }
-        let cells: Vec<String> = (0..row.cells.len()).map(|column| same_heading(&row.text(column))).collect();
-        let is_translated = !row.has_digits()
-            && self.rows.last().is_some_and(|above| above.count_figures() > 2)
-            && cells.iter().filter(|cell| !cell.is_empty()).collect::<BTreeSet<_>>().len() == cells.len();
-        let is_heading =
-            known.contains(&cells[self.key]) && cells.iter().filter(|cell| known.contains(*cell)).count() > 1;
-        let differs = |(cell, heading): (&String, &String)| {
-            let own = same_heading(heading);
-            // One row of a heading of several rows has only a part of each name.
-            *cell != own && (known.contains(cell) || !own.contains(cell))
+/// A column that says whether each row is finished.
+pub(crate) struct StatusColumn {
+    pub(crate) column: usize,
+    is_share: bool,
+    means_finished: bool,
+    means_unfinished: bool,
+    has_yes: bool,
+}
+
+impl StatusColumn {
+    /// Recognises such a column by its heading, unless these `rows` show that it counts something.
+    pub(crate) fn recognise(column: usize, heading: &str, rows: &[GridRow]) -> Option<Self> {
+        let words = words(heading);
+        let is_share = heading.contains('%');
+        let means_finished = has_word(&words, FINISHED) && !has_word(&words, NO);
+        let means_unfinished = has_word(&words, UNFINISHED);
+        let answer = |row: &GridRow| read_answer(&row.text(column), is_share);
+        let is_count = |row: &GridRow| {
+            answer(row).is_none() && row.read_figure(column, Marks::default()).is_ok_and(|count| count > 1)
         };
-        (is_heading || is_translated) && cells.iter().zip(&self.headings).any(differs)
+        let is_status = means_finished || means_unfinished || has_word(&words, STATUS);
+        (is_status && words.len() <= MARK_WORDS_MAX && !rows.iter().any(is_count)).then(|| {
+            let has_yes = rows.iter().any(|row| answer(row) == Some(true));
+            Self { column, is_share, means_finished, means_unfinished, has_yes }
+        })
     }
 
-    /// Doubts the rows below each of these `headings`, up to the next heading.
-    pub(super) fn doubt_rows_below(&mut self, headings: &[u64]) {
-        let all: BTreeSet<u64> = headings.iter().chain(&self.omitted.repeated_headings).copied().collect();
-        for &row in headings {
-            let end = all.range(row + 1..).next().copied().unwrap_or(u64::MAX);
-            self.doubts
-                .push(Doubt { lines: row..=end, ..Doubt::from_row(row, Problem::OtherHeading { heading: row }) });
+    /// Returns whether the column marks a row as unfinished or as a test.
+    pub(crate) fn marks(&self, row: &GridRow) -> bool {
+        let text = row.text(self.column);
+        match read_answer(&text, self.is_share) {
+            Some(true) => self.means_unfinished,
+            Some(false) => self.means_finished,
+            None if row.is_blank(self.column) => self.means_finished && self.has_yes,
+            None => is_unfinished_status(&text),
         }
     }
+}
 
+impl Grid {
     /// Doubts the rows that a column marks as unfinished or as a test. An ignored column counts too, because it may
     /// have been ignored when it marked nothing.
     pub(super) fn doubt_marked_rows(&mut self) {
-        for column in 0..self.headings.len() {
-            let heading = words(&self.headings[column]);
-            if heading.len() > MARK_WORDS_MAX || self.has_role(column, |role| *role != Role::Ignored) {
-                continue;
-            }
-            let means_finished = has_word(&heading, FINISHED) && !has_word(&heading, NO);
-            let means_unfinished = has_word(&heading, UNFINISHED);
-            if !(means_finished || means_unfinished || has_word(&heading, STATUS)) {
-                continue;
-            }
-            let answer = |row: &GridRow| read_answer(&row.text(column), self.headings[column].contains('%'));
-            if self.rows.iter().any(|row| answer(row).is_none() && self.sum(row, &[column]) > 1) {
-                // The column counts something.
-                continue;
-            }
-            let has_yes = self.rows.iter().any(|row| answer(row) == Some(true));
-            let is_marked = |row: &&GridRow| match answer(row) {
-                Some(true) => means_unfinished,
-                Some(false) => means_finished,
-                None if row.is_blank(column) => means_finished && has_yes,
-                None => is_unfinished_status(&row.text(column)),
-            };
+        for column in [self.unknown_columns(), self.columns(&Role::Ignored)].concat() {
+            let Some(status) = StatusColumn::recognise(column, &self.headings[column], &self.rows) else { continue };
             let doubt = |row: &GridRow| {
                 let text = row.text(column).chars().take(40).collect();
                 Doubt::from_row(row.line, Problem::Unfinished { heading: self.label(column), text, row: row.line })
             };
-            let found: Vec<Doubt> = self.rows.iter().filter(is_marked).map(doubt).collect();
+            let found: Vec<Doubt> = self.rows.iter().filter(|row| status.marks(row)).map(doubt).collect();
             self.doubts.extend(found);
         }
     }

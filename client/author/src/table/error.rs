@@ -41,6 +41,11 @@ pub enum ReadingError {
     )]
     RepeatedGroups { headings: String },
     #[error(
+        "each row may be one candidate's total. If so, add {choice} --column count=COLUMN, with the column of their \
+         votes. Otherwise add --ignore-column \"{heading}\""
+    )]
+    RowForEachTotal { heading: String, choice: String },
+    #[error(
         "the column “{heading}” may name several contests: {values}. Choose one with --column \
          \"only:CONTEST={heading}\". If all rows are one contest, use --ignore-column \"{heading}\""
     )]

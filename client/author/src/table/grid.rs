@@ -1,5 +1,6 @@
 //! A table's data rows in memory, with the role of each column.
 
+use super::cells::{GridCell, GridRow, PlaceFiller};
 use super::piles::PileCount;
 use super::role::NAMES;
 use super::{
@@ -7,8 +8,8 @@ use super::{
 };
 use crate::election::import::OmittedView;
 use std::collections::BTreeMap;
-use tamga_tables::read::vocabulary::{is_ditto, place_key, recognise_heading};
-use tamga_tables::read::{Kind, Marks, NotWhole, Omissions, Outline, ReadingLog, column_keys, listed};
+use tamga_tables::read::vocabulary::{place_key, recognise_heading};
+use tamga_tables::read::{Marks, NotWhole, Omissions, Outline, ReadingLog, column_keys, listed, narrow_letters};
 
 /// The most cells that are kept in memory.
 pub(super) const CELLS_MAX: usize = 16_000_000;
@@ -20,58 +21,6 @@ pub const PLACE_KEYS: [&[Role]; 4] = [
     &[Role::Constituency, Role::District],
     &[Role::Region, Role::Constituency, Role::District],
 ];
-
-/// Nearly all cells are plain figures or empty, and need no text.
-#[derive(Clone, PartialEq, Eq)]
-pub(super) enum GridCell {
-    Blank,
-    Figure(u32),
-    Text(Box<(String, Kind)>),
-}
-
-pub struct GridRow {
-    pub line: u64,
-    pub(super) cells: Vec<GridCell>,
-}
-
-impl GridRow {
-    pub fn text(&self, column: usize) -> String {
-        match &self.cells[column] {
-            GridCell::Blank => String::new(),
-            GridCell::Figure(figure) => figure.to_string(),
-            GridCell::Text(cell) => cell.0.clone(),
-        }
-    }
-
-    /// Returns whether a cell is empty, or has a mark for "does not apply".
-    pub fn is_blank(&self, column: usize) -> bool {
-        match &self.cells[column] {
-            GridCell::Blank => true,
-            GridCell::Figure(_) => false,
-            GridCell::Text(cell) => {
-                matches!(&*cell.0, "x" | "X" | "х" | "Х" | "NA" | "N/A" | "n/a" | "н/д")
-                    || cell.0.chars().all(|letter| matches!(letter, '-' | '–' | '—' | '−'))
-            }
-        }
-    }
-
-    /// Returns whether a cell has anything in it, even a dash.
-    pub(super) fn is_filled(&self, column: usize) -> bool {
-        self.cells[column] != GridCell::Blank
-    }
-
-    pub(super) fn count_figures(&self) -> usize {
-        self.cells.iter().filter(|cell| matches!(cell, GridCell::Figure(_))).count()
-    }
-
-    pub(super) fn has_digits(&self) -> bool {
-        (0..self.cells.len()).any(|column| self.text(column).contains(char::is_numeric))
-    }
-
-    pub(super) fn kind(&self, column: usize) -> Kind {
-        if let GridCell::Text(cell) = &self.cells[column] { cell.1 } else { Kind::Text }
-    }
-}
 
 pub struct Grid {
     pub headings: Vec<String>,
@@ -94,6 +43,8 @@ pub struct Grid {
     pub(super) open_cell: Option<(u64, usize)>,
     /// The first of the columns that were added for the piles of a long table, or of one with groups.
     pub(super) first_pile: Option<usize>,
+    /// Whether the table may have only the totals of each contest, which then stand for its only station.
+    pub(super) may_lack_stations: bool,
     pub(super) omitted: Omissions,
     /// The column that identifies a row.
     pub(super) key: usize,
@@ -125,6 +76,7 @@ impl Grid {
             doubts: Vec::new(),
             open_cell: None,
             first_pile: None,
+            may_lack_stations: false,
             omitted: Omissions::default(),
             skipped: Vec::new(),
             offered: NAMES.map(|(_, role)| role).to_vec(),
@@ -219,14 +171,9 @@ impl Grid {
 
     /// Reads a cell as a count. Counts fit 32 bits, so their sums cannot overflow.
     pub fn figure(&self, row: &GridRow, column: usize) -> Result<u64, NotWhole> {
-        match &row.cells[column] {
-            GridCell::Figure(figure) => Ok(u64::from(*figure)),
-            GridCell::Text(cell) if !row.is_blank(column) => {
-                let figure = cell.1.marks(self.marks[column]).read(&cell.0)?;
-                u32::try_from(figure).map(u64::from).map_err(|_| NotWhole::TooLarge)
-            }
-            _ => Err(NotWhole::Empty),
-        }
+        let figure =
+            if row.is_blank(column) { Err(NotWhole::Empty) } else { row.read_figure(column, self.marks[column]) }?;
+        u32::try_from(figure).map(u64::from).map_err(|_| NotWhole::TooLarge)
     }
 
     /// Adds up cells, and explains why if one cannot be read.
@@ -259,7 +206,7 @@ impl Grid {
     }
 
     /// Gives all cells that name one place its most common spelling, so that `NORTH` does not become a second `North`.
-    /// Codes stay as they are, unless a program has written them all as `12.0`.
+    /// Codes only lose their full-width characters, and their `.0` if a program has written them all as `12.0`.
     pub(super) fn unify_spellings(&mut self, column: usize) {
         let texts: Vec<String> = self.rows.iter().map(|row| row.text(column)).collect();
         let whole: Option<Vec<u32>> = texts.iter().map(|text| text.strip_suffix(".0")?.parse().ok()).collect();
@@ -277,25 +224,20 @@ impl Grid {
         let spellings: BTreeMap<&String, &String> =
             counts.keys().map(|text| (*text, usual[&place_key(text)])).collect();
         for row in &mut self.rows {
-            if let GridCell::Text(cell) = &mut row.cells[column]
-                && let Some(text) = spellings.get(&cell.0)
-            {
-                cell.0.clone_from(text);
+            if let GridCell::Text(cell) = &row.cells[column] {
+                let text = spellings.get(&cell.0).map_or_else(|| narrow_letters(&cell.0), |usual| (*usual).clone());
+                if text != cell.0 {
+                    row.cells[column] = GridCell::from_text(text);
+                }
             }
         }
     }
 
     /// Fills the ditto marks in a column of places from above, and its empty cells if it has merged ones.
     pub(super) fn fill_down(&mut self, column: usize) {
-        let repeats = |pair: &[GridRow]| !pair[0].is_blank(column) && pair[0].cells[column] == pair[1].cells[column];
-        let is_merged = !self.rows.windows(2).any(repeats);
-        let mut above = GridCell::Blank;
+        let mut filler = PlaceFiller::from_rows(&self.rows, column);
         for row in &mut self.rows {
-            let has_ditto = matches!(&row.cells[column], GridCell::Text(cell) if is_ditto(&cell.0));
-            if row.cells[column] != GridCell::Blank && !has_ditto {
-                above = row.cells[column].clone();
-            } else if above != GridCell::Blank && (is_merged || has_ditto) {
-                row.cells[column] = above.clone();
+            if filler.fill(row, column) {
                 self.omitted.filled_down.push(row.line);
                 self.omitted.filled_column.clone_from(&self.headings[column]);
             }

@@ -55,6 +55,12 @@ impl TableInput {
         Self { columns, mapping: self.mapping.clone(), ..Self::default() }.find_stated_roles(headings)
     }
 
+    /// Returns whether the user has just chosen to ignore a column. A saved choice does not count.
+    pub(crate) fn ignores(&self, headings: &[String], column: usize) -> bool {
+        let mut ignored = self.columns.iter().filter(|choice| choice.role == Role::Ignored);
+        ignored.any(|choice| find_named_columns(headings, &choice.column).contains(&column))
+    }
+
     /// Opens the table for an importer, and starts a new log.
     pub fn open(&self) -> Result<Table<&[u8]>, TableError> {
         self.open_stream(&self.bytes[..])

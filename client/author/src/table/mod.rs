@@ -14,6 +14,7 @@
 //! |---|---|
 //! | `input`, `reading` | a table with the user's choices, and the account of how it was read |
 //! | `role`, `mapping` | the roles, and the file that keeps them for the next import |
+//! | `scanner`, `cells` | what each row is, and what its cells hold; `protocols` streams through these too |
 //! | `grid`, `rows`, `piles` | a table of results in memory, with a row for each station and a column for each pile |
 //! | `headings`, `ballots` | recognise columns by their headings, and match them with an election's ballots |
 //! | `votes`, `totals` | test the reading against the sums of each row and of each column |
@@ -26,6 +27,7 @@
 mod analysis;
 mod ballots;
 mod candidates;
+pub(crate) mod cells;
 mod doubts;
 mod error;
 mod grid;
@@ -40,6 +42,7 @@ mod piles;
 mod reading;
 mod role;
 mod rows;
+pub(crate) mod scanner;
 pub(crate) mod template;
 mod totals;
 pub(crate) mod typed;
@@ -47,9 +50,11 @@ mod votes;
 
 pub use analysis::{AnalysedTable, WantedVotes};
 pub use ballots::BallotColumns;
+pub use cells::GridRow;
+pub(crate) use doubts::StatusColumn;
 pub use doubts::{Doubt, RowRange, RowSums};
 pub use error::ReadingError;
-pub use grid::{Grid, GridRow, PLACE_KEYS};
+pub use grid::{Grid, PLACE_KEYS};
 pub use headings::{find_ballot_number, is_against_all, is_named_by, is_yes};
 pub use input::{TABLE_BYTES_MAX, TableInput};
 pub use mapping::{MAPPING_FILE, Mapping};

@@ -49,6 +49,27 @@ pub enum Notice {
     TooManyTerritories { heading: String, max: usize },
     #[error("the table puts these rows in doubt, so they are not in the totals below: {rows}")]
     RowsInDoubt { rows: String },
+    #[error(
+        "the column “{heading}” marks these rows as unfinished, so their votes were left out: {rows}. To use them \
+         anyway, add --ignore-column \"{heading}\""
+    )]
+    UnfinishedRows { heading: String, rows: String },
+    #[error("a winner needs over half of the valid ballots. If invalid ones count, add --parameter base=all-ballots")]
+    AssumedMajorityBase,
+    #[error(
+        "the proposal needs over half of the valid ballots. If the law asks for more, add --parameter \
+         majority-base=electorate, majority-base=all-ballots or majority=2/3"
+    )]
+    AssumedReferendumMajority,
+    #[error("any turnout is enough. If the law sets a minimum, add it as in --parameter turnout=30%")]
+    AssumedNoTurnout,
+    #[error(
+        "lists need no minimum share. If the law sets one, add it as in --parameter threshold=5%, \
+         national-threshold=5% or regional-threshold=0.7%"
+    )]
+    AssumedNoThreshold,
+    #[error("one list can win any number of seats. If the law limits them, add the limit as in --parameter cap=65")]
+    AssumedNoCap,
     #[error("no law was named with --law, so all the legal choices below are assumptions: check each of them")]
     AssumedLaw,
     #[error(

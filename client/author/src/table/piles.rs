@@ -8,7 +8,8 @@
 //! Both are read into [`Tally`]s, and each pile then gets a column at the right of the grid. The other columns keep
 //! their places, so every later step sees one row for each station and one column for each pile.
 
-use super::grid::{CELLS_MAX, GridCell};
+use super::cells::GridCell;
+use super::grid::CELLS_MAX;
 use super::{Doubt, Grid, GridRow, Problem, Question, ReadingError, Role};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_tables::read::vocabulary::{VOTES, is_share, recognise_heading};
@@ -78,7 +79,7 @@ impl Grid {
 
     /// Gives each pile a column, if the table names the piles in its cells.
     pub(super) fn spread_piles(&mut self) -> Result<(), ReadingError> {
-        self.guess_long_layout();
+        self.guess_long_layout()?;
         if self.select(|role| *role == name_role() || *role == count_role()).is_empty() {
             return Ok(());
         }
@@ -86,7 +87,8 @@ impl Grid {
         self.require(&name_role())?;
         self.require(&count_role())?;
         let groups = self.find_groups()?;
-        let stations = if groups.len() == 1 { self.number_stations()? } else { (0..self.rows.len()).collect() };
+        let stations =
+            if groups.len() == 1 { self.number_stations(&groups[0].0)? } else { (0..self.rows.len()).collect() };
         let mut tallies = Vec::new();
         for (row, station) in self.rows.iter_mut().zip(&stations) {
             for (names, count) in &groups {
@@ -127,32 +129,56 @@ impl Grid {
         self.pile_counts.sort_by_key(|count| count.line);
     }
 
-    /// Recognises a long table by a column of candidates and a column of votes.
-    fn guess_long_layout(&mut self) {
-        let find = |required: &[&str]| {
-            let mut found = self.unknown_columns();
-            found.retain(|column| {
-                let words = words(&self.headings[*column]);
-                !is_share(&self.headings[*column])
-                    && words.iter().any(|word| is_one_of(word, required))
-                    && words.iter().all(|word| is_one_of(word, required) || is_one_of(word, VOTES) || word == "name")
-            });
-            found
-        };
+    /// Returns the columns without a role whose headings have one of the `required` words, and no other of weight.
+    fn find_worded(&self, required: &[&str]) -> Vec<usize> {
+        let mut found = self.unknown_columns();
+        found.retain(|column| {
+            let words = words(&self.headings[*column]);
+            !is_share(&self.headings[*column])
+                && words.iter().any(|word| is_one_of(word, required))
+                && words.iter().all(|word| is_one_of(word, required) || is_one_of(word, VOTES) || word == "name")
+        });
+        found
+    }
+
+    fn has_repeats(&self, column: usize) -> bool {
+        self.rows.iter().map(|row| row.text(column)).collect::<BTreeSet<_>>().len() < self.rows.len()
+    }
+
+    /// Returns whether the table may have just one row for each of the names in `column`, and no stations. A heading
+    /// such as "Sum of 2413 stations" does not name any.
+    fn lists_totals(&self, column: usize) -> bool {
+        let is_figure =
+            |other: &usize| self.roles[*other].is_none() && self.headings[*other].contains(char::is_numeric);
+        self.may_lack_stations
+            && self.rows.len() > 1
+            && self.find_places(&Role::Station, "station").iter().all(is_figure)
+            && !self.has_repeats(column)
+    }
+
+    /// Recognises a long table by a column of candidates and a column of votes. Fails if it has a row for each
+    /// candidate, but no heading says where the votes are.
+    fn guess_long_layout(&mut self) -> Result<(), ReadingError> {
         let is_text = |column: &usize| !self.has_figures(*column);
-        let names = NAME_HEADINGS.map(find).into_iter().find(|found| found.iter().any(is_text));
+        let names = NAME_HEADINGS.iter().map(|all| self.find_worded(all)).find(|found| found.iter().any(is_text));
         let names: Vec<usize> = names.into_iter().flatten().filter(is_text).collect();
-        let counts = find(COUNT_HEADINGS);
-        let repeats =
-            || self.rows.iter().map(|row| row.text(self.key)).collect::<BTreeSet<_>>().len() < self.rows.len();
-        if names.len() == 1
-            && counts.len() == 1
-            && self.select(|role| *role == name_role() || *role == count_role()).is_empty()
-            && repeats()
-        {
-            self.assign(&names, &name_role());
-            self.assign(&counts, &count_role());
+        let [name] = names[..] else { return Ok(()) };
+        if !self.select(|role| *role == name_role() || *role == count_role()).is_empty() {
+            return Ok(());
         }
+        let lists_totals = self.lists_totals(name);
+        match self.find_worded(COUNT_HEADINGS)[..] {
+            [count] if lists_totals || self.has_repeats(self.key) => self.assign(&[count], &count_role()),
+            _ if lists_totals => {
+                self.offered.extend([name_role(), count_role()]);
+                self.ask(Question::Unclear(self.unknown_columns()));
+                let choice = self.format_choice(&name_role(), &names);
+                return Err(ReadingError::RowForEachTotal { heading: self.label(name), choice });
+            }
+            _ => return Ok(()),
+        }
+        self.assign(&names, &name_role());
+        Ok(())
     }
 
     /// Returns the sets of columns whose headings differ only by a number, such as `Votes 1` and `Votes 2`.
@@ -217,21 +243,24 @@ impl Grid {
         Ok(())
     }
 
+    /// Returns the columns that have a place's `role`, or no role and a heading with its `meaning`.
+    pub(super) fn find_places(&self, role: &Role, meaning: &str) -> Vec<usize> {
+        let mut guessed = self.find_headed(meaning);
+        guessed.retain(|column| self.roles[*column].is_none());
+        [self.columns(role), guessed].concat()
+    }
+
     /// Returns the index of each row's station, in order of first appearance. Fails if the rows may belong to several
-    /// contests, whose candidates would otherwise compete with each other.
-    fn number_stations(&mut self) -> Result<Vec<usize>, ReadingError> {
-        let find_places = |role: &Role, meaning: &str| {
-            let mut guessed = self.find_headed(meaning);
-            guessed.retain(|column| self.roles[*column].is_none());
-            [self.columns(role), guessed].concat()
-        };
-        let stations = find_places(&Role::Station, "station");
-        if stations.is_empty() {
-            self.require(&Role::Station)?;
+    /// contests, whose candidates would otherwise compete with each other. `names` are the columns of the piles' names.
+    fn number_stations(&mut self, names: &[usize]) -> Result<Vec<usize>, ReadingError> {
+        if self.lists_totals(names[0]) {
+            self.assign(&self.find_places(&Role::Station, "station"), &Role::Ignored);
         }
+        let stations = self.find_places(&Role::Station, "station");
         let areas =
             [(Role::Region, "region"), (Role::District, "district"), (Role::Constituency, "other/constituency")];
-        let places = [stations, areas.iter().flat_map(|(role, meaning)| find_places(role, meaning)).collect()].concat();
+        let areas = areas.iter().flat_map(|(role, meaning)| self.find_places(role, meaning));
+        let places: Vec<usize> = stations.iter().copied().chain(areas).collect();
         for column in &places {
             self.fill_down(*column);
             self.unify_spellings(*column);
@@ -242,22 +271,35 @@ impl Grid {
             *known.entry(places.iter().map(|column| row.text(*column)).collect::<Vec<_>>()).or_insert(next)
         };
         let numbers: Vec<usize> = self.rows.iter().map(number).collect();
-        match self.unknown_columns().into_iter().find(|column| self.may_name_contests(*column, &numbers)) {
-            None => Ok(numbers),
-            Some(column) => {
-                let values: BTreeSet<String> = self.rows.iter().map(|row| row.text(column)).collect();
-                let values = listed(&Vec::from_iter(values));
-                Err(ReadingError::SeveralContests { heading: self.label(column), values })
-            }
+        // Without a column of stations, one that sorts the rows into groups is more likely to be that column.
+        let may_name_contests = |column: &usize| {
+            self.has_several_contests(*column) || (!stations.is_empty() && self.sorts_stations_rows(*column, &numbers))
+        };
+        if let Some(column) = self.unknown_columns().into_iter().find(may_name_contests) {
+            let values: BTreeSet<String> = self.rows.iter().map(|row| row.text(column)).collect();
+            let values = listed(&Vec::from_iter(values));
+            return Err(ReadingError::SeveralContests { heading: self.label(column), values });
         }
+        if stations.is_empty() {
+            let piles = self.rows.iter().map(|row| same_heading(&read_pile_name(row, names))).zip(&numbers);
+            if self.may_lack_stations && piles.collect::<BTreeSet<_>>().len() == self.rows.len() {
+                self.add_whole_station();
+            }
+            self.require(&Role::Station)?;
+        }
+        Ok(numbers)
     }
 
-    /// Returns whether a column is headed as the contest and has several, or sorts a station's rows into groups.
-    fn may_name_contests(&self, column: usize, stations: &[usize]) -> bool {
+    /// Returns whether a column is headed as the contest, and has several.
+    fn has_several_contests(&self, column: usize) -> bool {
         let heading = words(&self.headings[column]);
-        if heading.iter().any(|word| is_one_of(word, CONTEST_HEADINGS)) && heading.iter().all(|word| word != "day") {
-            return self.rows.iter().any(|row| row.cells[column] != self.rows[0].cells[column]);
-        }
+        heading.iter().any(|word| is_one_of(word, CONTEST_HEADINGS))
+            && heading.iter().all(|word| word != "day")
+            && self.rows.iter().any(|row| row.cells[column] != self.rows[0].cells[column])
+    }
+
+    /// Returns whether a column of unknown text sorts a station's rows into groups.
+    fn sorts_stations_rows(&self, column: usize, stations: &[usize]) -> bool {
         if self.has_figures(column) || recognise_heading(&self.headings[column]).is_some() {
             return false;
         }

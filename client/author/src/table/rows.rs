@@ -1,15 +1,17 @@
 //! Reads a table's rows into a [`Grid`], and accounts for each one.
 
-use super::grid::{CELLS_MAX, GridCell};
-use super::{Grid, GridRow, Problem, ReadingError, Role, TableInput};
+use super::cells::GridCell;
+use super::grid::CELLS_MAX;
+use super::scanner::{RowKind, RowScanner};
+use super::{Doubt, Grid, Problem, ReadingError, Role, TableInput};
 use crate::election::STATIONS_MAX;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::Read;
 use tamga_tables::read::vocabulary::recognise_heading;
-use tamga_tables::read::{
-    Defect, Heading, Kind, Marks, Noun, Role as RowRole, Row, Screen, Table, TableError, Usage, plain, same_heading,
-    words,
-};
+use tamga_tables::read::{Defect, Heading, Marks, Row, Table, TableError, words};
+
+/// The heading of the column that is added to a table without stations.
+const WHOLE_HEADING: &str = "(whole contest)";
 
 /// The treatment of rows that cannot be read at all.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -20,28 +22,6 @@ pub(super) enum UnreadableRows {
 
 /// Each subheading, with the index of the first row below it.
 type Sections = Vec<(usize, String)>;
-
-impl GridRow {
-    fn from_row(row: &Row<'_>, width: usize) -> Option<Self> {
-        let read = |column: usize| {
-            let text = row.text(column);
-            match text.parse() {
-                Ok(figure) if text == "0" || !text.starts_with(['0', '+']) => GridCell::Figure(figure),
-                _ if text.is_empty() => GridCell::Blank,
-                _ => GridCell::Text(Box::new((plain(&text), row.kind(column)))),
-            }
-        };
-        let is_readable = !row.too_long && row.undecodable().is_none();
-        is_readable.then(|| Self { line: row.line, cells: (0..width).map(read).collect() })
-    }
-
-    /// Returns whether the row is a lone sentence, such as a signature below the table.
-    fn is_note(&self) -> bool {
-        let mut filled = self.cells.iter().filter(|cell| **cell != GridCell::Blank);
-        let (Some(GridCell::Text(cell)), None) = (filled.next(), filled.next()) else { return false };
-        self.cells.len() > 2 && cell.0.contains(' ') && Marks::default().read_as(Noun::Station, &cell.0).is_err()
-    }
-}
 
 pub(super) fn open_table(input: &TableInput) -> Result<(Table<&[u8]>, Heading), TableError> {
     let mut table = input.open()?;
@@ -58,12 +38,14 @@ fn lacks_last_line_end(bytes: &[u8]) -> bool {
 }
 
 /// Fails at a row that is too long or undecodable, or has a formula without a value.
-fn require_values(row: &Row<'_>, defect: Option<Defect>) -> Result<(), TableError> {
+fn require_values(row: &Row<'_>, kind: RowKind) -> Result<(), TableError> {
     row.require_readable()?;
     let line = row.line;
-    match defect {
-        Some(Defect::ErrorValue { column }) => Err(TableError::Formula { line, text: row.text(column - 1).into() }),
-        Some(defect @ Defect::Uncomputed) => Err(TableError::Row { line, defect }),
+    match kind {
+        RowKind::Damaged(Defect::ErrorValue { column }) => {
+            Err(TableError::Formula { line, text: row.text(column - 1).into() })
+        }
+        RowKind::Damaged(defect @ Defect::Uncomputed) => Err(TableError::Row { line, defect }),
         _ => Ok(()),
     }
 }
@@ -71,12 +53,22 @@ fn require_values(row: &Row<'_>, defect: Option<Defect>) -> Result<(), TableErro
 impl Grid {
     /// Reads a table. Only the columns that the user or the mapping names have a role afterwards.
     pub fn read(input: &TableInput) -> Result<Self, ReadingError> {
-        Self::read_at_most(input, 2 * STATIONS_MAX)
+        Self::read_at_most(input, 2 * STATIONS_MAX, input.mapping.columns.contains_key(WHOLE_HEADING))
     }
 
-    pub(super) fn read_at_most(input: &TableInput, rows_max: usize) -> Result<Self, ReadingError> {
+    /// Like [`Self::read`], but also accepts a table that has only the totals of each contest.
+    pub fn read_stations_or_totals(input: &TableInput) -> Result<Self, ReadingError> {
+        Self::read_at_most(input, 2 * STATIONS_MAX, true)
+    }
+
+    pub(super) fn read_at_most(
+        input: &TableInput,
+        rows_max: usize,
+        may_lack_stations: bool,
+    ) -> Result<Self, ReadingError> {
         let (mut table, heading) = open_table(input)?;
         let mut grid = Self::new(heading.names.clone(), input)?;
+        grid.may_lack_stations = may_lack_stations;
         let sections = grid.read_rows(&mut table, &heading, input, rows_max, UnreadableRows::Listed)?;
         // The rows below such a heading look like any others, and must not be filed.
         let removal = grid.problems.iter().find(|one| matches!(one.problem, Problem::Defect(Defect::RemovalHeading)));
@@ -102,71 +94,68 @@ impl Grid {
         rows_max: usize,
         unreadable: UnreadableRows,
     ) -> Result<Sections, TableError> {
-        let width = self.headings.len();
-        let max = rows_max.min(CELLS_MAX / width.max(1));
-        let skipped: BTreeSet<u64> = input.skipped_rows.iter().copied().collect();
-        let known = self.headings.iter().map(|heading| same_heading(heading)).filter(|key| !key.is_empty()).collect();
-        let mut usage = Usage::default();
-        usage.required.push(self.key);
-        usage.optional = self.select(|role| role.is_figure() || matches!(role, Role::Field(_)));
-        let mut screen = Screen::from_heading(table, heading, usage)?;
+        let max = rows_max.min(CELLS_MAX / self.headings.len().max(1));
+        let read = self.select(|role| role.is_figure() || matches!(role, Role::Field(_)));
+        let mut scanner = RowScanner::new(table, heading, self.key, read, input)?;
         if unreadable == UnreadableRows::Fatal {
-            screen.search_every_cell();
+            scanner.screen.search_every_cell();
         }
         let mut sections = Sections::new();
-        let mut other_headings = Vec::new();
         let mut count = 0;
         while let Some(source) = table.next_unchecked_row()? {
             let line = source.line;
-            let role = screen.inspect(&source);
-            let is_skipped = skipped.contains(&line);
+            let (kind, row) = scanner.scan(&source);
+            let is_skipped = scanner.is_skipped(line);
             if unreadable == UnreadableRows::Fatal {
-                require_values(&source, role.err().filter(|_| !is_skipped))?;
+                require_values(&source, if is_skipped { RowKind::Note } else { kind })?;
             } else if source.too_long && source.lines > 1 && source.defect().is_none() {
                 // An unclosed quotation mark has swallowed the following rows into one cell.
                 return Err(TableError::TooLong { line });
             }
-            if !matches!(role, Ok(RowRole::Data | RowRole::Total) | Err(_)) {
+            if matches!(kind, RowKind::Empty | RowKind::Subheading | RowKind::RepeatedHeading) {
                 continue;
             }
             count += 1;
             if count > max {
                 return Err(TableError::TooManyRows { max });
             }
-            let row = GridRow::from_row(&source, width);
-            if role == Ok(RowRole::Total) {
+            let row = source.require_readable().is_ok().then_some(row);
+            if kind == RowKind::Total {
                 self.totals.extend(row);
                 continue;
             }
-            if let Some(text) = screen.subheading().filter(|text| sections.last().is_none_or(|(_, last)| last != text))
-            {
+            let subheading = scanner.screen.subheading();
+            if let Some(text) = subheading.filter(|text| sections.last().is_none_or(|(_, last)| last != text)) {
                 sections.push((self.rows.len(), text.to_owned()));
             }
-            match (role, &row) {
-                // Skipping such a heading must not make the rows below it look like any others.
-                (Ok(_), Some(row)) if self.is_other_heading(row, &known) => other_headings.push(line),
+            if let Some(doubt) = self.doubts.last_mut().filter(|doubt| Some(doubt.row) == scanner.other_heading) {
+                doubt.lines = doubt.row..=line;
+            }
+            match kind {
+                RowKind::OtherHeading => {
+                    self.doubts.push(Doubt::from_row(line, Problem::OtherHeading { heading: line }))
+                }
                 _ if is_skipped => self.skipped.push(line),
-                (Err(defect), _) => self.problems.push(Problem::Defect(defect).in_row(line)),
-                (Ok(_), None) => self.problems.push(Problem::Unreadable.in_row(line)),
-                (Ok(_), Some(row)) if row.is_note() => self.skipped.push(line),
-                (Ok(_), Some(_)) => {
+                RowKind::Damaged(defect) => self.problems.push(Problem::Defect(defect).in_row(line)),
+                _ if row.is_none() => self.problems.push(Problem::Unreadable.in_row(line)),
+                RowKind::Note => self.skipped.push(line),
+                _ => {
                     self.rows.extend(row);
                     continue;
                 }
             }
             self.set_aside.extend(row);
         }
-        let (omitted, defects) = screen.finish();
+        let (omitted, defects) = scanner.screen.finish();
         self.omitted = omitted;
         for (line, defect) in defects {
             match defect {
                 // Totals are checked once the columns are known.
                 Defect::WrongCount { .. } | Defect::WrongTotal => {}
-                _ if skipped.contains(&line) => self.skipped.push(line),
+                _ if input.skipped_rows.contains(&line) => self.skipped.push(line),
                 _ => self.problems.push(Problem::Defect(defect).in_row(line)),
             }
         }
-        self.doubt_rows_below(&other_headings);
         Ok(sections)
     }
 
@@ -180,24 +169,27 @@ impl Grid {
             self.skipped.insert(0, first.line);
             self.set_aside.insert(0, self.rows.remove(0));
         }
-        for row in &self.rows {
-            for (cell, marks) in row.cells.iter().zip(&mut self.marks) {
-                if let GridCell::Text(cell) = cell
-                    && cell.1 == Kind::Text
-                {
-                    marks.learn(&cell.0);
-                }
-            }
-        }
+        self.rows.iter().for_each(|row| row.infer_marks(&mut self.marks));
         self.select_contest()?;
         self.doubt_marked_rows();
         self.spread_piles()?;
+        if self.may_lack_stations && self.rows.len() == 1 && self.find_places(&Role::Station, "station").is_empty() {
+            self.add_whole_station();
+        }
         // A choice may name a pile, which has only now become a column.
         for (role, stated) in self.roles.iter_mut().zip(input.find_stated_roles(&self.headings)?) {
             *role = role.take().or(stated);
         }
         self.is_stated = self.roles.iter().map(Option::is_some).collect();
         Ok(())
+    }
+
+    /// Gives a table of totals a column of stations, so that each contest has one station with all its ballots.
+    pub(super) fn add_whole_station(&mut self) {
+        self.key = self.headings.len();
+        self.add_column(WHOLE_HEADING.to_owned(), Marks::default());
+        self.assign(&[self.key], &Role::Station);
+        self.rows.iter_mut().for_each(|row| row.cells[self.key] = GridCell::from_text("all".to_owned()));
     }
 
     /// Turns subheadings such as "Constituency 2" into a column, unless the table has one for such places.
@@ -213,7 +205,7 @@ impl Grid {
             self.add_column(format!("({noun})"), Marks::default());
             let mut cell = GridCell::Blank;
             for (index, row) in self.rows.iter_mut().enumerate() {
-                cell = starts.get(&index).map_or(cell, |text| GridCell::Text(Box::new((text.clone(), Kind::Text))));
+                cell = starts.get(&index).map_or(cell, |text| GridCell::from_text(text.clone()));
                 row.cells[column] = cell.clone();
             }
         }

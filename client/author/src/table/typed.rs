@@ -259,11 +259,8 @@ impl TypedReader<'_> {
         all
     }
 
-    /// Reads a figure as it was typed. Unlike in an export, a dash is illegible and not empty.
     fn read_figure(&self, row: &GridRow, column: usize) -> Result<u64, NotWhole> {
-        self.grid
-            .figure(row, column)
-            .or_else(|_| row.kind(column).marks(self.grid.marks[column]).read(&row.text(column)))
+        row.read_figure(column, self.grid.marks[column])
     }
 
     /// Reads a positive number, which may come with a label for `noun`.

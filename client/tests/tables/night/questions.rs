@@ -1,6 +1,6 @@
 //! `define` asks where a guess could change the outcome, and each answer that it prints works.
 
-use super::{define, list_totals, settings, to_input};
+use super::{Ledger, define, list_totals, settings, to_input};
 use tamga_ledger::definition::{AgainstAllRule, Base, TieRule};
 use tamga_ledger::tally::Outcome;
 use tamga_words::error_code;
@@ -26,7 +26,43 @@ fn list_notices(defined: &DefinedElection) -> Vec<&'static str> {
 fn long_table_joins_the_rows_of_a_station_whose_district_is_respelled() {
     let table = "District,Station,Voters,Candidate,Votes\n\
                  NORTH.,1,900,Invalid,5\nNorth,1,900,Alba,300\nNorth,1,900,Berzs,200\n";
-    assert_eq!(list_totals(&define(table, &[], &settings("plurality")).unwrap()), [[("Alba", 300), ("Berzs", 200)]]);
+    let respelled = ["Ｎｏｒｔｈ,1", "North,１"].map(|place| table.replace("NORTH.,1", place));
+    let coded = table.replace("NORTH.", "Ｄ１").replace("North", "D1");
+    for table in respelled.iter().map(String::as_str).chain([table, &coded]) {
+        let defined = define(table, &[], &settings("plurality")).unwrap();
+        assert_eq!(list_totals(&defined), [[("Alba", 300), ("Berzs", 200)]]);
+        assert_eq!(defined.plan.definition().stations().len(), 1, "{table}");
+    }
+}
+
+#[test]
+fn table_of_totals_needs_no_stations_but_a_table_of_stations_does() {
+    let parameters = vec![("method".to_owned(), "dhondt".to_owned())];
+    let lists = ElectionSettings { parameters, default_seats: Some(4), ceiling: Some(900), ..settings("closed-lists") };
+    let read = |table: &str, columns: &[&str]| {
+        let mut input = to_input(table, columns);
+        input.mapping.no_invalid = true;
+        define_election(&input, None, &lists).map_err(|error| error_code(&error.into_message()))
+    };
+    for (table, question, answer) in [
+        ("election,list,votes\nA,Red,600\nA,Blue,210\nB,Red,5\n", "several_contests", &["only:A=election"][..]),
+        (
+            "sum of 9 stations,list,announced\n580,Red,600\n200,Blue,210\n",
+            "row_for_each_total",
+            &["name=list", "count=announced"],
+        ),
+    ] {
+        assert_eq!(read(table, &[]).unwrap_err(), format!("workflow.{question}"));
+        let defined = read(table, answer).unwrap();
+        assert_eq!(defined.contests[0].seats, [(1, 3), (2, 1)].into());
+        assert!(defined.assumptions[1].to_string().contains("--parameter cap="));
+        let mut ledger = Ledger::found(&defined);
+        assert_eq!((ledger.publish(table).new, ledger.read_counts()), (1, vec![600, 210, 0, 0]));
+    }
+    let unnamed_stations = "Iecirknis,list,votes\nA,Red,60\nA,Blue,21\nB,Red,5\nB,Blue,70\n";
+    assert_eq!(read(unnamed_stations, &[]).unwrap_err(), "workflow.missing_column");
+    let referendum = define("voters,yes,no,invalid\n900,400,100,5\n", &[], &settings("referendum")).unwrap();
+    assert_eq!((referendum.contests[0].outcome, referendum.assumptions.len()), (Some(Outcome::Adopted), 2));
 }
 
 #[test]

@@ -53,6 +53,20 @@ pub(super) fn choose_rules(
     Ok(ChosenRules { seats, parameters, majority_base, has_sex })
 }
 
+/// Returns what the rule assumes for each parameter that laws often set and the user has not, with the option for it.
+pub(super) fn list_assumptions(settings: &ElectionSettings) -> Vec<Notice> {
+    let lacks = |part: &str| settings.parameters.iter().all(|(name, _)| !name.replace('_', "-").contains(part));
+    let assumed = [
+        ("majority", "base", Notice::AssumedMajorityBase),
+        ("referendum", "majority", Notice::AssumedReferendumMajority),
+        ("referendum", "turnout", Notice::AssumedNoTurnout),
+        ("closed-lists", "threshold", Notice::AssumedNoThreshold),
+        ("closed-lists", "cap", Notice::AssumedNoCap),
+    ];
+    let applies = |rule: &str, part: &str| settings.law.is_none() && settings.rule == rule && lacks(part);
+    assumed.into_iter().filter_map(|(rule, part, notice)| applies(rule, part).then_some(notice)).collect()
+}
+
 /// Adds the parameters that come from the tables: the reserved seats, and the position of "yes".
 fn complete_parameters(
     rule: &str,

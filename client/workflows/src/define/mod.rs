@@ -104,6 +104,8 @@ pub struct DefinedElection {
     /// The headings of the columns that only the table's sums show to be votes.
     pub guessed: Vec<String>,
     pub contests: Vec<ContestPreview>,
+    /// The defaults of the counting rule on which those outcomes rest.
+    pub assumptions: Vec<Notice>,
 }
 
 /// Defines an election. It fails if a station cannot be read, or a guess could change the outcome.
@@ -120,7 +122,7 @@ pub fn define_election(
     let settings = &ElectionSettings { same_sex_max, ..settings.clone() };
     let listed = candidates.map(CandidateList::read).transpose();
     let mut listed = listed.map_err(|error| WorkflowError::Candidates(error.into_message()))?.unwrap_or_default();
-    let mut grid = Grid::read(table)?;
+    let mut grid = Grid::read_stations_or_totals(table)?;
     listed.find_columns(&mut grid);
     let guessed = recognise_columns(&mut grid, table, settings)?;
     let mut places = Places::read(&mut grid, settings)?;
@@ -171,7 +173,8 @@ pub fn define_election(
         .map_err(|problems| WorkflowError::from_other(problems.list.first().map_or("", |first| &first.what)))?;
     let contests = plan.definition().constituencies().iter().zip(counts);
     let contests = contests.map(|(one, counts)| ContestPreview::new(plan.definition(), one, counts)).collect();
-    Ok(DefinedElection { files, plan, reading, candidate_columns: listed.columns, guessed, contests })
+    let assumptions = counting::list_assumptions(settings);
+    Ok(DefinedElection { files, plan, reading, candidate_columns: listed.columns, guessed, contests, assumptions })
 }
 
 /// Gives every column a role, and removes the totals. Returns the headings that only the sums show to be votes.

@@ -6,6 +6,7 @@ use crate::table::{Grid, Role};
 use crate::{Notice, Problem};
 use serde::Serialize;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use tamga_author::election::import::list_rows;
 use tamga_ledger::definition::{AgainstAllRule, Base, Definition};
 use tamga_ledger::kinds::Constituency;
@@ -26,6 +27,8 @@ pub struct ContestPreview {
     pub outcome: Option<Outcome>,
     /// The positions that are elected, advance or get seats.
     pub named: Vec<u32>,
+    /// The seats of each list that has any, by ballot position.
+    pub seats: BTreeMap<u32, u32>,
 }
 
 /// Returns each constituency's counts, without the rows that the table puts in doubt.
@@ -81,14 +84,20 @@ fn apply_rule(definition: &Definition, constituency: &Constituency, counts: &[u6
 impl ContestPreview {
     pub(super) fn new(definition: &Definition, constituency: &Constituency, counts: Vec<u64>) -> Self {
         let counted = apply_rule(definition, constituency, &counts);
-        let list_named = |counted: &RuleOutcome| match &counted.calculation {
-            RuleCalculation::ClosedLists(all) => {
-                all.lists.iter().filter(|list| list.seats > 0).map(|list| list.position).collect()
-            }
-            _ => counted.elected.iter().chain(&counted.advancing).map(|one| one.position).collect(),
-        };
-        let named = counted.as_ref().map(list_named).unwrap_or_default();
-        Self { constituency: constituency.number, counts, outcome: counted.map(|counted| counted.outcome), named }
+        let mut seats = BTreeMap::new();
+        if let Some(RuleOutcome { calculation: RuleCalculation::ClosedLists(all), .. }) = &counted {
+            seats.extend(all.lists.iter().filter(|list| list.seats > 0).map(|list| (list.position, list.seats)));
+        }
+        let chosen = counted.iter().flat_map(|counted| counted.elected.iter().chain(&counted.advancing));
+        let named =
+            if seats.is_empty() { chosen.map(|one| one.position).collect() } else { seats.keys().copied().collect() };
+        Self {
+            constituency: constituency.number,
+            counts,
+            outcome: counted.map(|counted| counted.outcome),
+            named,
+            seats,
+        }
     }
 
     /// Returns a line with the outcome, and one for each pile from the largest down. A star marks whom it names.
@@ -102,7 +111,9 @@ impl ContestPreview {
         piles.sort_by_key(|(votes, _)| Reverse(**votes));
         let piles = piles.into_iter().map(|(votes, one)| {
             let mark = if self.named.contains(&one.position) { '*' } else { ' ' };
-            format!("  {votes:>10} {mark} {}", language.select(&one.name_ky, &one.name_ru, &one.name_ru))
+            let seats = self.seats.get(&one.position).map(|seats| format!(" ({}: {seats})", language.say("seats")));
+            let name = language.select(&one.name_ky, &one.name_ru, &one.name_ru);
+            format!("  {votes:>10} {mark} {name}{}", seats.unwrap_or_default())
         });
         [head].into_iter().chain(piles).collect()
     }

@@ -81,6 +81,8 @@ pub use import::{ImportErrors, ImportOutcome, ImportPlan};
 #[doc(hidden)]
 pub use labels::mentions_removal;
 pub use labels::{Noun, has_old_font_letters, is_area, is_garbled, is_one_of, station_key, words};
+#[doc(hidden)]
+pub use names::narrow_letters;
 pub use names::{is_total, plain, same, same_heading};
 pub use records::{Cell, Record, Records, TableContents};
 pub use screen::{Omissions, Role, Screen, UnreadColumn, Usage};

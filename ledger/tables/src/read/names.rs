@@ -27,6 +27,17 @@ pub(super) fn compose_letters(text: &str) -> Cow<'_, str> {
     if text.chars().all(is_plain) { Cow::Borrowed(text) } else { Cow::Owned(text.nfc().collect()) }
 }
 
+/// Replaces the full-width forms that East Asian keyboards type, such as `Ａ１`, with their ASCII characters.
+#[doc(hidden)]
+#[must_use]
+pub fn narrow_letters(text: &str) -> String {
+    text.chars().map(narrow).collect()
+}
+
+fn narrow(letter: char) -> char {
+    if ('！'..='～').contains(&letter) { char::from((u32::from(letter) - 0xfee0) as u8) } else { letter }
+}
+
 /// Removes invisible characters and collapses whitespace, including line breaks and narrow spaces, to single spaces.
 #[must_use]
 pub fn plain(text: &str) -> String {
@@ -36,14 +47,16 @@ pub fn plain(text: &str) -> String {
 
 /// Returns a key that is equal for different spellings of one name, such as `011А` (Cyrillic) and `11a` (Latin).
 ///
-/// It ignores case, whitespace, quotation marks and leading zeros, and treats look-alike letters as equal.
+/// It ignores case, width, whitespace, quotation marks and leading zeros, and treats look-alike letters as equal.
 #[must_use]
 pub fn same(name: &str) -> String {
     let mut text = String::with_capacity(name.len());
     let mut in_number = false;
     let name = compose_letters(name);
-    let letters =
-        name.chars().filter(|letter| !is_blank(*letter) && !matches!(letter, '"' | '\'' | '«' | '»' | '№' | '`'));
+    let letters = name
+        .chars()
+        .map(narrow)
+        .filter(|letter| !is_blank(*letter) && !matches!(letter, '"' | '\'' | '«' | '»' | '№' | '`'));
     let mut letters = letters.flat_map(char::to_lowercase).peekable();
     while let Some(letter) = letters.next() {
         let digit = letter.is_ascii_digit();

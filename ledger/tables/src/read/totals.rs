@@ -41,20 +41,35 @@ impl RunningSums {
 pub struct Totals {
     current: RunningSums,
     saved: Vec<RunningSums>,
-    /// For each column, whether any row lacked a readable figure in it. Such a column's total cannot be checked.
-    unknown: Vec<bool>,
+    /// For each column, the number of the last row that lacked a readable figure in it, or 0.
+    gaps: Vec<u64>,
 }
 
 impl Totals {
     /// Adds a data row's figures to the running sums. Pass `None` for a figure that could not be read.
     pub fn add(&mut self, figures: &[Option<u64>]) {
         self.current.add(figures);
-        if self.unknown.len() < figures.len() {
-            self.unknown.resize(figures.len(), false);
+        self.gaps.resize(self.current.sums.len(), 0);
+        for (gap, _) in self.gaps.iter_mut().zip(figures).filter(|(_, figure)| figure.is_none()) {
+            *gap = self.current.rows;
         }
-        for (unknown, figure) in self.unknown.iter_mut().zip(figures) {
-            *unknown |= figure.is_none();
-        }
+    }
+
+    /// Returns whether `figures` are the sums of all rows so far, or of those since the last mark. That takes two rows,
+    /// because two stations may have the same figures, and more than half of the columns.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_running_sum(&self, figures: &[Option<u64>]) -> bool {
+        let matches = |from: &RunningSums| {
+            let columns = figures.iter().zip(&self.gaps).enumerate().filter(|(_, (_, gap))| **gap <= from.rows);
+            let known = columns
+                .filter_map(|(column, (figure, _))| Some((self.current.sum(column) - from.sum(column), (*figure)?)));
+            self.current.rows > from.rows + 1
+                && known.clone().all(|(sum, figure)| sum == figure)
+                && known.clone().any(|(sum, _)| sum > 0)
+                && known.count() * 2 > figures.len()
+        };
+        matches(&RunningSums::default()) || self.saved.last().is_some_and(matches)
     }
 
     /// Adds a row at `position` that looked like a totals row but turned out to be data.
@@ -85,7 +100,7 @@ impl Totals {
     #[must_use]
     pub fn agrees(&self, position: Position, stated: &[Option<u64>]) -> Option<bool> {
         let here = self.saved.get(position.0)?;
-        let is_known = |column: usize| self.unknown.get(column) != Some(&true);
+        let is_known = |column: usize| self.gaps.get(column).is_none_or(|gap| *gap == 0);
         let figures = stated.iter().enumerate().filter_map(|(column, figure)| Some((column, (*figure)?)));
         let figures: Vec<(usize, u64)> = figures.filter(|(column, _)| is_known(*column)).collect();
         let (column, largest) = *figures.iter().max_by_key(|(_, figure)| *figure)?;

@@ -150,7 +150,7 @@ const LETTERS: &[(&str, &str)] = &[
     ("client/author/src/election/lists.rs", "letters that a wrong encoding loses"),
     ("client/author/src/election/placeholders.rs", "the title of the built-in presidential constituency"),
     ("client/author/src/election/second_round/mod.rs", "part of the election's files, in all languages at once"),
-    ("client/author/src/table/grid.rs", "marks that stand in place of a figure in input tables"),
+    ("client/author/src/table/cells.rs", "marks that stand in place of a figure in input tables"),
     ("client/author/src/table/headings.rs", "spellings of the names on a ballot"),
     ("client/author/src/table/members/cells.rs", "roles in input tables"),
     ("client/author/src/table/people/mod.rs", "statuses in input tables"),

@@ -1,58 +1,137 @@
-//! Tells protocols apart from a table's other rows: skipped rows, subheadings and totals.
+//! Tells protocols apart from a table's other rows. Totals are verified after the last row, because a total may come
+//! before its rows.
 
 use super::Checker;
-use super::cells::{has_station_number, is_number};
-use crate::protocols::notice::Unlikely;
-use tamga_tables::read::{Defect, Row, is_area, is_total, plain};
+use super::parse::is_number;
+use crate::protocols::columns::Columns;
+use crate::protocols::finding::{RowLocation, TableFinding};
+use crate::protocols::notice::{Unlikely, note};
+use crate::table::GridRow;
+use crate::table::scanner::RowKind;
+use std::io;
+use tamga_tables::read::{Defect, OwnedRow, Position, Row, Totals, fits, is_area, plain};
+
+/// The most rows without a station number that wait as possible totals. Further ones are checked as protocols at once.
+const HELD_MAX: usize = 1_000;
+/// The most figures that are kept from rows that are labelled as totals.
+const FIGURES_MAX: usize = 1_600_000;
+
+/// A row that may be a total, with its position among the protocols and its figures.
+type StatedSum<T> = (T, Position, Vec<Option<u64>>);
+
+/// The totals found so far, and the running sums to verify them against.
+#[derive(Default)]
+pub(super) struct StatedSums {
+    totals: Totals,
+    /// The same sums, marked only where a group of rows certainly ends. A row that waits may yet be a protocol.
+    groups: Totals,
+    named: Vec<StatedSum<RowLocation>>,
+    held: Vec<StatedSum<OwnedRow>>,
+    /// The largest figure in any protocol so far.
+    largest: u64,
+}
+
+impl StatedSums {
+    /// Adds a protocol's figures to the running sums.
+    pub(super) fn add(&mut self, figures: &[Option<u64>]) {
+        self.totals.add(figures);
+        self.groups.add(figures);
+        self.largest = figures.iter().flatten().copied().fold(self.largest, u64::max);
+    }
+}
+
+fn has_station_number(name: &str) -> bool {
+    is_number(name) || (name.contains(|letter: char| letter.is_ascii_digit()) && !is_area(name))
+}
+
+/// Returns whether a third of the first rows have a station number. If not, the table names its stations.
+pub(super) fn has_numbered_stations(columns: &Columns, rows: &[GridRow]) -> bool {
+    let rows = &rows[..rows.len().min(200)];
+    let count = |column| rows.iter().filter(|row| has_station_number(&row.text(column))).count();
+    columns.identity[3].is_some_and(|column| count(column) * 3 >= rows.len())
+}
 
 impl Checker<'_> {
-    pub(super) fn is_skipped(&self, row: &Row<'_>) -> bool {
-        self.columns.skip.iter().any(|(column, equals)| {
-            let cell = row.cell(*column).map(|_| plain(&row.text(*column)));
-            cell.is_some_and(|cell| equals.iter().any(|pattern| tamga_tables::read::fits(pattern, &cell)))
-        })
-    }
-
-    fn precinct<'r>(&self, row: &Row<'r>) -> std::borrow::Cow<'r, str> {
-        self.columns.identity[3].map(|place| row.text(place)).unwrap_or_default()
-    }
-
-    /// Returns whether the row only names a district, or repeats the heading.
-    pub(super) fn is_subheading(&self, row: &Row<'_>) -> bool {
-        if row.too_long || is_number(self.precinct(row).as_bytes()) {
+    /// Counts a row that is empty, a subheading or skipped by the mapping, and returns whether it is one of those.
+    pub(super) fn passes_over(&mut self, source: &Row<'_>, kind: RowKind, row: &GridRow) -> bool {
+        let is_skipped = |(column, patterns): &(usize, Vec<String>)| {
+            let cell = source.cell(*column).map(|_| plain(&source.text(*column)));
+            cell.is_some_and(|cell| patterns.iter().any(|pattern| fits(pattern, &cell)))
+        };
+        if kind == RowKind::Empty {
+            self.report.empty += 1;
+            return true;
+        }
+        if self.columns.skip.iter().any(is_skipped) {
+            self.report.skipped += 1;
+        } else if kind == RowKind::RepeatedHeading
+            || (kind != RowKind::Total && row.find_lone_text().is_some_and(is_area))
+        {
+            self.note(Unlikely::Subheading, source);
+            self.stated.groups.mark();
+        } else {
             return false;
         }
-        let mut filled = (0..row.width()).map(|place| row.text(place)).filter(|text| !text.is_empty());
-        let repeats = |(place, name): (usize, &String)| plain(&row.text(place)) == *name;
-        (filled.next().is_some_and(|text| is_area(&text) && !is_total(&text)) && filled.next().is_none())
-            || self.columns.names.iter().enumerate().all(repeats)
+        self.stated.totals.mark();
+        true
     }
 
-    /// Returns `true` if the row should not be checked as a protocol now: either its label or figures show that it is a
-    /// total, or it may be one and has been set aside for later.
-    pub(super) fn is_sum(&mut self, row: &Row<'_>) -> bool {
-        let precinct = self.precinct(row);
-        let mut named = false;
-        if !is_number(precinct.as_bytes()) {
-            let mut cells = self.columns.identity.iter().flatten().copied().chain([0]);
-            // In a language that we do not know, a row of nothing but formulas is still a total.
-            let is_formula = |place: usize| row.cell_defect(place) == Some(Defect::Uncomputed);
-            named = cells.any(|place| is_total(&row.text(place)))
-                || (!has_station_number(&precinct) && self.columns.figures().flatten().all(is_formula));
-        }
-        if named || self.sums.is_sum_of_several(&self.mapped) {
+    /// Returns whether the row whose figures have just been read is a total, or waits because it may be one.
+    pub(super) fn is_sum(&mut self, row: &Row<'_>, kind: RowKind) -> bool {
+        let precinct = self.columns.identity[3].map(|column| row.text(column)).unwrap_or_default();
+        let is_numbered = has_station_number(&precinct);
+        // In a language that we do not know, a row of nothing but formulas is still a total.
+        let is_formula = |column: usize| row.cell_defect(column) == Some(Defect::Uncomputed);
+        let figures = &self.mapped;
+        if kind == RowKind::Total
+            || (!is_numbered && self.columns.figures().flatten().all(is_formula))
+            || self.stated.groups.is_running_sum(figures)
+        {
             self.report.sums += 1;
-            self.sums.start_group();
-            if !self.stated.add_named(self.place(row), &self.mapped) {
+            self.stated.groups.mark();
+            let total = (self.place(row), self.stated.totals.mark(), figures.clone());
+            if self.stated.named.len() * figures.len().max(16) < FIGURES_MAX {
+                self.stated.named.push(total);
+            } else {
                 self.note(Unlikely::Sum, row);
             }
             return true;
         }
-        self.has_numbered_stations
-            && !has_station_number(&precinct)
-            && self.mapped.iter().all(Option::is_some)
-            && self.mapped.iter().any(|figure| *figure > Some(0))
-            && (!precinct.is_empty() || self.stated.exceeds_protocols(&self.mapped))
-            && self.stated.hold(row, &self.mapped)
+        let is_held = self.has_numbered_stations
+            && !is_numbered
+            && self.other_heading.is_none()
+            && self.stated.held.len() < HELD_MAX
+            && figures.iter().all(Option::is_some)
+            && figures.iter().any(|figure| *figure > Some(0))
+            && (!precinct.is_empty() || figures.iter().flatten().any(|figure| figure / 3 > self.stated.largest / 2));
+        if is_held {
+            self.stated.held.push((row.into(), self.stated.totals.mark(), figures.clone()));
+        }
+        is_held
+    }
+
+    /// Verifies the totals. A row that waited and turns out not to be one is checked as a protocol.
+    pub(super) fn verify_sums(&mut self, sink: &mut impl FnMut(TableFinding) -> io::Result<()>) -> io::Result<()> {
+        let StatedSums { mut totals, named, held, .. } = std::mem::take(&mut self.stated);
+        let verdicts: Vec<_> = held.iter().map(|(_, position, figures)| totals.agrees(*position, figures)).collect();
+        self.other_heading = None;
+        for ((source, position, figures), agrees) in held.iter().zip(verdicts) {
+            let source = source.row();
+            if agrees == Some(true) {
+                self.report.sums += 1;
+                self.note(Unlikely::Sum, &source);
+            } else {
+                totals.insert(*position, figures);
+                let row = GridRow::from_row(&source, self.columns.names.len());
+                let faults = self.read(&source, &row);
+                self.note(Unlikely::Unnumbered, &source);
+                self.check_protocol(&source, row, faults, sink)?;
+            }
+        }
+        for (place, position, figures) in named {
+            let is_wrong = totals.agrees(position, &figures) == Some(false);
+            note(&mut self.report.notices, if is_wrong { Unlikely::WrongSum } else { Unlikely::Sum }, || place);
+        }
+        Ok(())
     }
 }

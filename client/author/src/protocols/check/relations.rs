@@ -128,7 +128,10 @@ impl Checker<'_> {
         let lines = self.columns.lines.len();
         let votes = self.figures.get(lines..self.figures.len().saturating_sub(2)).unwrap_or_default();
         let votes = votes.iter().copied().collect::<Option<Vec<u64>>>();
-        if votes.is_some_and(|votes| self.neighbours.is_shifted(&votes)) {
+        let [region, constituency, _] = &self.area;
+        // Without a constituency, all rows are compared with each other, whatever their regions.
+        let place = if constituency.is_empty() { Default::default() } else { [region.clone(), constituency.clone()] };
+        if votes.is_some_and(|votes| self.neighbours.is_shifted(place, &votes)) {
             self.note(Unlikely::Neighbour, row);
         }
         let Some((invalid, valid)) = self.ballot_lines else { return };

@@ -10,9 +10,12 @@ use std::io::BufReader;
 use std::path::{Path, PathBuf};
 use tamga_analysis::{AnalysisError, Dataset, TableDataset, TurnoutLines};
 use tamga_client::election::FormFile;
-use tamga_client::protocols::{Mapping, ProtocolTable, read_corrected};
+use tamga_client::election::import::list_rows;
+use tamga_client::protocols::{Mapping, ProtocolTable, Unlikely, read_corrected};
 use tamga_platform::disk::Disk;
 use tamga_tables::read::station_key;
+use tamga_words::Language;
+use tamga_workflows::Notice;
 use tamga_workflows::table::{AnalysedTable, ColumnChoice, MAPPING_FILE, Role, RowProblem, TableReading, WantedVotes};
 
 const BUFFER_BYTES: usize = 1 << 18;
@@ -76,6 +79,7 @@ impl<'a> TableReader<'a> {
             bar.finish_and_clear();
             table.map_err(|error| invalid_file(path, error))
         })?;
+        describe_doubts(&table, self.output.language()).for_each(|line| file.print_notice(&line, self.output));
         file.save(self.disk, self.output)?;
         Ok((form, table))
     }
@@ -158,6 +162,19 @@ impl<'a> TableReader<'a> {
         }
         Ok(dataset.build())
     }
+}
+
+/// Returns a line for each group of rows that was left out because the table puts it in doubt.
+fn describe_doubts(table: &ProtocolTable, language: Language) -> impl Iterator<Item = String> {
+    table.report.notices.iter().filter_map(move |notice| {
+        let rows = list_rows(&notice.places.iter().map(|place| place.line).collect::<Vec<_>>());
+        let rows = if notice.rows > notice.places.len() as u64 { rows + ", …" } else { rows };
+        Some(language.translate_error(&match &notice.what {
+            Unlikely::Unfinished { heading } => Notice::UnfinishedRows { heading: heading.clone(), rows },
+            Unlikely::BelowOtherHeading { .. } => Notice::RowsInDoubt { rows },
+            _ => return None,
+        }))
+    })
 }
 
 /// Returns whether no station's number occurs in two territories.

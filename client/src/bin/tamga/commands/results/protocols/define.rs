@@ -56,6 +56,7 @@ pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output:
     content["stations"] = json!(definition.stations().len() - count_spares(&defined));
     content["spare_stations"] = json!(count_spares(&defined));
     content["guessed"] = json!(defined.guessed);
+    content["assumptions"] = json!(defined.assumptions);
     content["contests"] = json!(defined.contests);
     content["electorate"] = json!(definition.station_labels().iter().map(|one| u64::from(one.electorate)).sum::<u64>());
     content["constituencies"] = json!(definition.constituencies());
@@ -152,6 +153,9 @@ fn describe(defined: &DefinedElection, arguments: &ProtocolsDefineArgs, language
     lines.extend(describe_choices(definition, language));
     lines.extend(defined.plan.notices().iter().map(|notice| language.translate_error(&notice.what)));
     lines.extend(ContestPreview::describe_all(&defined.contests, definition, language));
+    for assumption in &defined.assumptions {
+        lines.push(say!(language, "Assumed: {assumption}", assumption = language.translate_error(assumption)));
+    }
     let file = arguments.out.join(MAIN_FILE);
     let command = match arguments.real {
         Some(_) => format!("tamga election show {}", arguments.out.display()),
