@@ -148,6 +148,7 @@ fn check_rows<'a>(
     let heading = Heading { names: columns.names.clone(), ..Heading::default() };
     let key = columns.identity[3].unwrap_or_default();
     let mut scanner = RowScanner::new(&mut table, &heading, key, columns.figures().flatten().collect(), input)?;
+    scanner.trusts_numbers = true;
     let mut first_rows = Vec::new();
     table.peek_rows(|row| {
         first_rows.extend((!row.is_empty()).then(|| GridRow::from_row(&row, heading.names.len())));

@@ -17,6 +17,11 @@ fn parse_plain_figure(text: &str) -> Option<u32> {
     text.parse().ok().filter(|_| text == "0" || !text.starts_with(['0', '+']))
 }
 
+/// Returns whether a trimmed text has only ASCII, Cyrillic letters and single spaces, so that it needs no [`plain`].
+fn is_plain(text: &str) -> bool {
+    text.chars().all(|letter| matches!(letter, ' '..='~' | '\u{400}'..='\u{481}')) && !text.contains("  ")
+}
+
 impl GridCell {
     pub(super) fn from_text(text: String) -> Self {
         parse_plain_figure(&text).map_or_else(|| Self::Text(Box::new((text, Kind::Text))), Self::Figure)
@@ -24,7 +29,7 @@ impl GridCell {
 
     fn read(row: &Row<'_>, column: usize) -> Self {
         // This spares nearly all cells of a large table their decoding.
-        if let Some(digits @ [b'1'..=b'9', ..]) = row.cell(column)
+        if let Some(digits @ ([b'0'] | [b'1'..=b'9', ..])) = row.cell(column)
             && digits.len() < 10
             && digits.iter().all(u8::is_ascii_digit)
         {
@@ -34,6 +39,7 @@ impl GridCell {
         match parse_plain_figure(&text) {
             Some(figure) => Self::Figure(figure),
             _ if text.is_empty() => Self::Blank,
+            _ if is_plain(&text) => Self::Text(Box::new((text.into_owned(), row.kind(column)))),
             _ => Self::Text(Box::new((plain(&text), row.kind(column)))),
         }
     }
@@ -135,15 +141,16 @@ impl PlaceFiller {
 
     /// Replaces a ditto mark or a merged cell with the place above, and returns whether it did.
     pub(crate) fn fill(&mut self, row: &mut GridRow, column: usize) -> bool {
-        let is_blank = row.is_blank(column);
+        if self.is_adjacent && row.cells[column] == self.above {
+            self.is_spelled_out = self.is_spelled_out || !row.is_blank(column);
+            return false;
+        }
         let cell = &mut row.cells[column];
         let has_ditto = matches!(cell, GridCell::Text(text) if is_ditto(&text.0));
         let is_stated = *cell != GridCell::Blank && !has_ditto;
         let is_filled = !is_stated && self.above != GridCell::Blank && (has_ditto || !self.is_spelled_out);
         if is_filled {
             cell.clone_from(&self.above);
-        } else if *cell == self.above {
-            self.is_spelled_out |= self.is_adjacent && !is_blank;
         } else if is_stated {
             self.above.clone_from(cell);
         }
@@ -154,5 +161,6 @@ impl PlaceFiller {
     /// Ends the place above, as when the larger place around it ends.
     pub(crate) fn end_place(&mut self) {
         self.above = GridCell::Blank;
+        self.is_adjacent = false;
     }
 }

@@ -30,6 +30,9 @@ pub(crate) struct RowScanner {
     skipped: BTreeSet<u64>,
     /// The number of figures in the last row of data, if it had any digit.
     figures_above: Option<usize>,
+    /// Whether a row with a station's plain number is data without further tests. This is much faster, but the reader
+    /// must find that row's defects itself, and learns nothing about unread columns.
+    pub(crate) trusts_numbers: bool,
     /// The line of the different heading that the last row is below.
     pub(crate) other_heading: Option<u64>,
 }
@@ -53,6 +56,7 @@ impl RowScanner {
             key,
             skipped: input.skipped_rows.iter().copied().collect(),
             figures_above: None,
+            trusts_numbers: false,
             other_heading: None,
         })
     }
@@ -66,7 +70,9 @@ impl RowScanner {
     pub(crate) fn scan(&mut self, source: &Row<'_>) -> (RowKind, GridRow) {
         let row = GridRow::from_row(source, self.headings.len());
         let is_note = |text: &str| text.contains(' ') && Marks::default().read_as(Noun::Station, text).is_err();
-        let kind = match self.screen.inspect(source) {
+        let is_trusted = self.trusts_numbers && matches!(row.cells.get(self.key), Some(GridCell::Figure(_)));
+        let role = if is_trusted { Ok(Role::Data) } else { self.screen.inspect(source) };
+        let kind = match role {
             Err(defect) => RowKind::Damaged(defect),
             Ok(Role::Empty) => RowKind::Empty,
             Ok(Role::Total) => RowKind::Total,
