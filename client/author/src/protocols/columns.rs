@@ -143,7 +143,7 @@ impl Columns {
     }
 }
 
-/// Truncates untrusted text to so many `letters`, and replaces its control characters.
+/// Truncates untrusted text to this many `letters`, and replaces its control characters.
 pub(super) fn excerpt(text: &str, letters: usize) -> String {
     let mut clean = text.chars().map(|letter| if letter.is_control() { '\u{fffd}' } else { letter });
     let mut short: String = clean.by_ref().take(letters).collect();
