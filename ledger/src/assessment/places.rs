@@ -65,14 +65,17 @@ impl Places {
             contents.withdrawn = contents.withdrawn.saturating_add(others.withdrawn);
         }
         rest.readings.push(contents);
-        let built = [build_remote_total(state, result, state.enforces(Guard::Doubts)), build_unfiled(state, number)];
+        let remote = build_remote_total(state, result, state.enforces(Guard::Doubts));
+        let most_at = |index: usize| remote.0.readings.iter().filter_map(|one| one.counts.get(index)).max().copied();
+        let opened = (0..).map_while(most_at).collect();
+        let built = [remote, build_unfiled(state, number)];
         let (mut places, stakes): (Vec<Place>, Vec<Stake>) = built.into_iter().unzip();
         places.push(rest);
         let places = Arc::new(PlaceGroup::new(result.counts.len(), places));
         groups.push(Arc::new(GroupPlaces { places, stakes, rest: Rest::default() }));
 
         let places = groups.iter().map(|group| Arc::clone(&group.places)).collect();
-        self.worlds.0.insert(number, Ballots::new(result.counts.len(), result.remote_counts.clone(), places));
+        self.worlds.0.insert(number, Ballots::new(result.counts.len(), opened, places));
         self.groups.insert(number, groups);
     }
 }

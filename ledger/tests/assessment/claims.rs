@@ -1,9 +1,9 @@
 //! Claims that the rules overwrite or ignore, the order of answers, and acts that may still change.
 
 use super::*;
-use crate::counting::define_rule;
 use kit::doubts::file_copy;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary};
+use tamga_ledger::definition::{CancelledLimit, StruckVotes};
 use tamga_ledger::kinds::{BallotBatch, Counters, Issuer, LegalAct, Phase, Stage, UnitClosure};
 use tamga_words::Language;
 
@@ -12,10 +12,7 @@ const BEHIND: [u64; 5] = [40, 60, 0, 0, 0];
 const LEVEL: [u64; 5] = [40, 40, 0, 0, 0];
 
 fn plan(rule: &str) -> ProtocolsPlan {
-    let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 200); 2]);
-    plan.extra.presentation = None;
-    plan.extra.counting_rules = vec![define_rule(rule)];
-    plan
+    plan_with_rule(rule, &[3], &[(1, 200); 2])
 }
 
 /// Publishes two stations, of which the first gives candidate 1 a lead of 20.
@@ -234,9 +231,16 @@ fn confirmation_that_only_the_commission_has_restored_answers_nothing() {
 
 #[test]
 fn totals_are_only_settled_while_differences_are_slight() {
-    for (moved, expected) in [(1, Standing::Settled), (30, Standing::Incomplete)] {
-        let mut world = publish(&plan("totals-only"));
-        scan(&mut world, [60 - moved, 40 + moved, 0, 0, 0]);
+    let cases = [(1, Standing::Settled), (30, Standing::Incomplete)];
+    for ((moved, expected), is_remote) in cases.into_iter().cartesian_product([false, true]) {
+        let mut plan = plan("totals-only");
+        plan.settings().remote_ballots_max = vec![200];
+        let mut world = publish(&plan);
+        accepted(world.publish_remote_total(1, Basis::Hand, &AHEAD));
+        match [60 - moved, 40 + moved, 0, 0, 0] {
+            counts if is_remote => accepted(world.publish_remote_total(1, Basis::Machine, &counts)),
+            counts => scan(&mut world, counts),
+        }
         assert_eq!((standing(&world), describe(&world).contains("cannot change")), (expected, false));
     }
 }
@@ -256,4 +260,33 @@ fn unfiled_rows_of_the_commissions_export_dispute_a_lead_that_they_could_close()
         let expected = is_disputed.then_some((0, 20, Reason::BallotsUnfiled, Step::FileProtocol));
         assert_eq!(disputed(&world), Vec::from_iter(expected), "{text}");
     }
+}
+
+#[test]
+fn annulled_unit_can_only_take_votes_from_the_opened_total_that_it_has() {
+    for (voters, expected) in [(27, Standing::Settled), (28, Standing::Disputed)] {
+        let mut plan = Plan4::new();
+        plan.choices().cancelled = CancelledLimit::new(1, 3, StruckVotes::Counted);
+        let mut world = World::open_4(&plan, &[1, 2, 3, 4]);
+        world.admit(1, 1, 0..voters);
+        world.admit(3, 2, 0..20);
+        (1..).zip([27, 0, 20, 0]).for_each(|(station, ballots)| world.close_4(station, [ballots, 0]));
+        accepted(world.seal_voting_4());
+        [(1, [15, 12, 0, 0, 0]), (2, EMPTY), (4, EMPTY)].into_iter().for_each(|(at, own)| file(&mut world, at, own));
+        accepted(world.count_4(3, &[], &[(1, [12, 0, 8, 0, 0]), (2, EMPTY)]));
+        assert_eq!(world.release_totals(&[1, 2]), [1]);
+        accepted(enact(&mut world, &[1], Scope::Station(3), ActEffect::Annul));
+        accepted(enact(&mut world, &[1], Scope::Constituency(1), ActEffect::Strike { position: 3 }));
+        // At worst, only the 8 struck votes leave the total. Then 20 of 59 ballots are cancelled, or 20 of 60.
+        assert_eq!((contest(&world).result.outcome, standing(&world)), (Outcome::FailedCancelled, expected));
+    }
+}
+
+#[test]
+fn copy_that_only_lacks_votes_disputes_even_if_no_entry_states_the_voters() {
+    let mut plan = plan("plurality");
+    plan.settings().took_part_lines.clear();
+    let mut world = publish(&plan);
+    file_copy(&mut world, 1, &[30, 40, 0, 0, 0]);
+    assert_eq!(disputed(&world), [(1, 30, Reason::AccountsDiffer, Step::Confirm)]);
 }

@@ -12,6 +12,7 @@ mod paper;
 mod parallel;
 mod parties;
 
+use crate::counting::define_rule;
 use crate::rules_v4::certain::{EMPTY, counted, evening, file, presidential};
 use crate::rules_v4::{check_story, last_id};
 use crate::rules_v5::{QUORUM, confirm, enact, under};
@@ -40,6 +41,14 @@ fn accepted(verdict: Verdict) {
 /// Returns a counted presidential election with these counts at station 1.
 fn election(rules: u32, first: [u64; 5]) -> World {
     counted(&under(rules, presidential()), [first, SECOND, EMPTY])
+}
+
+/// Plans a ledger of protocols with a counting rule. The other arguments are those of [`ProtocolsPlan::with_stations`].
+fn plan_with_rule(rule: &str, candidates: &[u32], stations: &[(u32, u32)]) -> ProtocolsPlan {
+    let mut plan = ProtocolsPlan::with_stations(candidates, stations);
+    plan.extra.presentation = None;
+    plan.extra.counting_rules = vec![define_rule(rule)];
+    plan
 }
 
 /// Has an organisation vouch for a record with a statement.

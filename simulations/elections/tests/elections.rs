@@ -65,10 +65,11 @@ fn version_6_keeps_every_invariant_in_300_seeds() {
     check_300_seeds(6);
 }
 
-/// These seeds have an empty place in a second round, a box beside vacated seats, and a nearly full list of acts.
+/// These seeds have an empty place in a second round, a box beside vacated seats, a struck candidate with fewer votes
+/// in the opened total than its annulled units have ballots, and a nearly full list of acts.
 #[test]
 fn version_6_keeps_every_invariant_in_rare_stories() {
-    for seed in [6_259, 8_340, 12_004, 19_758] {
+    for seed in [6_259, 8_340, 12_004, 16_836, 19_758] {
         let symptoms: Vec<_> = play_seed(&Rules::new(6), seed).0.iter().map(|violation| violation.symptom).collect();
         assert_eq!(symptoms, [], "seed {seed}");
     }

@@ -112,6 +112,8 @@ class Place:
     ranges: dict[int, Range] = field(default_factory=dict)
     unit: UnitId | None = None
     region: int = 0
+    # A unit's place without its claims, as the result's own bound has it.
+    own: "Place | None" = None
 
     @property
     def is_exact(self) -> bool:
@@ -151,20 +153,40 @@ class Area:
     def is_exact(self) -> bool:
         return not self.doubtful and all(least == most for least, most in self.ranges.values())
 
+    def list_harms(self, place: Place, weights: dict[int, int]) -> Iterator[Harm]:
+        """Yields what each reading can take from the weighted votes, if all withdrawn ballots are the heaviest."""
+        order = sorted(((one, weights.get(one, 0)) for one in range(1, self.positions + 1)), key=lambda pair: -pair[1])
+        in_force = place.readings[0].counts
+        for reading in place.readings:
+            moves = reading.find_worst_moves(order, self.opened)
+            loss = -sum(weights.get(position, 0) * ballots for position, ballots in moves)
+            if reading.counts != in_force:
+                loss += weigh(weights, in_force) - weigh(weights, reading.counts)
+            yield Harm(loss, place, reading, moves)
+
     def list_harmful(self, weights: dict[int, int]) -> Iterator[Harm]:
         """Yields the worst reading of each place that can lower the weighted votes."""
-        order = sorted(((one, weights.get(one, 0)) for one in range(1, self.positions + 1)), key=lambda pair: -pair[1])
         for place in self.doubtful:
-            in_force = place.readings[0].counts
-            harms = []
-            for reading in place.readings:
-                moves = reading.find_worst_moves(order, self.opened)
-                loss = -sum(weights.get(position, 0) * ballots for position, ballots in moves)
-                if reading.counts != in_force:
-                    loss += weigh(weights, in_force) - weigh(weights, reading.counts)
-                harms.append(Harm(loss, place, reading, moves))
-            if (worst := max(harms, key=lambda harm: harm.loss)).loss > 0:
+            if (worst := max(self.list_harms(place, weights), key=lambda harm: harm.loss)).loss > 0:
                 yield worst
+
+    def find_least(self, place: Place, weights: dict[int, int]) -> int:
+        """The least value of one place's weighted figures."""
+        bases = sum(min(weights.get(figure, 0) * end for end in ends) for figure, ends in place.ranges.items())
+        return (
+            weigh(weights, place.readings[0].counts) + bases - max(one.loss for one in self.list_harms(place, weights))
+        )
+
+    def find_loss(self, weights: dict[int, int]) -> int:
+        """What all places together can take from the weighted votes, at the best price for a withdrawn ballot."""
+        opened = [(max(weights.get(one, 0), 0), votes) for one, votes in enumerate(self.opened, 1) if votes]
+        prices = {0, *(weight for weight, _ in opened)}
+        harms = [list(self.list_harms(place, weights)) for place in self.doubtful]
+        return min(
+            sum(max(weight - price, 0) * votes for weight, votes in opened)
+            + sum(max(harm.loss - (max(prices) - price) * harm.reading.withdrawn for harm in own) for own in harms)
+            for price in prices
+        )
 
     def weigh_in_force(self, weights: dict[int, int], choose: Callable[[Iterable[int]], int]) -> int:
         """The value of the votes in force, with each other figure at the chosen end of its range."""
@@ -202,7 +224,7 @@ class Prover:
         value = form.constant + sum(area.weigh_in_force(weights, min) for area, weights in parts)
         if value > sum(area.bound_loss(weights) for area, weights in parts):
             return True
-        is_proven = value > sum(harm.loss for area, weights in parts for harm in area.list_harmful(weights))
+        is_proven = value > sum(area.find_loss(weights) for area, weights in parts)
         if not is_proven and (form, region) not in self.failed:
             self.failed.append((form, region))
         return is_proven

@@ -71,7 +71,7 @@ fn draw_outline<'a>(positions: usize, places: impl Iterator<Item = &'a Place>) -
 #[derive(Debug, Clone)]
 pub(crate) struct Ballots {
     groups: Vec<Arc<PlaceGroup>>,
-    /// The opened total of hidden cells. Its votes are also in one of the places.
+    /// The most votes that each position may have in the opened total of hidden cells, which is one of the places.
     opened: Vec<u64>,
     outline: Place,
 }
@@ -90,6 +90,28 @@ impl Ballots {
         let heaviest = weights.votes.iter().map(|weight| weight.abs()).max().unwrap_or(0);
         let votes = |sum: &PlaceContents| dot(&weights.votes, &sum.counts) - heaviest * i128::from(sum.added);
         self.outline.readings.iter().map(votes).sum::<i128>() + weigh_bases(weights, &self.outline)
+    }
+
+    /// Returns a lower bound on the weighted sum over the places that count in `region`.
+    ///
+    /// All places share the opened total, and can only withdraw the votes that it has. At any *price*, their ballots
+    /// weigh at most that price each, plus all that the total's votes weigh above it. The best price gives the bound,
+    /// which is exact unless the readings of a place withdraw different numbers of ballots.
+    fn find_least(&self, weights: &Weights, region: Option<u32>) -> i128 {
+        let least_at = |price: i128| {
+            let costs = Costs { withdrawal: price, ..Costs::new(weights, self, region) };
+            let least = |place| costs.find_worst(place).map_or(0, |(_, sum)| sum) + weigh_bases(weights, place);
+            let above = self.list_opened(weights, region).map(|(weight, votes)| (weight - price).max(0) * votes);
+            self.places().filter(|place| counts_in(place, region)).map(least).sum::<i128>() - above.sum::<i128>()
+        };
+        let prices = self.list_opened(weights, region).map(|(weight, _)| weight).unique();
+        prices.map(least_at).fold(least_at(0), i128::max)
+    }
+
+    /// Iterates over the weight and the votes of each position whose withdrawal would lower the sum.
+    fn list_opened(&self, weights: &Weights, region: Option<u32>) -> impl Iterator<Item = (i128, i128)> {
+        let opened = weights.votes.iter().copied().zip(self.opened.iter().copied().map(i128::from));
+        opened.filter(move |(weight, votes)| *weight > 0 && *votes > 0 && region.is_none())
     }
 
     fn is_exact(&self) -> bool {
@@ -137,11 +159,7 @@ impl Worlds {
             let parts = form.weights.iter().map(|(number, weights)| Some(least(self.0.get(number)?, weights)));
             parts.sum::<Option<i128>>().is_some_and(|sum| sum + form.constant > 0)
         };
-        let least = |ballots: &Ballots, weights: &Weights| {
-            let costs = Costs::new(weights, ballots, form.region);
-            let places = ballots.places().filter(|place| counts_in(place, form.region));
-            places.map(|place| costs.find_worst(place).map_or(0, |(_, sum)| sum) + weigh_bases(weights, place)).sum()
-        };
+        let least = |ballots: &Ballots, weights: &Weights| ballots.find_least(weights, form.region);
         (form.region.is_none() && sum(&Ballots::estimate)) || sum(&least)
     }
 
@@ -235,7 +253,7 @@ struct Costs<'a> {
     weights: &'a Weights,
     /// The index and the weight of each position, heaviest first.
     ranking: Vec<(usize, i128)>,
-    /// The most that a ballot which leaves the opened total can cost.
+    /// The price of a ballot that leaves the opened total. By default, it is the most that one can cost.
     withdrawal: i128,
 }
 
@@ -244,8 +262,8 @@ impl<'a> Costs<'a> {
         let positions = ballots.outline.readings.first().map_or(0, |sum| sum.counts.len());
         let weighed = (0..positions).map(|index| (index, weights.votes.get(index).copied().unwrap_or(0)));
         let ranking = weighed.sorted_by_key(|(_, weight)| Reverse(*weight)).collect();
-        let opened = weights.votes.iter().zip(&ballots.opened).filter(|(_, votes)| **votes > 0 && region.is_none());
-        Self { weights, ranking, withdrawal: opened.map(|(weight, _)| *weight).fold(0, i128::max) }
+        let withdrawal = ballots.list_opened(weights, region).map(|(weight, _)| weight).fold(0, i128::max);
+        Self { weights, ranking, withdrawal }
     }
 
     /// Returns the position for which an added ballot lowers the sum most, if any does.
