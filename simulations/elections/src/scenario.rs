@@ -48,6 +48,8 @@ pub(crate) struct ListRule {
     pub(crate) is_dhondt: bool,
     /// Whether the threshold applies to both constituencies together.
     pub(crate) is_national: bool,
+    /// The most seats that one list may take in a constituency.
+    pub(crate) cap: Option<u32>,
 }
 
 impl Rule {
@@ -59,6 +61,10 @@ impl Rule {
             Self::Referendum => "referendum",
             Self::Lists(_) => "closed-lists",
         }
+    }
+
+    pub(crate) const fn cap(self) -> Option<u32> {
+        if let Self::Lists(rule) = self { rule.cap } else { None }
     }
 }
 
@@ -142,7 +148,7 @@ impl Scenario {
     }
 
     pub(crate) fn generate_publication(random: &mut Random) -> Self {
-        let lists = Rule::Lists(ListRule { is_dhondt: random.chance(50), is_national: random.chance(50) });
+        let lists = Rule::Lists(ListRule { is_dhondt: random.chance(50), is_national: random.chance(50), cap: None });
         let rules = [Rule::Plurality, Rule::Majority, Rule::ReservedSeats, Rule::Referendum, lists, lists, lists];
         let rule = random.chance(85).then(|| random.pick(&rules));
         let official = Self::generate(random);
@@ -162,6 +168,14 @@ impl Scenario {
             rule,
             party: random.pick(&[Party::Nobody, Party::Commission, Party::Commission, Party::Observer]),
             ..official
+        }
+    }
+
+    /// Sometimes keeps each list from taking all the seats.
+    pub(crate) fn draw_cap(&mut self, random: &mut Random) {
+        let cap = random.chance(50).then(|| random.between(1, self.mandates().max(2) as u64 - 1) as u32);
+        if let Some(Rule::Lists(rule)) = &mut self.rule {
+            rule.cap = cap;
         }
     }
 

@@ -11,7 +11,8 @@ use tamga_ledger::record::UnitId;
 /// Returns the ledger of protocols of a seed. It has a random stream of its own.
 pub(crate) fn generate_publication(seed: u64) -> (Scenario, Vec<Move>) {
     let mut random = Random::new(seed ^ u64::from_be_bytes(*b"publish."));
-    let scenario = Scenario::generate_publication(&mut random);
+    let mut scenario = Scenario::generate_publication(&mut random);
+    scenario.draw_cap(&mut Random::new(seed ^ u64::from_be_bytes(*b"caps....")));
     let units = scenario.units();
     let focus = random.pick(&units);
     let trouble = random.pick(&[1, 2, 4]);

@@ -24,19 +24,30 @@ pub(super) fn share_seats(
 ) -> Vec<u32> {
     let area = if rule.is_national { add(valid, elsewhere) } else { valid };
     let qualified = running.iter().map(|list| *list as usize - 1).filter(|list| 5 * area[*list] >= size(&area));
-    let qualified = qualified.collect_vec();
-    let total: u64 = qualified.iter().map(|list| valid[*list]).sum();
+    let mut sharing = qualified.collect_vec();
+    let cap = rule.cap.unwrap_or(u32::MAX);
     let mut seats = vec![0; scenario.candidates()];
-    for _ in 0..scenario.mandates() {
-        let claim = |list: &&usize| {
-            let won = i64::from(seats[**list]);
-            let votes = valid[**list] as i64;
-            // Six is a multiple of every divisor, because there are at most three seats.
-            if rule.is_dhondt { 6 * votes / (won + 1) } else { votes * scenario.mandates() as i64 - won * total as i64 }
-        };
-        if let Some(list) = qualified.iter().min_by_key(|list| Reverse(claim(list))) {
-            seats[*list] += 1;
+    // Lists above the cap keep the cap, and the others start again. Under D'Hondt, that skips their further quotients.
+    loop {
+        let open = scenario.mandates() as i64 - i64::from(seats.iter().sum::<u32>());
+        let total: u64 = sharing.iter().map(|list| valid[*list]).sum();
+        for _ in 0..open {
+            let claim = |list: &&usize| {
+                let won = i64::from(seats[**list]);
+                let votes = valid[**list] as i64;
+                // Six is a multiple of every divisor, because there are at most three seats.
+                if rule.is_dhondt { 6 * votes / (won + 1) } else { votes * open - won * total as i64 }
+            };
+            if let Some(list) = sharing.iter().min_by_key(|list| Reverse(claim(list))) {
+                seats[*list] += 1;
+            }
+        }
+        if seats.iter().all(|won| *won <= cap) {
+            return seats;
+        }
+        sharing.retain(|list| seats[*list] <= cap);
+        for (list, won) in seats.iter_mut().enumerate() {
+            *won = if sharing.contains(&list) { 0 } else { cap.min(*won) };
         }
     }
-    seats
 }

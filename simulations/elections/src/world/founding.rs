@@ -259,11 +259,13 @@ fn define_publication(scenario: &Scenario, plan: &mut Plan4) {
         Rule::Plurality | Rule::Majority => Vec::new(),
         Rule::ReservedSeats => vec![("women", women.as_str()), ("unfilled", "vacant")],
         Rule::Referendum => vec![("proposal", "1"), ("turnout", "1/2")],
-        Rule::Lists(ListRule { is_dhondt, is_national }) => vec![
+        Rule::Lists(ListRule { is_dhondt, is_national, .. }) => vec![
             ("method", if is_dhondt { "dhondt" } else { "largest-remainder" }),
             (if is_national { "national-threshold" } else { "threshold" }, "1/5"),
         ],
     };
-    let parameters = parameters.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+    let parameters = parameters.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned()));
+    let cap = rule.cap().map(|cap| ("cap".to_owned(), cap.to_string()));
+    let parameters = cap.into_iter().chain(parameters).collect();
     plan.extra.counting_rules = vec![CountingRule::new(0, rule.name().to_owned(), parameters)];
 }
