@@ -6,7 +6,8 @@ use kit::doubts::file_copy;
 use kit::mobile_box::{self, BOX, box_members, opening_report};
 use kit::version_4::{member_kinds, members, transcribed};
 use tamga_ledger::audit::Auditor;
-use tamga_ledger::definition::StationLimits;
+use tamga_ledger::definition::{CarriedKeys, StationLimits};
+use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{
     HolderClass, IdentificationVoid, KeyRegistration, Phase, Protocol, ProtocolBasis, Setup, UnitSetup,
 };
@@ -199,6 +200,23 @@ fn box_that_was_declared_unused_is_disputed_unless_its_station_opened_it() {
         (1..=2).for_each(|station| file(&mut world, station, [3, 0, 9, 0, 0]));
         accepted(world.file_protocol_by(BOX, &box_members(), &protocol_4(1, &[18, 0, 0, 0, 0], &[])));
         assert_eq!(standing(&world), expected);
+    }
+}
+
+#[test]
+fn members_of_a_box_need_the_carried_seats_of_their_room_since_version_5() {
+    for (rules, objections) in [(4, vec![]), (5, vec![Reason::UnusualSigners])] {
+        let mut plan = mobile_box::plan(rules);
+        let carried = plan.extra.carried_keys.insert(CarriedKeys::new(ElectionId([1; 32]), 1, Digest([1; 32])));
+        carried.revoked = vec![kit::id(&kit::key(999))];
+        let mut world = World::open_4(&plan, &[1]);
+        world.enrol_box();
+        accepted(world.record(Scope::Unit(BOX), &box_members().each_ref(), &opening_report()));
+        world.serve_at_home(0..18);
+        world.time_ms = kit::EMBARGO_MS;
+        accepted(world.file_protocol_by(BOX, &box_members(), &protocol_4(1, &[18, 0, 0, 0, 0], &[])));
+        let found = assess_unit(&world.state, &world.state.legal(), BOX);
+        assert_eq!((found.objections, found.not_compared[0].obstacle), (objections, Obstacle::NoScanner));
     }
 }
 

@@ -2,7 +2,6 @@
 //! figures the assessment reads: any that leaves the result settled must be declared irrelevant here.
 
 use super::*;
-use crate::counting::define_rule;
 use kit::version_4::members;
 use minicbor::data::Type;
 use std::collections::BTreeSet;
@@ -201,9 +200,7 @@ fn relate_lines_to_counts() -> Vec<Relation> {
 
 /// Describes a referendum with one vote to spare, and no voter to spare for its turnout.
 fn plan_referendum(voters: u32) -> ProtocolsPlan {
-    let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 2 * voters)]);
-    plan.extra.presentation = None;
-    plan.extra.counting_rules = vec![define_rule("referendum proposal=1 turnout=1/2")];
+    let mut plan = plan_with_rule("referendum proposal=1 turnout=1/2", &[3], &[(1, 2 * voters)]);
     plan.founding.relations = relate_lines_to_counts();
     plan
 }

@@ -2,6 +2,9 @@
 
 use super::*;
 use AccountStatus::{Agrees, Differs, NotCompared};
+use kit::version_4::transcribed;
+use tamga_ledger::kinds::{Counters, Countersign, CountersignFinding, LineValue, Phase};
+use tamga_ledger::verdict::FlagCode;
 
 /// Returns a parliamentary election in which station 3 has 12 voters of its own and 20 from constituency 1.
 fn evening_with_visitors() -> World {
@@ -20,6 +23,14 @@ fn protocol_states_remote_ballots_only_if_it_can_have_any() {
     let mut world = evening_with_visitors();
     accepted(world.file_protocol(3, &protocol_4(3, &[12, 0, 0, 0, 0], &[(1, [0, 0, 20, 0, 0])])));
     assert_eq!(read_ballots(station(&world, 3)), Some((Some(12), Some(20))));
+}
+
+#[test]
+fn two_organisations_may_transcribe_a_hidden_pile() {
+    let mut world = evening_with_visitors();
+    let protocol = transcribed(protocol_4(3, &[12, 0, 0, 0, 0], &[(1, [0, 0, 20, 0, 0])]));
+    accepted(world.file_protocol_by(unit(3), &[1, 2].map(kit::record_key), &protocol));
+    assert_eq!(station(&world, 3).objections, []);
 }
 
 #[test]
@@ -83,4 +94,52 @@ fn version_3_station_without_a_protocol_may_hold_its_whole_roll_only_if_it_opene
         let doubt = contest(&world).result.doubts.into_iter().find(|doubt| doubt.reason == Reason::ProtocolMissing);
         assert_eq!(doubt.map(|doubt| doubt.ballots), expected);
     }
+}
+
+#[test]
+fn report_only_states_a_least_size_unless_it_closes_the_unit_for_good() {
+    use Phase::{Balance, Close, Resume};
+    for (phases, slips, expected) in [
+        (&[Balance][..], 31, &[Differs][..]),
+        (&[Balance], 29, &[]),
+        (&[Close], 29, &[Differs]),
+        (&[Close, Resume], 29, &[]),
+    ] {
+        let mut world = World::open_4(&under(6, presidential()), &[1]);
+        world.admit(1, 1, 0..30);
+        world.time_ms = kit::EMBARGO_MS;
+        let until_ms = kit::EMBARGO_MS + 60_000;
+        accepted(enact(&mut world, &[1], Scope::Station(1), ActEffect::Extend { until_ms }));
+        phases
+            .iter()
+            .for_each(|phase| accepted(world.report(unit(1), *phase, Counters { slips, ..Counters::default() })));
+        world.time_ms = until_ms + 86_400_000;
+        file(&mut world, 1, TRUE);
+        assert_eq!(statuses(&world, Source::StatedVoters), expected, "{phases:?}");
+    }
+}
+
+#[test]
+fn voter_who_came_twice_explains_one_further_ballot() {
+    for (ballots, is_explained) in [(21, true), (22, false)] {
+        let mut world = World::open_4(&under(6, Plan4::new()), &[1, 3]);
+        world.admit(3, 1, 20..21);
+        world.admit(1, 1, 0..20);
+        let again = world.identification_with(1, 1, kit::voter(1, 20), 0, Vec::new());
+        accepted(world.submit(&again));
+        world.time_ms = kit::EMBARGO_MS;
+        file(&mut world, 1, [ballots, 0, 0, 0, 0]);
+        assert_eq!(station(&world, 1).explanation(FlagCode::PapersAboveIdentified).is_some(), is_explained);
+    }
+}
+
+#[test]
+fn copy_is_compared_in_the_lines_of_the_form_and_its_other_lines_are_not_saved() {
+    let mut world = election(6, TRUE);
+    let lines = [("1", 7), ("unknown", 7)].map(|(code, value)| LineValue { code: code.to_owned(), value }).to_vec();
+    let finding = CountersignFinding::Copy as u8;
+    let copy = Countersign { target: Maybe(None), finding, lines, counts: TRUE.to_vec(), photo: Maybe(None) };
+    accepted(world.by_organisations(&[2], Scope::Unit(unit(1)), &copy));
+    assert_eq!(station(&world, 1).accounts.pop().unwrap().differing_lines, ["1"]);
+    assert!(!minicbor::to_vec(&world.state).unwrap().windows(7).any(|bytes| bytes == b"unknown"));
 }

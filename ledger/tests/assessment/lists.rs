@@ -1,7 +1,6 @@
 //! The seats of lists while some ballots are in doubt.
 
 use super::*;
-use crate::counting::define_rule;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary};
 use tamga_labels::counting::national_headline;
 use tamga_ledger::kinds::Stage;
@@ -11,9 +10,7 @@ use tamga_words::Language;
 
 fn plan(rule: &str, seats: u32, stations: &[(u32, u32)]) -> ProtocolsPlan {
     let constituencies = stations.iter().map(|(home, _)| home).unique().count();
-    let mut plan = ProtocolsPlan::with_stations(&vec![3; constituencies], stations);
-    plan.extra.presentation = None;
-    plan.extra.counting_rules = vec![define_rule(rule)];
+    let mut plan = plan_with_rule(rule, &vec![3; constituencies], stations);
     plan.constituencies.iter_mut().for_each(|constituency| constituency.seats = seats);
     plan
 }

@@ -3,7 +3,7 @@
 //! The search has its own counting rules, and knows only the figures that the test filed.
 
 use super::*;
-use crate::counting::{define_rule, dice};
+use crate::counting::dice;
 use std::collections::BTreeSet;
 use tamga_ledger::definition::{AgainstAllRule, Territory};
 
@@ -201,9 +201,7 @@ impl Score {
 }
 
 fn plan(law: &Law, homes: [u32; 3]) -> ProtocolsPlan {
-    let mut plan = ProtocolsPlan::with_stations(&vec![4; homes[2] as usize], &homes.map(|home| (home, 100)));
-    plan.extra.presentation = None;
-    plan.extra.counting_rules = vec![define_rule(law.rule)];
+    let mut plan = plan_with_rule(law.rule, &vec![4; homes[2] as usize], &homes.map(|home| (home, 100)));
     plan.settings().publishes_every_station = true;
     for constituency in &mut plan.constituencies {
         constituency.seats = law.seats;
@@ -287,9 +285,7 @@ fn early_winner_is_disputed_if_two_rivals_can_only_overtake_together() {
 #[test]
 fn majority_is_disputed_if_a_disqualified_candidates_votes_may_have_been_valid() {
     for (moved, expected) in [(10, Standing::Disputed), (9, Standing::Settled)] {
-        let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100); 2]);
-        plan.extra.presentation = None;
-        plan.extra.counting_rules = vec![define_rule("majority")];
+        let mut plan = plan_with_rule("majority", &[3], &[(1, 100); 2]);
         plan.settings().publishes_every_station = true;
         let mut world = plan.found();
         accepted(enact(&mut world, &[1], Scope::Constituency(1), ActEffect::Strike { position: 3 }));
@@ -305,10 +301,7 @@ fn majority_is_disputed_if_a_disqualified_candidates_votes_may_have_been_valid()
 
 #[test]
 fn second_round_is_disputed_if_a_copy_fills_its_empty_place() {
-    let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100)]);
-    plan.extra.presentation = None;
-    plan.extra.counting_rules = vec![define_rule("majority")];
-    let mut world = plan.found();
+    let mut world = plan_with_rule("majority", &[3], &[(1, 100)]).found();
     accepted(world.publish(1, &[30, 0, 0, 50, 0]));
     assert_eq!((contest(&world).result.advancing.len(), standing(&world)), (1, Standing::Settled));
     kit::doubts::file_copy(&mut world, 1, &[30, 0, 10, 40, 0]);

@@ -1,7 +1,6 @@
 //! Parallel counts: official figures, copies that differ slightly, the estimate, and every counting rule.
 
 use super::*;
-use crate::counting::define_rule;
 use kit::EMBARGO_MS;
 use kit::parallel::{lines_for, plan};
 use tamga_ledger::parallel::{ParallelCount, count_overtakes_estimate, sample_supports_estimate};
@@ -95,11 +94,9 @@ fn estimate_needs_four_fifths_of_its_sample_and_retires_when_the_count_says_more
 
 /// Founds a parallel count of two stations, and files the first one's copy. Candidate 2 is a woman.
 fn count_under(rule: &str, seats: u32) -> World {
-    let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100); 2]);
+    let mut plan = plan_with_rule(rule, &[3], &[(1, 100); 2]);
     plan.extra.protocols_only = None;
-    plan.extra.presentation = None;
     plan.extra.parallel = Some(ParallelCount::new(0, None));
-    plan.extra.counting_rules = vec![define_rule(rule)];
     plan.constituencies[0].seats = seats;
     plan.constituencies[0].candidates[1].sex = 1;
     let mut world = plan.found();
@@ -145,4 +142,11 @@ fn seats_of_lists_are_provisional_only_while_a_difference_could_move_them() {
         assert_eq!(allocation.lists.iter().map(|list| list.seats).collect_vec(), [5, 1, 2]);
         assert!(found.dispute.is_none_or(|dispute| dispute.challenged == [1, 2]));
     }
+}
+
+#[test]
+fn station_whose_copy_withholds_its_counts_owes_nothing() {
+    let mut world = found(6);
+    accepted(world.file_copy(1, 1, &[1, 0, 0, 0, 0], None));
+    assert_eq!([1, 2].map(|number| station(&world, number).status), [Agreement::Agrees, Agreement::Missing]);
 }

@@ -77,6 +77,16 @@ fn open_majority_lists_only_those_who_can_win_or_advance() {
 }
 
 #[test]
+fn woman_is_promoted_only_if_she_would_lose_without_a_reserved_seat() {
+    for (votes, promoted) in [(5, vec![3]), (25, vec![])] {
+        let counted =
+            parse("reserved-seats women=1").unwrap().count(&ballot(2, &[0, 0, 1]), &exact(&[20, 10, votes, 0, 0]));
+        let RuleCalculation::ReservedSeats { promoted: found, .. } = counted.calculation else { panic!("{counted:?}") };
+        assert_eq!(found, promoted);
+    }
+}
+
+#[test]
 fn extreme_figures_do_not_overflow() {
     let lists = [HARE, DHONDT].map(|rule| format!("{rule} cap=4000 threshold=1/999999999"));
     for rule in [&lists[0], &lists[1], "majority", "reserved-seats women=100%", "referendum proposal=1 turnout=>100%"] {

@@ -178,6 +178,17 @@ fn only_a_rule_that_reads_the_electorate_needs_one() {
 }
 
 #[test]
+fn only_a_referendum_needs_no_seat() {
+    for (rule, error) in [("plurality", Some(RuleError::NoSeats { constituency: 1 })), ("referendum proposal=1", None)]
+    {
+        let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100)]);
+        plan.extra.counting_rules = vec![define_rule(rule)];
+        plan.constituencies[0].seats = 0;
+        assert_eq!(check_rules(plan.found().state.definition()).err(), error);
+    }
+}
+
+#[test]
 fn steps_give_every_figure_needed_to_repeat_the_calculation() {
     let lists = describe(&publish(&format!("{HARE} regional-threshold=0.5% cap=6"), 4));
     let dhondt = describe(&publish("closed-lists method=dhondt", 4));
