@@ -5,6 +5,7 @@ The file has one JSON object on each line, with `seed`, `rules`, `election`, the
 In a parallel count it also has `parallel`: each station's `copies`, the official `differences` and the `sample`.
 It may have the outcome `digest`, which also covers the seats of lists and the option that a referendum adopts.
 It may have the `assessment`, of which each unit's status and difference are compared, and which contests are settled.
+Where both sides find a dispute, the file must list every unit that the checker blames, and none that is beyond doubt.
 A result that the checker settles must have no `doubts`.
 A ledger may have `outcome_findings`: the number and the entry of each finding about a stated outcome.
 """
@@ -97,6 +98,22 @@ def check_snapshot(state: Judge4, snapshot: dict[str, Any]) -> None:
         }
     for key, value in computed.items():
         compare(f"size {state.size}: {key}", value, stated[key])
+    for contest in snapshot["assessment"]["contests"] if "assessment" in snapshot else []:
+        check_disputed_units(assessment, contest)
+
+
+def check_disputed_units(assessment: Assessment, contest: dict[str, Any]) -> None:
+    """The file may list further units, because it may have tried forms that the checker's proof did not need."""
+    if not contest.get("dispute"):
+        return
+    number = contest["result"]["constituency"]
+    listed = {(one["unit"]["station"], one["unit"]["unit"]) for one in contest["dispute"]["units"] if one["unit"]}
+    doubtful = {unit for unit, one in assessment.units.items() if one.figures or one.status != "agrees"}
+    dispute = f"size {assessment.state.size}: the dispute in constituency {number}"
+    if lacking := sorted(set(assessment.find_displayed(number).disputed_units) - listed):
+        raise DifferenceError(f"{dispute} lacks the units {lacking}")
+    if blameless := sorted(listed - doubtful):
+        raise DifferenceError(f"{dispute} lists the units {blameless}, which no claim concerns")
 
 
 def describe_result(assessment: Assessment, number: int) -> dict[str, Any]:

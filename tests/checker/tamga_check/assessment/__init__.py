@@ -1,5 +1,6 @@
 """Each unit's status and each contest's standing (assessment.md), from rules version 4 on."""
 
+from dataclasses import replace
 from functools import cache
 from typing import NamedTuple
 
@@ -78,7 +79,7 @@ class Assessor:
         return [Pile(tally, self.units[unit]) for unit in tally.units]
 
     def _build_area(self, number: int, region: int, acts: Acts | None) -> Area:
-        places = [pile.to_place(acts) for pile in self.get_piles(number)]
+        places = [replace(pile.to_place(acts), own=pile.to_own_place()) for pile in self.get_piles(number)]
         remote = read_remote_total(AssessedRemoteTotal(self.state, number))
         unfiled = Place([Reading(added=self._count_unfiled(number))])
         return build_area(self.get_tally(number), [*places, remote, unfiled], region)

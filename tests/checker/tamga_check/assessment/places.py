@@ -98,7 +98,7 @@ class Pile:
         own = (self.stated - self.find_surplus(self.stated), self.stated)
         return widen(own, list_numbers(self.figures, "counts", "unread", "size"))
 
-    def find_electorate(self) -> Range:
+    def find_own_electorate(self) -> Range:
         state, unit = self.tally.state, self.unit
         if state.has_roll:
             return 0, 0
@@ -106,7 +106,11 @@ class Pile:
         settings = state.definition.protocols_only
         may_grow = settings and settings.electorate_lines and not self.is_usable and not unit.is_annulled
         grown = [self.tally.find_maximum(unit.unit)] if may_grow else []
-        return widen((roll, max([roll, *grown])), list_numbers(self.figures, "electorate"))
+        return roll, max([roll, *grown])
+
+    def find_electorate(self) -> Range:
+        claimed = [] if self.tally.state.has_roll else list_numbers(self.figures, "electorate")
+        return widen(self.find_own_electorate(), claimed)
 
     def to_place(self, acts: Acts | None) -> Place:
         """Returns the place under the acts in force, or also under the open ones among `acts`."""
@@ -123,6 +127,17 @@ class Pile:
         if self.unit.is_annulled:
             return Place(annulled, ranges | {CANCELLED: widen(self.find_cancelled(), extremes)}, unit)
         return Place(self.list_readings() + anything, ranges | {LINE: widen(self.find_line(), extremes)}, unit)
+
+    def to_own_place(self) -> Place:
+        """Returns the place as the result's own bound has it, without any claim."""
+        ranges = {ELECTORATE: self.find_own_electorate()}
+        most = self.tally.find_maximum(self.unit.unit)
+        if self.unit.is_annulled:
+            cancelled = (self.stated - self.find_surplus(self.stated), self.stated) if self.is_usable else (0, most)
+            return Place([Reading(withdrawn=self.released)], ranges | {CANCELLED: cancelled})
+        if not self.is_usable:
+            return Place([Reading(added=most, withdrawn=self.released)], ranges | {LINE: (0, most)})
+        return Place([self.read_in_force()], ranges | {LINE: (self.bound.line_min, self.bound.line_max)})
 
     def read_paper(self) -> Place:
         """Returns the place, with one reading, if only the audit boards are believed."""

@@ -58,7 +58,7 @@ def bound_area(contest: Contest, area: Area) -> Contest:
 
 
 class World:
-    """The worst world for one form. `units` has the units that lower the form."""
+    """The worst world for one form. `units` has those whose claims lower the form more than the result's own bound."""
 
     def __init__(self, results: Results, prover: Prover, form: Form, region: int) -> None:
         self.results = results
@@ -90,8 +90,7 @@ class World:
             ends = {figure: ends[weights.get(figure, 0) < 0] for figure, ends in place.ranges.items()}
             for figure, end in ends.items():
                 totals[figure] += end
-            is_wide = any(weights.get(figure) and least < most for figure, (least, most) in place.ranges.items())
-            if place.unit and (change or is_wide):
+            if place.unit and place.own and area.find_least(place, weights) < area.find_least(place.own, weights):
                 self.units.add(place.unit)
             if place.region:
                 counts = add_votes([place.readings[0].counts, change])
