@@ -1,7 +1,5 @@
 //! Runs `tamga analyse` on the guide's example and on a small ledger, and looks at the reports in a browser.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards::program;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
@@ -13,6 +11,8 @@ use tamga_tables::read::{Format, Table};
 use tamga_test_election::tools;
 use tamga_test_election::version_4::Plan4;
 use tamga_test_election::{NOON_MS, World, audited, copy, counted, sign_genesis, voter};
+use tamga_test_support::files::change_file;
+use tamga_test_support::files::flip_middle;
 use tamga_test_support::program::Program;
 use tempfile::TempDir;
 
@@ -84,14 +84,8 @@ impl Folder {
 /// Returns the arguments of the guide's first command that starts with these words.
 fn documented(start: &str) -> String {
     let guide = GUIDE.replace("\\\n", " ");
-    guide
-        .lines()
-        .map(str::trim)
-        .find(|line| line.starts_with(start))
-        .unwrap()
-        .strip_prefix("tamga ")
-        .unwrap()
-        .to_owned()
+    let command = guide.lines().map(str::trim).find(|line| line.starts_with(start)).unwrap();
+    command.strip_prefix("tamga ").unwrap().to_owned()
 }
 
 fn named(analysis: &Value, topic: &str) -> Vec<String> {
@@ -365,10 +359,7 @@ fn a_ledger_is_analysed_without_visitors_and_without_hidden_counts() {
 
     let entries = folder.path("kg-2027/tile/entries/000.p");
     let bundle = std::fs::read_dir(entries).unwrap().next().unwrap().unwrap().path();
-    let mut bytes = std::fs::read(&bundle).unwrap();
-    let middle = bytes.len() / 2;
-    bytes[middle] ^= 1;
-    std::fs::write(bundle, bytes).unwrap();
+    change_file(&bundle, |bytes| flip_middle(bytes));
     folder.run(&format!("{} --genesis {genesis}", documented("tamga analyse ledger").replace("report", "refuted")), 1);
     assert!(!folder.path("refuted").exists());
 }

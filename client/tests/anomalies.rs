@@ -1,9 +1,8 @@
 //! Runs the anomaly report on the conformance vectors, read as JSON, whose ledger breaks every rule once. The expected
 //! groups are written out here with the vectors' own names and numbers, independently of the program's tables.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common;
+use tamga_test_election::version_4::legal_act;
 
 use common::{CLOSES_MS, EMBARGO_MS, World, form, key, protocol, unit};
 use serde_json::Value;
@@ -11,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use tamga_client::author::{IdentificationFacts, close_phase, phase};
 use tamga_client::report::{Anomalies, anomalies, unit_report};
 use tamga_ledger::audit::Auditor;
-use tamga_ledger::ids::{Digest, ElectionId};
-use tamga_ledger::kinds::{ActEffect, Basis, Counters, Issuer, LegalAct, Phase};
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::{ActEffect, Basis, Counters, Issuer, Phase};
 use tamga_ledger::record::Scope;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;
@@ -247,16 +246,7 @@ fn after_hours_voting_and_late_protocols_are_reported() {
 fn only_hand_protocols_can_be_late_and_their_deadline_follows_extended_hours() {
     const UNTIL_MS: u64 = EMBARGO_MS + 3_600_000;
     let mut world = World::version_1().opened();
-    let act = LegalAct {
-        number: "12/3".to_owned(),
-        date: "2025-11-30".to_owned(),
-        issuer: Issuer::Central as u8,
-        issuer_number: 0,
-        effect: ActEffect::Extend { until_ms: UNTIL_MS },
-        effective_ms: 0,
-        final_act: 1,
-        document: Digest([3; 32]),
-    };
+    let act = legal_act("12/3", Issuer::Central, ActEffect::Extend { until_ms: UNTIL_MS });
     let act = world.scribe.write(Scope::Station(1), &[&key("cec/record")], &act).unwrap();
     assert!(world.submit(act).is_accepted());
     // Each record takes 100 ms. The first arrives at the last moment that is still on time for station 1.

@@ -1,7 +1,5 @@
 //! Tests `tamga ceremony`. Every figure has one source, and nothing is signed if two sources disagree.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards;
 
 use cards::Desk;

@@ -1,7 +1,5 @@
 //! Tables of protocols as people type them from paper, read for an election whose ballots are known.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common::form;
 use tamga_client::author::DefinitionPlan;
 use tamga_client::election::import::{ImportError, TypedProtocols, copies, protocols};

@@ -1,7 +1,5 @@
 //! Counts from a file, and the part that remembers what was committed.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards;
 use crate::common;
 

@@ -1,8 +1,7 @@
 //! Tests what court bundles contain, what they never contain, and that no altered bundle verifies.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common::{self, copy};
+use tamga_test_election::bodies::custody_event;
 
 use common::{ORGANISATIONS, World, key, phase_filler};
 use copy::{CheckpointArchive, MemoryCopy, large, publish, small};
@@ -244,15 +243,9 @@ fn station_bundle_includes_the_custody_history_of_its_equipment() {
     let mut leaves = Vec::new();
     let mut happens = |world: &mut World, serial: &str, event: CustodyEvent, scope: Scope, holds: Option<KeyId>| {
         let custody = Custody {
-            item: EquipmentKind::Device as u8,
-            serial: serial.to_owned(),
-            event: event as u8,
-            from: Maybe(None),
-            to: Maybe(None),
-            seals: vec![],
             checks: if event == CustodyEvent::Check { CHECKS_ALL } else { 0 },
-            place: String::new(),
             key: Maybe(holds),
+            ..custody_event(EquipmentKind::Device, serial, event)
         };
         let made = world.scribe.write(scope, &[&key("keeper"), &key("guard")], &custody).unwrap();
         assert!(world.submit(made).is_accepted());
@@ -260,8 +253,7 @@ fn station_bundle_includes_the_custody_history_of_its_equipment() {
     };
     happens(&mut world, "D-1", CustodyEvent::Enter, Scope::Election, Some(device));
     happens(&mut world, "D-2", CustodyEvent::Enter, Scope::Election, None);
-    world.seal_roll();
-    world.open_all();
+    world.open_polls();
     happens(&mut world, "D-1", CustodyEvent::Check, Scope::Election, None);
     happens(&mut world, "D-2", CustodyEvent::Check, Scope::Election, None);
     happens(&mut world, "D-1", CustodyEvent::Deploy, Scope::Unit(common::unit(1)), None);
@@ -298,8 +290,7 @@ fn a_bundle_without_a_checkpoint_by_the_quorum_proves_nothing() {
     let mut world = World::newest();
     let mut published = CheckpointArchive::new();
     publish(&world, &mut published);
-    world.seal_roll();
-    world.open_all();
+    world.open_polls();
     let copy = MemoryCopy::new(&world, &published);
     let mut bundle = bundle(&copy, Subject::Station(1), "");
     let last = bundle.checkpoints.last_mut().unwrap();
@@ -412,12 +403,8 @@ fn court_page_distinguishes_scanner_counts_from_hand_counts() {
 fn figures_are_labelled_with_candidates_only_if_they_match_the_ballot() {
     let mut world = World::version_1();
     let published = CheckpointArchive::new();
-    world.seal_roll();
-    world.open_all();
-    world.vote();
-    let builders = world.count_and_close();
-    world.seal_voting();
-    world.publish_counts(&builders);
+    world.open_polls();
+    world.vote_and_count();
     let (mut short, _) = common::protocol(&world, 1, Basis::Hand);
     short.counts = vec![7, 8, 9];
     let [chair, secretary] = World::members(1);
@@ -434,8 +421,7 @@ fn figures_are_labelled_with_candidates_only_if_they_match_the_ballot() {
 fn court_report_claims_no_signatures_for_a_stub() {
     let mut world = World::version_1();
     let published = CheckpointArchive::new();
-    world.seal_roll();
-    world.open_all();
+    world.open_polls();
     world.vote();
     world.count_and_close();
     let (body, _) = common::protocol(&world, 1, Basis::Hand);
@@ -468,8 +454,7 @@ fn signers_are_described_only_by_accepted_registrations() {
     for registration in world.scribe.register_keys(&key("cec/record"), &[mistaken]).unwrap() {
         world.refuse(registration, Refusal::KeyAlreadyRegistered);
     }
-    world.seal_roll();
-    world.open_all();
+    world.open_polls();
     let copy = MemoryCopy::new(&world, &published);
     let bundle = bundle(&copy, Subject::Station(1), "");
     let page = court_page(&bundle, &bundle.verify(&copy.election).unwrap());
@@ -481,8 +466,7 @@ fn signers_are_described_only_by_accepted_registrations() {
 fn court_report_lists_revoked_keys_with_the_reason() {
     let mut world = World::newest();
     let published = CheckpointArchive::new();
-    world.seal_roll();
-    world.open_all();
+    world.open_polls();
     for (name, reason) in [("chair 1", RotationReason::Compromised), ("chair 2", RotationReason::Routine)] {
         let revocation = KeyRevocation { keys: vec![public_key(&key(name)).id()], reason: reason as u8 };
         let revocation = world.scribe.write(Scope::Election, &[&key("cec/record")], &revocation).unwrap();
@@ -547,8 +531,7 @@ fn refused_record_does_not_prevent_making_a_court_bundle() {
     let seal = world.scribe.seal(&key("chair 4"), &archive_seal(&head)).unwrap();
     world.refuse(seal, Refusal::KeyNotAuthorised);
     let refused = world.leaves.len() as u64 - 1;
-    world.seal_roll();
-    world.open_all();
+    world.open_polls();
     let copy = MemoryCopy::new(&world, &published);
     for subject in [Subject::Station(1), Subject::Station(4), Subject::Constituency(2)] {
         let bundle = bundle(&copy, subject, "");

@@ -1,27 +1,23 @@
 //! Tests the first sheet of the court's report: what it says from the file alone, and what it adds from the ledger.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards::{Desk, Ran};
+use crate::doubts::assert_says;
 use serde_json::{Value, json};
 use std::path::Path;
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{
     self, ActEffect, AuditCount, AuditPlan, AuditSeed, Basis, CaseState, Issuer, Protocol, ProtocolBasis, Stage,
 };
 use tamga_ledger::record::Scope;
-use tamga_ledger::trust::Trust;
-use tamga_test_election::audited::publish;
-use tamga_test_election::copy::Copy;
+use tamga_test_election::bodies::case_step;
 use tamga_test_election::counted::opening;
 use tamga_test_election::tools;
 use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
-use tamga_test_election::{World, sign_genesis, unit, voter};
+use tamga_test_election::{World, unit, voter};
 use tamga_test_support::program::Program;
 
 /// A counted presidential election with three stations, whose scanners read every ballot as a vote for candidate 1.
 struct Case {
-    plan: Plan4,
     world: World,
     desk: Desk,
 }
@@ -40,7 +36,7 @@ impl Case {
             assert!(world.by_members(station, &machine).is_accepted());
             assert!(world.file_protocol(station, &protocol_4(station, &counts, &[])).is_accepted());
         }
-        Self { plan, world, desk: Desk::new() }
+        Self { world, desk: Desk::new() }
     }
 
     /// Candidate 1 has a majority only with station 1.
@@ -60,11 +56,8 @@ impl Case {
     }
 
     fn save_ledger(&self, folder: &str) {
-        let trust = Trust::from_submission(sign_genesis(&self.plan.election()), None).unwrap();
-        let note = publish(&trust, &self.world, 4);
-        let archive = vec![(self.world.state.size().get(), note.clone())];
         drop(std::fs::remove_dir_all(self.desk.path(folder)));
-        Copy { note, archive, ..Copy::from_leaves(&self.world.leaves) }.write(&self.desk.path(folder));
+        self.world.write_copy(&self.desk.path(folder));
     }
 
     fn run(&self, command: &str) -> Ran {
@@ -103,28 +96,6 @@ impl Case {
     }
 }
 
-fn complaint(state: CaseState, opened_by: Option<RecordId>) -> kinds::Case {
-    kinds::Case {
-        category: 1,
-        state: state as u8,
-        opened_by: Maybe(opened_by),
-        deadline_ms: 0,
-        target: Maybe(None),
-        act: Maybe(None),
-        document: Digest([7; 32]),
-    }
-}
-
-#[track_caller]
-fn assert_says(text: &str, present: &[&str], absent: &[&str]) {
-    for words in present {
-        assert!(text.contains(words), "{words:?} is not in:\n{text}");
-    }
-    for words in absent {
-        assert!(!text.contains(words), "{words:?} is in:\n{text}");
-    }
-}
-
 #[test]
 fn the_first_sheet_reports_an_annulment_and_what_it_decides() {
     let mut case = Case::close();
@@ -157,14 +128,14 @@ fn the_first_sheet_lists_open_cases_and_flagged_and_rejected_records() {
 
     let next = case.world.state.size().get();
     assert!(!case.world.identify(2, 2, voter(2, 0)).is_accepted());
-    assert!(case.world.by_organisations(&[1], Scope::Station(2), &complaint(CaseState::Filed, None)).is_accepted());
+    assert!(case.world.by_organisations(&[1], Scope::Station(2), &case_step(CaseState::Filed, None)).is_accepted());
     let opened_by = case.world.leaves.last().unwrap().id;
     case.bundle("--station 2");
     let open = format!("Open case: complaint, filed. Entries: {}.</li>", next + 1);
     assert_says(&case.first_sheet(""), &[&open, "Rejected (identification): ", &format!("Entries: {next}.</li>")], &[]);
 
     // Only the ledger knows that the case has been withdrawn since the bundle was made.
-    let withdrawal = complaint(CaseState::Withdrawn, Some(opened_by));
+    let withdrawal = case_step(CaseState::Withdrawn, Some(opened_by));
     assert!(case.world.by_organisations(&[1], Scope::Station(2), &withdrawal).is_accepted());
     case.save_ledger("copy");
     let closed = format!("Closed case: complaint, withdrawn. Entries: {}. †", next + 2);
@@ -401,7 +372,7 @@ fn each_summary_fits_one_sheet_of_paper_and_a_phone() {
     case.act("14", Scope::Election, ActEffect::Cancel { act: annulment });
     case.act("АД-1207/25", Scope::Station(1), ActEffect::Annul);
     for category in 1..=3 {
-        let body = kinds::Case { category, ..complaint(CaseState::Filed, None) };
+        let body = kinds::Case { category, ..case_step(CaseState::Filed, None) };
         assert!(case.world.by_organisations(&[1], Scope::Station(1), &body).is_accepted());
     }
     assert!(!case.world.identify(1, 1, voter(1, 0)).is_accepted());

@@ -1,8 +1,7 @@
 //! Tests election files: the shipped ones are valid, and all errors in a definition are reported at once.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards::program;
+use crate::legal_choices::MainFile;
 use serde_json::{Value, json};
 use std::path::Path;
 use tamga_client::election::{DefinitionSource, ElectionFile, shipped_elections};
@@ -72,15 +71,6 @@ fn small_example_lists_its_units_and_withdrawn_candidates() {
     assert_eq!(election.definition.constituencies[0].candidates.len(), 3);
 }
 
-/// A single file, whose includes are all missing.
-struct Single(String);
-
-impl DefinitionSource for Single {
-    fn read(&self, name: &str) -> Result<Vec<u8>, String> {
-        if name == "e" { Ok(self.0.clone().into_bytes()) } else { Err(format!("{name} is not here")) }
-    }
-}
-
 fn small() -> String {
     std::fs::read_to_string(Path::new(DATA).join("example-small/election.toml")).unwrap()
 }
@@ -98,7 +88,7 @@ fn place(text: &str, part: &str) -> String {
 fn assert_problem(from: &str, to: &str, at: &str) {
     let text = small().replacen(from, to, 1);
     assert_ne!(text, small(), "{from}");
-    let problems = ElectionFile::read(&Single(text.clone()), "e").unwrap_err();
+    let problems = ElectionFile::read(&MainFile(text.clone()), "e").unwrap_err();
     let place = place(&text, at);
     let errors = problems.list.iter().map(ToString::to_string);
     let found: Vec<String> =
@@ -148,7 +138,7 @@ fn definition_errors_are_reported_with_their_location() {
     assert_problem("[decree]", "[decree", "\nnumber = \"ex");
     // If a file is not valid TOML, only that error is reported.
     let quoted = small().replacen("opens = \"08:00\"", "opens = “08:00”", 1);
-    let problems = ElectionFile::read(&Single(quoted.clone()), "e").unwrap_err();
+    let problems = ElectionFile::read(&MainFile(quoted.clone()), "e").unwrap_err();
     assert_eq!((problems.total, &problems.list[0].what[..28]), (1, "typographic quotation marks:"), "{problems}");
     assert!(problems.to_string().starts_with(&place(&quoted, "“08")), "{problems}");
 }
@@ -179,7 +169,7 @@ fn arbitrary_changes_never_panic() {
     proptest!(ProptestConfig::with_cases(64), |(at in 0..letters.len(), cut in 0..40_usize, put in "[\\PC\\n\"=\\[\\]{}]{0,6}")| {
         let end = (at + cut).min(letters.len());
         let changed: String = letters[..at].iter().copied().chain(put.chars()).chain(letters[end..].iter().copied()).collect();
-        let _ = ElectionFile::read(&Single(changed), "e");
+        let _ = ElectionFile::read(&MainFile(changed), "e");
     });
 }
 

@@ -1,20 +1,15 @@
 //! The reading commands warn of doubtful outcomes, follow confirmations, and report what no verdict flags.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards::{Desk, Ran};
 use serde_json::{Value, json};
 use tamga_ledger::definition::StationLimits;
 use tamga_ledger::kinds::{ActEffect, Basis, Election, Stage};
-use tamga_ledger::trust::Trust;
-use tamga_test_election::audited::publish;
-use tamga_test_election::copy::Copy;
 use tamga_test_election::doubts::{
     confirm, correct_with_surplus_keys, count, file_copy, presidential_plan, version_3_without_voters, vote,
 };
 use tamga_test_election::version_2::election_under;
 use tamga_test_election::version_4::Plan4;
-use tamga_test_election::{World, sign_genesis, unit};
+use tamga_test_election::{World, unit};
 
 const WARNING: &str = "Warning: this outcome is doubtful";
 const LINE: &str = "The number of voters in the protocol differs from the ledger";
@@ -35,12 +30,18 @@ pub(crate) struct SavedLedger {
 
 impl SavedLedger {
     pub(crate) fn new(election: &Election, world: &World) -> Self {
+        assert_eq!(**world.state.election().unwrap(), *election);
         let desk = Desk::new();
-        let trust = Trust::from_submission(sign_genesis(election), None).unwrap();
-        let note = publish(&trust, world, election.organisations.len().try_into().unwrap());
-        let archive = vec![(world.state.size().get(), note.clone())];
-        Copy { note, archive, ..Copy::from_leaves(&world.leaves) }.write(&desk.path("copy"));
+
+        world.write_copy(&desk.path("copy"));
         Self { desk, genesis: world.state.election_id().to_string() }
+    }
+
+    /// Saves the ledger of a world that the client's record builders have written.
+    pub(crate) fn from_world(world: &crate::common::World) -> Self {
+        let desk = Desk::new();
+        world.save_copy(&desk.path("copy"));
+        Self { desk, genesis: world.scribe.election().to_string() }
     }
 
     pub(crate) fn run(&self, command: &str) -> Ran {

@@ -1,7 +1,5 @@
 //! A tiny election through the ledger's rules, written by the client's builders only.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common;
 
 use common::{Setting, World, counted, form, home, key, protocol, unit};
@@ -55,8 +53,7 @@ fn a_voter_is_admitted_once_and_only_where_the_rules_allow() {
     let mut world = World::version_1();
     let early = world.identify(1, "10000000000001");
     world.refuse(early, Refusal::UnitNotOpen);
-    world.seal_roll();
-    world.open_all();
+    world.open_polls();
     let (facts, _) = world.attest(1, "10000000000001");
     let first = world.identify_as(1, facts.clone());
     world.accept(first);

@@ -1,7 +1,5 @@
 //! A unit's evening on its pages while offline. Typed input is never lost, and each page says what comes next.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common::pages::{Browser, field_value, serve, signatures};
 use crate::common::{CLOSES_MS, OPENS_MS, ROLL, Setting, World, key, unit};
 use std::net::TcpListener;

@@ -1,7 +1,5 @@
 //! Tests that the description of an evidence file claims no more than the file proves.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common::copy::{CheckpointArchive, MemoryCopy};
 use crate::common::mirror::StoreSource;
 use crate::common::{ORGANISATIONS, World, key};

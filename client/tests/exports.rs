@@ -1,24 +1,19 @@
 //! Tests the exports that other programs read: NIST SP 1500-100 results and CSV tables.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common;
 
-use common::mirror::StoreSource;
-use common::{EMBARGO_MS, ORGANISATIONS, World, form, key, protocol, unit};
+use common::{EMBARGO_MS, World, form, key, protocol, unit};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_client::report::{Stamp, nist_report, no_formula, result_tables, tables};
-use tamga_client::source::download;
 use tamga_client::verify::{ActSubject, ActView, ResultsView, results};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
-use tamga_platform::disk::OsDisk;
 use tamga_tables::write::{Form, Table};
 use tamga_words::Language;
 
-fn stamp(world: &World) -> Stamp {
+pub(crate) fn stamp(world: &World) -> Stamp {
     let head = world.state.head();
     Stamp {
         election: world.scribe.election().to_string(),
@@ -248,8 +243,7 @@ fn exports_name_no_winner_during_a_recount() {
     assert_eq!(output(&world), due("", "projected-winner", "in-process"));
 
     let folder = tempfile::tempdir().unwrap();
-    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
-    download(&source, &world.trust, &OsDisk, folder.path(), |_, _| {}).unwrap();
+    world.save_copy(folder.path());
     let copy = folder.path().to_str().unwrap();
     let genesis = world.scribe.election().to_string();
     let asked = ["results", copy, "--genesis", &genesis, "--constituency", "1"];

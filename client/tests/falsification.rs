@@ -2,8 +2,6 @@
 //!
 //! The expected figures come from the planted ones, never from the assessment. `TAMGA_SEED` selects other figures.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common::pages::Browser;
 use crate::doubts::{SavedLedger, assert_says};
 use serde_json::{Value, json};

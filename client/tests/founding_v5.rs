@@ -1,12 +1,10 @@
 //! Founding under rules version 5: stations' limits, warnings about earlier versions, and the second round.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards::{Desk, Ran};
 use crate::legal_choices::{
     assert_one_error, assert_prints, first_round_of, read_folder, real, save_ledger, shipped_text,
 };
-use serde_json::{Value, json};
+use serde_json::json;
 use tamga_client::election::ElectionPlan;
 use tamga_ledger::definition::{AgainstAllOption, StationLimits, TieRule};
 use tamga_ledger::ids::KeyId;
@@ -17,10 +15,6 @@ use tamga_test_election::{World, id, key, unit};
 use tamga_test_support::snapshot;
 
 const SMALL: &str = "example-president-small-v5";
-
-fn parse_json(ran: &Ran) -> Value {
-    serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{ran:?}"))
-}
 
 #[test]
 fn national_elections_of_version_5_keep_their_stations_and_break_ties_by_filing_order() {
@@ -57,7 +51,7 @@ fn a_station_overrides_the_usual_limits_and_founders_read_both() {
     );
     let limits = [StationLimits::new(0, 5, 1, 3_000), StationLimits::new(5_001, 9, 2, 3_000)];
     assert_eq!(read_folder(&desk, "e").definition().station_limits(), limits);
-    assert_eq!(parse_json(&desk.tamga(&["--json", "election", "check", "e"]))["station_limits"], json!(limits));
+    assert_eq!(desk.tamga(&["--json", "election", "check", "e"]).json()["station_limits"], json!(limits));
     let words = [
         "rules version 5",
         "Usual limits of a station: seats: 5 (a majority is 3); desks per unit: 1; ceiling on a unit's voters: 3000",
@@ -174,7 +168,7 @@ fn real_election_under_an_earlier_version_lists_its_weaknesses_first() {
     desk.write("old/election.toml", &real(&shipped_text("example-small")));
     let drafted = desk.ceremony("draft", &["--election", "old"]);
     assert_prints(&drafted, 0, &["should have at least 4 organisations", "any one of them can stop publication"]);
-    let id = parse_json(&desk.ceremony("show", &["--election", "old", "--json"]))["election_id"].clone();
+    let id = desk.ceremony("show", &["--election", "old", "--json"]).json()["election_id"].clone();
     let key = desk.keys("cec");
     let sign = ["--election", "old", "--key", &key, "--id", id.as_str().unwrap(), "--out", "share.json"];
     let shown = desk.ceremony("show", &["--election", "old"]);
@@ -184,7 +178,7 @@ fn real_election_under_an_earlier_version_lists_its_weaknesses_first() {
     }
     let shown = desk.ceremony("show", &["--election", "old", "--json", "--lang", "ru"]);
     for ran in [shown, desk.tamga(&["--json", "election", "check", "old"])] {
-        assert!(parse_json(&ran)["weaknesses"][1].as_str().unwrap().contains(MOVES_VOTES), "{ran:?}");
+        assert!(ran.json()["weaknesses"][1].as_str().unwrap().contains(MOVES_VOTES), "{ran:?}");
     }
 
     desk.write("fourth/election.toml", &real(&shipped_text("example-small-v4")));

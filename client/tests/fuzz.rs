@@ -198,7 +198,8 @@ fn files() -> (Vec<u8>, Vec<Vec<u8>>) {
     let mut world = World::newest();
     let genesis = world.genesis.signed.to_bytes();
     let first = world.checkpoint(&ORGANISATIONS);
-    phase_filler_refused(&mut world);
+    world.open_polls();
+    phase_filler(&mut world, 1);
     let second = world.checkpoint(&ORGANISATIONS);
     let claims = [
         Claim::Notes { first, second: second.clone(), link: None },
@@ -206,12 +207,6 @@ fn files() -> (Vec<u8>, Vec<Vec<u8>>) {
     ];
     let evidence = claims.map(|claim| Evidence::new(copy.election, genesis.clone(), claim).to_bytes());
     (court, evidence.to_vec())
-}
-
-fn phase_filler_refused(world: &mut World) {
-    world.seal_roll();
-    world.open_all();
-    phase_filler(world, 1);
 }
 
 fn committed() -> BTreeMap<String, Vec<Vec<u8>>> {
@@ -255,7 +250,7 @@ fn every_fuzz_target_has_seeds_and_every_seed_passes() {
 }
 
 /// The SplitMix64 generator, which gives the same sequence on every platform.
-struct SplitMix64(u64);
+pub(crate) struct SplitMix64(pub(crate) u64);
 
 impl SplitMix64 {
     fn next(&mut self) -> u64 {
@@ -266,7 +261,7 @@ impl SplitMix64 {
         z ^ (z >> 31)
     }
 
-    fn below(&mut self, limit: usize) -> usize {
+    pub(crate) fn below(&mut self, limit: usize) -> usize {
         (self.next() % limit.max(1) as u64) as usize
     }
 }

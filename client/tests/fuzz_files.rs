@@ -1,8 +1,6 @@
 //! Mutates the files, messages and codes of enrolment, paper audits and quick counts. Their valid forms are signed or
 //! have a checksum, so each test builds its own input instead of using the seeds in `fuzz/seeds`.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::fuzz::assert_survives_mutations;
 use ed25519_dalek::SigningKey;
 use std::sync::Arc;

@@ -1,12 +1,11 @@
 //! Tests that `tamga governance draft` reports what the ledger would refuse before anyone signs.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards;
 use crate::common;
+use crate::doubts::SavedLedger;
 use crate::monitor::decide;
 
-use cards::{Desk, Ran};
+use cards::Ran;
 use common::{ORGANISATIONS, Setting, World};
 use sha2::{Digest as _, Sha256};
 use tamga_ledger::ids::Digest;
@@ -14,72 +13,61 @@ use tamga_ledger::kinds::Governance;
 use tamga_test_support::program::{Program, repository_path};
 use tamga_test_support::snapshot;
 
-/// A desk with a copy of a finished election in the folder `copy`.
-struct GovernanceDesk {
-    desk: Desk,
-    id: String,
-}
-
-impl GovernanceDesk {
-    fn new(rules: u32) -> Self {
+impl SavedLedger {
+    fn finished(rules: u32) -> Self {
         Self::from_world(&World::finished_in(Setting::version(rules)))
     }
 
-    fn from_world(world: &World) -> Self {
-        let desk = Desk::new();
-        world.save_copy(&desk.path("copy"));
-        Self { desk, id: world.scribe.election().to_string() }
-    }
-
-    fn draft(&self, change: &str) -> Ran {
+    fn draft_decision(&self, change: &str) -> Ran {
         let by = "--by cec --by university --by observers";
-        self.desk.run(&format!("governance draft copy --genesis {} --out decision.cbor {by} {change}", self.id))
+        self.desk.run(&format!("governance draft copy --genesis {} --out decision.cbor {by} {change}", self.genesis))
     }
 }
 
 #[test]
 fn a_decision_that_the_rules_refuse_is_not_drafted() {
-    let workstation = GovernanceDesk::new(1);
+    let workstation = SavedLedger::finished(1);
     for (change, code) in [
         ("role --node 1 --role voter", "node-role-unchanged"),
         ("role --node 9 --role voter", "node-unknown"),
         ("remove --node 9 --reason lost", "node-unknown"),
     ] {
-        let refused = workstation.draft(change);
+        let refused = workstation.draft_decision(change);
         assert!(refused.code == 2 && refused.err.contains(code), "{change:?}: {refused:?}");
         assert!(!workstation.desk.path("decision.cbor").exists(), "nothing is there to be signed");
     }
-    let drafted = workstation.draft("role --node 1 --role learner");
+    let drafted = workstation.draft_decision("role --node 1 --role learner");
     assert!(drafted.code == 0 && workstation.desk.path("decision.cbor").exists(), "{drafted:?}");
 }
 
 #[test]
 fn organisations_approve_the_release_that_nodes_should_run() {
     let _snapshot = snapshot!();
-    let workstation = GovernanceDesk::new(2);
+    let workstation = SavedLedger::finished(2);
     workstation.desk.write("tamga-node", "a program");
     let known = "ab".repeat(32);
-    let drafted = workstation.draft(&format!("release 2.0.0 --program tamga-node --digest {known}")).ended_with(0);
+    let drafted =
+        workstation.draft_decision(&format!("release 2.0.0 --program tamga-node --digest {known}")).ended_with(0);
     // printf 'a program' | sha256sum
     let own = "d69ea8cda2433733c1ce02de65da8f48e6a3dbba6bb18876a2062908e54ef7cb";
     assert!(["2.0.0", own, &known].iter().all(|part| drafted.out.contains(part)), "{drafted:?}");
-    let refused = workstation.draft(&format!("release 'two words' --digest {known}")).snapshot(2);
+    let refused = workstation.draft_decision(&format!("release 'two words' --digest {known}")).snapshot(2);
     assert!(refused.err.contains("content-invalid"), "{refused:?}");
-    GovernanceDesk::new(1).draft(&format!("release 2.0.0 --digest {known}")).snapshot(2);
+    SavedLedger::finished(1).draft_decision(&format!("release 2.0.0 --digest {known}")).snapshot(2);
 }
 
 /// Returns a copy of a ledger that approves one node, with the decision's leaf and the node's digest.
-fn approve_release() -> (GovernanceDesk, u64, Digest) {
+fn approve_release() -> (SavedLedger, u64, Digest) {
     let mut world = World::founded(0, Setting::version(2));
     let approved = Digest(Sha256::digest("the approved node").into());
     let release = Governance::Release { version: "2.0.0".to_owned(), digests: vec![approved] };
     let leaf = decide(&mut world, 1, &release);
-    (GovernanceDesk::from_world(&world), leaf, approved)
+    (SavedLedger::from_world(&world), leaf, approved)
 }
 
 #[test]
 fn an_audit_lists_the_approved_release() {
-    let (GovernanceDesk { desk, id }, leaf, approved) = approve_release();
+    let (SavedLedger { desk, genesis: id }, leaf, approved) = approve_release();
     let report = desk.run(&format!("--json audit copy --genesis {id}")).json();
     let expected = serde_json::json!([{ "leaf": leaf, "version": "2.0.0", "digests": [approved.to_string()] }]);
     assert_eq!(report["releases"], expected, "{report:#}");
@@ -88,7 +76,7 @@ fn an_audit_lists_the_approved_release() {
 #[test]
 #[ignore = ".ci/run: needs Python"]
 fn a_rebuilt_node_is_compared_with_the_approved_release() {
-    let (GovernanceDesk { desk, id }, ..) = approve_release();
+    let (SavedLedger { desk, genesis: id }, ..) = approve_release();
     desk.write("rebuilt/BUILDINFO", "commit: test\n");
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_tamga"), desk.path("rebuilt/tamga")).unwrap();
     let other_election = "ab".repeat(32);
@@ -104,12 +92,12 @@ fn a_rebuilt_node_is_compared_with_the_approved_release() {
 /// A unit makes many drafts during the day, and the same people sign each of them.
 #[test]
 fn each_draft_has_signatures_and_a_record_of_its_own() {
-    let workstation = GovernanceDesk::new(1);
+    let workstation = SavedLedger::finished(1);
     let fine = |line: &str| drop(workstation.desk.run(line).ended_with(0));
     let keys = ORGANISATIONS.map(|name| workstation.desk.keys(name));
     let drafts = [("1.open", "1"), ("1.close", "2"), ("plain.cbor", "3")];
     for (draft, node) in drafts {
-        workstation.draft(&format!("role --node {node} --role learner")).ended_with(0);
+        workstation.draft_decision(&format!("role --node {node} --role learner")).ended_with(0);
         std::fs::rename(workstation.desk.path("decision.cbor"), workstation.desk.path(draft)).unwrap();
         keys.iter().for_each(|key| fine(&format!("record sign {draft} --key {key}")));
     }

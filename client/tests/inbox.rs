@@ -1,7 +1,5 @@
 //! Tests the commands that create and manage an inbox, and the pages of its typists and coordinators.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use crate::cards::program;
 use serde_json::{Value, json};
 use std::fs;

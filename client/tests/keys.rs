@@ -1,7 +1,5 @@
 //! Tests `tamga key`: personal keys, and the requests with which the commission registers them.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards::Desk;
 
 #[test]

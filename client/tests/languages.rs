@@ -1,21 +1,16 @@
 //! Tests the translations of the monitor and of commands that need no ledger. The other commands are tested in `cli`.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
-use crate::common::{self, mirror};
+use crate::common::{self};
 
 use crate::cards::program;
-use common::{ORGANISATIONS, World};
+use common::World;
 use ed25519_dalek::SigningKey;
-use mirror::StoreSource;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{RecordBuilder, record_in_words};
 use tamga_client::evidence::Language;
-use tamga_client::source::download;
 use tamga_ledger::kinds::ClosureReason;
 use tamga_ledger::record::UnitId;
-use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 
 /// Runs the program, and returns its output and exit code.
@@ -103,13 +98,10 @@ fn protocol_table_report_is_translated() {
 
 #[test]
 fn monitor_output_is_translated() {
-    let mut world = World::newest();
-    world.seal_roll();
-    world.open_all();
-    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
+    let world = World::newest().opened();
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).display().to_string();
-    download(&source, &world.trust, &OsDisk, Path::new(&path("copy")), |_, _| {}).unwrap();
+    world.save_copy(Path::new(&path("copy")));
     let genesis = world.scribe.election().to_string();
     for (lang, published, silent) in [
         ("ky", "жазуу жарыяланды", "жооп бербейт"),

@@ -1,7 +1,5 @@
 //! Election files of rules version 4: legal choices, territories, imports, the founders' text and the second round.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards::Desk;
 pub(crate) use crate::cards::assert_prints;
 use crate::common::mirror::StoreSource;
@@ -23,11 +21,11 @@ use tamga_test_support::snapshot;
 
 const SMALL: &str = "example-president-small";
 
-struct MainFile(String);
+pub(crate) struct MainFile(pub(crate) String);
 
 impl DefinitionSource for MainFile {
-    fn read(&self, _: &str) -> Result<Vec<u8>, String> {
-        Ok(self.0.clone().into_bytes())
+    fn read(&self, name: &str) -> Result<Vec<u8>, String> {
+        if name == "e" { Ok(self.0.clone().into_bytes()) } else { Err(format!("{name} is not here")) }
     }
 }
 

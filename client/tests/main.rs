@@ -2,6 +2,8 @@
 //!
 //! To run one topic: `cargo test --workspace --test client tampering`.
 
+#![allow(clippy::unwrap_used, reason = "test code")]
+
 #[path = "common/cards.rs"]
 mod cards;
 mod common;

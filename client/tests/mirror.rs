@@ -1,8 +1,7 @@
 //! Tests mirrors: creating and updating them, crashing at every disk operation, and feeding them false data.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common::{self, mirror as store};
+use tamga_test_support::files::change_file;
 
 use common::copy::{files_in, publish};
 use common::{ORGANISATIONS, World, key, phase_filler};
@@ -85,12 +84,10 @@ impl TestMirror {
 
     /// Audits the published folder from scratch, without a cache.
     fn audited(&self) -> u64 {
-        let source = DirectorySource::new(Arc::new(OsDisk), &self.folder());
-        let opened = VerifiedSource::open(&source, &self.election).unwrap();
-        let report = audit(&opened, |_, _| {}).unwrap().report;
+        let report = audited(&self.folder(), &self.election);
         assert!(report.ok, "{:?}", report.findings);
         assert!(report.checkpoints_archived > 0);
-        opened.size().get()
+        report.entries
     }
 }
 
@@ -137,10 +134,7 @@ fn mirror_is_created_and_updated_and_passes_an_audit() {
 
 #[test]
 fn streamed_tables_equal_the_exported_ones_before_the_count() {
-    let mut world = World::version_1().opened();
-    world.vote();
-    world.count_and_close();
-    world.seal_voting();
+    let world = World::sealed_1();
     let election = *world.scribe.election();
     let place = TestMirror::new(election);
     let update = place.update(&StoreSource::new(&world, world.checkpoint(&ORGANISATIONS))).unwrap();
@@ -639,8 +633,7 @@ fn late_signature_lines_are_merged_with_the_existing_ones() {
 fn truncated_archived_checkpoints_count_as_missing_until_the_next_download() {
     let mut world = World::newest();
     let mut published = BTreeMap::new();
-    world.seal_roll();
-    world.open_all();
+    world.open_polls();
     // Use more checkpoints than each download fetches again.
     for _ in 0..20 {
         phase_filler(&mut world, 1);
@@ -692,9 +685,7 @@ fn interrupted_download_resumes_and_repairs_damaged_files() {
     assert!(again.kept >= done.kept, "{again:?}");
     for name in ["tile/entries/000", "tile/0/000"] {
         let file = copy.path().join(name);
-        let mut bytes = std::fs::read(&file).unwrap();
-        bytes[40] ^= 1;
-        std::fs::write(&file, bytes).unwrap();
+        change_file(&file, |bytes| bytes[40] ^= 1);
         download(last, &opened.trust, &OsDisk, copy.path(), |_, _| {}).unwrap();
         assert!(audited(copy.path(), &days.election).ok, "{name}");
     }

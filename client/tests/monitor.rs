@@ -1,13 +1,12 @@
 //! Tests the monitor. It stays silent while all sources are honest, and raises an alarm with an evidence file
 //! otherwise.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common::{self, mirror};
+use tamga_test_support::files::walk;
 
 use common::{ORGANISATIONS, World, key, phase_filler};
 use mirror::StoreSource;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 use tamga_client::author::{RecordBuilder, node_rotate_keys, phase};
 use tamga_client::device::{PromiseBook, SubmitOutcome};
@@ -137,11 +136,7 @@ impl Watch {
     }
 
     fn evidence(&self, world: &World) -> Vec<VerifiedEvidence> {
-        let folder = self.folder.path().join("state/evidence");
-        let Ok(files) = std::fs::read_dir(folder) else { return Vec::new() };
-        let mut paths: Vec<PathBuf> = files.map(|file| file.unwrap().path()).collect();
-        paths.sort();
-        paths.iter().map(|path| verified(path, world)).collect()
+        walk(&self.folder.path().join("state/evidence")).iter().map(|path| verified(path, world)).collect()
     }
 }
 
@@ -379,7 +374,7 @@ fn false_tiles_entries_and_signatures_raise_alarms_but_produce_no_evidence() {
         if manner != ServerBehaviour::AltersEntries {
             server.behave(ServerBehaviour::Honest);
             let mut fresh = watch.servers[0].clone();
-            fresh.shows = Arc::new(Mutex::new((store(&common_before(&world)), ServerBehaviour::Honest)));
+            fresh.shows = Arc::new(Mutex::new((store(&self::world()), ServerBehaviour::Honest)));
             let sources: Vec<Box<dyn Source>> = vec![Box::new(fresh)];
             let over = monitor.round(&sources, world.time_ms).unwrap();
             assert!(over.events.iter().any(|event| matches!(event, Event::Over { .. })), "{over:?}");
@@ -425,11 +420,6 @@ fn entries_unreadable_during_a_promise_check_are_not_reported_as_false() {
     assert_eq!((kinds(&round), round.has_lie()), (vec![AlarmKind::Unreachable], false), "{round:?}");
     server.behave(ServerBehaviour::Honest);
     assert_eq!(kinds(&watch.round(&mut monitor, world.time_ms)), [AlarmKind::BrokenPromise]);
-}
-
-/// The ledger before the thirty entries.
-fn common_before(_: &World) -> World {
-    world()
 }
 
 #[test]

@@ -1,32 +1,23 @@
 //! Validates NIST SP 1500-100 results against the standard's schema.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common;
+use crate::exports::stamp;
+use tamga_test_election::tools::data_path;
 
 use common::World;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
-use tamga_client::report::{Stamp, nist_report};
+use tamga_client::report::nist_report;
 use tamga_client::verify::results;
 
 fn report(world: &World) -> Value {
-    let head = world.state.head();
-    let stamp = Stamp {
-        election: world.scribe.election().to_string(),
-        size: head.size.get(),
-        sha256: head.roots.sha256.to_base64(),
-        rehearsal: true,
-    };
     let state = &world.state;
-    let election = world.trust.election();
-    nist_report(&results(state), state.definition(), election, &stamp, state.time_ms())
+    nist_report(&results(state), state.definition(), world.trust.election(), &stamp(world), state.time_ms())
 }
 
 /// Finds the schema that NIST publishes, which is stored outside the repository.
 fn schema() -> PathBuf {
-    let data = std::env::var_os("TAMGA_DATA").expect("TAMGA_DATA must name the folder of outside data");
-    let file = Path::new(&data).join("nist/NIST_V2_election_results_reporting.json");
+    let file = data_path("nist/NIST_V2_election_results_reporting.json");
     assert!(file.is_file(), "NIST's schema is missing: {}", file.display());
     file
 }

@@ -1,38 +1,33 @@
 //! The paper audit on small ledgers. At each step, `tamga` and the Python checker must compute the same status.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 mod acts;
 mod method;
 
 use crate::cards::{Desk, Ran, assert_prints};
 use serde_json::Value;
-use std::process::Command;
 use tamga_client::counting::{AuditCode, CountsByConstituency, UnitSeed, hide_cells};
 use tamga_ledger::definition::{AgainstAllRule, Base, CancelledLimit, StruckVotes};
 use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, AuditSeed, BallotCondition, Issuer, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::trust::Trust;
 use tamga_paper_audit::{ConstituencyAudit, Decision, Finding, remaining_units, status};
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_test_election::audited::publish;
-use tamga_test_election::copy::Copy;
+use tamga_test_election::tools::checker_python;
 use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
-use tamga_test_election::{World, sign_genesis, unit};
+use tamga_test_election::{World, unit};
+use tamga_test_support::program::{Program, repository_path};
 
 const STATIONS: u32 = 24;
 const REPORTED: [u64; 5] = [10, 1, 1, 0, 0];
 
+#[derive(Clone)]
 struct Election {
     world: World,
-    trust: Trust,
 }
 
 impl Election {
     fn open(plan: &Plan4, stations: &[u32]) -> Self {
-        let trust = Trust::from_submission(sign_genesis(&plan.election()), None).unwrap();
-        Self { world: World::open_4(plan, stations), trust }
+        Self { world: World::open_4(plan, stations) }
     }
 
     /// A presidential election whose majority is measured against line 2. Every station reports [`REPORTED`].
@@ -44,13 +39,18 @@ impl Election {
         choices.share_base = Base::Line("2".to_owned());
         choices.against_all = AgainstAllRule::FailsIfAhead;
         choices.cancelled = CancelledLimit::new(1, 3, StruckVotes::Counted);
+        Self::counted(&plan, REPORTED)
+    }
+
+    /// Plays an election in which every station admits twelve voters and reports these counts.
+    fn counted(plan: &Plan4, counts: [u64; 5]) -> Self {
         let stations: Vec<u32> = (1..=STATIONS).collect();
-        let mut election = Self::open(&plan, &stations);
+        let mut election = Self::open(plan, &stations);
         let world = &mut election.world;
         stations.iter().for_each(|station| world.admit(*station, *station, 0..12));
         stations.iter().for_each(|station| world.close_4(*station, [12, 0]));
         assert!(world.seal_voting_4().is_accepted());
-        stations.iter().for_each(|station| assert!(world.count_4(*station, &REPORTED, &[]).is_accepted()));
+        stations.iter().for_each(|station| assert!(world.count_4(*station, &counts, &[]).is_accepted()));
         election
     }
 
@@ -72,13 +72,6 @@ impl Election {
         }
         assert_eq!(world.release_totals(&[1, 2]), [1]);
         election
-    }
-
-    /// Returns a copy of the election that can continue differently.
-    fn fork(&self) -> Self {
-        let World { state, time_ms, sequence, leaves } = &self.world;
-        let world = World { state: state.clone(), time_ms: *time_ms, sequence: *sequence, leaves: leaves.clone() };
-        Self { world, trust: self.trust.clone() }
     }
 
     fn plan(&mut self) {
@@ -132,9 +125,8 @@ impl Election {
 
     fn write_copy(&self) -> Desk {
         let desk = Desk::new();
-        let note = publish(&self.trust, &self.world, 4);
-        let archive = vec![(self.world.state.size().get(), note.clone())];
-        Copy { note, archive, ..Copy::from_leaves(&self.world.leaves) }.write(&desk.path("copy"));
+
+        self.world.write_copy(&desk.path("copy"));
         desk
     }
 
@@ -165,12 +157,9 @@ impl Election {
     fn assert_python_agrees(&self, decision: Decision) {
         let expected = self.check_status(decision);
         let desk = self.write_copy();
-        let mut python = Command::new(tamga_test_election::tools::checker_python());
-        python.args(["-B", "-m", "tamga_check", "paper-audit"]).arg(desk.path("copy"));
-        python.arg(self.world.state.election_id().to_string());
-        let output = python.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/checker")).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
-        assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap(), expected);
+        let python = Program::new(checker_python()).line("-B -m tamga_check paper-audit").arg(desk.path("copy"));
+        let python = python.arg(self.world.state.election_id().to_string()).in_folder(repository_path("tests/checker"));
+        assert_eq!(python.run_blocking().ended_with(0).json(), expected);
     }
 }
 
@@ -229,7 +218,7 @@ fn play_growing_sample(assert_agrees: fn(&Election, Decision)) {
     assert!(std::fs::read_to_string(desk.path("audit.html")).unwrap().contains(&discrepancy));
 
     // Annulments take votes from the margins, so the same sample no longer suffices.
-    let mut annulled = election.fork();
+    let mut annulled = election.clone();
     for station in 1..=5 {
         let act = legal_act(&station.to_string(), Issuer::Central, ActEffect::Annul);
         assert!(annulled.world.by_organisations(&[1], Scope::Station(station), &act).is_accepted());
@@ -258,7 +247,7 @@ fn play_full_count(assert_agrees: fn(&Election, Decision)) {
     election.plan();
     election.roll_dice();
 
-    let mut broken = election.fork();
+    let mut broken = election.clone();
     broken.report(broken.audit().sample[0].unit, |count| count.condition = BallotCondition::SealsBroken as u8);
     assert_agrees(&broken, Decision::CountEverything);
     assert_eq!(broken.remaining().len() as u32, STATIONS - 1);
@@ -266,7 +255,7 @@ fn play_full_count(assert_agrees: fn(&Election, Decision)) {
     assert_eq!(broken.audit().risk_ppm, 0);
 
     // The votes are right here, but twice as many voters took part as the protocols say.
-    let mut understated = election.fork();
+    let mut understated = election.clone();
     while let Some(unit) = understated.remaining().pop() {
         understated.report(unit, |count| {
             count.counts = REPORTED.to_vec();
@@ -299,7 +288,7 @@ fn play_mismatched_cell(assert_agrees: fn(&Election, Decision)) {
     assert!(mismatch.differences.is_empty());
 
     // The lead of 14 votes survives one cell of 6 ballots that is entirely wrong, but not two.
-    let mut both = election.fork();
+    let mut both = election.clone();
     both.report(unit(4), |count| count.mismatches = vec![1]);
     assert_agrees(&both, Decision::NotConfirmed);
     election.report(unit(4), |_| {});

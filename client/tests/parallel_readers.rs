@@ -1,7 +1,5 @@
 //! The reading commands mark a parallel count as unofficial, name no winner, and carry its differences and photographs.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::doubts::{SavedLedger, assert_says};
 use serde_json::json;
 use tamga_ledger::documents::Document;

@@ -1,7 +1,5 @@
 //! Under rules version 2, an audit lists the program that each node claims to run.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common;
 
 use common::{ORGANISATIONS, World, key};

@@ -1,7 +1,5 @@
 //! Runs `tamga protocols check` on the shipped tables and on faulty ones.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards::program;
 use serde_json::{Value, json};
 use std::fmt::Write as _;

@@ -1,7 +1,5 @@
 //! Reads a ledger of protocols, and each counting rule, through commands, exports, mirrors and court reports.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::doubts::{SavedLedger, assert_says};
 use serde_json::{Value, json};
 use std::path::Path;

@@ -1,24 +1,19 @@
 //! Tests the files that people present as receipts: intact, altered by an email program, from another election, or not
 //! receipts at all.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
-use crate::common::{self, mirror};
+use crate::common::{self};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use common::{ORGANISATIONS, World};
-use mirror::StoreSource;
+use common::World;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
-use tamga_client::source::download;
 use tamga_client::verify::{NoReceipt, ProofBundle, ProofFile, TransitChange, read_proof};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::summary::paper_code;
-use tamga_platform::disk::OsDisk;
 use tempfile::TempDir;
 
 /// A folder with a copy of a ledger and the proofs of one entry: `bundle`, `leaf.tlog-proof`.
@@ -35,8 +30,7 @@ fn proofs() -> &'static Proofs {
     PROOFS.get_or_init(|| {
         let world = World::finished_1();
         let folder = tempfile::tempdir().unwrap();
-        let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
-        download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
+        world.save_copy(&folder.path().join("copy"));
         let mut entries = world.leaves.iter().map(|leaf| Entry::from_bytes(&leaf.entry).unwrap());
         let protocol =
             entries.find(|entry| record_of(entry).is_some_and(|record| record.kind == Kind::Protocol as u16));

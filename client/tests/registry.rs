@@ -1,7 +1,5 @@
 //! The roll from a file, and voter tags.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common;
 
 use tamga_client::registry::{

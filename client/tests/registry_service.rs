@@ -1,7 +1,5 @@
 //! `tamga registry serve` in a real election: its keys, what it takes from the ledger, failover and shutdown.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 #[path = "common/registry.rs"]
 mod installation;
 #[path = "registry_service/library.rs"]
@@ -21,9 +19,10 @@ use tamga_client::station::connection::RegistryFailover;
 use tamga_client::station::{AttestationRequest, AttestationResponse, Attestor};
 use tamga_keys::{Purpose, write_key};
 use tamga_ledger::ids::RollLeaf;
-use tamga_ledger::kinds::{AmendmentBasis, HolderClass, RotationReason};
+use tamga_ledger::kinds::{AmendmentBasis, HolderClass};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
+use tamga_ledger::verdict::Verdict;
 use tamga_platform::disk::OsDisk;
 use tamga_test_support::http;
 use tamga_test_support::program::{Process, Program};
@@ -53,10 +52,7 @@ fn register(world: &mut World, grant: Grant, name: &str) {
 }
 
 pub(crate) fn revoke(world: &mut World, name: &str) {
-    let commission = key("cec/record");
-    let revoked = [public_key(&key(name)).id()];
-    let draft = world.scribe.revoke_keys(&[public_key(&commission)], &revoked, RotationReason::Compromised).unwrap();
-    world.accept(draft.sign(&[&commission]).unwrap());
+    assert_eq!(world.revoke(name), Verdict::Accepted(vec![]));
 }
 
 /// Amends one station's roll, and returns whether the ledger accepted that.

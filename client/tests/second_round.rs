@@ -1,17 +1,13 @@
 //! A presidential election that needs a majority: the first round's results, and the second round founded from them.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards;
-use crate::common::{self, mirror};
+use crate::common::{self};
 
-use cards::{Desk, Ran};
-use common::{ORGANISATIONS, ROLL, Setting, World};
-use mirror::StoreSource;
-use serde_json::{Value, json};
+use cards::Desk;
+use common::{ROLL, Setting, World};
+use serde_json::json;
 use std::collections::BTreeMap;
 use tamga_client::election::{DefinitionFolder, ElectionPlan};
-use tamga_client::source::download;
 use tamga_platform::disk::OsDisk;
 
 /// Makes the world's stations open at 08:00 Bishkek time on 24 January 2027.
@@ -23,14 +19,9 @@ const BASE_MS: u64 = 1_800_756_000_000 - common::OPENS_MS;
 fn first_round() -> (Desk, World, String) {
     let world = World::finished_in(Setting { base_ms: BASE_MS, majority: true, rules: 2 });
     let desk = Desk::new();
-    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
-    download(&source, &world.trust, &OsDisk, &desk.path("first"), |_, _| {}).unwrap();
+    world.save_copy(&desk.path("first"));
     let id = world.scribe.election().to_string();
     (desk, world, id)
-}
-
-fn parse_json(ran: &Ran) -> Value {
-    serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{ran:?}"))
 }
 
 #[test]
@@ -46,7 +37,7 @@ fn results_show_who_advances_to_the_second_round_and_why() {
         assert!(output.code == 0 && output.out.contains(words), "{output:?}");
         assert!(!output.out.contains("* "), "nobody is elected: {output:?}");
     }
-    let view = &parse_json(&results(&["--json"]))["results"];
+    let view = &results(&["--json"]).json()["results"];
     let row = &view["tally"]["constituencies"][0];
     let going_on = json!([{ "position": 1, "votes": 3 }, { "position": 2, "votes": 2 }]);
     assert_eq!(row["standing"]["second_round"], json!({ "going_on": going_on, "tied": [], "took_part": 6 }));
@@ -73,7 +64,7 @@ fn the_share_that_decides_a_majority_is_shown_with_its_base() {
     assert!(text.contains("shares are of all ballots counted by hand, including invalid ones: 3"), "{text}");
     assert_eq!((text.matches("33.33").count(), text.matches("50.00").count()), (2, 0), "{text}");
 
-    let document = parse_json(&desk.tamga(&[&results[..], &["--json"]].concat()));
+    let document = desk.tamga(&[&results[..], &["--json"]].concat()).json();
     let deciding = &document["deciding_shares"][0];
     assert_eq!((&deciding["took_part"], &deciding["shares"]["hundredths"][0]), (&json!(3), &json!(3_333)));
     assert_eq!(document["results"]["constituencies"][0]["shares"]["hundredths"][0], 5_000);
@@ -95,7 +86,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
     assert!(made.code == 0 && made.out.contains("К1, К2"), "{made:?}");
     assert_eq!(make("second").code, 2, "nothing there is replaced");
     let checked = desk.tamga(&["--json", "election", "check", "second"]);
-    assert_eq!((checked.code, &parse_json(&checked)["follows"]["election"]), (0, &json!(id)), "{checked:?}");
+    assert_eq!((checked.code, &checked.json()["follows"]["election"]), (0, &json!(id)), "{checked:?}");
 
     // Two candidates, one seat, no majority; everything else as it was, a fortnight later.
     let (folder, name) = DefinitionFolder::from_main_file(&OsDisk, &desk.path("second/election.toml"));
@@ -119,7 +110,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
     // The second round is founded like any election, and its roll is built from the same table with the same two keys.
     let drafted = desk.ceremony("draft", &["--election", "second", "--json"]);
     assert_eq!(drafted.code, 0, "{drafted:?}");
-    let new = parse_json(&drafted)["election_id"].as_str().unwrap().to_owned();
+    let new = drafted.json()["election_id"].as_str().unwrap().to_owned();
     desk.write("voters.csv", ROLL);
     desk.write("registry.hex", &"03".repeat(32));
     desk.write("commission.hex", &"04".repeat(32));
@@ -139,8 +130,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
 fn second_round_is_refused_when_a_candidate_is_elected() {
     let world = World::finished_in(Setting { base_ms: BASE_MS, ..Setting::version(1) });
     let desk = Desk::new();
-    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
-    download(&source, &world.trust, &OsDisk, &desk.path("first"), |_, _| {}).unwrap();
+    world.save_copy(&desk.path("first"));
     let id = world.scribe.election().to_string();
     let refused =
         desk.tamga(&["election", "second-round", "first", "--genesis", &id, "--day", "2027-02-07", "--out", "second"]);

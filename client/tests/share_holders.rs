@@ -2,8 +2,6 @@
 //!
 //! Stations 1 to 7 each count four ballots of visitors from constituency 2. A total needs ten ballots.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{AuthorError, DraftSet, RecordBuilder, SignedSet, embargo_end_ms};

@@ -1,7 +1,5 @@
 //! The warnings of `tamga record` for the signers of confirmations, seals, recount orders and protocols.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards::{Desk, Ran};
 use crate::legal_choices::{assert_prints, save_ledger};
 use tamga_client::author::Draft;

@@ -1,7 +1,5 @@
 //! Tests the start page in Chromium (`tests/browser/start.mjs`). `.ci/windows` runs the same script under Wine.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use tamga_test_election::tools;
 use tamga_test_support::program::{Program, repository_path};
 

@@ -1,11 +1,10 @@
 //! Starts the programs of a polling station and its registry offline, from a copy of the ledger.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::cards::{Desk, assert_prints};
 use crate::common::{ROLL, World, key};
 use crate::registry_service::revoke;
 use std::net::TcpListener;
+use tamga_test_support::files::change_file;
 use tamga_test_support::http;
 use tamga_test_support::pages::PageClient;
 use tamga_test_support::program::Process;
@@ -90,9 +89,7 @@ fn the_same_command_starts_a_station_when_the_ledger_is_unreachable() {
     assert!(printed["from_folder"] == true && printed["pack_signed"] == true, "{printed}");
 
     let saved = desk.path("station-1/election");
-    let mut bytes = std::fs::read(&saved).unwrap();
-    *bytes.last_mut().unwrap() ^= 1;
-    std::fs::write(&saved, bytes).unwrap();
+    change_file(&saved, |bytes| *bytes.last_mut().unwrap() ^= 1);
     assert_refused(&desk, &start, "is damaged");
     std::fs::rename(desk.path("away"), desk.path("copy")).unwrap();
     assert_eq!(serve(&desk, &start).printed["from_folder"], false);

@@ -3,9 +3,8 @@
 //!
 //! Each alteration states its expected result: the leaf at which it begins, or that nothing in the copy can be trusted.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use crate::common::copy;
+use crate::fuzz::SplitMix64;
 
 use copy::{MemoryCopy, governed, large, small};
 use std::collections::BTreeSet;
@@ -267,24 +266,11 @@ fn is_tile(name: &str) -> bool {
         && !name.contains("confidential")
 }
 
-/// The SplitMix64 generator, which is good enough for choosing places and is the same on every platform.
-struct Seed(u64);
-
-impl Seed {
-    fn below(&mut self, limit: u64) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (z ^ (z >> 31)) % limit
-    }
-}
-
 #[test]
 fn each_kind_of_random_tampering_with_a_larger_ledger_is_detected() {
     let number = std::env::var("TAMGA_TAMPERING_SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or(2_026);
     let copy = large();
-    let mut seed = Seed(number);
+    let mut seed = SplitMix64(number);
     let bodies: Vec<u64> =
         copy.items("confidential").iter().zip(0..).filter(|(body, _)| !body.is_empty()).map(|(_, leaf)| leaf).collect();
     let tiles: Vec<String> = copy.files.keys().filter(|name| is_tile(name)).cloned().collect();
@@ -296,10 +282,10 @@ fn each_kind_of_random_tampering_with_a_larger_ledger_is_detected() {
         .collect();
     for round in 0..3 {
         let what = |class: &str| format!("seed {number}, round {round}: {class}");
-        let leaf = 1 + seed.below(copy.size - 2);
+        let leaf = 1 + seed.below(copy.size as usize - 2) as u64;
         let at = leaf as usize;
         let (file, offset, length) = copy.offset("entries", leaf);
-        let inside = seed.below(length as u64) as usize;
+        let inside = seed.below(length);
         assert_names_leaf(&what("a bit of an entry"), &copy.flipped(&file, offset + inside, seed.below(8) as u8), leaf);
         assert_names_leaf(&what("dropped"), &copy.rearranged(|items| drop(items.remove(at))), leaf);
         assert_names_leaf(&what("twice"), &copy.rearranged(|items| items.insert(at, items[at].clone())), leaf + 1);
@@ -307,22 +293,22 @@ fn each_kind_of_random_tampering_with_a_larger_ledger_is_detected() {
         assert_names_leaf(&what("replaced"), &copy.rearranged(|items| items[at] = items[at + 1].clone()), leaf);
         assert_names_leaf(&what("the tail cut"), &copy.rearranged(|items| items.truncate(at)), leaf);
 
-        let leaf = bodies[seed.below(bodies.len() as u64) as usize];
+        let leaf = bodies[seed.below(bodies.len())];
         let (file, offset, length) = copy.offset("confidential", leaf);
-        let inside = seed.below(length as u64) as usize;
+        let inside = seed.below(length);
         assert_names_leaf(&what("a bit of a body"), &copy.flipped(&file, offset + inside, seed.below(8) as u8), leaf);
 
-        let archived = &archived[seed.below(archived.len() as u64) as usize];
+        let archived = &archived[seed.below(archived.len())];
         let size: u64 = archived.strip_prefix("checkpoints/").unwrap().parse().unwrap();
-        let inside = seed.below(copy.files[archived].len() as u64) as usize;
+        let inside = seed.below(copy.files[archived].len());
         assert_names_leaf(
             &what("a bit of an archived checkpoint"),
             &copy.flipped(archived, inside, seed.below(8) as u8),
             size - 1,
         );
 
-        let tile = &tiles[seed.below(tiles.len() as u64) as usize];
-        let inside = seed.below(copy.files[tile].len() as u64) as usize;
+        let tile = &tiles[seed.below(tiles.len())];
+        let inside = seed.below(copy.files[tile].len());
         let report = copy.flipped(tile, inside, seed.below(8) as u8).audit().unwrap();
         let blamed = report.findings.iter().all(|finding| finding.check.number() == 301);
         assert!(!report.ok && blamed, "{}: {tile}, byte {inside}: {:#?}", what("a bit of a tile"), report.findings);

@@ -1,7 +1,5 @@
 //! Tests that the audit finds every falsification in a small ledger, and reports the leaf at which it begins.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::sync::Arc;
 use tamga_ledger::audit::{Auditor, Check, FINDINGS_MAX, Finding, Report};
 use tamga_ledger::ids::Maybe;

@@ -1,7 +1,5 @@
 //! Tests that authenticating submissions in a batch gives the same results as authenticating each alone.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::cell::Cell;
 use tamga_ledger::ids::{KeyId, Nonce, Signature};
 use tamga_ledger::kinds::AttestedVoter;

@@ -1,7 +1,5 @@
 //! Tests that commitments add up, open only to the committed counts, and use the pinned generators.
 
-#![allow(clippy::unwrap_used, reason = "helpers of the tests fail the test")]
-
 use curve25519_dalek::ristretto::RistrettoPoint;
 use curve25519_dalek::scalar::Scalar;
 use proptest::prelude::*;

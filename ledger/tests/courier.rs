@@ -1,6 +1,4 @@
 //! The encryption of courier files.
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use tamga_ledger::courier::{CourierContent, CourierError, CourierFile};
 use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::sign::public_key;

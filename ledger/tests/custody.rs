@@ -1,13 +1,12 @@
 //! Scenarios that follow equipment from storage to the station and back (decree 3.6).
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{CustodyStatus, Piece};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_test_election::bodies::bare_phase;
 use tamga_test_election::*;
 
 use crate::verdicts::{clean, codes};
@@ -105,14 +104,8 @@ fn custody_chain_from_warehouse_to_opening_gets_no_flags() {
     assert_eq!(world.record(place, &both, &event(CustodyEvent::Deploy)), clean());
 
     let mut open = StationPhase {
-        phase: Phase::Open as u8,
-        list_total: VOTERS_A_STATION,
-        counters: Counters::default(),
-        seals: vec![],
         equipment: vec!["D-1".to_owned(), "D-2".to_owned()],
-        roles: vec![],
-        checkpoint_size_seen: 0,
-        protocol_digest: Maybe(None),
+        ..bare_phase(Phase::Open, VOTERS_A_STATION, Counters::default())
     };
     let mut trial =
         World { state: world.state.clone(), time_ms: world.time_ms, sequence: world.sequence, leaves: vec![] };

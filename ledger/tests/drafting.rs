@@ -1,13 +1,11 @@
 //! Tests the verdict predicted for an unsigned record, and who may reserve its sequence number.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
-use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::inquiry::INQUIRY_VALIDITY_MS;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::reservation::{sign, verify};
 use tamga_ledger::submission::Submission;
+use tamga_test_election::bodies::case_step;
 use tamga_test_election::*;
 
 #[test]
@@ -16,15 +14,7 @@ fn a_draft_gets_the_verdict_that_its_signed_record_gets_later() {
         let mut world = if version == 1 { World::open_1() } else { World::open_2(&[1]) };
         let key = record_key(1);
         let keys = [&key];
-        let case = Case {
-            category: 2,
-            state: CaseState::Filed as u8,
-            opened_by: Maybe(None),
-            deadline_ms: 0,
-            target: Maybe(None),
-            act: Maybe(None),
-            document: Digest([7; 32]),
-        };
+        let case = Case { category: 2, ..case_step(CaseState::Filed, None) };
         let accepted = world.draft(Scope::Unit(unit(1)), &keys, &case);
         let closure = world.draft(Scope::Unit(unit(1)), &keys, &UnitClosure { reason: ClosureReason::Members as u8 });
         let refused = world.draft(Scope::Unit(unit(9)), &keys, &case);

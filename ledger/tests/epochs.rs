@@ -1,13 +1,10 @@
 //! Tests changes to the trust policy and to keys. The organisations decide each change, it takes effect at a particular
 //! leaf, and a reader can follow the changes from the genesis digest alone.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use ed25519_dalek::SigningKey;
 use proptest::prelude::*;
 use std::sync::Arc;
 use tamga_ledger::audit::{Auditor, Check};
-use tamga_ledger::entry::Entry;
 use tamga_ledger::history::{History, HistoryError};
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::*;
@@ -16,11 +13,9 @@ use tamga_ledger::policy::{IntersectionError, Name, Policy, Witness, tolerated_l
 use tamga_ledger::promise::Promise;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::record::Scope;
-use tamga_ledger::sign::{self, Domain};
 use tamga_ledger::state_cache::{Mark, load};
 use tamga_ledger::store::repair::Proofs as _;
 use tamga_ledger::store::{LogPosition, NewEntry, Options, Store};
-use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::{LeafIndex, TreeHead, TreeSize, TwinInclusionProof};
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Refusal;
@@ -231,15 +226,7 @@ fn nobody_changes_a_nodes_keys_without_its_organisation() {
 }
 
 fn organisation_keys(world: &World, organisation: u32, record: &SigningKey, standby: PublicKey) -> Governance {
-    let key = public(record);
-    let message = KeyGrant::possession_message(&world.state.election_id(), &key, 1, Scope::Election);
-    Governance::OrganisationKeys {
-        organisation: format!("org{organisation}"),
-        record_key: key,
-        standby_cosigner_key: standby,
-        possession: sign::sign(record, Domain::Possession, &message),
-        reason: RotationReason::Lost as u8,
-    }
+    bodies::organisation_keys(&world.state.election_id(), organisation, record, standby, RotationReason::Lost)
 }
 
 #[test]
@@ -333,9 +320,7 @@ impl Publisher {
         let (store, _) = Store::open(Arc::new(MemDisk::default()), "/ledger".as_ref(), Options::default()).unwrap();
         let entries: Vec<NewEntry<'_>> = world.leaves.iter().map(|leaf| NewEntry::public(&leaf.entry)).collect();
         store.append(LogPosition::default(), &entries).unwrap();
-        let genesis = Entry::from_bytes(&world.leaves[0].entry).unwrap();
-        let tamga_ledger::entry::Payload::Full(signed) = genesis.payload else { unreachable!() };
-        Self { store, trust: Trust::from_submission(Submission::public(signed), None).unwrap() }
+        Self { store, trust: world.genesis_trust() }
     }
 
     /// Returns the note for the first `size` entries, signed by `cosigners` and by a log key.

@@ -1,8 +1,6 @@
 //! Tests that each kind of evidence verifies from the genesis digest alone, and that a file that proves nothing is
 //! refused.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use ed25519_dalek::{Signer as _, SigningKey};
 use proptest::prelude::*;
 use tamga_ledger::batch::{Batch, Item};
@@ -19,6 +17,7 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::*;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;
+use tamga_test_election::audited::subtree_roots;
 use tamga_test_election::*;
 
 const NOW_S: u64 = NOON_MS / 1_000;
@@ -77,15 +76,8 @@ impl Case {
     }
 
     fn receipt(&self, leaf: u64) -> Vec<u8> {
-        let entries = self.entries(self.size());
-        let index = LeafIndex::new(leaf).unwrap();
-        let size = TreeSize::new(self.size()).unwrap();
-        let proof = TwinInclusionProof {
-            sha256: prove_inclusion::<Sha256Tree, _>(&mut reader::<Sha256Tree>(&entries), index, size).unwrap(),
-            blake3: prove_inclusion::<Blake3Tree, _>(&mut reader::<Blake3Tree>(&entries), index, size).unwrap(),
-        };
         let checkpoint = self.note(self.head(self.size()), &[1, 2, 3], NOW_S + 1_000);
-        Receipt { leaf: index, entry: entries[leaf as usize].clone(), proof, checkpoint }.to_bytes()
+        self.world.receipt(LeafIndex::new(leaf).unwrap(), checkpoint).to_bytes()
     }
 
     fn promise(&self, node: u32, record: RecordId, deadline_ms: u64, judged: Option<Judgement>) -> Vec<u8> {
@@ -135,22 +127,10 @@ fn note(checkpoint: &Checkpoint, cosigners: &[u32], time_s: u64) -> String {
     note.note().to_string()
 }
 
-/// Returns a reader that computes subtree hashes from scratch.
-fn reader<H: TreeHash>(entries: &[Vec<u8>]) -> impl FnMut(u8, u64) -> Result<Hash, ()> {
-    move |level, index| {
-        let first = (index << level) as usize;
-        let mut frontier = Frontier::<H>::new();
-        for entry in &entries[first..first + (1 << level)] {
-            frontier.push(H::leaf(entry)).unwrap();
-        }
-        Ok(frontier.root())
-    }
-}
-
 fn consistency<H: TreeHash>(entries: &[Vec<u8>], old: u64) -> Vec<Hash> {
     let old = TreeSize::new(old).unwrap();
     let new = TreeSize::new(entries.len() as u64).unwrap();
-    prove_consistency::<H, _>(&mut reader::<H>(entries), old, new).unwrap().path().to_vec()
+    prove_consistency::<H, _>(&mut subtree_roots::<H>(entries), old, new).unwrap().path().to_vec()
 }
 
 fn convicted(verified: &VerifiedEvidence) -> Vec<(Option<u32>, KeyUse)> {

@@ -1,8 +1,6 @@
 //! Tests that a relation computes what its text says. The oracle evaluates a generated expression with signed 128-bit
 //! integers, and never sees the parser's result.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 use tamga_ledger::forms::{Comparator, Operand, Sides, holds, in_words, parse_relation, sides};

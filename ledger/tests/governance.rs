@@ -1,7 +1,5 @@
 //! Tests node membership: the organisations decide it, every node judges those decisions, and no id or key is reused.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use proptest::prelude::*;
 use std::sync::Arc;
 use tamga_ledger::batch::{Batch, BatchError, SignedBatch};
@@ -11,13 +9,11 @@ use tamga_ledger::kinds::*;
 use tamga_ledger::promise::{Promise, PromiseError};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::record::Scope;
-use tamga_ledger::store::{LogPosition, NewEntry, Options, Store};
 use tamga_ledger::submission::Submission;
-use tamga_ledger::tree::{LeafIndex, TwinInclusionProof};
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_platform::disk::MemDisk;
 use tamga_test_election::audited::sign_checkpoint;
+use tamga_test_election::bodies::cluster_epoch;
 use tamga_test_election::*;
 
 use crate::verdicts::{clean, refused};
@@ -288,18 +284,9 @@ fn batches_of_an_added_node_count_and_those_of_a_removed_one_do_not() {
 
 /// Returns a receipt for the last leaf, cosigned by all organisations and signed with one log key.
 fn receipt_of_last(world: &World, trust: &Trust, log: &ed25519_dalek::SigningKey) -> Receipt {
-    let (store, _) = Store::open(Arc::new(MemDisk::default()), "/ledger".as_ref(), Options::default()).unwrap();
-    let entries: Vec<NewEntry<'_>> = world.leaves.iter().map(|leaf| NewEntry::public(&leaf.entry)).collect();
-    let head = store.append(LogPosition::default(), &entries).unwrap();
-    assert_eq!(head, world.state.head());
-    let leaf = LeafIndex::new(head.size.get() - 1).unwrap();
     let cosigners = ALL.map(|number| (founding::cosigner_name(number), cosigner_key(number)));
-    let checkpoint = sign_checkpoint(trust, &head, cosigners, 1_764_489_600, log.clone());
-    let proof = TwinInclusionProof {
-        sha256: store.inclusion_proof(leaf, head.size).unwrap(),
-        blake3: store.inclusion_proof(leaf, head.size).unwrap(),
-    };
-    Receipt { leaf, entry: store.entry(leaf).unwrap(), proof, checkpoint }
+    let checkpoint = sign_checkpoint(trust, &world.state.head(), cosigners, 1_764_489_600, log.clone());
+    world.receipt(world.leaves.last().unwrap().index, checkpoint)
 }
 
 #[test]
@@ -402,16 +389,9 @@ proptest! {
     }
 }
 
-fn new_cluster_epoch(world: &World, voters: &[u32], learners: &[u32]) -> Governance {
+pub(crate) fn new_cluster_epoch(world: &World, voters: &[u32], learners: &[u32]) -> Governance {
     let head = world.state.head();
-    Governance::ClusterEpoch {
-        number: world.state.nodes().cluster_epoch() + 1,
-        size: head.size.get(),
-        sha256: Digest(*head.roots.sha256.as_bytes()),
-        blake3: Digest(*head.roots.blake3.as_bytes()),
-        voters: voters.to_vec(),
-        learners: learners.to_vec(),
-    }
+    cluster_epoch(world.state.nodes().cluster_epoch() + 1, &head, voters, learners)
 }
 
 #[test]

@@ -1,7 +1,5 @@
 //! Tests who may ask whether a voter has been admitted, and what an answer proves.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use ed25519_dalek::SigningKey;
 use proptest::prelude::*;
 use std::sync::LazyLock;

@@ -1,6 +1,4 @@
 //! The successors of the frozen enums, and the records that rules version 6 no longer disguises.
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use crate::rules_v4::{check_story, clean, refused};
 use crate::rules_v5::{QUORUM, under};
 use tamga_ledger::codec::encode;

@@ -1,11 +1,11 @@
 //! Scenarios with legal acts, including constituency 13 in 2025. Results are a function of protocols and acts, and
 //! nothing is overwritten. The oracle adds up plain numbers.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
+use crate::verdicts::clean;
+use crate::verdicts::refused;
 use proptest::prelude::*;
 use std::collections::BTreeSet;
-use tamga_ledger::commitment::{self, Blinding, BlindingPurpose, Counts, commit};
+use tamga_ledger::commitment::{Counts, commit};
 use tamga_ledger::ids::{Digest, KeyId, Maybe, RecordId};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
@@ -13,15 +13,8 @@ use tamga_ledger::state::{RecordedAct, State, in_force};
 use tamga_ledger::state_cache::{self, Mark};
 use tamga_ledger::tally::{Seats, differences, flips, tally, tally_at, unit_results};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_test_election::counted::hand_blinding;
 use tamga_test_election::*;
-
-fn clean() -> Verdict {
-    Verdict::Accepted(vec![])
-}
-
-fn refused(refusal: Refusal) -> Verdict {
-    Verdict::Refused(refusal)
-}
 
 fn flags(verdict: &Verdict) -> Vec<FlagCode> {
     assert!(verdict.is_accepted(), "{verdict}");
@@ -53,10 +46,6 @@ fn decide(world: &mut World, number: &str, issuer: Issuer, scope: Scope, effect:
     id
 }
 
-fn hand_blinding(station: u32, constituency: u32) -> Blinding {
-    Blinding::derive(&[station as u8; 32], 1, constituency as u16, BlindingPurpose::Protocol)
-}
-
 /// Each station's counts for its own constituency. `ELSEWHERE` has its hidden counts for each constituency.
 const OWN: [[u64; 5]; 3] = [[12, 2, 6, 1, 0], [1, 10, 9, 0, 1], [2, 12, 8, 0, 0]];
 const ELSEWHERE: [[[u64; 5]; 2]; 4] = [
@@ -79,15 +68,8 @@ fn elsewhere(constituency: u32, without: &[u32]) -> [u64; 5] {
 fn opening(constituency: u32, without: &[u32]) -> TotalOpening {
     let home = |station: u32| STATIONS[station as usize - 1].2;
     let covered = (1..=4_u32).filter(|station| !without.contains(station) && home(*station) != constituency);
-    let blindings: Vec<_> =
-        covered.map(|station| (Counts::new(vec![0; 5]).unwrap(), hand_blinding(station, constituency))).collect();
-    let (_, sum) = commitment::sum_openings(&blindings).unwrap().unwrap();
-    TotalOpening {
-        basis: Basis::Hand as u8,
-        constituency,
-        counts: elsewhere(constituency, without).to_vec(),
-        blinding: Digest(sum.reveal()),
-    }
+    let cells: Vec<_> = covered.map(|station| (station, 1)).collect();
+    counted::opening(constituency, elsewhere(constituency, without), &cells, Basis::Hand)
 }
 
 fn open_total(world: &mut World, constituency: u32, without: &[u32]) -> Verdict {

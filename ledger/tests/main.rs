@@ -2,6 +2,8 @@
 //!
 //! To run one topic, use `cargo test --workspace --test ledger tally`.
 
+#![allow(clippy::unwrap_used, reason = "test code")]
+
 mod assessment;
 mod audit;
 mod batch_verify;

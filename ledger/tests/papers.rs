@@ -1,7 +1,5 @@
 //! Scenarios with paper protocols: corrections, recounts, transcriptions, observers' copies and summary tables.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts, commit};
 use tamga_ledger::ids::{Digest, ElectionId, Maybe, RecordId};
 use tamga_ledger::kinds::*;
@@ -9,6 +7,8 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::summary::{check_table, paper_code, paper_qr};
 use tamga_ledger::tally::tally;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_test_election::counted::summary_table;
+use tamga_test_election::version_4::legal_act;
 use tamga_test_election::*;
 
 use crate::verdicts::{clean, flagged, refused};
@@ -22,33 +22,12 @@ fn evening() -> World {
 
 /// Builds a hand protocol for station 1 that has only these counts for constituency 1.
 fn hand(counts: [u64; 5]) -> Protocol {
-    let (papers, valid): (u64, u64) = (counts.iter().sum(), counts[..4].iter().sum());
-    let line = |code: &str, value| LineValue { code: code.to_owned(), value };
-    let blinding = Blinding::derive(&[1; 32], 1, 2, BlindingPurpose::Protocol);
-    let commitment = commit(&Counts::new(vec![0; 5]).unwrap(), &blinding);
-    Protocol {
-        form: "test".to_owned(),
-        form_version: 1,
-        basis: ProtocolBasis::Hand as u8,
-        lines: vec![line("1", 30), line("2", papers), line("9", counts[4]), line("10", valid)],
-        counts: counts.to_vec(),
-        cells: vec![Cell { constituency: 2, papers: 0, commitment }],
-        seals: vec![],
-        present: vec![],
-        dissenting: vec![],
-        explanation: 0,
-        scan: Maybe(None),
-        closing_salt: Maybe(None),
-    }
+    let lines = [30, counts.iter().sum(), counts[4], counts[..4].iter().sum()];
+    Protocol { seals: vec![], ..counted::hand_protocol(1, lines, &counts, &[(2, [0; 5])]) }
 }
 
 fn sign(world: &mut World, station: u32, body: &Protocol, corrects: Option<RecordId>) -> Verdict {
-    let keys = [member_key(station, 1), member_key(station, 2)];
-    let keys = [&keys[0], &keys[1]];
-    let mut record = world.draft(Scope::Unit(unit(station)), &keys, body);
-    record.supersedes = Maybe(corrects);
-    let signed = record.sign(&keys).unwrap();
-    world.submit(&tamga_ledger::submission::Submission::public(signed))
+    world.supersede(Scope::Unit(unit(station)), &version_4::members(station), body, corrects)
 }
 
 fn last(world: &World) -> (RecordId, u64) {
@@ -102,16 +81,7 @@ fn recount_needs_an_act_and_cannot_be_superseded_by_a_lower_ranked_protocol() {
 }
 
 fn order(world: &mut World, number: &str, issuer: Issuer) -> Verdict {
-    let act = LegalAct {
-        number: number.into(),
-        date: "2025-12-02".into(),
-        issuer: issuer as u8,
-        issuer_number: 0,
-        effect: ActEffect::Recount,
-        effective_ms: 0,
-        final_act: 0,
-        document: Digest([6; 32]),
-    };
+    let act = LegalAct { final_act: 0, ..legal_act(number, issuer, ActEffect::Recount) };
     world.record(Scope::Unit(unit(1)), &[&record_key(1)], &act)
 }
 
@@ -212,19 +182,6 @@ fn observer_copy_obeys_the_embargo_and_small_cell_rules() {
     assert_eq!(world.record(scope, &[&record_key(3)], &counts), clean());
 }
 
-fn table(sources: &[RecordId], lines: [u64; 4], counts: &[u64]) -> SummaryTable {
-    let line = |(code, value): (&str, u64)| LineValue { code: code.to_owned(), value };
-    SummaryTable {
-        form: "test".to_owned(),
-        form_version: 1,
-        sources: sources.to_vec(),
-        lines: ["1", "2", "9", "10"].into_iter().zip(lines).map(line).collect(),
-        counts: counts.to_vec(),
-        dissenting: vec![],
-        scan: Maybe(None),
-    }
-}
-
 /// Stations 1 and 2 make up constituency 1.
 #[test]
 fn a_table_is_checked_line_by_line_and_again_after_a_correction() {
@@ -236,11 +193,11 @@ fn a_table_is_checked_line_by_line_and_again_after_a_correction() {
     let place = Scope::Constituency(1);
     let commission = record_key(1);
 
-    let short = table(&[first], [30, 12, 0, 12], &[8, 2, 1, 1, 0]);
+    let short = summary_table(&[first], [30, 12, 0, 12], &[8, 2, 1, 1, 0]);
     assert_eq!(world.record(place, &[&commission], &short), flagged(&[(FlagCode::SummaryIncomplete, 1)]));
-    let twice = table(&[first, second, first], [60, 24, 1, 23], &[8, 11, 3, 1, 1]);
+    let twice = summary_table(&[first, second, first], [60, 24, 1, 23], &[8, 11, 3, 1, 1]);
     assert_eq!(world.record(place, &[&commission], &twice), flagged(&[(FlagCode::SourceVoid, 1)]));
-    let wrong = table(&[first, second], [60, 25, 1, 23], &[9, 10, 3, 1, 1]);
+    let wrong = summary_table(&[first, second], [60, 25, 1, 23], &[9, 10, 3, 1, 1]);
     assert_eq!(world.record(place, &[&commission], &wrong), flagged(&[(FlagCode::SummaryDiffers, 3)]));
     let (replaced, wrong_leaf) = last(&world);
 
@@ -253,7 +210,7 @@ fn a_table_is_checked_line_by_line_and_again_after_a_correction() {
         let grant = world.grant(member, HolderClass::Member, place, &[Kind::SummaryTable]);
         world.record(Scope::Election, &[&commission], &KeyRegistration { grants: vec![grant] });
     }
-    let right = table(&[first, second], [60, 24, 1, 23], &[8, 11, 3, 1, 1]);
+    let right = summary_table(&[first, second], [60, 24, 1, 23], &[8, 11, 3, 1, 1]);
     assert_eq!(world.record(place, &[&members[0]], &right), refused(Refusal::QuorumMissing));
     let keys = [&members[0], &members[1]];
     let mut record = world.draft(place, &keys, &right);
@@ -265,7 +222,7 @@ fn a_table_is_checked_line_by_line_and_again_after_a_correction() {
     assert!(!world.state.tables().contains_key(&replaced));
 
     // The national table covers one district's table, while another district has not reported.
-    let nation = table(&[district], [60, 24, 1, 23], &[]);
+    let nation = summary_table(&[district], [60, 24, 1, 23], &[]);
     assert_eq!(world.record(Scope::Election, &[&commission], &nation), flagged(&[(FlagCode::SummaryIncomplete, 2)]));
 
     // After a protocol is corrected, the table no longer matches, and the check shows where.
@@ -292,15 +249,15 @@ fn summary_table_cannot_reveal_a_unit_with_few_ballots() {
     sign(&mut world, 2, &few, None);
     let (second, _) = last(&world);
     let place = Scope::Constituency(1);
-    let leaking = table(&[first, second], [60, 12, 0, 15], &[]);
+    let leaking = summary_table(&[first, second], [60, 12, 0, 15], &[]);
     assert_eq!(
         world.record(place, &[&record_key(1)], &leaking),
         refused(Refusal::SmallCell),
         "three valid papers more"
     );
-    let counts = table(&[first, second], [60, 12, 0, 12], &[11, 2, 1, 1, 0]);
+    let counts = summary_table(&[first, second], [60, 12, 0, 12], &[11, 2, 1, 1, 0]);
     assert_eq!(world.record(place, &[&record_key(1)], &counts), refused(Refusal::SmallCell));
-    let fair = table(&[first, second], [60, 12, 0, 12], &[8, 2, 1, 1, 0]);
+    let fair = summary_table(&[first, second], [60, 12, 0, 12], &[8, 2, 1, 1, 0]);
     assert_eq!(world.record(place, &[&record_key(1)], &fair), clean());
 }
 

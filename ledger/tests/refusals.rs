@@ -1,8 +1,6 @@
 //! Tests the records in which a node reports what it refused. It may report only about itself, with its current promise
 //! key.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};

@@ -1,7 +1,5 @@
 //! Scenarios for the rules of version 1, which check the code of each verdict.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use proptest::prelude::*;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::{Maybe, Nonce};
@@ -12,6 +10,7 @@ use tamga_ledger::state::State;
 use tamga_ledger::submission::{NoKeys, Rejection, Submission, authenticate};
 use tamga_ledger::tally::{Seats, tally};
 use tamga_ledger::verdict::{Flag, FlagCode, Refusal};
+use tamga_test_election::bodies::balanced_counters;
 use tamga_test_election::counted::opening;
 use tamga_test_election::*;
 
@@ -300,15 +299,7 @@ fn voted() -> World {
 }
 
 fn close_all(world: &mut World) {
-    let counters = |local, remote| Counters {
-        identified_local: local,
-        identified_remote: remote,
-        slips: local + remote,
-        printed_own: local,
-        printed_other: remote,
-        scanned: local + remote,
-        ..Counters::default()
-    };
+    let counters = |local, remote| Counters { signatures: 0, ..balanced_counters(local, remote) };
     for (station, local, remote) in [(1, 12, 11), (2, 12, 0), (3, 12, 0), (4, 0, 12)] {
         assert_eq!(world.phase(station, Phase::Close, counters(local, remote)), clean());
     }

@@ -1,11 +1,10 @@
 //! Tests that a saved state either loads exactly as it was, or is discarded with a reason.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use proptest::prelude::*;
 use std::sync::LazyLock;
+use tamga_ledger::commitment::{Counts, commit};
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::{Digest, ElectionId, Maybe};
+use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::*;
 use tamga_ledger::state::State;
@@ -109,28 +108,9 @@ fn story(mut at: impl FnMut(&World)) -> World {
 
 /// Submits a hand protocol. It does not matter here whether it is accepted.
 fn protocol(world: &mut World, station: u32) -> Verdict {
-    let line = |code: &str, value| LineValue { code: code.to_owned(), value };
-    let body = Protocol {
-        form: "test".to_owned(),
-        form_version: 1,
-        basis: 1,
-        lines: vec![line("1", 30), line("2", 12), line("9", 1), line("10", 11)],
-        counts: vec![3, 4, 3, 1, 1],
-        cells: vec![Cell {
-            constituency: if station == 3 { 1 } else { 2 },
-            papers: 3,
-            commitment: tamga_ledger::commitment::commit(
-                &tamga_ledger::commitment::Counts::new(vec![1, 2, 0, 0, 0]).unwrap(),
-                &blinding(station, 9, 2),
-            ),
-        }],
-        seals: vec![],
-        present: vec![],
-        dissenting: vec![],
-        explanation: 0,
-        scan: Maybe(None),
-        closing_salt: Maybe(None),
-    };
+    let commitment = commit(&Counts::new(vec![1, 2, 0, 0, 0]).unwrap(), &blinding(station, 9, 2));
+    let cells = vec![Cell { constituency: if station == 3 { 1 } else { 2 }, papers: 3, commitment }];
+    let body = Protocol { cells, seals: vec![], ..counted::protocol([30, 12, 1, 11], &[3, 4, 3, 1, 1]) };
     world.by_members(station, &body)
 }
 

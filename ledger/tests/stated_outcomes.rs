@@ -1,8 +1,6 @@
 //! Under rules version 6, seals, declarations and audit plans state an outcome, which signers and auditors check.
 //!
 //! The records go straight into the ledger, as they would through a dishonest node.
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use crate::rules_v4::certain::{EMPTY, counted, evening, file, presidential};
 use crate::rules_v4::{check_story, clean, last_id, refused};
 use crate::rules_v5::{QUORUM, enact, under};

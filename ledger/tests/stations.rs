@@ -1,14 +1,13 @@
 //! Scenarios for a precinct commission's reports on the day: the running balance, voided identifications, the mobile
 //! box and replaced equipment.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use tamga_ledger::balance::{BalanceCheck, Discrepancy, Moment, discrepancies};
-use tamga_ledger::ids::{Maybe, RecordId};
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::Collision;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_test_election::bodies::bare_phase;
 use tamga_test_election::*;
 
 use crate::verdicts::{clean, codes, refused};
@@ -23,16 +22,7 @@ fn in_order(voters: u32) -> Counters {
 }
 
 fn report(world: &mut World, phase: Phase, change: impl FnOnce(&mut StationPhase)) -> Verdict {
-    let mut body = StationPhase {
-        phase: phase as u8,
-        list_total: VOTERS_A_STATION,
-        counters: Counters::default(),
-        seals: vec![],
-        equipment: vec![],
-        roles: vec![],
-        checkpoint_size_seen: 0,
-        protocol_digest: Maybe(None),
-    };
+    let mut body = bare_phase(phase, VOTERS_A_STATION, Counters::default());
     change(&mut body);
     world.by_members(1, &body)
 }
@@ -74,14 +64,10 @@ fn each_discrepancy_of_the_running_balance_is_flagged_at_once() {
     for (what, change, flags) in wrong {
         let mut counters = one_spoiled;
         change(&mut counters);
-        let mut trial = copy(&world);
+        let mut trial = world.clone();
         let verdict = trial.phase(1, Phase::Balance, counters);
         assert_eq!(codes(&verdict), numbers(flags), "{what}");
     }
-}
-
-fn copy(world: &World) -> World {
-    World { state: world.state.clone(), time_ms: world.time_ms, sequence: world.sequence, leaves: vec![] }
 }
 
 #[test]
@@ -138,9 +124,9 @@ fn a_mobile_box_goes_out_and_comes_back_under_the_same_seals() {
     assert_eq!(carry(&mut world, Phase::BoxOut, &["7", "8"]), clean());
     assert_eq!(carry(&mut world, Phase::BoxOut, &["7", "8"]), refused(Refusal::PhaseInvalid), "it is out");
     admit(&mut world, 1);
-    let mut trial = copy(&world);
+    let mut trial = world.clone();
     assert_eq!(codes(&trial.phase(1, Phase::Close, in_order(1))), numbers(&[FlagCode::BoxNotBack]));
-    let mut trial = copy(&world);
+    let mut trial = world.clone();
     assert_eq!(codes(&carry(&mut trial, Phase::BoxIn, &["7", "9"])), numbers(&[FlagCode::SealsDiffer]));
     assert_eq!(carry(&mut world, Phase::BoxIn, &["8", "7"]), clean(), "the same two, in another order");
     assert_eq!(world.phase(1, Phase::Close, in_order(1)), clean());
@@ -151,7 +137,7 @@ fn voting_resumes_under_the_seals_with_which_it_was_suspended() {
     let mut world = World::open_1();
     let seal = |seal: &str| vec![seal.to_owned()];
     assert_eq!(report(&mut world, Phase::Suspend, |body| body.seals = seal("31")), clean());
-    let mut trial = copy(&world);
+    let mut trial = world.clone();
     let other = report(&mut trial, Phase::Resume, |body| body.seals = seal("32"));
     assert_eq!(codes(&other), numbers(&[FlagCode::SealsDiffer]));
     assert_eq!(report(&mut world, Phase::Resume, |body| body.seals = seal("31")), clean());
@@ -172,7 +158,7 @@ fn batch_chain_continues_after_a_scanner_is_replaced() {
     assert_eq!(report(&mut world, Phase::Suspend, |_| ()), clean());
     let same = report(&mut world, Phase::Replace, |body| body.equipment = serials(&["scanner-1", "scanner-1"]));
     assert_eq!(same, refused(Refusal::ContentInvalid));
-    let mut trial = copy(&world);
+    let mut trial = world.clone();
     let unknown = report(&mut trial, Phase::Replace, |body| body.equipment = serials(&["scanner-9", "scanner-2"]));
     assert_eq!(codes(&unknown), numbers(&[FlagCode::EquipmentUnknown]));
     let known = report(&mut world, Phase::Replace, |body| body.equipment = serials(&["scanner-1", "scanner-2"]));

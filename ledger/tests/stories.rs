@@ -3,12 +3,9 @@
 //! Other incidents are tested with their rules: constituency 13 and the woman's seat in `legal`, the replaced scanner
 //! in `stations`, broken relations in `rules`, and the regional outage in `simulations/tests/outage`.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use tamga_ledger::codec;
-use tamga_ledger::commitment::{self, Blinding, BlindingPurpose, Counts, commit};
 use tamga_ledger::definition::part_digest;
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
+use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
 use tamga_ledger::state::State;
@@ -16,53 +13,29 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::tally::tally;
 use tamga_ledger::tree::{Blake3Tree, Hash, TreeHash};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_test_election::bodies::bare_phase;
 use tamga_test_election::*;
 
 use crate::verdicts::{clean, codes};
-
-fn blinding_of(seed: u8, constituency: u32) -> Blinding {
-    Blinding::derive(&[seed; 32], 1, constituency as u16, BlindingPurpose::Protocol)
-}
 
 /// Builds a hand protocol with the shown counts `own`, if any, and a hidden cell for each other constituency, blinded
 /// with `seed`.
 fn hand(seed: u8, own: &[u64], cells: &[(u32, [u64; 5])]) -> Protocol {
     let papers = own.iter().sum::<u64>();
     let invalid = own.last().copied().unwrap_or(0);
-    let line = |(code, value): (&str, u64)| LineValue { code: code.to_owned(), value };
-    let cell = |(constituency, counts): &(u32, [u64; 5])| Cell {
-        constituency: *constituency,
-        papers: counts.iter().sum::<u64>() as u32,
-        commitment: commit(&Counts::new(counts.to_vec()).unwrap(), &blinding_of(seed, *constituency)),
-    };
     Protocol {
-        form: "test".to_owned(),
-        form_version: 1,
-        basis: ProtocolBasis::Hand as u8,
-        lines: [("1", 30), ("2", papers), ("9", invalid), ("10", papers - invalid)].map(line).to_vec(),
-        counts: own.to_vec(),
-        cells: cells.iter().map(cell).collect(),
         seals: vec![],
-        present: vec![],
-        dissenting: vec![],
-        explanation: 0,
-        scan: Maybe(None),
-        closing_salt: Maybe(None),
+        ..counted::hand_protocol(seed.into(), [30, papers, invalid, papers - invalid], own, cells)
     }
 }
 
 fn correct(world: &mut World, unit: UnitId, body: &Protocol, target: RecordId) -> Verdict {
-    let keys = [member_key(unit.station, 1), member_key(unit.station, 2)];
-    let mut record = world.draft(Scope::Unit(unit), &[&keys[0], &keys[1]], body);
-    record.supersedes = Maybe(Some(target));
-    let signed = record.sign(&[&keys[0], &keys[1]]).unwrap();
-    world.submit(&Submission::public(signed))
+    world.supersede(Scope::Unit(unit), &version_4::members(unit.station), body, Some(target))
 }
 
 fn remote_opening(counts: [u64; 5], seeds: &[u8]) -> TotalOpening {
-    let openings: Vec<_> = seeds.iter().map(|seed| (Counts::new(vec![0; 5]).unwrap(), blinding_of(*seed, 1))).collect();
-    let (_, sum) = commitment::sum_openings(&openings).unwrap().unwrap();
-    TotalOpening { basis: Basis::Hand as u8, constituency: 1, counts: counts.to_vec(), blinding: Digest(sum.reveal()) }
+    let cells: Vec<_> = seeds.iter().map(|seed| (u32::from(*seed), 1)).collect();
+    counted::opening(1, counts, &cells, Basis::Hand)
 }
 
 fn act(number: &str, issuer: Issuer, effect: ActEffect) -> LegalAct {
@@ -150,7 +123,7 @@ fn with_mobile_box() -> World {
     parts[1].content = codec::encode(&stations);
     let mut election = election_1();
     election.parts = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
-    let mut world = World { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
+    let mut world = World::empty();
     assert_eq!(world.submit(&sign_genesis(&election)), clean());
     for part in parts {
         assert_eq!(world.record(Scope::Election, &[&record_key(1)], &part), clean());
@@ -168,14 +141,8 @@ fn a_mobile_box_is_annulled_alone() {
     let keys = [member_key(1, 1), member_key(1, 2)];
     let keys = [&keys[0], &keys[1]];
     let phase = |phase: Phase, seals: &[&str]| StationPhase {
-        phase: phase as u8,
-        list_total: VOTERS_A_STATION,
-        counters: Counters::default(),
         seals: seals.iter().map(|seal| (*seal).to_owned()).collect(),
-        equipment: vec![],
-        roles: vec![],
-        checkpoint_size_seen: 0,
-        protocol_digest: Maybe(None),
+        ..bare_phase(phase, VOTERS_A_STATION, Counters::default())
     };
     // On the day before, the box leaves with two seals and returns with different ones.
     let place = Scope::Unit(mobile);

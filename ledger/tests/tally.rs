@@ -1,7 +1,5 @@
 //! Tests percentages, successors and margins against brute-force oracles.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use tamga_ledger::kinds::Candidate;

@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
+use tamga_test_support::files::copy_folder;
+use tamga_test_support::files::flip_bit;
+use tamga_test_support::files::read_files;
 
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -13,7 +16,7 @@ use tamga_node::run::{ADDRESSES_FILE, Addresses};
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::{SeededEntropy, random_bytes};
 use tamga_test_support::http::get_blocking as get;
-use tamga_test_support::program::{Process, Program};
+use tamga_test_support::program::Process;
 use tamga_test_support::wait::until_blocking;
 
 use crate::support::Cluster;
@@ -46,13 +49,13 @@ impl Ward {
     fn with_stopped_patient() -> Self {
         let (ward, patient) = Self::open();
         stop(patient, Signal::TERM);
-        copy(&ward.cluster.path(1), &ward.copy("backup"));
+        copy_folder(&ward.cluster.path(1), &ward.copy("backup"));
         let patient = ward.start_with_new_entry();
         ward.wait_for_published(5);
         stop(patient, Signal::TERM);
         // From now on the patient calls the others, but they cannot reach it. So `intact` never becomes outdated.
         ward.configure(1, |config| config.listen.peer.set_port(0));
-        copy(&ward.cluster.path(1), &ward.copy("intact"));
+        copy_folder(&ward.cluster.path(1), &ward.copy("intact"));
         ward
     }
 
@@ -126,7 +129,7 @@ impl Ward {
         assert!(code != 3 || findings.contains_key("identity") && repair.code == 3, "{story}");
         assert!(code == 0 || !repair.out.contains("nothing is damaged"), "{story}");
         assert!(doctor_code == 1 || doctor_code == 2 && code == 2, "{story}");
-        copy(&self.copy("intact"), &self.cluster.path(1));
+        copy_folder(&self.copy("intact"), &self.cluster.path(1));
         (findings, code)
     }
 
@@ -183,20 +186,6 @@ const SETTINGS: [(&str, &str); 12] = [
     ("node-1/data", "node-1/elsewhere"),
 ];
 
-fn copy(from: &Path, to: &Path) {
-    let _ = std::fs::remove_dir_all(to);
-    Program::new("cp").arg("-a").args([from, to]).run_blocking().ended_with(0);
-}
-
-fn read_files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
-    let paths = std::fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path());
-    let read = |path: PathBuf| match std::fs::read(&path) {
-        Ok(bytes) => BTreeMap::from([(path, bytes)]),
-        Err(_) => read_files(&path),
-    };
-    paths.flat_map(read).collect()
-}
-
 /// Returns the status of the node in `data`, or null unless it is serving.
 fn fetch_status(data: &Path) -> Value {
     let fetch = || {
@@ -232,11 +221,11 @@ fn doctor_predicts_what_run_does_for_many_more_seeds() {
 fn doctor_tells_a_damaged_a_restored_and_a_wiped_node_apart() {
     let ward = Ward::with_stopped_patient();
     assert_eq!(ward.assert_prediction("intact").1, 0);
-    crate::flip(&ward.data().join("ledger/entries/00000000.seg"), 300);
+    flip_bit(&ward.data().join("ledger/entries/00000000.seg"), 300);
     assert!(ward.assert_prediction("damaged").0["ledger"].contains("tamga-node repair"));
     std::fs::write(ward.data().join("damaged"), "{}").unwrap();
     assert!(ward.assert_prediction("marked as damaged").0["ledger"].contains("tamga-node repair"));
-    copy(&ward.copy("backup/data"), &ward.data());
+    copy_folder(&ward.copy("backup/data"), &ward.data());
     assert!(ward.assert_prediction("restored").0["identity"].contains("an older copy"));
     std::fs::remove_dir_all(ward.data()).unwrap();
     assert!(ward.assert_prediction("wiped").0["identity"].contains("its disk was lost"));

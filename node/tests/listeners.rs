@@ -1,7 +1,5 @@
 //! Tests the listeners without a core: which certificates are accepted, and the limits on anonymous clients.
 
-#![allow(clippy::unwrap_used, reason = "a test that fails here has found something")]
-
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -1,7 +1,5 @@
 //! Starts whole nodes from their files in one process, queries them over HTTP and gRPC, and stops them.
 
-#![allow(clippy::unwrap_used, reason = "a test that fails here has found something")]
-
 mod listeners;
 #[path = "node/readers.rs"]
 mod readers;
@@ -11,11 +9,11 @@ use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+use tamga_test_support::http::{Answer, ask, found, post, wait_for};
 
 use axum::body::{Body, to_bytes};
 use bytes::Bytes;
 use http::{Response, StatusCode, header};
-use hyper_util::rt::TokioIo;
 use serde_json::Value;
 use support::Cluster;
 use tamga_consensus::{Stream, TcpDialer};
@@ -41,7 +39,7 @@ use tamga_platform::entropy::OsEntropy;
 use tokio::net::TcpStream;
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 use tokio_stream::StreamExt as _;
 use tonic::Streaming;
 use tonic_health::pb::health_check_response::ServingStatus;
@@ -109,63 +107,18 @@ impl RunningNode {
     }
 
     async fn get(&self, path: &str) -> Answer {
-        get(self.addresses.public, path).await
+        ask(self.addresses.public, "GET", path, &[]).await.unwrap()
     }
 
     /// Waits until a checkpoint of at least this size is published here.
     async fn published(&self, size: u64) -> Value {
-        let start = Instant::now();
-        loop {
-            let answer = self.get("/api/v1/checkpoint").await;
-            if answer.status == StatusCode::OK && answer.json()["size"].as_u64() >= Some(size) {
-                return answer.json();
-            }
-            assert!(start.elapsed() < PATIENCE, "nothing of size {size} was published: {}", answer.text());
-            sleep(Duration::from_millis(50)).await;
-        }
+        let is_published = |answer: &Answer| answer.status == 200 && answer.json()["size"].as_u64() >= Some(size);
+        wait_for(self.addresses.public, "/api/v1/checkpoint", is_published).await.json()
     }
 
     fn url(&self) -> String {
         format!("http://{}", self.addresses.public)
     }
-}
-
-struct Answer {
-    status: StatusCode,
-    headers: http::HeaderMap,
-    body: Bytes,
-}
-
-impl Answer {
-    fn text(&self) -> &str {
-        std::str::from_utf8(&self.body).unwrap()
-    }
-
-    fn json(&self) -> Value {
-        serde_json::from_slice(&self.body).unwrap()
-    }
-
-    /// The last part of the problem's type.
-    fn problem(&self) -> String {
-        assert_eq!(self.headers[header::CONTENT_TYPE], "application/problem+json");
-        let json = self.json();
-        assert_eq!(json["status"], self.status.as_u16());
-        json["type"].as_str().unwrap().strip_prefix("urn:tamga:problem:").unwrap().to_owned()
-    }
-}
-
-async fn get(address: SocketAddr, path: &str) -> Answer {
-    request(address, http::Request::get(path)).await
-}
-
-async fn request(address: SocketAddr, builder: http::request::Builder) -> Answer {
-    let stream = TcpStream::connect(address).await.unwrap();
-    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.unwrap();
-    tokio::spawn(connection);
-    let request = builder.header(header::HOST, "node").body(Body::empty()).unwrap();
-    let (parts, body): (http::response::Parts, _) = Response::into_parts(sender.send_request(request).await.unwrap());
-    let body = to_bytes(Body::new(body), 1 << 24).await.unwrap();
-    Answer { status: parts.status, headers: parts.headers, body }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -186,7 +139,7 @@ async fn one_node_publishes_and_answers_every_route() {
     Trust::from_entry(&genesis.body, cluster.trust.election_id()).unwrap();
     let entry = node.get("/api/v1/entries/0").await;
     // Another version of the software may read a body that this one cannot.
-    assert_eq!(entry.headers[header::CACHE_CONTROL], "public, max-age=3600");
+    assert_eq!(entry.header("cache-control").unwrap(), "public, max-age=3600");
     let entry = entry.json();
     assert_eq!((&entry["verdict"], &entry["kind"]["name"]), (&"accepted".into(), &"election".into()));
     assert_eq!(entry["body"]["organisations"][0]["name"], "org-1");
@@ -202,7 +155,7 @@ async fn one_node_publishes_and_answers_every_route() {
         let answer = node.get(&format!("/api/v1/{route}")).await;
         assert_eq!(answer.status, StatusCode::OK);
         assert_eq!(answer.json()["checkpoint"]["origin"], checkpoint["origin"]);
-        assert_eq!(answer.headers[header::ACCESS_CONTROL_ALLOW_ORIGIN], "*");
+        assert_eq!(answer.header("access-control-allow-origin").unwrap(), "*");
     }
     check_grpc(&node, &cluster).await;
     node.stop().await;
@@ -229,7 +182,7 @@ async fn check_tiles(node: &RunningNode, size: u64, entry: &[u8]) {
         ("/tile/confidential/000.p/2", 404, "no-such-tile"),
     ] {
         let answer = node.get(path).await;
-        assert_eq!((answer.status.as_u16(), answer.problem().as_str()), (status, problem), "{path}");
+        assert_eq!((answer.status, answer.problem().as_str()), (status, problem), "{path}");
     }
 }
 
@@ -240,7 +193,7 @@ async fn check_proofs(node: &RunningNode, cluster: &Cluster, size: u64) {
     let proof = node.get(&format!("/api/v1/proofs/consistency?from=1&to={size}")).await;
     assert_eq!(proof.json()["blake3"]["from_root"], proof.json()["blake3"]["to_root"]);
     let receipt = node.get("/api/v1/receipts/0").await;
-    assert_eq!(receipt.headers[header::CONTENT_TYPE], "application/cbor");
+    assert_eq!(receipt.header("content-type").unwrap(), "application/cbor");
     Receipt::from_bytes(&receipt.body).unwrap().verify(&cluster.trust).unwrap();
     let receipt = node.get("/api/v1/receipts/0?format=json").await.json();
     assert_eq!(receipt["leaf"], 0);
@@ -267,19 +220,19 @@ async fn check_problems(node: &RunningNode, size: u64) {
         ("/api/v1/units/1", 404, "no-such-station"),
     ] {
         let answer = node.get(path).await;
-        assert_eq!((answer.status.as_u16(), answer.problem().as_str()), (status, problem), "{path}");
+        assert_eq!((answer.status, answer.problem().as_str()), (status, problem), "{path}");
     }
-    let answer = request(node.addresses.public, http::Request::delete("/checkpoint")).await;
-    assert_eq!((answer.status.as_u16(), answer.problem().as_str()), (405, "wrong-method"));
+    let answer = ask(node.addresses.public, "DELETE", "/checkpoint", &[]).await.unwrap();
+    assert_eq!((answer.status, answer.problem().as_str()), (405, "wrong-method"));
 }
 
 async fn check_admin(node: &RunningNode) {
     let admin = node.addresses.admin;
-    assert_eq!(get(admin, "/healthz").await.text(), "alive\n");
-    assert_eq!(get(admin, "/readyz").await.text(), "ready\n");
-    let status = get(admin, "/status").await.json();
+    assert_eq!(found(admin, "/healthz").await.text(), "alive\n");
+    assert_eq!(found(admin, "/readyz").await.text(), "ready\n");
+    let status = found(admin, "/status").await.json();
     assert_eq!((&status["node"], &status["role"]), (&1.into(), &"leader".into()));
-    assert_eq!(get(admin, "/metrics").await.status, StatusCode::OK);
+    assert_eq!(found(admin, "/metrics").await.status, StatusCode::OK);
 }
 
 async fn check_grpc(node: &RunningNode, cluster: &Cluster) {
@@ -368,8 +321,8 @@ async fn grpc_health_follows_the_node_and_inquiries_cost_the_same_everywhere() {
     for wanted in [tonic::Code::InvalidArgument, tonic::Code::InvalidArgument, tonic::Code::ResourceExhausted] {
         assert_eq!(submission.inquire(ask()).await.unwrap_err().code(), wanted);
     }
-    let over_http = http::Request::post("/api/v1/inquiries").header(header::CONTENT_TYPE, "application/cbor");
-    assert_eq!(request(node.addresses.public, over_http).await.status, StatusCode::TOO_MANY_REQUESTS);
+    let over_http = post(node.addresses.public, "/api/v1/inquiries", "application/cbor", &[]).await.unwrap();
+    assert_eq!(over_http.status, StatusCode::TOO_MANY_REQUESTS);
     let stopping = tokio::spawn(node.stop());
     for service in &mut watched {
         next(service, ServingStatus::NotServing).await;
@@ -514,14 +467,7 @@ async fn a_client_that_resets_its_request_leaves_no_waiter_behind() {
     let node =
         RunningNode::start_with(cluster.config(1), NodeDeps { blocking: Arc::clone(&held) as _, ..deps() }).await;
     node.published(1).await;
-    let waiting = async || get(node.addresses.admin, "/status").await.json()["waiting"].as_u64().unwrap();
-    let until = async |count: u64| {
-        let start = Instant::now();
-        while waiting().await != count {
-            assert!(start.elapsed() < PATIENCE, "never {count} waiting");
-            sleep(Duration::from_millis(10)).await;
-        }
-    };
+    let until = |count: u64| wait_for(node.addresses.admin, "/status", move |status| status.json()["waiting"] == count);
     until(0).await;
     let submission = Bytes::from(std::fs::read(cluster.folder.path().join("genesis.cbor")).unwrap());
     let mut client = SubmissionClient::connect(node.url()).await.unwrap();

@@ -5,9 +5,9 @@
 mod doctor;
 mod support;
 
-use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::process::Stdio;
+use tamga_test_support::files::flip_bit;
 
 use rustix::process::{Pid, Signal, kill_process};
 use sha2::{Digest as _, Sha256};
@@ -161,13 +161,6 @@ fn a_node_with_encrypted_keys_starts_with_its_passphrase_only() {
     }
 }
 
-fn flip(path: &Path, at: u64) {
-    let file = std::fs::OpenOptions::new().read(true).write(true).open(path).unwrap();
-    let mut byte = [0];
-    file.read_exact_at(&mut byte, at).unwrap();
-    file.write_all_at(&[byte[0] ^ 1], at).unwrap();
-}
-
 /// Models `tamga-node run 2>> node.log` on a full disk.
 #[test]
 fn unwritable_log_does_not_stop_the_node() {
@@ -240,7 +233,7 @@ fn leader_that_reads_a_damaged_byte_steps_down_reports_it_and_is_repaired_from_p
 
     // Damage the genesis record, after the segment header, the frame header and the entry's length.
     let file = data(hurt).join("ledger/entries/00000000.seg");
-    flip(&file, 128 + 64 + 2 + 40);
+    flip_bit(&file, 128 + 64 + 2 + 40);
     let answer = genesis(at(hurt));
     assert!(answer.status == 500 && answer.text().contains("urn:tamga:problem:internal"), "{}", answer.text());
     let damaged = "urn:tamga:problem:damaged";

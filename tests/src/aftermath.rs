@@ -1,17 +1,13 @@
 //! The checks at the end of a test, once all nodes are running again.
 
 use crate::copy::Copy;
+use crate::faults::crowd::Crowd;
 use crate::load::AcknowledgedRecord;
 use crate::rehearsal::Rehearsal;
 use std::time::Duration;
-use tamga_client::source::HttpSource;
-use tamga_client::verify::{VerifiedSource, audit};
 
 /// Asserts that no acknowledged record is lost or duplicated, that all nodes publish the same ledger, and that an audit
 /// of one node has no findings.
-///
-/// # Panics
-/// If any of these checks fails.
 pub async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[AcknowledgedRecord]) {
     // Pending promises have a deadline, and every promised record is published long before it.
     for one in acknowledged.iter().filter(|one| one.promise.judged.is_none()) {
@@ -27,12 +23,13 @@ pub async fn nothing_is_lost(rehearsal: &Rehearsal, acknowledged: &[Acknowledged
         assert!(entries.as_ref().is_none_or(|entries| *entries == copy.entries), "node {node}");
         entries = Some(copy.entries);
     }
-    let url = format!("http://{}", rehearsal.public(1));
-    let genesis = *rehearsal.world.trust.election_id();
-    let report = tokio::task::spawn_blocking(move || {
-        let source = HttpSource::new(&url).unwrap();
-        audit(&VerifiedSource::open(&source, &genesis).unwrap(), |_, _| ()).unwrap().report
-    });
-    let report = report.await.unwrap();
+    let report = rehearsal.audit().await.report;
     assert!(report.ok, "{:?}", report.findings);
+}
+
+/// Stops a crowd, and asserts that its history is linearizable and that [nothing is lost](nothing_is_lost).
+pub async fn check_crowd(rehearsal: &Rehearsal, crowd: Crowd) {
+    let chronicle = crowd.finish().await;
+    chronicle.is_linearizable();
+    nothing_is_lost(rehearsal, &chronicle.acknowledged).await;
 }

@@ -13,6 +13,9 @@ use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
+use tamga_test_election::bodies::case_step;
+use tamga_test_election::bodies::custody_event;
+use tamga_test_election::version_4::legal_act;
 
 /// A summary of a test election day, for use in assertions.
 #[derive(Debug)]
@@ -132,7 +135,7 @@ pub async fn enter_equipment(rehearsal: &Rehearsal) {
         (modem, EquipmentKind::Modem, CustodyEvent::Lose, &[], 0),
     ] {
         let seals = seals.iter().map(|seal| (*seal).to_owned()).collect();
-        custody(rehearsal, 1, Custody { seals, checks, ..piece(serial, item, event) }).await;
+        custody(rehearsal, 1, Custody { seals, checks, ..custody_event(item, serial, event) }).await;
     }
 }
 
@@ -141,21 +144,7 @@ pub async fn enter_equipment(rehearsal: &Rehearsal) {
 /// # Panics
 /// If the record is rejected.
 pub async fn enter_printer(rehearsal: &Rehearsal) {
-    custody(rehearsal, 2, piece(SERIALS[2], EquipmentKind::Printer, CustodyEvent::Enter)).await;
-}
-
-fn piece(serial: &str, item: EquipmentKind, event: CustodyEvent) -> Custody {
-    Custody {
-        item: item as u8,
-        serial: serial.to_owned(),
-        event: event as u8,
-        from: Maybe(None),
-        to: Maybe(None),
-        seals: Vec::new(),
-        checks: 0,
-        place: String::new(),
-        key: Maybe(None),
-    }
+    custody(rehearsal, 2, custody_event(EquipmentKind::Printer, SERIALS[2], CustodyEvent::Enter)).await;
 }
 
 /// Submits a custody record signed by two members of the station's unit.
@@ -173,14 +162,11 @@ async fn court(rehearsal: &Rehearsal) {
     let record_builder = &world.record_builder;
     let commission = sign::public_key(&world.commission);
     let act = |number: &str, issuer: Issuer, effect: ActEffect| LegalAct {
-        number: number.to_owned(),
         date: "2025-12-03".to_owned(),
-        issuer: issuer as u8,
         issuer_number: 2,
-        effect,
-        effective_ms: 0,
         final_act: u8::from(issuer > Issuer::Central),
         document: Digest([7; 32]),
+        ..legal_act(number, issuer, effect)
     };
     let scope = Scope::Unit(unit(2));
     let annul =
@@ -188,15 +174,8 @@ async fn court(rehearsal: &Rehearsal) {
     let annul = annul.sign(&[&world.commission]).unwrap();
     let annulled = annul.signed.id();
     rehearsal.accepted(&annul).await;
-    let complaint = Case {
-        category: 1,
-        state: CaseState::Filed as u8,
-        opened_by: Maybe(None),
-        deadline_ms: 0,
-        target: Maybe(Some(annulled)),
-        act: Maybe(None),
-        document: Digest([8; 32]),
-    };
+    let complaint =
+        Case { target: Maybe(Some(annulled)), document: Digest([8; 32]), ..case_step(CaseState::Filed, None) };
     let complaint = record_builder.case(commission, scope, &complaint).unwrap().sign(&[&world.commission]).unwrap();
     rehearsal.accepted(&complaint).await;
     let cancel = act("17", Issuer::Court, ActEffect::Cancel { act: annulled });

@@ -4,8 +4,6 @@ use crate::Rehearsal;
 use ed25519_dalek::SigningKey;
 use std::sync::Arc;
 use tamga_client::holder::{Holder, HolderKeys};
-use tamga_client::source::HttpSource;
-use tamga_client::verify::{VerifiedSource, audit};
 use tamga_ledger::kinds::Holders;
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::OsDisk;
@@ -30,12 +28,7 @@ pub async fn appoint_holders(rehearsal: &Rehearsal) {
     let signers: Vec<&SigningKey> = organisations.iter().map(|one| &one.record).collect();
     let record = builder.write(Scope::Election, &signers, &Holders { threshold: 2, holders }).unwrap();
     rehearsal.published(1, rehearsal.accepted(&record).await.leaf.get() + 1).await;
-    let url = format!("http://{}", rehearsal.public(1));
-    let state = tokio::task::spawn_blocking(move || {
-        let source = HttpSource::new(&url).unwrap();
-        audit(&VerifiedSource::open(&source, &id).unwrap(), |_, _| ()).unwrap().state
-    });
-    let state = state.await.unwrap();
+    let state = rehearsal.audit().await.state;
     for (keys, folder) in keys.into_iter().zip(&folders) {
         let holder = Holder::open(keys, &state, Arc::new(OsDisk), folder).unwrap();
         rehearsal.accepted(&holder.key_test(builder, &state).unwrap()).await;

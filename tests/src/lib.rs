@@ -78,5 +78,5 @@ pub mod station;
 pub mod world;
 
 pub use rehearsal::Rehearsal;
-pub use tamga_test_support::{http, wait};
+pub use tamga_test_support::{files, http, wait};
 pub use world::{Plan, Voter, World};

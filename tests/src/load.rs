@@ -60,9 +60,6 @@ impl Load {
     }
 
     /// Waits until `count` more records have been acknowledged.
-    ///
-    /// # Panics
-    /// If the wait times out.
     pub async fn more(&self, count: usize) {
         let due = self.acknowledged() + count;
         until("acknowledged records", async || {

@@ -154,9 +154,6 @@ struct Node {
 impl Reader {
     /// Creates a simulated reader of the manual. Its working folder is empty, and `tamga` and `tamga-node` are on its
     /// PATH.
-    ///
-    /// # Panics
-    /// If the programs cannot be built.
     #[must_use]
     pub fn new() -> Self {
         let folder = tempfile::tempdir().unwrap();
@@ -172,9 +169,6 @@ impl Reader {
     }
 
     /// Puts a program on the PATH.
-    ///
-    /// # Panics
-    /// If the link cannot be created.
     pub fn add_program(&self, program: &Path) {
         let link = self.folder.path().join("programs").join(program.file_name().unwrap());
         if !link.exists() {
@@ -189,9 +183,6 @@ impl Reader {
     }
 
     /// Sets a shell variable. For example, setting `TAMGA_PASSPHRASE` avoids the passphrase prompt.
-    ///
-    /// # Panics
-    /// If the shell's state file cannot be updated.
     pub fn set(&self, name: &str, value: &str) {
         let state =
             std::fs::read_to_string(self.state()).unwrap_or_else(|_| format!("cd '{}'\n", self.desk().display()));
@@ -201,9 +192,6 @@ impl Reader {
 
     /// Copies a file or folder from the repository to the same relative path in the working directory of the commands
     /// under test.
-    ///
-    /// # Panics
-    /// If the copy fails.
     pub fn copy_from_repository(&self, path: &str) {
         let to = self.desk().join(path);
         std::fs::create_dir_all(to.parent().unwrap()).unwrap();
@@ -222,9 +210,6 @@ impl Reader {
 
     /// Fills in the placeholders in a file that a command has created. It uses the same values as for the placeholders
     /// in commands.
-    ///
-    /// # Panics
-    /// If the file cannot be read or written.
     pub fn substitute_in_file(&self, file: &str) {
         let path = self.desk().join(file);
         let text = std::fs::read_to_string(&path).unwrap();
@@ -236,9 +221,6 @@ impl Reader {
     }
 
     /// Replaces the given fixed ports with free ones, because another test may be using the fixed ports.
-    ///
-    /// # Panics
-    /// If no port is free.
     pub fn use_free_ports(&mut self, before: &str, ports: &[&str]) {
         for port in ports {
             let free = ReservedPort::new().unwrap();
@@ -289,9 +271,6 @@ impl Reader {
     ///
     /// # Errors
     /// Returns the page, line and output if the command does not do what the page says.
-    ///
-    /// # Panics
-    /// If no shell can be started.
     pub async fn run_step(&mut self, step: &Step) -> Result<ProgramOutput, String> {
         let command = self.fill_placeholders(&step.command);
         // Build the node only for pages that need it, because it takes the longest.

@@ -17,9 +17,6 @@ pub const WITHIN: Duration = Duration::from_secs(60);
 const ASKER: &str = env!("CARGO_PKG_NAME");
 
 /// Returns the path of `tamga-node`, which is built once per test process.
-///
-/// # Panics
-/// If it cannot be built.
 #[must_use]
 pub fn tamga_node() -> PathBuf {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
@@ -34,9 +31,6 @@ pub(crate) fn tamga_node_sha256() -> Digest {
 }
 
 /// Returns the path of `tamga`, which is built once per test process.
-///
-/// # Panics
-/// If it cannot be built.
 #[must_use]
 pub fn tamga() -> PathBuf {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
@@ -44,9 +38,6 @@ pub fn tamga() -> PathBuf {
 }
 
 /// Returns the path of `tamga-planted`, which is built once per test process.
-///
-/// # Panics
-/// If it cannot be built.
 #[must_use]
 pub fn tamga_planted() -> PathBuf {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
@@ -54,26 +45,17 @@ pub fn tamga_planted() -> PathBuf {
 }
 
 /// Builds an example of `tamga-device`, and returns its path.
-///
-/// # Panics
-/// If it cannot be built.
 #[must_use]
 pub fn device_example(name: &str) -> PathBuf {
     cluster::program(ASKER, "tamga-device", &format!("examples/{name}")).unwrap()
 }
 
 /// Runs a program until it exits.
-///
-/// # Panics
-/// If it cannot be started, or does not exit in time.
 pub async fn run(binary: PathBuf, arguments: &[&str]) -> ProgramOutput {
     Program::new(binary).args(arguments).within(WITHIN).run().await
 }
 
 /// Runs a script of `tests/browser` that starts the programs itself. Its screenshots go to `target/SCREENSHOTS`.
-///
-/// # Panics
-/// If the script fails.
 pub async fn play_in_browser(script: &str, screenshots: &str) {
     let paths = [tamga(), tamga_node(), chromium(), repository_path("target").join(screenshots)];
     Program::from_browser_script(script).args(paths).check().await;

@@ -10,11 +10,12 @@ use crate::world::{Plan, STATIONS, Voter, World};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 use tamga_client::author::standby_cosigner_name;
 use tamga_client::device::{
     DeviceClient, DeviceOptions, NodeEndpoint, SubmitOutcome, TcpDial, Transport, VerifiedBytes,
 };
+use tamga_client::source::HttpSource;
+use tamga_client::verify::{AuditOutcome, VerifiedSource, audit};
 use tamga_ledger::history::History;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Governance;
@@ -64,9 +65,6 @@ pub struct Rehearsal {
 impl Rehearsal {
     /// Starts a cluster and waits until it is ready. The ledger then holds the genesis record and one record from each
     /// node that identifies its software build.
-    ///
-    /// # Panics
-    /// If the cluster does not start.
     pub async fn start(plan: Plan) -> Self {
         let ground = SmallRaftLog { executable_sha256: Some(program::tamga_node_sha256()) };
         Self::start_with(plan, Arc::new(ground), &program::tamga_node()).await
@@ -74,9 +72,6 @@ impl Rehearsal {
 
     /// Like [`start`](Self::start), but runs the nodes in the given environment instead of directly on the loopback
     /// interface.
-    ///
-    /// # Panics
-    /// If the cluster does not start.
     pub async fn start_on(plan: Plan, ground: Arc<dyn Ground>) -> Self {
         Self::start_with(plan, ground, &program::tamga_node()).await
     }
@@ -189,18 +184,12 @@ impl Rehearsal {
     }
 
     /// Returns a node's process.
-    ///
-    /// # Panics
-    /// If there is no such node.
     #[must_use]
     pub fn node(&self, id: u32) -> &NodeProcess {
         &self.cluster.nodes[id as usize - 1]
     }
 
     /// Returns a node's process, so that it can be killed or restarted.
-    ///
-    /// # Panics
-    /// If there is no such node.
     pub fn node_mut(&mut self, id: u32) -> &mut NodeProcess {
         &mut self.cluster.nodes[id as usize - 1]
     }
@@ -216,28 +205,25 @@ impl Rehearsal {
         self.node(id).data.clone()
     }
 
+    /// Returns the path of a node's `node.toml`.
+    #[must_use]
+    pub fn config_file(&self, id: u32) -> String {
+        self.data(id).with_file_name("node.toml").to_str().unwrap().to_owned()
+    }
+
     /// Returns a node's log.
-    ///
-    /// # Panics
-    /// If its log cannot be read.
     #[must_use]
     pub fn log(&self, id: u32) -> String {
         String::from_utf8_lossy(&std::fs::read(&self.node(id).log).unwrap()).into_owned()
     }
 
     /// Restarts a node and waits until it is ready.
-    ///
-    /// # Panics
-    /// If it does not become ready.
     pub async fn restart(&mut self, id: u32) {
         self.node_mut(id).restart().unwrap();
         self.serves(id).await;
     }
 
     /// Waits until a node that was just started is ready.
-    ///
-    /// # Panics
-    /// If it does not become ready.
     pub async fn serves(&mut self, id: u32) {
         let node = self.node_mut(id);
         until("a node to serve", async || {
@@ -253,9 +239,6 @@ impl Rehearsal {
     }
 
     /// Pins each node's public address in its configuration, so that clients can still find it after a restart.
-    ///
-    /// # Panics
-    /// If a configuration cannot be written.
     pub fn keep_addresses(&self) {
         for node in &self.cluster.nodes {
             node.configure(|config| config.listen.public = node.public_address()).unwrap();
@@ -263,9 +246,6 @@ impl Rehearsal {
     }
 
     /// Builds a decision signed by all organisations. Each signs separately, and the signatures are then merged.
-    ///
-    /// # Panics
-    /// If the record cannot be built.
     #[must_use]
     pub fn decision(&self, change: &Governance) -> Submission {
         let organisations = &self.founded.organisations;
@@ -277,9 +257,6 @@ impl Rehearsal {
 
     /// Generates keys for a node that replaces node `old`. The new node cosigns with its organisation's standby key,
     /// which the trust policy has listed from the start.
-    ///
-    /// # Panics
-    /// If there is no such organisation.
     #[must_use]
     pub fn successor(&self, id: u32, old: u32) -> GeneratedNode {
         let organisation = &self.founded.organisations[old as usize - 1];
@@ -290,9 +267,6 @@ impl Rehearsal {
     }
 
     /// Starts a new node that knows only the address of node 1.
-    ///
-    /// # Panics
-    /// If it does not start.
     pub fn join(&mut self, node: &GeneratedNode) {
         let peers = vec![Peer { id: 1, address: self.node(1).config().unwrap().listen.peer.to_string() }];
         let folder = self.folder().to_owned();
@@ -305,9 +279,6 @@ impl Rehearsal {
     }
 
     /// Restarts all nodes and waits until they are ready.
-    ///
-    /// # Panics
-    /// If a node does not become ready.
     pub async fn power_back(&mut self) {
         self.cluster.nodes.iter_mut().for_each(|node| node.restart().unwrap());
         for id in self.ids() {
@@ -321,13 +292,33 @@ impl Rehearsal {
         self.node(id).public_address()
     }
 
+    /// Returns the URL of a node's public listener.
+    #[must_use]
+    pub fn url(&self, id: u32) -> String {
+        format!("http://{}", self.public(id))
+    }
+
+    /// Runs `tamga --json` with these arguments and the election's digest.
+    pub async fn tamga(&self, arguments: &[&str]) -> program::ProgramOutput {
+        let genesis = self.world.trust.election_id().to_string();
+        program::run(program::tamga(), &[arguments, &["--genesis", &genesis, "--json"]].concat()).await
+    }
+
+    /// Audits what node 1 has published.
+    pub async fn audit(&self) -> AuditOutcome {
+        let url = self.url(1);
+        let genesis = *self.world.trust.election_id();
+        let run = move || audit(&VerifiedSource::open(&HttpSource::new(&url).unwrap(), &genesis).unwrap(), |_, _| ());
+        tokio::task::spawn_blocking(run).await.unwrap().unwrap()
+    }
+
     /// Returns a client that uses all nodes, starting with `first`.
     ///
     /// # Panics
     /// If the cluster has no node with that id. Ids start at 1.
     #[must_use]
     pub fn client(&self, first: u32) -> DeviceClient {
-        let mut endpoints: Vec<NodeEndpoint> = self.ids().map(|id| self.endpoint(id)).collect();
+        let mut endpoints: Vec<NodeEndpoint> = self.ids().map(|id| self.endpoint_of(id)).collect();
         endpoints.rotate_left(first as usize - 1);
         self.client_of(&endpoints)
     }
@@ -338,21 +329,22 @@ impl Rehearsal {
     /// If the cluster has no node with that id. Ids start at 1.
     #[must_use]
     pub fn client_alone(&self, id: u32) -> DeviceClient {
-        self.client_of(&[self.endpoint(id)])
-    }
-
-    fn endpoint(&self, id: u32) -> NodeEndpoint {
-        NodeEndpoint { node: id, address: self.public(id).to_string(), transport: Transport::Tls }
+        self.client_of(&[self.endpoint_of(id)])
     }
 
     /// Returns the endpoint at which clients reach a node.
     #[must_use]
     pub fn endpoint_of(&self, id: u32) -> NodeEndpoint {
-        self.endpoint(id)
+        NodeEndpoint { node: id, address: self.public(id).to_string(), transport: Transport::Tls }
     }
 
     fn client_of(&self, endpoints: &[NodeEndpoint]) -> DeviceClient {
-        let options = DeviceOptions { deadline: wait::GENEROUS, ..DeviceOptions::default() };
+        self.client_with(endpoints, DeviceOptions { deadline: wait::GENEROUS, ..DeviceOptions::default() })
+    }
+
+    /// Returns a client that uses these endpoints with its own options.
+    #[must_use]
+    pub fn client_with(&self, endpoints: &[NodeEndpoint], options: DeviceOptions) -> DeviceClient {
         let trust = Arc::clone(&self.world.trust);
         DeviceClient::new(trust, endpoints, options, Arc::new(TcpDial), Arc::new(OsEntropy)).unwrap()
     }
@@ -386,9 +378,6 @@ impl Rehearsal {
     }
 
     /// Fetches a record's receipt from any node.
-    ///
-    /// # Panics
-    /// If no receipt arrives in time.
     pub async fn receipt(&self, record: &Submission, judged: &Judgement) -> VerifiedBytes {
         self.client(1).receipt_at(&record.signed.id(), judged.leaf, wait::GENEROUS).await.unwrap()
     }
@@ -414,17 +403,11 @@ impl Rehearsal {
     }
 
     /// Returns the number of entries that a node has applied.
-    ///
-    /// # Panics
-    /// If it does not answer.
     pub async fn applied(&self, id: u32) -> u64 {
         self.status(id).await.unwrap()["applied_size"].as_u64().unwrap()
     }
 
     /// Waits until the nodes in `among` agree on a leader, and returns its id. The leader must itself be in `among`.
-    ///
-    /// # Panics
-    /// If they do not agree in time.
     pub async fn leader(&self, among: impl IntoIterator<Item = u32>) -> u32 {
         let among: Vec<u32> = among.into_iter().collect();
         until("one leader", async || {
@@ -478,9 +461,6 @@ impl Rehearsal {
     }
 
     /// Waits until a node has published at least `size` entries.
-    ///
-    /// # Panics
-    /// If the wait times out.
     pub async fn published(&self, id: u32, size: u64) -> VerifiedCheckpoint {
         until("a published checkpoint", async || {
             let checkpoint = self.checkpoint(id).await?;
@@ -492,9 +472,6 @@ impl Rehearsal {
 
     /// Waits until the given nodes have published all their applied entries and serve the same checkpoint. Returns that
     /// checkpoint.
-    ///
-    /// # Panics
-    /// If they do not agree in time.
     pub async fn agreed(&self, among: impl IntoIterator<Item = u32>) -> VerifiedCheckpoint {
         let among: Vec<u32> = among.into_iter().collect();
         until("all nodes to publish the same", async || {
@@ -518,9 +495,6 @@ impl Rehearsal {
     /// Like [`agreed`](Self::agreed) for all nodes, but also waits until node `id` shows every signature.
     ///
     /// Signatures that the quorum did not need arrive later. Until then, two reads of the same checkpoint can differ.
-    ///
-    /// # Panics
-    /// If a signature does not arrive in time.
     pub async fn signed_by_all(&self, id: u32) -> VerifiedCheckpoint {
         self.agreed(self.ids()).await;
         // Each node signs twice: for its organisation and with the log's key.
@@ -581,6 +555,3 @@ pub async fn refused(client: &DeviceClient, record: &Submission) -> NodeRefusal 
         SubmitOutcome::Promised { promise, .. } => panic!("it was taken: {promise:?}"),
     }
 }
-
-/// The time that a test waits before it concludes that something will not happen.
-pub const STILL: Duration = Duration::from_secs(3);

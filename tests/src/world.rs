@@ -20,9 +20,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, RollLeaf, Tag};
 use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{
-    AttestedVoter, Candidate, Constituency, Decree, DefinitionPart, KeyGrant, OfficialHour, SeatRule, Station, Title,
+    AttestedVoter, Candidate, Constituency, Decree, DefinitionPart, KeyGrant, OfficialHour, SeatRule, Station,
 };
-use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::TreeHead;
@@ -33,6 +32,8 @@ use tamga_simulations::blueprint::Blueprint;
 use tamga_simulations::cluster::{FoundedElection, found_with_organisations};
 use tamga_simulations::definition::form;
 use tamga_simulations::keys::{AuthorKeys, MEMBER_QUORUM};
+use tamga_test_election::title;
+pub use tamga_test_election::unit;
 
 /// The test stations, as (station number, constituency number). The constituency is 0 if the station has none.
 pub const STATIONS: [(u32, u32); 5] = [(1, 1), (2, 1), (3, 2), (4, 2), (5, 0)];
@@ -173,18 +174,12 @@ impl World {
     }
 
     /// Returns the records that define the election, in order.
-    ///
-    /// # Panics
-    /// Does not panic in practice.
     #[must_use]
     pub fn definition_records(&self) -> Vec<Submission> {
         self.record_builder.definition(&self.commission, &self.parts).unwrap()
     }
 
     /// Returns the records that register every author's key.
-    ///
-    /// # Panics
-    /// Does not panic in practice.
     #[must_use]
     pub fn key_records(&self) -> Vec<Submission> {
         let election = *self.trust.election_id();
@@ -197,9 +192,6 @@ impl World {
     }
 
     /// Returns the roll records of all ordinary stations.
-    ///
-    /// # Panics
-    /// Does not panic in practice.
     #[must_use]
     pub fn roll_records(&self) -> Vec<Submission> {
         let ordinary = STATIONS.iter().filter(|(_, constituency)| *constituency != 0);
@@ -211,18 +203,12 @@ impl World {
     }
 
     /// Returns the Roll seal for `head`, which must be the head of a checkpoint.
-    ///
-    /// # Panics
-    /// Does not panic in practice.
     #[must_use]
     pub fn roll_seal(&self, head: &TreeHead) -> Submission {
         self.record_builder.seal(&self.commission, &roll_seal(head)).unwrap()
     }
 
     /// Returns the phase report that opens a station (its "zero report").
-    ///
-    /// # Panics
-    /// Does not panic in practice.
     #[must_use]
     pub fn opening(&self, station: u32) -> Submission {
         let members = self.keys.members(station);
@@ -242,18 +228,12 @@ impl World {
     }
 
     /// Returns the simulated station with this number.
-    ///
-    /// # Panics
-    /// If there is no such station.
     #[must_use]
     pub fn desk(&self, station: u32) -> &Desk {
         &self.desks[station as usize - 1]
     }
 
     /// Returns a voter's tag.
-    ///
-    /// # Panics
-    /// Does not panic in practice.
     #[must_use]
     pub fn tag(&self, voter: Voter) -> Tag {
         let number = PERSONAL_NUMBER_FIRST + u64::from(voter.home) * 1_000_000 + u64::from(voter.number);
@@ -261,9 +241,6 @@ impl World {
     }
 
     /// Builds the identification of a voter at a station's device, with a fresh attestation from the registry.
-    ///
-    /// # Panics
-    /// Does not panic in practice.
     #[must_use]
     pub fn identification(&self, station: u32, voter: Voter) -> Submission {
         let device = self.keys.device(station);
@@ -291,20 +268,10 @@ impl World {
     }
 }
 
-/// Returns a station's only unit.
-#[must_use]
-pub const fn unit(station: u32) -> UnitId {
-    UnitId { station, unit: 1 }
-}
-
 /// Returns a station's constituency, or 0 if it has none.
 #[must_use]
 pub fn constituency_of(station: u32) -> u32 {
     STATIONS.iter().find(|(number, _)| *number == station).map_or(0, |(_, constituency)| *constituency)
-}
-
-fn title(text: &str) -> Title {
-    Title { ky: text.to_owned(), ru: text.to_owned(), en: text.to_owned() }
 }
 
 fn definition_plan(plan: &Plan, now_ms: u64) -> DefinitionPlan {

@@ -21,7 +21,7 @@ async fn receipts_and_bundles_verify_without_webcrypto() {
     let judged = rehearsal.accepted(&act.sign(&[&world.commission]).unwrap()).await;
     rehearsal.published(1, judged.leaf.get() + 1).await;
 
-    let node = format!("http://{}", rehearsal.public(1));
+    let node = rehearsal.url(1);
     let election = world.trust.election_id().to_string();
     let file = |name: &str| rehearsal.folder().join(name).display().to_string();
     let [receipt, bundle, mirror, plan_file] = ["receipt.tamga", "bundle.tamga", "mirror", "plan.json"].map(file);

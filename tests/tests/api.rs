@@ -1,8 +1,6 @@
 //! Tests the HTTP API against a running cluster: pagination, ETags, compression, rate limits, problem responses, and
 //! conformance to the OpenAPI document.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -10,7 +8,6 @@ use std::time::Duration;
 use tamga_node::proto::GetDocumentRequest;
 use tamga_node::proto::reading_client::ReadingClient;
 use tamga_tests::http::{self, Answer};
-use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, day};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
@@ -41,11 +38,7 @@ async fn api_serves_a_whole_election_day_with_pagination() {
 
 /// Waits until the API's lists, which are updated in the background, have reached `size`.
 async fn lists_have_come_up_to(address: SocketAddr, size: u64) {
-    until("the lists to have come up to the checkpoint", async || {
-        let lists = http::found(address, "/api/v1/irregularities").await.json();
-        if lists["covered_size"] == json!(size) { Ok(()) } else { Err(lists["covered_size"].to_string()) }
-    })
-    .await;
+    http::wait_for(address, "/api/v1/irregularities", |lists| lists.json()["covered_size"] == size).await;
 }
 
 /// Cached responses bypass the router, but HEAD requests never do. Both paths must give the same answer.
@@ -345,11 +338,9 @@ async fn irregularities_name_what_was_refused(address: SocketAddr, leaf: u64) {
 
 async fn problem_of(address: SocketAddr, path: &str) -> (u16, String) {
     let answer = http::get(address, path).await.unwrap();
-    assert_eq!(answer.header("content-type"), Some("application/problem+json"), "{path}: {answer:?}");
-    let problem = answer.json();
     let instance = format!("urn:tamga:request:{}", answer.header("x-request-id").unwrap());
-    assert_eq!(problem["instance"], json!(instance), "a problem can be found again in the node's log");
-    (answer.status, problem["type"].as_str().unwrap().rsplit(':').next().unwrap().to_owned())
+    assert_eq!(answer.json()["instance"], json!(instance), "a problem can be found again in the node's log");
+    (answer.status, answer.problem())
 }
 
 async fn ranges_are_bounded(address: SocketAddr) {

@@ -3,8 +3,6 @@
 //!
 //! With `TAMGA_GALLERY=1`, screenshots are saved in `target/browser/`.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use serde_json::{Map, Value, json};
@@ -15,6 +13,7 @@ use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_test_election::tools;
+use tamga_test_election::version_4::legal_act;
 use tamga_tests::program::{Program, play_in_browser, repository_path, run, tamga};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter, day, http};
@@ -25,7 +24,7 @@ async fn site_can_be_read_and_verified_in_a_browser() {
     let chromium = tools::chromium();
     let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
     day::enter_equipment(&rehearsal).await;
-    let nodes: Vec<String> = rehearsal.ids().map(|id| format!("http://{}", rehearsal.public(id))).collect();
+    let nodes: Vec<String> = rehearsal.ids().map(|id| rehearsal.url(id)).collect();
     let pictures = Pictures { folder: rehearsal.folder() };
     let seen = json!({ "nodes": nodes, "chromium": chromium });
     let voted = day::vote(&rehearsal).await;
@@ -136,14 +135,11 @@ impl Pictures<'_> {
 async fn annul(rehearsal: &Rehearsal) {
     let world = &rehearsal.world;
     let act = LegalAct {
-        number: "12/3".to_owned(),
         date: "2025-12-05".to_owned(),
-        issuer: Issuer::Court as u8,
         issuer_number: 2,
-        effect: ActEffect::Annul,
-        effective_ms: 0,
         final_act: 0,
         document: Digest([9; 32]),
+        ..legal_act("12/3", Issuer::Court, ActEffect::Annul)
     };
     let act = world.record_builder.legal_act(&[public_key(&world.commission)], Scope::Station(1), &act).unwrap();
     let judged = rehearsal.accepted(&act.sign(&[&world.commission]).unwrap()).await;
@@ -159,7 +155,7 @@ async fn station_day_works_by_keyboard_while_each_component_fails_once() {
 
 /// Writes court bundles with `tamga bundle`, and invalid ones that must be rejected, to the rehearsal's folder.
 async fn court_files(rehearsal: &Rehearsal, receipt: &[u8]) -> Value {
-    let url = format!("http://{}", rehearsal.public(1));
+    let url = rehearsal.url(1);
     let id = rehearsal.world.trust.election_id().to_string();
     let entry = tamga_ledger::receipt::Receipt::from_bytes(receipt).unwrap().entry;
     let record = tamga_ledger::entry::Entry::from_bytes(&entry).unwrap().record_id().to_string();

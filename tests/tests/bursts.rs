@@ -1,15 +1,13 @@
 //! Submits bursts of identifications on streams, where a node signs promises in batches.
 
 use futures::future::join_all;
-use std::sync::Arc;
-use tamga_client::device::{DeviceClient, DeviceOptions, SubmitOutcome, TcpDial};
+use tamga_client::device::{DeviceClient, DeviceOptions, SubmitOutcome};
 use tamga_ledger::codec;
 use tamga_ledger::kinds::RotationReason;
 use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise};
 use tamga_ledger::sign::{SignedMessage, public_key};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_platform::entropy::OsEntropy;
 use tamga_tests::rehearsal::judged;
 use tamga_tests::wait::GENEROUS;
 use tamga_tests::world::Voter;
@@ -34,8 +32,7 @@ async fn submit_together(client: &DeviceClient, records: &[Submission]) -> Vec<S
 /// Creates a client for node 1 that waits for verdicts even on a busy machine.
 fn patient_client(rehearsal: &Rehearsal) -> DeviceClient {
     let options = DeviceOptions { wait: GENEROUS, deadline: 2 * GENEROUS, ..DeviceOptions::default() };
-    let trust = Arc::clone(&rehearsal.world.trust);
-    DeviceClient::new(trust, &[rehearsal.endpoint_of(1)], options, Arc::new(TcpDial), Arc::new(OsEntropy)).unwrap()
+    rehearsal.client_with(&[rehearsal.endpoint_of(1)], options)
 }
 
 #[tokio::test(flavor = "multi_thread")]

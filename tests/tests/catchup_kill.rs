@@ -1,8 +1,6 @@
 //! A node that has been away for too long is killed repeatedly while it fetches entries from its peers. It resumes
 //! where it stopped each time, and ends up with the same ledger.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::io;
 use std::path::Path;
 use std::sync::Arc;

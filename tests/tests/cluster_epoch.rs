@@ -2,8 +2,6 @@
 //! form again. The organisations decide that the two survivors start a new cluster epoch from the last published size.
 //! Later records are resubmitted, new nodes join, and the published tree continues unchanged.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use tamga_client::author::{IdentificationFacts, node_add, release};
@@ -43,12 +41,8 @@ async fn decided(desk: &Desk<'_>, name: &str, voters: &[&str]) -> (String, serde
     (record, drafted)
 }
 
-fn config_file(rehearsal: &Rehearsal, node: u32) -> String {
-    rehearsal.data(node).parent().unwrap().join("node.toml").to_str().unwrap().to_owned()
-}
-
 async fn recover(rehearsal: &Rehearsal, node: u32, decision: &str) -> ProgramOutput {
-    run(tamga_node(), &["recover", "--config", &config_file(rehearsal, node), "--decision", decision, "--json"]).await
+    run(tamga_node(), &["recover", "--config", &rehearsal.config_file(node), "--decision", decision, "--json"]).await
 }
 
 /// Installs the organisation's standby key, as an operator would once the node's own key may no longer sign.
@@ -76,7 +70,7 @@ async fn join(rehearsal: &mut Rehearsal, node: &GeneratedNode, epoch: u32) {
     rehearsal.node_mut(id).kill().await;
     let mut config = rehearsal.node(id).config().unwrap();
     config.cluster_epoch = Some(epoch);
-    provision::write_config(&OsDisk, Path::new(&config_file(rehearsal, id)), &config).unwrap();
+    provision::write_config(&OsDisk, Path::new(&rehearsal.config_file(id)), &config).unwrap();
     rehearsal.node_mut(id).restart().unwrap();
 }
 
@@ -139,7 +133,7 @@ async fn cluster_that_lost_its_majority_recovers_from_the_published_ledger() {
     let unnamed = recover(&rehearsal, 4, &decision).await.ended_with(1);
     assert!(unnamed.err.contains("does not name node 4"), "{unnamed:?}");
 
-    let config = config_file(&rehearsal, 1);
+    let config = rehearsal.config_file(1);
     let standing = run(tamga_node(), &["standing", "--config", &config, "--json"]).await.ended_with(0).json();
     assert_eq!(standing["published_size"], published.size.get(), "{standing:#}");
     assert!(standing["size"].as_u64().unwrap() >= published.size.get() + 10, "{standing:#}");
@@ -156,7 +150,7 @@ async fn cluster_that_lost_its_majority_recovers_from_the_published_ledger() {
         let again = recover(&rehearsal, node, &other).await.ended_with(1);
         assert!(again.err.contains("by another decision already"), "{again:?}");
         // Repeat the recovery with the manual's commands. Nothing is done twice.
-        reader.substitute("node.toml", &config_file(&rehearsal, node));
+        reader.substitute("node.toml", &rehearsal.config_file(node));
         for step in steps.iter().filter(|step| step.command.starts_with("tamga-node")) {
             reader.follow_step(step).await;
         }
@@ -244,7 +238,7 @@ async fn cluster_that_lost_its_majority_recovers_from_the_published_ledger() {
     rehearsal.node_mut(4).kill().await;
 
     // And a court needs nothing but the election id.
-    let url = format!("http://{}", rehearsal.public(7));
+    let url = rehearsal.url(7);
     let genesis = Desk::new(&rehearsal).genesis;
     run(tamga(), &["--json", "audit", &url, "--genesis", &genesis]).await.ended_with(0);
 }

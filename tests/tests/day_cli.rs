@@ -1,8 +1,6 @@
 //! A commission runs its whole day with the programs against running nodes: keys, custody, phases, a void, protocols,
 //! copies and tables.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use futures::future::join_all;

@@ -15,6 +15,7 @@ use tamga_ledger::sign::public_key;
 use tamga_platform::disk::OsDisk;
 use tamga_test_election::version_4::legal_act;
 use tamga_tests::desk::Desk;
+use tamga_tests::http::wait_for;
 use tamga_tests::http::{ask, found, get};
 use tamga_tests::program::{ProgramOutput, tamga_node};
 use tamga_tests::wait::until;
@@ -61,11 +62,8 @@ async fn audit(desk: &Desk<'_>, place: &str) -> Value {
 }
 
 async fn until_served(rehearsal: &Rehearsal, node: u32, file: &[u8]) {
-    until("the node to serve the file", async || {
-        let answer = get(rehearsal.public(node), &format!("/documents/{}", digest_of(file))).await.unwrap();
-        if answer.body == file { Ok(()) } else { Err(answer.status.to_string()) }
-    })
-    .await;
+    let path = format!("/documents/{}", digest_of(file));
+    wait_for(rehearsal.public(node), &path, |answer| answer.body == file).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,8 +1,6 @@
 //! The organisations change who must cosign, and one changes its node's keys, while stations keep submitting. Receipts
 //! from before and after verify offline from the genesis digest, and a verifier unaware of the change is not fooled.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use serde_json::json;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
@@ -19,7 +17,7 @@ use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_node::provision::{GeneratedNode, generate_node};
 use tamga_platform::entropy::OsEntropy;
 use tamga_tests::load::Load;
-use tamga_tests::program::{ProgramOutput, run, tamga};
+use tamga_tests::program::{run, tamga};
 use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, Voter, http, rehearsal};
 
@@ -30,10 +28,6 @@ const VOTERS: u32 = 3_000;
 const MIDDLE: u32 = VOTERS / 2;
 /// The node whose keys change.
 const NODE: u32 = 2;
-
-async fn decide(rehearsal: &Rehearsal, change: &Governance) -> Judgement {
-    rehearsal.accepted(&rehearsal.decision(change)).await
-}
 
 /// Returns the current trust policy and the history with which a node proves it.
 async fn fetch_trust(rehearsal: &Rehearsal, node: u32) -> (Trust, History) {
@@ -72,22 +66,8 @@ fn lay_out(folder: &Path, new: &GeneratedNode) {
     let secrets = &new.identity.secrets;
     for (name, key) in [("cosigner", &secrets.cosigner), ("log", &secrets.log), ("promise", &secrets.promise)] {
         let path = folder.join(format!("{name}.key"));
-        std::fs::write(&path, format!("tamga-key/v1 {name} {}\n", hex(&key.to_bytes()))).unwrap();
+        std::fs::write(&path, format!("tamga-key/v1 {name} {}\n", hex::encode(key.to_bytes()))).unwrap();
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o600)).unwrap();
-    }
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-struct Shell {
-    genesis: String,
-}
-
-impl Shell {
-    async fn tamga(&self, arguments: &[&str]) -> ProgramOutput {
-        run(tamga(), &[arguments, &["--genesis", &self.genesis, "--json"]].concat()).await
     }
 }
 
@@ -95,8 +75,7 @@ impl Shell {
 async fn policy_and_keys_change_during_voting_and_everything_verifies_offline() {
     let mut rehearsal = Rehearsal::open(Plan { voters: VOTERS, ..Plan::with_nodes(3) }).await;
     rehearsal.keep_addresses();
-    let shell = Shell { genesis: rehearsal.world.trust.election_id().to_string() };
-    let url = |rehearsal: &Rehearsal, node: u32| format!("http://{}", rehearsal.public(node));
+    let url = |rehearsal: &Rehearsal, node: u32| rehearsal.url(node);
     let file = |rehearsal: &Rehearsal, name: &str| rehearsal.folder().join(name).to_str().unwrap().to_owned();
 
     // Save a receipt from before the change.
@@ -105,7 +84,7 @@ async fn policy_and_keys_change_during_voting_and_everything_verifies_offline() 
     assert!(early.history.is_empty());
     let before = file(&rehearsal, "before");
     let id = first.signed.id().to_string();
-    shell.tamga(&["prove", &url(&rehearsal, 1), "--record", &id, "--out", &before]).await.ended_with(0);
+    rehearsal.tamga(&["prove", &url(&rehearsal, 1), "--record", &id, "--out", &before]).await.ended_with(0);
 
     // The operator installs the new keys beside the old ones, and restarts one of the three nodes.
     let keys_dir = rehearsal.node(NODE).config().unwrap().keys_dir;
@@ -119,7 +98,7 @@ async fn policy_and_keys_change_during_voting_and_everything_verifies_offline() 
     // The organisations put the keys in force, then the policy that counts them.
     let old = rehearsal.world.trust.registry().get(NODE).unwrap().keys.clone();
     let keys = NodeKeys { batch_key: old.batch_key, tls_spki_sha256: old.tls_spki_sha256, ..new.public.clone() };
-    let rotation = decide(&rehearsal, &node_rotate_keys(keys, RotationReason::Routine)).await;
+    let rotation = rehearsal.accepted(&rehearsal.decision(&node_rotate_keys(keys, RotationReason::Routine))).await;
     let (trust, _) = proven(&rehearsal, 1, &rotation).await;
     let text = policy_text(&trust, None, &[]).unwrap();
     assert!(text.contains("org-2/node-2b"), "{text}");
@@ -132,7 +111,7 @@ async fn policy_and_keys_change_during_voting_and_everything_verifies_offline() 
     .await;
     assert_eq!(refusal.code, "policy-splits");
     assert!(refusal.text.contains("both satisfy the policy and share only {org-"), "{}", refusal.text);
-    let change = decide(&rehearsal, &Governance::PolicyEpoch { number: 1, policy: text }).await;
+    let change = rehearsal.accepted(&rehearsal.decision(&Governance::PolicyEpoch { number: 1, policy: text })).await;
     load.more(SOME).await;
 
     // Every node proves the change. Its checkpoint satisfies both policies, because node 2 signed it with both keys.
@@ -172,26 +151,26 @@ async fn policy_and_keys_change_during_voting_and_everything_verifies_offline() 
     assert!(Receipt::from_bytes(&early.bytes).unwrap().verify(&trust).is_ok());
     let after = file(&rehearsal, "after");
     let id = late.signed.id().to_string();
-    shell.tamga(&["prove", &url(&rehearsal, 3), "--record", &id, "--out", &after]).await.ended_with(0);
+    rehearsal.tamga(&["prove", &url(&rehearsal, 3), "--record", &id, "--out", &after]).await.ended_with(0);
     for path in [&before, &after] {
-        let verified = shell.tamga(&["verify", path]).await.ended_with(0).json();
+        let verified = rehearsal.tamga(&["verify", path]).await.ended_with(0).json();
         assert_eq!(verified["outcome"], json!("verified"));
     }
 
     // Audit the whole ledger, from a node and from a copy.
     let copy = file(&rehearsal, "copy");
-    shell.tamga(&["download", &url(&rehearsal, 1), &copy]).await.ended_with(0);
+    rehearsal.tamga(&["download", &url(&rehearsal, 1), &copy]).await.ended_with(0);
     for place in [url(&rehearsal, NODE), copy.clone()] {
-        let audited = shell.tamga(&["audit", &place]).await.ended_with(0).json();
+        let audited = rehearsal.tamga(&["audit", &place]).await.ended_with(0).json();
         assert_eq!((&audited["audit"]["ok"], &audited["checkpoint"]["policy_epoch"]), (&json!(true), &json!(1)));
         // Each checkpoint is verified under the policy of its time, from both the node's list and the copy's index.
         assert!(audited["audit"]["checkpoints_archived"].as_u64() > Some(2), "{audited}");
     }
     std::fs::remove_file(Path::new(&copy).join("history")).unwrap();
-    shell.tamga(&["audit", &copy]).await.ended_with(2);
+    rehearsal.tamga(&["audit", &copy]).await.ended_with(2);
 
-    court(&rehearsal, &shell, [&first.signed.id().to_string(), &id]).await;
-    browse(&rehearsal, &shell, &early.receipt.checkpoint().checkpoint().size).await;
+    court(&rehearsal, [&first.signed.id().to_string(), &id]).await;
+    browse(&rehearsal, &early.receipt.checkpoint().checkpoint().size).await;
     revoked(&rehearsal).await;
 
     // After a power cut, every node restarts with the policy that its own ledger puts in force.
@@ -205,44 +184,44 @@ async fn policy_and_keys_change_during_voting_and_everything_verifies_offline() 
 
 /// Builds a court bundle that spans the change. Each record is proven under the checkpoint that first covered it, with
 /// the policy of that time.
-async fn court(rehearsal: &Rehearsal, shell: &Shell, [early, late]: [&str; 2]) {
-    let url = |node: u32| format!("http://{}", rehearsal.public(node));
+async fn court(rehearsal: &Rehearsal, [early, late]: [&str; 2]) {
+    let url = |node: u32| rehearsal.url(node);
     let file = |name: &str| rehearsal.folder().join(name).to_str().unwrap().to_owned();
     let records = file("records.court");
     let asked = ["bundle", &url(NODE), "--record", early, "--record", late, "--out", &records];
-    let made = shell.tamga(&asked).await.ended_with(0).json();
+    let made = rehearsal.tamga(&asked).await.ended_with(0).json();
     assert_eq!((&made["asked"], &made["checkpoint"]["policy_epoch"]), (&json!(2), &json!(1)), "{made}");
-    let told = shell.tamga(&["verify", &records]).await.ended_with(0).json();
+    let told = rehearsal.tamga(&["verify", &records]).await.ended_with(0).json();
     let sizes = told["checkpoints"].as_array().unwrap();
     assert!(told["outcome"] == json!("verified") && sizes.len() >= 2, "{told}");
     let station = file("station.court");
-    shell.tamga(&["bundle", &url(1), "--station", "1", "--out", &station]).await.ended_with(0);
+    rehearsal.tamga(&["bundle", &url(1), "--station", "1", "--out", &station]).await.ended_with(0);
     // The audit command accepts it too, given only the pinned digest.
-    shell.tamga(&["audit", &station]).await.ended_with(0);
+    rehearsal.tamga(&["audit", &station]).await.ended_with(0);
     run(tamga(), &["verify", &station, "--genesis", &"ab".repeat(32)]).await.ended_with(2);
     // Without the history of the change, it proves nothing.
     let mut bundle = CourtBundle::from_bytes(&std::fs::read(&records).unwrap()).unwrap();
     bundle.history = History::default();
     std::fs::write(&records, bundle.to_bytes()).unwrap();
-    shell.tamga(&["verify", &records]).await.ended_with(2);
+    rehearsal.tamga(&["verify", &records]).await.ended_with(2);
 }
 
 /// Browses the checkpoint archive by size and by time. Each checkpoint is proven against the latest.
-async fn browse(rehearsal: &Rehearsal, shell: &Shell, early: &TreeSize) {
-    let url = format!("http://{}", rehearsal.public(1));
+async fn browse(rehearsal: &Rehearsal, early: &TreeSize) {
+    let url = rehearsal.url(1);
     let size = early.to_string();
-    let shown = shell.tamga(&["checkpoint", &url, "--size", &size]).await.ended_with(0).json();
+    let shown = rehearsal.tamga(&["checkpoint", &url, "--size", &size]).await.ended_with(0).json();
     assert_eq!((&shown["checkpoint"]["size"], &shown["checkpoint"]["policy_epoch"]), (&json!(early.get()), &json!(0)));
     assert!(shown["confirmed"].as_str().unwrap().ends_with("UTC by 3 of 3 organisations"), "{shown}");
-    let since = shell.tamga(&["checkpoint", &url, "--since", &size]).await.ended_with(0).json();
+    let since = rehearsal.tamga(&["checkpoint", &url, "--since", &size]).await.ended_with(0).json();
     assert_eq!((&since["extends"]["size"], &since["checkpoint"]["policy_epoch"]), (&json!(early.get()), &json!(1)));
-    shell.tamga(&["checkpoint", &url, "--size", "999999"]).await.ended_with(2);
+    rehearsal.tamga(&["checkpoint", &url, "--size", "999999"]).await.ended_with(2);
     // A query for its publication time returns that checkpoint, or a later one with the same timestamp.
     let page = http::found(rehearsal.public(1), &format!("/api/v1/checkpoints?covering={size}")).await.json();
     let at = page["published_ms"].as_u64().unwrap().to_string();
-    let shown = shell.tamga(&["checkpoint", &url, "--at", &at]).await.ended_with(0).json();
+    let shown = rehearsal.tamga(&["checkpoint", &url, "--at", &at]).await.ended_with(0).json();
     assert!(shown["checkpoint"]["size"].as_u64().unwrap() >= early.get(), "{shown}");
-    shell.tamga(&["checkpoint", &url, "--at", "1970-01-02T00:00Z"]).await.ended_with(2);
+    rehearsal.tamga(&["checkpoint", &url, "--at", "1970-01-02T00:00Z"]).await.ended_with(2);
     // Page by page, without a gap.
     let mut from = Some(0);
     let mut sizes = Vec::new();

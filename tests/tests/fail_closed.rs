@@ -1,7 +1,5 @@
 //! Publication fails closed: it stops without a quorum of organisations, and resumes when the quorum returns.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use tamga_tests::load::Load;
 use tamga_tests::{Plan, Rehearsal, Voter};
 

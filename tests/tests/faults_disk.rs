@@ -1,14 +1,11 @@
 //! Disks fill up during voting. A node with a full disk rejects new records, stays readable, never leads, and recovers
 //! by itself when there is space again. No acknowledged record is lost, even when all disks are full at once.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::device::{DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
+use tamga_client::device::{DeviceClient, DeviceOptions};
 use tamga_node::config::CoreTuning;
-use tamga_platform::entropy::OsEntropy;
-use tamga_tests::aftermath::nothing_is_lost;
+use tamga_tests::aftermath::check_crowd;
 use tamga_tests::faults::crowd::Crowd;
 use tamga_tests::faults::ground::FaultyGround;
 use tamga_tests::faults::needs::mounts;
@@ -30,13 +27,10 @@ const ARCHIVE_BYTES: u64 = 512 << 10;
 async fn open() -> (Rehearsal, Arc<FaultyGround>) {
     mounts().unwrap();
     let tuning = CoreTuning {
-        heartbeat_ms: Some(200),
-        election_ms_min: Some(900),
-        election_ms_max: Some(1_800),
         raft_segment_bytes: Some(1 << 20),
         disk_reserve_bytes: Some(RESERVE_BYTES),
         ledger_reserve_bytes: Some(RESERVE_BYTES),
-        ..CoreTuning::default()
+        ..crate::faults_network::tuning()
     };
     let ground = Arc::new(FaultyGround::plain().tuned(tuning).on_small_disks(DISK_MIB));
     let rehearsal = Rehearsal::open_on(Plan { voters: 300, ..Plan::with_nodes(3) }, ground.clone()).await;
@@ -54,11 +48,8 @@ async fn says_full(rehearsal: &Rehearsal, node: u32, full: bool) {
 
 /// Returns a device that uses one node and gives up quickly.
 fn impatient(rehearsal: &Rehearsal, node: u32) -> DeviceClient {
-    let address = rehearsal.public(node).to_string();
-    let endpoint = NodeEndpoint { node, address, transport: Transport::Tls };
     let options = DeviceOptions { deadline: Duration::from_secs(4), ..DeviceOptions::default() };
-    let trust = Arc::clone(&rehearsal.world.trust);
-    DeviceClient::new(trust, &[endpoint], options, Arc::new(TcpDial), Arc::new(OsEntropy)).unwrap()
+    rehearsal.client_with(&[rehearsal.endpoint_of(node)], options)
 }
 
 /// A full node is up, and serves what it has published.
@@ -89,9 +80,7 @@ async fn a_follower_then_the_leader_with_a_full_disk_stays_readable_and_recovers
         says_full(&rehearsal, victim, false).await;
         crowd.more(SOME).await;
     }
-    let chronicle = crowd.finish().await;
-    chronicle.is_linearizable();
-    nothing_is_lost(&rehearsal, &chronicle.acknowledged).await;
+    check_crowd(&rehearsal, crowd).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -123,7 +112,5 @@ async fn cluster_with_all_disks_full_refuses_records_and_serves_reads_until_spac
         rehearsal.node_mut(node).check_alive().unwrap();
     }
     crowd.more(SOME).await;
-    let chronicle = crowd.finish().await;
-    chronicle.is_linearizable();
-    nothing_is_lost(&rehearsal, &chronicle.acknowledged).await;
+    check_crowd(&rehearsal, crowd).await;
 }

@@ -2,11 +2,9 @@
 //! majority keeps working, and nobody is admitted twice, even by a leader that does not yet know it was deposed. After
 //! healing, all nodes agree and no acknowledged record is missing.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::sync::Arc;
 use tamga_node::config::CoreTuning;
-use tamga_tests::aftermath::nothing_is_lost;
+use tamga_tests::aftermath::check_crowd;
 use tamga_tests::faults::crowd::Crowd;
 use tamga_tests::faults::ground::FaultyGround;
 use tamga_tests::faults::links::{FOUL, Links};
@@ -20,7 +18,7 @@ const SOME: usize = 60;
 const FLAPS: usize = 4;
 
 /// Shortens the election timeouts, because these tests have many leader elections.
-fn tuning() -> CoreTuning {
+pub(crate) fn tuning() -> CoreTuning {
     CoreTuning {
         heartbeat_ms: Some(200),
         election_ms_min: Some(900),
@@ -43,9 +41,7 @@ async fn healed(rehearsal: &Rehearsal, links: &Links, crowd: Crowd) {
     links.heal();
     rehearsal.leader(rehearsal.ids()).await;
     crowd.more(SOME).await;
-    let chronicle = crowd.finish().await;
-    chronicle.is_linearizable();
-    nothing_is_lost(rehearsal, &chronicle.acknowledged).await;
+    check_crowd(rehearsal, crowd).await;
     println!("packets passed, cut, lost, doubled, held back: {:?}", links.counters().seen());
 }
 

@@ -1,11 +1,8 @@
 //! Processes, especially leaders, are killed and paused during voting. A paused leader wakes up believing that it still
 //! leads, and its answers must not contradict what has happened in the meantime.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::sync::Arc;
-use tamga_node::config::CoreTuning;
-use tamga_tests::aftermath::nothing_is_lost;
+use tamga_tests::aftermath::check_crowd;
 use tamga_tests::faults::crowd::Crowd;
 use tamga_tests::faults::ground::FaultyGround;
 use tamga_tests::faults::signals::{pause, resume};
@@ -15,21 +12,13 @@ use tamga_tests::{Plan, Rehearsal};
 const SOME: usize = 60;
 
 async fn open(nodes: u32) -> Rehearsal {
-    let tuning = CoreTuning {
-        heartbeat_ms: Some(200),
-        election_ms_min: Some(900),
-        election_ms_max: Some(1_800),
-        ..CoreTuning::default()
-    };
-    let ground = FaultyGround::plain().tuned(tuning);
+    let ground = FaultyGround::plain().tuned(crate::faults_network::tuning());
     Rehearsal::open_on(Plan { voters: 300, ..Plan::with_nodes(nodes) }, Arc::new(ground)).await
 }
 
 async fn over(rehearsal: &Rehearsal, crowd: Crowd) {
     crowd.more(SOME).await;
-    let chronicle = crowd.finish().await;
-    chronicle.is_linearizable();
-    nothing_is_lost(rehearsal, &chronicle.acknowledged).await;
+    check_crowd(rehearsal, crowd).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,13 +1,11 @@
 //! A write, sync, rename or open fails in a running or starting node. The node exits with an error code and a reason,
 //! and retries nothing. After its next start, no acknowledged record is missing.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_node::config::CoreTuning;
-use tamga_tests::aftermath::nothing_is_lost;
+use tamga_tests::aftermath::check_crowd;
 use tamga_tests::faults::crowd::Crowd;
 use tamga_tests::faults::ground::FaultyGround;
 use tamga_tests::faults::needs::strace;
@@ -71,9 +69,7 @@ async fn a_failed_write_or_sync_stops_the_node_and_nothing_acknowledged_is_missi
         let victim = if turn % 2 == 0 { leader } else { leader % 3 + 1 };
         strikes(&mut rehearsal, &crowd, victim, failure).await;
     }
-    let chronicle = crowd.finish().await;
-    chronicle.is_linearizable();
-    nothing_is_lost(&rehearsal, &chronicle.acknowledged).await;
+    check_crowd(&rehearsal, crowd).await;
 }
 
 /// Each call that a node makes during startup fails once, in a separate start.
@@ -102,9 +98,7 @@ async fn failed_start_is_reported_and_the_next_start_loses_nothing() {
     ground.trace(victim, &[]);
     rehearsal.node_mut(victim).kill().await;
     rehearsal.restart(victim).await;
-    let chronicle = crowd.finish().await;
-    chronicle.is_linearizable();
-    nothing_is_lost(&rehearsal, &chronicle.acknowledged).await;
+    check_crowd(&rehearsal, crowd).await;
 }
 
 /// Restarts a node under a failure, checks how it ends, and returns the number of calls that failed. If there are

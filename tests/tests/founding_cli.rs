@@ -1,7 +1,5 @@
 //! Submits an election's definition and voter roll to running nodes with the programs.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use serde_json::json;
 use tamga_tests::desk::{Desk, Person};
 use tamga_tests::http;

@@ -24,21 +24,12 @@ const HOLDERS: &str = "docs/guides/holders.md";
 const DAY: &str = "docs/guides/election-day.md";
 const ORGANISATIONS: [&str; 3] = ["cec", "university", "observers"];
 const MINUTE_MS: u64 = 60_000;
-const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
+pub(crate) const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 /// How long the polls stay open, in addition to the rest of the current minute.
 const VOTING_MS: u64 = 2 * MINUTE_MS;
 
 async fn sleep_until(time_ms: u64) {
     tokio::time::sleep(Duration::from_millis(time_ms.saturating_sub(SystemClock.now_ms()))).await;
-}
-
-/// Returns a closing time a few minutes from now. Just before midnight in Bishkek, it first waits for the next day.
-async fn choose_closing_ms() -> u64 {
-    let left_ms = DAY_MS - (SystemClock.now_ms() + BISHKEK_OFFSET_MS) % DAY_MS;
-    if left_ms < VOTING_MS + 2 * MINUTE_MS {
-        tokio::time::sleep(Duration::from_millis(left_ms)).await;
-    }
-    (SystemClock.now_ms() + VOTING_MS).next_multiple_of(MINUTE_MS)
 }
 
 /// Adds a fourth organisation to the rehearsal, because a quorum of three organisations always includes the commission.
@@ -256,7 +247,7 @@ async fn complain(reader: &mut Reader, record: &str) {
 async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     let mut reader = Reader::new();
     let reader = &mut reader;
-    let closes_ms = choose_closing_ms().await;
+    let closes_ms = choose_closing_ms(VOTING_MS).await;
     let election = found(reader, closes_ms).await;
     enrol(reader).await;
     appoint_holders(reader).await;
@@ -299,4 +290,13 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     assert!(!reader.desk().join("bekova/share.key").exists());
     reader.run(0, "tamga audit kg-2025").await;
     reader.stop_nodes().await;
+}
+
+/// Returns the first whole minute after `voting_ms` from now. Waits for midnight first if the polls would cross it.
+pub(crate) async fn choose_closing_ms(voting_ms: u64) -> u64 {
+    let left_ms = DAY_MS - (SystemClock.now_ms() + BISHKEK_OFFSET_MS) % DAY_MS;
+    if left_ms < voting_ms + 2 * MINUTE_MS {
+        tokio::time::sleep(Duration::from_millis(left_ms)).await;
+    }
+    (SystemClock.now_ms() + voting_ms).next_multiple_of(MINUTE_MS)
 }

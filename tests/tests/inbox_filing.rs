@@ -79,13 +79,7 @@ impl Rehearsal {
         let clock = Arc::new(ManualClock::at(parse_utc("2027-01-24T04:00Z").unwrap()));
         let platform = Platform { clock, ..Platform::system() };
         let inbox = Inbox::open(platform, &self.reader.desk().join("inbox")).unwrap();
-        let people = inbox.invite(&[Role::Volunteer, Role::Typist, Role::Typist].map(Invitee::new), None).unwrap();
-        let image = inbox.store_image(&photograph(station)).unwrap();
-        let sent = Submission { id: "1".to_owned(), station, unit: 1, figures: figures.to_vec(), images: vec![image] };
-        let copy = inbox.copy(inbox.accept(people[0].person, sent).unwrap()).unwrap();
-        people[1..].iter().for_each(|typist| inbox.check_images(typist.person, &copy).unwrap());
-        inbox.type_copy(people[1].person, &copy, figures.to_vec()).unwrap();
-        image
+        confirm_copy(&inbox, station, figures)
     }
 
     /// Returns the stations of the copies with a photograph, in the order of the ledger.
@@ -305,4 +299,15 @@ async fn parliamentary_photograph_is_withheld_until_it_is_declared_to_show_no_re
         assert_eq!([is_stored, rehearsal.serves(image).await], [!option.is_empty(); 2]);
     }
     rehearsal.reader.stop_nodes().await;
+}
+
+/// Has a volunteer send a station's figures with a photograph, and two typists confirm them. Returns the photograph.
+pub(crate) fn confirm_copy(inbox: &Inbox, station: u32, figures: &[u32]) -> Digest {
+    let people = inbox.invite(&[Role::Volunteer, Role::Typist, Role::Typist].map(Invitee::new), None).unwrap();
+    let image = inbox.store_image(&photograph(station)).unwrap();
+    let sent = Submission { id: "1".to_owned(), station, unit: 1, figures: figures.to_vec(), images: vec![image] };
+    let copy = inbox.copy(inbox.accept(people[0].person, sent).unwrap()).unwrap();
+    people[1..].iter().for_each(|typist| inbox.check_images(typist.person, &copy).unwrap());
+    inbox.type_copy(people[1].person, &copy, figures.to_vec()).unwrap();
+    image
 }

@@ -1,7 +1,5 @@
 //! Nodes are killed with SIGKILL while stations submit. Every acknowledged record survives, and the nodes rejoin.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_tests::aftermath::nothing_is_lost;
 use tamga_tests::copy::Copy;

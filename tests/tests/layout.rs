@@ -3,8 +3,6 @@
 //! Paths are followed through `crate`, `super`, `self`, grouped `use` trees and re-exports, both in `use` items and in
 //! code. A glob counts as an import of the module that it names. Comments, strings and test modules are ignored.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 

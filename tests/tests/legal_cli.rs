@@ -1,8 +1,6 @@
 //! A commission records an act with the programs, an observer files a complaint, and anyone can see the results before
 //! and after.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use serde_json::{Value, json};
 use tamga_client::author::time_in_words;
 use tamga_platform::clock::{Clock as _, SystemClock};

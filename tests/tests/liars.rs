@@ -1,44 +1,27 @@
 //! Nodes and mirrors lie, over real processes and sockets. Honest nodes and a watcher detect it, and write evidence
 //! files that a court could verify with the program.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
+use crate::strangers::{dial, identity, peer_address};
 use axum::Router;
 use axum::routing::get;
-use hyper_util::rt::TokioIo;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
-use tamga_consensus::{Dialer as _, NodeId, TcpDialer};
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
 use tamga_ledger::tree::Hash;
 use tamga_node::proto::OfferCosignatureRequest;
 use tamga_node::proto::peer_client::PeerClient;
-use tamga_node::tls::{LivePins, Pins, ReloadableCertificate, TlsDialer};
+use tamga_node::tls::Pins;
+use tamga_tests::files::walk;
 use tamga_tests::page::Reader;
 use tamga_tests::program::{ProgramOutput, run, tamga};
 use tamga_tests::{Plan, Rehearsal, Voter, http};
-use tonic::transport::{Channel, Endpoint};
-
-const SOON: Duration = Duration::from_secs(15);
+use tonic::transport::Channel;
 
 /// A connection to `wanted` as node `own`, with its certificate.
 async fn dial_as(rehearsal: &Rehearsal, own: u32, wanted: u32) -> Channel {
-    let identity = &rehearsal.founded.nodes[own as usize - 1].identity.tls;
     let pins = Pins::from_trust(&rehearsal.world.trust);
-    let text = std::fs::read_to_string(rehearsal.data(wanted).join("addresses.json")).unwrap();
-    let addresses: serde_json::Value = serde_json::from_str(&text).unwrap();
-    let address: SocketAddr = addresses["peer"].as_str().unwrap().parse().unwrap();
-    let dialer =
-        TlsDialer::new(&ReloadableCertificate::new(identity).unwrap(), &LivePins::new(pins), Arc::new(TcpDialer), SOON)
-            .unwrap();
-    let mut stream = Some(dialer.dial(NodeId(u64::from(wanted)), &address.to_string()).await.unwrap());
-    let connector = tower::service_fn(move |_: tonic::transport::Uri| {
-        let stream = stream.take().map(TokioIo::new);
-        async move { stream.ok_or_else(|| std::io::Error::other("one connection only")) }
-    });
-    Endpoint::from_static("http://peer").timeout(SOON).connect_with_connector(connector).await.unwrap()
+    dial(identity(rehearsal, own), &pins, wanted, peer_address(rehearsal, wanted)).await.unwrap()
 }
 
 /// Forges a checkpoint of the same size for another ledger. These nodes cosign it, and the first also signs as the log.
@@ -64,11 +47,7 @@ fn forge_checkpoint(rehearsal: &Rehearsal, honest: &Checkpoint, nodes: &[u32]) -
 }
 
 fn files(folder: &Path) -> Vec<PathBuf> {
-    let Ok(files) = std::fs::read_dir(folder) else { return Vec::new() };
-    let mut paths: Vec<PathBuf> = files.map(|file| file.unwrap().path()).collect();
-    paths.retain(|path| path.extension().is_some_and(|extension| extension == "evidence"));
-    paths.sort();
-    paths
+    walk(folder).into_iter().filter(|path| path.extension().is_some_and(|name| name == "evidence")).collect()
 }
 
 /// Returns the program's report on an evidence file.
@@ -126,7 +105,7 @@ async fn watcher_is_silent_for_honest_nodes_and_convicts_a_quorum_that_forks_the
     let honest = rehearsal.agreed(rehearsal.ids()).await;
     let folder = tempfile::tempdir().unwrap();
     let state = folder.path().join("watch");
-    let nodes: Vec<String> = rehearsal.ids().map(|node| format!("http://{}", rehearsal.public(node))).collect();
+    let nodes: Vec<String> = rehearsal.ids().map(|node| rehearsal.url(node)).collect();
     let silent = watch(&rehearsal, &state, &nodes).await.ended_with(0);
     assert_eq!(silent.json()["size"], honest.checkpoint().size.get(), "{silent:?}");
     assert_eq!(silent.json()["followed"], honest.checkpoint().size.get());

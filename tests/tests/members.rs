@@ -1,8 +1,6 @@
 //! The organisations replace a node while stations keep submitting. The new node learns, answers, votes and cosigns,
 //! and the old one is cut off permanently. No acknowledged record is lost.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use serde_json::json;
@@ -21,6 +19,8 @@ use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_node::provision::generate_node;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::entropy::OsEntropy;
+use tamga_tests::files::change_file;
+use tamga_tests::files::flip_middle;
 use tamga_tests::load::Load;
 use tamga_tests::wait::{GENEROUS, until};
 use tamga_tests::world::unit;
@@ -309,10 +309,7 @@ async fn a_node_that_was_added_is_repaired_from_the_others() {
         let state = rehearsal.data(ADDED).join("state/head");
         assert_eq!(state.exists(), stopped_in_order, "{}", state.display());
         let entries = rehearsal.data(ADDED).join("ledger/entries/00000000.seg");
-        let mut bytes = std::fs::read(&entries).unwrap();
-        let middle = bytes.len() / 2;
-        bytes[middle] ^= 1;
-        std::fs::write(&entries, bytes).unwrap();
+        change_file(&entries, |bytes| flip_middle(bytes));
         let done = repair(true).await.ended_with(0).json();
         assert_eq!(done["outcome"], "repaired", "{done:#}");
         let peers = done["peers"].to_string();

@@ -1,22 +1,21 @@
 //! Tests `tamga mirror` on a real cluster: it is created, updated, killed midway and lied to. A plain web server
 //! (Python's `http.server`) serves its output, and `tamga audit` accepts it.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use axum::Router;
 use axum::http::{StatusCode, Uri};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use tamga_tests::files::{read_files, walk};
 use tamga_tests::page::Reader;
-use tamga_tests::program::{ProgramOutput, run, tamga};
+use tamga_tests::program::{Process, Program};
+use tamga_tests::program::{ProgramOutput, tamga};
+use tamga_tests::wait::eventually;
 use tamga_tests::{Plan, Rehearsal, Voter, day, http};
-use tokio::io::{AsyncBufReadExt as _, BufReader};
-use tokio::process::{Child, Command};
+use tokio::io::AsyncBufReadExt as _;
 use tokio::sync::Notify;
 
 /// Rewrites a response, given its number (from 1), path and bytes. `None` means that the request is never answered.
@@ -60,19 +59,11 @@ impl Relay {
 }
 
 /// Serves a folder with Python's web server.
-async fn serve(folder: &Path) -> (Child, String) {
-    let mut server = Command::new("python3")
-        .args(["-u", "-m", "http.server", "--bind", "127.0.0.1", "0", "--directory"])
-        .arg(folder)
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .kill_on_drop(true)
-        .spawn()
-        .unwrap();
-    let mut line = String::new();
-    BufReader::new(server.stdout.take().unwrap()).read_line(&mut line).await.unwrap();
+async fn serve(folder: &Path) -> (Process, String) {
+    let server = Program::new("python3").line("-u -m http.server --bind 127.0.0.1 0 --directory").arg(folder).spawn();
+    eventually("the server to name its port", || server.out().contains('\n')).await;
     // "Serving HTTP on 127.0.0.1 port 40123 (http://127.0.0.1:40123/) ..."
-    let port: u16 = line.split("port ").nth(1).unwrap().split(' ').next().unwrap().parse().unwrap();
+    let port: u16 = server.out().split("port ").nth(1).unwrap().split(' ').next().unwrap().parse().unwrap();
     (server, format!("http://127.0.0.1:{port}"))
 }
 
@@ -83,35 +74,24 @@ struct Story {
 }
 
 impl Story {
-    async fn tamga(&self, arguments: &[&str]) -> ProgramOutput {
-        let genesis = self.rehearsal.world.trust.election_id().to_string();
-        let arguments: Vec<&str> = arguments.iter().copied().chain(["--genesis", &genesis, "--json"]).collect();
-        run(tamga(), &arguments).await
-    }
-
     async fn update(&self, source: &str) -> ProgramOutput {
-        self.tamga(&["mirror", source, self.mirror.to_str().unwrap()]).await
+        self.rehearsal.tamga(&["mirror", source, self.mirror.to_str().unwrap()]).await
     }
 
     /// Audits the mirror through the web server, and returns the number of entries.
     async fn audited(&self) -> u64 {
-        let audit = self.tamga(&["audit", &self.server]).await.ended_with(0).json();
+        let audit = self.rehearsal.tamga(&["audit", &self.server]).await.ended_with(0).json();
         assert_eq!(audit["audit"]["ok"], true, "{audit:#}");
         audit["audit"]["entries"].as_u64().unwrap()
     }
 
     fn files(&self) -> BTreeMap<PathBuf, Vec<u8>> {
-        walk(&self.mirror).into_iter().map(|path| (path.clone(), std::fs::read(path).unwrap())).collect()
+        read_files(&self.mirror)
     }
 
     fn node(&self, id: u32) -> SocketAddr {
         self.rehearsal.public(id)
     }
-}
-
-fn walk(folder: &Path) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    entries.flat_map(|path| if path.is_dir() { walk(&path) } else { vec![path] }).collect()
 }
 
 fn size(answer: &Value) -> u64 {
@@ -132,7 +112,7 @@ async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_no
     let made = story.update(&node).await.ended_with(0).json();
     assert_eq!((&made["before"], &made["changed"]), (&Value::Null, &true.into()), "{made:#}");
     assert_eq!(story.audited().await, size(&made));
-    let page = story.tamga(&["checkpoint", &story.server]).await.ended_with(0).json();
+    let page = story.rehearsal.tamga(&["checkpoint", &story.server]).await.ended_with(0).json();
     assert_eq!(size(&page), size(&made));
 
     // Update it from another node.
@@ -154,7 +134,7 @@ async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_no
             Relay::before(story.node(3), Box::new(move |number, _, body| (number < asked).then_some(body))).await;
         let genesis = story.rehearsal.world.trust.election_id().to_string();
         let mirror = ["mirror", &relay.url(), story.mirror.to_str().unwrap(), "--genesis", &genesis];
-        let mut update = tamga_tests::program::Program::new(tamga()).args(mirror).spawn();
+        let mut update = Program::new(tamga()).args(mirror).spawn();
         relay.stalled.notified().await;
         update.kill();
         assert_eq!(story.files(), before, "killed at request {asked}");
@@ -225,7 +205,7 @@ async fn the_pages_are_those_of_a_node(story: &Story) {
     let node = story.node(1);
     let folder = story.rehearsal.folder().join("new");
     let url = format!("http://{node}");
-    story.tamga(&["mirror", &url, folder.to_str().unwrap(), "--address", &url]).await.ended_with(0);
+    story.rehearsal.tamga(&["mirror", &url, folder.to_str().unwrap(), "--address", &url]).await.ended_with(0);
     let (_server, server) = serve(&folder).await;
     let server: SocketAddr = server.strip_prefix("http://").unwrap().parse().unwrap();
     let sections =

@@ -4,10 +4,10 @@
 use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;
+use tamga_tests::http::wait_for_text;
 
 use tamga_platform::port::ReservedPort;
 use tamga_tests::program::{Process, Program, WITHIN, tamga};
-use tamga_tests::wait::until;
 use tamga_tests::{Plan, Rehearsal, http};
 
 const ENROLMENT: &str = "enrolment serve --folder enrolment";
@@ -22,14 +22,6 @@ async fn serve(rehearsal: &Rehearsal, folder: &Path, command: &str) -> (Process,
         Program::new(tamga()).line(&arguments).in_folder(folder).env("TAMGA_LANG", "en").within(WITHIN).serve().await;
     let admin = service.announced("admin").parse().unwrap();
     (service, admin)
-}
-
-async fn wait_for_text(address: SocketAddr, path: &str, text: &str) {
-    until(text, async || {
-        let answer = http::get(address, path).await.map_err(|error| error.to_string())?;
-        if answer.text().contains(text) { Ok(()) } else { Err(answer.text().to_owned()) }
-    })
-    .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,20 +1,23 @@
 //! Runs the files in `packaging/nginx` in a real nginx, in front of a real node, mirror and inbox.
 
+use axum::Router;
+use axum::http::{StatusCode, Uri};
 use futures::future::join_all;
 use serde_json::{Value, json};
 use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;
-use tamga_inbox::{Inbox, Invitee, Platform, Role, Submission};
+use tamga_inbox::{Inbox, Invitee, Platform, Role};
 use tamga_ledger::ids::Digest;
 use tamga_pictures::samples::jpeg;
 use tamga_platform::port::ReservedPort;
 use tamga_tests::http::{Answer, ask, found, get, post, send};
-use tamga_tests::page::{Reader, Step};
+use tamga_tests::http::{serve, wait_for};
+use tamga_tests::page::Reader;
 use tamga_tests::wait::{GENEROUS, until};
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
@@ -93,11 +96,7 @@ impl Nginx {
     }
 
     async fn wait_for(&self, path: &str, is_expected: impl Fn(&Answer) -> bool) {
-        until(path, async || {
-            let answer = self.fetch(path, &[]).await;
-            if is_expected(&answer) { Ok(()) } else { Err((answer.status, answer.headers)) }
-        })
-        .await;
+        wait_for(self.address, path, is_expected).await;
     }
 }
 
@@ -142,8 +141,7 @@ impl Observers {
 
     /// Runs a command that must succeed, and returns its output if that is JSON.
     async fn run(&mut self, command: &str) -> Value {
-        let step = Step { place: file!().to_owned(), command: command.to_owned(), code: 0, prints: Vec::new() };
-        serde_json::from_str(&self.0.run_step(&step).await.unwrap().out).unwrap_or_default()
+        serde_json::from_str(&self.0.run(0, command).await.out).unwrap_or_default()
     }
 
     fn open_inbox(&self) -> Inbox {
@@ -152,15 +150,7 @@ impl Observers {
 
     /// Adds a typed copy to the inbox, and returns the digest of its photograph.
     fn add_copy(&self, station: u8) -> Digest {
-        let inbox = self.open_inbox();
-        let people = inbox.invite(&[Role::Volunteer, Role::Typist, Role::Typist].map(Invitee::new), None).unwrap();
-        let images = vec![inbox.store_image(&jpeg(&station.to_string())).unwrap()];
-        let digest = images[0];
-        let sent = Submission { id: "1".to_owned(), station: station.into(), unit: 1, figures: FIGURES.into(), images };
-        let copy = inbox.copy(inbox.accept(people[0].person, sent).unwrap()).unwrap();
-        people[1..].iter().for_each(|typist| inbox.check_images(typist.person, &copy).unwrap());
-        inbox.type_copy(people[1].person, &copy, FIGURES.into()).unwrap();
-        digest
+        crate::inbox_filing::confirm_copy(&self.open_inbox(), station.into(), &FIGURES)
     }
 }
 
@@ -247,26 +237,16 @@ async fn proxy_serves_a_new_ledger_at_the_address_of_a_rehearsal() {
 
 /// Starts a stand-in for a node, which answers 503 to the requests that `is_refused` selects.
 async fn start_stand_in(is_refused: fn(&str) -> bool) -> SocketAddr {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    tokio::spawn(async move {
-        while let Ok((stream, _)) = listener.accept().await {
-            let mut stream = BufReader::new(stream);
-            let mut head = String::new();
-            while !head.ends_with("\r\n\r\n") && stream.read_line(&mut head).await.unwrap() > 0 {}
-            let status = if is_refused(&head) { "503 Service Unavailable" } else { "200 OK" };
-            let answer = format!("HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
-            stream.write_all(answer.as_bytes()).await.unwrap();
-        }
-    });
-    address
+    let answer =
+        async move |uri: Uri| if is_refused(uri.path()) { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::OK };
+    serve(Router::new().fallback(answer)).await.0
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs nginx"]
 async fn proxy_asks_the_backup_after_a_503_and_survives_a_503_from_both() {
     let damaged = start_stand_in(|_| true).await;
-    let backup = start_stand_in(|request| request.contains("/events")).await;
+    let backup = start_stand_in(|path| path.contains("/events")).await;
     let proxy = Nginx::start_proxy_with_backup(damaged, backup).await;
     for path in ["/checkpoint", "/api/v1/results", "/api/v1/receipts/0", "/en/", "/tile/0/000"] {
         assert_eq!(proxy.fetch(path, &[]).await.status, 200, "{path}");

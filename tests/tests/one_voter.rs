@@ -1,7 +1,5 @@
 //! Each voter is admitted only once, even when many voters try two stations through two nodes at the same time.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use futures::StreamExt as _;
 use std::sync::Arc;
 use tamga_client::device::DeviceClient;

@@ -1,8 +1,6 @@
 //! Voting continues through outages, no admission is forgotten, and the winners are those of the paper ballots.
 //! See [`tamga_tests::drill`].
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -1,7 +1,5 @@
 //! Runs every command on these pages of the manual, and checks that it does what the page says.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use tamga_tests::page::{Reader, steps};
 use tamga_tests::program::tamga_planted;
 

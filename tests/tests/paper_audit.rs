@@ -1,8 +1,6 @@
 //! Paper audits on real nodes, played in a browser by the stories in `tests/browser/`. With `TAMGA_GALLERY=1`,
 //! screenshots are saved in `target/browser/`.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::sync::OnceLock;
 use std::time::Duration;
 use tamga_simulations::arguments::{Arguments, ElectionKind, Options};

@@ -3,11 +3,12 @@
 //! All keys are encrypted, and the nodes accept only TLS. The test supplies what the guide leaves to people: the values
 //! of its placeholders, the edited definition, the register's table and the voters.
 
+use crate::holders::DAY_MS;
+use crate::holders::choose_closing_ms;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
-use tamga_platform::calendar::BISHKEK_OFFSET_MS;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::port::ReservedPort;
 use tamga_tests::http;
@@ -18,7 +19,6 @@ use tamga_tests::wait::GENEROUS;
 const PAGE: &str = "tests/tests/presidential.md";
 const ORGANISATIONS: [&str; 4] = ["cec", "university", "observers", "lawyers"];
 const MINUTE_MS: u64 = 60_000;
-const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 /// The polls close at the first whole minute after this time. A slower run is only flagged as late.
 const VOTING_MS: u64 = 40_000;
 const SHOWN_BALLOTS_MIN: usize = 10;
@@ -168,15 +168,6 @@ impl Guide {
         );
         submitted_id(&self.run(&command).await.out)
     }
-}
-
-/// Returns a closing time shortly from now. Just before midnight in Bishkek, it first waits for the next day.
-async fn choose_closing_ms() -> u64 {
-    let left_ms = DAY_MS - (SystemClock.now_ms() + BISHKEK_OFFSET_MS) % DAY_MS;
-    if left_ms < VOTING_MS + 2 * MINUTE_MS {
-        tokio::time::sleep(Duration::from_millis(left_ms)).await;
-    }
-    (SystemClock.now_ms() + VOTING_MS).next_multiple_of(MINUTE_MS)
 }
 
 /// Writes the definition, with an election day that ends everywhere at `closes_ms`.
@@ -406,7 +397,7 @@ async fn a_commission_runs_a_real_presidential_election_as_the_guide_says() {
     guide.reader.set("TAMGA_PASSPHRASE", "six words that nobody else knows");
     guide.reader.substitute("ROUND", "round-1");
 
-    let closes_ms = choose_closing_ms().await;
+    let closes_ms = choose_closing_ms(VOTING_MS).await;
     define(guide, closes_ms).await;
     guide.follow_as_each_organisation("Each organisation creates its keys").await;
     let signed = found(guide, "round-1").await;

@@ -1,8 +1,6 @@
 //! Publication resumes by itself and reports whose signature it is waiting for. Checkpoints verify with any one log
 //! key.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use serde_json::Value;
 use std::sync::Arc;
 use std::time::Duration;
@@ -125,7 +123,7 @@ async fn any_single_log_key_verifies_the_checkpoint_of_any_node() {
     // Write a policy for third-party tools, and run one of them.
     let policy = rehearsal.folder().join("policy");
     let note = rehearsal.folder().join("checkpoint");
-    let url = format!("http://{}", rehearsal.public(2));
+    let url = rehearsal.url(2);
     let id = rehearsal.world.trust.election_id().to_string();
     let arguments = ["checkpoint", &url, "--genesis", &id, "--policy", policy.to_str().unwrap()];
     run(tamga(), &arguments).await.ended_with(0);

@@ -1,11 +1,12 @@
 //! A node with a corrupted disk refuses to start, and says where the damage is and what to do. The repair command
 //! restores it from the running nodes, with proofs. It then rejoins, agrees and cosigns.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use crate::catchup_kill::PurgesEarly;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
+use tamga_tests::files::change_file;
+use tamga_tests::files::copy_folder;
+use tamga_tests::files::flip_middle;
 use tamga_tests::page::Reader;
 use tamga_tests::program::{self, ProgramOutput};
 use tamga_tests::wait::{GENEROUS, until};
@@ -22,11 +23,6 @@ struct Damage {
     says: &'static str,
     /// Whether the node refuses to start. Data that is not read at startup is checked when it is read, and by fsck.
     refused: bool,
-}
-
-fn flip_middle(bytes: &mut [u8]) {
-    let middle = bytes.len() / 2;
-    bytes[middle] ^= 1;
 }
 
 const DAMAGES: [Damage; 7] = [
@@ -87,14 +83,9 @@ const DAMAGES: [Damage; 7] = [
     },
 ];
 
-/// The node's configuration, as the cluster wrote it.
-fn config(rehearsal: &Rehearsal, id: u32) -> PathBuf {
-    rehearsal.data(id).parent().unwrap().join("node.toml")
-}
-
 async fn repair(rehearsal: &Rehearsal, id: u32, more: &[&str]) -> ProgramOutput {
-    let config = config(rehearsal, id);
-    let arguments = [&["repair", "--config", config.to_str().unwrap()], more].concat();
+    let config = rehearsal.config_file(id);
+    let arguments = [&["repair", "--config", &config], more].concat();
     program::run(program::tamga_node(), &arguments).await
 }
 
@@ -111,12 +102,6 @@ async fn exits_with(rehearsal: &mut Rehearsal, id: u32, code: i32) -> String {
     let log = rehearsal.log(id)[before..].to_owned();
     assert_eq!(status.expect("a damaged node goes on").code(), Some(code), "{log}");
     log
-}
-
-fn harm(path: &Path, how: fn(&mut Vec<u8>)) {
-    let mut bytes = std::fs::read(path).unwrap();
-    how(&mut bytes);
-    std::fs::write(path, bytes).unwrap();
 }
 
 /// Admits enough voters to write several frames, so that one in the middle can be damaged.
@@ -140,14 +125,14 @@ async fn each_kind_of_corruption_is_repaired_from_the_running_nodes() {
     }
     // The first is repaired with the commands of the manual.
     let mut reader = Reader::new();
-    reader.substitute("node.toml", config(&rehearsal, VICTIM).to_str().unwrap());
+    reader.substitute("node.toml", &rehearsal.config_file(VICTIM));
     let mut page = reader.steps("docs/guides/operations.md", "A disk is damaged");
     page[0].code = 1;
     for damage in &DAMAGES {
         let what = damage.what;
         rehearsal.agreed(rehearsal.ids()).await;
         rehearsal.node_mut(VICTIM).kill().await;
-        harm(&rehearsal.data(VICTIM).join(damage.file), damage.harm);
+        change_file(&rehearsal.data(VICTIM).join(damage.file), damage.harm);
         if damage.refused {
             let log = refuses_to_start(&mut rehearsal, VICTIM).await;
             assert!(log.contains(damage.says) && log.contains("tamga-node repair --config"), "{what}: {log}");
@@ -198,7 +183,7 @@ async fn a_node_that_could_vote_twice_is_told_to_take_a_new_id() {
     rehearsal.node_mut(VICTIM).kill().await;
     let log = rehearsal.data(VICTIM).join("raft/wal/0000000000000001.wal");
     // Overwrite everything after the header, as if another file had been written over it.
-    harm(&log, |bytes| {
+    change_file(&log, |bytes| {
         let used = bytes.iter().rposition(|byte| *byte != 0).unwrap();
         bytes[512..=used].iter_mut().for_each(|byte| *byte = byte.wrapping_mul(31) ^ 0x6b);
     });
@@ -219,17 +204,12 @@ async fn repair_refuses_a_running_node_and_fails_without_peers() {
     assert!(refused.err.contains("stop the node first"), "{refused:?}");
     rehearsal.power_cut().await;
     let entries = rehearsal.data(VICTIM).join("ledger/entries/00000000.seg");
-    harm(&entries, |bytes| flip_middle(bytes));
+    change_file(&entries, |bytes| flip_middle(bytes));
     let before = std::fs::read(&entries).unwrap();
     let failed = repair(&rehearsal, VICTIM, &["--json"]).await.ended_with(1).json();
     assert_eq!(failed["outcome"], "failed", "{failed:#}");
     assert!(failed["error"].as_str().unwrap().contains("node 1"), "{failed:#}");
     assert!(std::fs::read(&entries).unwrap() == before, "no unproven byte was written");
-}
-
-fn copy_folder(from: &Path, to: &Path) {
-    let _ = std::fs::remove_dir_all(to);
-    assert!(std::process::Command::new("cp").arg("-a").arg(from).arg(to).status().unwrap().success());
 }
 
 /// Asserts that `repair`, with and without `--dry-run`, and `run` all exit with 3 and name the cause.
@@ -262,8 +242,8 @@ async fn repair_and_run_agree_on_folders_that_need_a_new_id() {
     copy_folder(&data, &intact);
     type Loss = (&'static str, fn(&Path));
     let losses: [Loss; 5] = [
-        ("birth is damaged", |data| harm(&data.join("birth"), |bytes| flip_middle(bytes))),
-        ("cosigning is damaged", |data| harm(&data.join("cosigning"), |bytes| bytes.fill(1))),
+        ("birth is damaged", |data| change_file(&data.join("birth"), |bytes| flip_middle(bytes))),
+        ("cosigning is damaged", |data| change_file(&data.join("cosigning"), |bytes| bytes.fill(1))),
         ("catchup is damaged", |data| std::fs::write(data.join("catchup"), "torn").unwrap()),
         ("ledger has lost entries", |data| std::fs::remove_dir_all(data.join("ledger")).unwrap()),
         ("Raft log is gone", |data| std::fs::remove_dir_all(data.join("raft")).unwrap()),

@@ -6,20 +6,17 @@
 //!
 //! `.ci/upgrade` builds the nodes of earlier commits, and runs the upgrade from each.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tamga_client::device::{
-    DeviceClient, DeviceError, DeviceOptions, NodeAnswer, NodeEndpoint, SubmitOutcome, SubmitStream, TcpDial,
+    DeviceClient, DeviceError, DeviceOptions, NodeAnswer, NodeEndpoint, SubmitOutcome, SubmitStream,
 };
 use tamga_ledger::promise::Promise;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_platform::entropy::OsEntropy;
 use tamga_tests::copy::Copy;
 use tamga_tests::load::AcknowledgedRecord;
 use tamga_tests::wait::{GENEROUS, until};
@@ -70,10 +67,7 @@ impl Stations {
         for (station, _) in STATIONS {
             let mut endpoints = endpoints.clone();
             endpoints.rotate_left(station as usize % rehearsal.world.plan.nodes as usize);
-            let trust = Arc::clone(&rehearsal.world.trust);
-            let dial = Arc::new(TcpDial);
-            let client =
-                DeviceClient::new(trust, &endpoints, DeviceOptions::default(), dial, Arc::new(OsEntropy)).unwrap();
+            let client = rehearsal.client_with(&endpoints, DeviceOptions::default());
             let line = if station % 2 == 1 {
                 StationTransport::Stream(client.stream(0))
             } else {

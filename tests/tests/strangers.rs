@@ -1,8 +1,6 @@
 //! Sends wrong certificates, unknown keys, bad signatures and malformed bytes. Each gets its own error code and advice.
 //! None reaches the ledger, nothing is lost, and no node crashes.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use bytes::{Buf as _, BufMut as _, Bytes};
 use ed25519_dalek::SigningKey;
 use hyper_util::rt::TokioIo;
@@ -275,14 +273,9 @@ async fn identifications_without_a_valid_attestation_are_recorded_as_refused() {
 // ---- certificates ----
 
 /// Connects to a node's peer port with the certificate `own`, expecting to reach node `wanted`.
-async fn dial(own: &TlsIdentity, pins: &Pins, wanted: u32, address: SocketAddr) -> std::io::Result<Channel> {
-    let dialer = TlsDialer::new(
-        &ReloadableCertificate::new(own).unwrap(),
-        &LivePins::new(pins.clone()),
-        Arc::new(TcpDialer),
-        SOON,
-    )
-    .unwrap();
+pub(crate) async fn dial(own: &TlsIdentity, pins: &Pins, wanted: u32, address: SocketAddr) -> std::io::Result<Channel> {
+    let certificate = ReloadableCertificate::new(own).unwrap();
+    let dialer = TlsDialer::new(&certificate, &LivePins::new(pins.clone()), Arc::new(TcpDialer), SOON).unwrap();
     let mut stream = Some(dialer.dial(NodeId(u64::from(wanted)), &address.to_string()).await?);
     let connector = tower::service_fn(move |_: tonic::transport::Uri| {
         let stream = stream.take().map(TokioIo::new);
@@ -293,13 +286,13 @@ async fn dial(own: &TlsIdentity, pins: &Pins, wanted: u32, address: SocketAddr) 
 }
 
 /// Returns the address of a node's peer listener.
-fn peer_address(rehearsal: &Rehearsal, node: u32) -> SocketAddr {
+pub(crate) fn peer_address(rehearsal: &Rehearsal, node: u32) -> SocketAddr {
     let text = std::fs::read_to_string(rehearsal.data(node).join("addresses.json")).unwrap();
     let addresses: serde_json::Value = serde_json::from_str(&text).unwrap();
     addresses["peer"].as_str().unwrap().parse().unwrap()
 }
 
-fn identity(rehearsal: &Rehearsal, node: u32) -> &TlsIdentity {
+pub(crate) fn identity(rehearsal: &Rehearsal, node: u32) -> &TlsIdentity {
     &rehearsal.founded.nodes[node as usize - 1].identity.tls
 }
 

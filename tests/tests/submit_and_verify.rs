@@ -1,15 +1,12 @@
 //! Runs a small election day with every kind of record on real nodes. `tamga` then verifies everything, trusting only
 //! the genesis digest.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{archive_seal, results_seal, voting_seal};
-use tamga_client::source::HttpSource;
-use tamga_client::verify::{ProofFile, VerifiedSource, audit, read_proof};
+use tamga_client::verify::{ProofFile, read_proof};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{Kind, Seal};
 use tamga_ledger::promise::Judgement;
@@ -19,7 +16,8 @@ use tamga_ledger::tally::tally;
 use tamga_ledger::tree::TreeHead;
 use tamga_tests::copy::Copy;
 use tamga_tests::day::visits;
-use tamga_tests::program::{ProgramOutput, run, tamga, tamga_node};
+use tamga_tests::files::walk;
+use tamga_tests::program::{run, tamga, tamga_node};
 use tamga_tests::station::{ClosingRecords, Sums};
 use tamga_tests::world::{CONSTITUENCIES, STATIONS, constituency_of};
 use tamga_tests::{Plan, Rehearsal, http};
@@ -82,27 +80,11 @@ impl Story {
 
     async fn results(&mut self) {
         let head = self.head().await;
-        let address = self.url(1);
-        let genesis = *self.rehearsal.world.trust.election_id();
-        let digest = tokio::task::spawn_blocking(move || {
-            let source = HttpSource::new(&address).unwrap();
-            let audited = audit(&VerifiedSource::open(&source, &genesis).unwrap(), |_, _| ()).unwrap();
-            assert!(audited.report.ok, "{:?}", audited.report.findings);
-            tally(&audited.state).digest()
-        });
-        self.seal(results_seal(&head, digest.await.unwrap())).await;
+        let audited = self.rehearsal.audit().await;
+        assert!(audited.report.ok, "{:?}", audited.report.findings);
+        self.seal(results_seal(&head, tally(&audited.state).digest())).await;
         let seal = archive_seal(&self.head().await);
         self.seal(seal).await;
-    }
-
-    fn url(&self, node: u32) -> String {
-        format!("http://{}", self.rehearsal.public(node))
-    }
-
-    async fn tamga(&self, arguments: &[&str]) -> ProgramOutput {
-        let genesis = self.rehearsal.world.trust.election_id().to_string();
-        let arguments: Vec<&str> = arguments.iter().copied().chain(["--genesis", &genesis, "--json"]).collect();
-        run(tamga(), &arguments).await
     }
 }
 
@@ -170,28 +152,32 @@ async fn a_whole_day_is_judged_published_and_verified_without_trusting_a_node() 
 async fn the_program_checks_a_node(story: &Story) {
     let size = story.rehearsal.applied(1).await;
     for node in story.rehearsal.ids() {
-        let url = story.url(node);
-        let shown = story.tamga(&["checkpoint", &url]).await.ended_with(0).json();
+        let url = story.rehearsal.url(node);
+        let shown = story.rehearsal.tamga(&["checkpoint", &url]).await.ended_with(0).json();
         assert_eq!((&shown["outcome"], &shown["checkpoint"]["size"]), (&json!("verified"), &json!(size)), "{shown}");
-        let audited = story.tamga(&["audit", &url]).await.ended_with(0).json();
+        let audited = story.rehearsal.tamga(&["audit", &url]).await.ended_with(0).json();
         assert_eq!(audited["audit"]["ok"], json!(true), "{audited}");
         assert_eq!(audited["audit"]["verdicts_not_rederived"], json!(0), "bodies are public after the seal: {audited}");
     }
     // Another digest was pinned: whatever this node shows is refuted.
     let other = ElectionId([7; 32]).to_string();
-    let foreign = run(tamga(), &["checkpoint", &story.url(1), "--genesis", &other, "--json"]).await.ended_with(2);
+    let foreign =
+        run(tamga(), &["checkpoint", &story.rehearsal.url(1), "--genesis", &other, "--json"]).await.ended_with(2);
     assert_eq!(foreign.json()["outcome"], json!("unchecked"));
     // If the node or the leaf does not exist, the result is unchecked.
-    let nobody = story.tamga(&["checkpoint", "http://127.0.0.1:1"]).await.ended_with(2);
+    let nobody = story.rehearsal.tamga(&["checkpoint", "http://127.0.0.1:1"]).await.ended_with(2);
     assert_eq!(nobody.json()["outcome"], json!("unchecked"));
     let out = story.rehearsal.folder().join("none");
-    let beyond = story.tamga(&["prove", &story.url(1), "--leaf", "999999", "--out", out.to_str().unwrap()]).await;
+    let beyond = story
+        .rehearsal
+        .tamga(&["prove", &story.rehearsal.url(1), "--leaf", "999999", "--out", out.to_str().unwrap()])
+        .await;
     assert_eq!(beyond.ended_with(2).json()["outcome"], json!("unchecked"));
     assert_eq!(run(tamga(), &["checkpoint"]).await.code, 2, "wrong use");
 }
 
 async fn the_program_shows_results(story: &Story, own: &[Vec<u64>]) {
-    let shown = story.tamga(&["results", &story.url(3)]).await.ended_with(0).json();
+    let shown = story.rehearsal.tamga(&["results", &story.rehearsal.url(3)]).await.ended_with(0).json();
     let results = &shown["results"];
     assert_eq!(results["sealed"], json!(true), "{shown}");
     for (place, row) in results["tally"]["constituencies"].as_array().unwrap().iter().enumerate() {
@@ -210,9 +196,14 @@ async fn the_program_proves_offline(story: &Story) {
     let file = story.rehearsal.folder().join("proof");
     let path = file.to_str().unwrap();
     let id = record.signed.id().to_string();
-    let proved = story.tamga(&["prove", &story.url(2), "--record", &id, "--out", path]).await.ended_with(0).json();
+    let proved = story
+        .rehearsal
+        .tamga(&["prove", &story.rehearsal.url(2), "--record", &id, "--out", path])
+        .await
+        .ended_with(0)
+        .json();
     assert_eq!(proved["leaf"], json!(judged.leaf.get()), "{proved}");
-    let verified = story.tamga(&["verify", path]).await.ended_with(0).json();
+    let verified = story.rehearsal.tamga(&["verify", path]).await.ended_with(0).json();
     assert_eq!((&verified["outcome"], &verified["record"]), (&json!("verified"), &json!(id)), "{verified}");
     // A bare receipt as a node gives it, with entry 0 from a file.
     let bare = http::found(story.rehearsal.public(1), &format!("/api/v1/receipts/{}?format=cbor", judged.leaf)).await;
@@ -223,8 +214,8 @@ async fn the_program_proves_offline(story: &Story) {
     std::fs::write(&receipt, &bare.body).unwrap();
     std::fs::write(&genesis, entry).unwrap();
     let arguments = ["verify", receipt.to_str().unwrap(), "--genesis-file", genesis.to_str().unwrap()];
-    story.tamga(&arguments).await.ended_with(0);
-    story.tamga(&arguments[..2]).await.ended_with(2);
+    story.rehearsal.tamga(&arguments).await.ended_with(0);
+    story.rehearsal.tamga(&arguments[..2]).await.ended_with(2);
     a_changed_proof_is_refuted(story, &file).await;
 }
 
@@ -242,7 +233,7 @@ async fn a_changed_proof_is_refuted(story: &Story, file: &Path) {
         let mut forged = good.clone();
         forged[at] = byte;
         std::fs::write(file, forged).unwrap();
-        let ran = story.tamga(&["verify", file.to_str().unwrap()]).await;
+        let ran = story.rehearsal.tamga(&["verify", file.to_str().unwrap()]).await;
         assert_eq!(ran.code, 1, "byte {at}: {ran:?}");
     }
 }
@@ -250,9 +241,9 @@ async fn a_changed_proof_is_refuted(story: &Story, file: &Path) {
 async fn the_program_finds_one_changed_byte(story: &Story) {
     let folder = story.rehearsal.folder().join("copy");
     let path = folder.to_str().unwrap();
-    story.tamga(&["download", &story.url(1), path]).await.ended_with(0);
-    story.tamga(&["audit", path]).await.ended_with(0);
-    let bundle = find_bundle(&folder);
+    story.rehearsal.tamga(&["download", &story.rehearsal.url(1), path]).await.ended_with(0);
+    story.rehearsal.tamga(&["audit", path]).await.ended_with(0);
+    let bundle = walk(&folder.join("tile/entries")).pop().unwrap();
     let good = std::fs::read(&bundle).unwrap();
     // Walk to the middle entry: two bytes of length before each.
     let mut at = 0;
@@ -264,15 +255,15 @@ async fn the_program_finds_one_changed_byte(story: &Story) {
     let mut forged = good.clone();
     forged[at + 40] ^= 1;
     std::fs::write(&bundle, &forged).unwrap();
-    let refuted = story.tamga(&["audit", path]).await.ended_with(1).json();
+    let refuted = story.rehearsal.tamga(&["audit", path]).await.ended_with(1).json();
     let first = refuted["audit"]["findings"].as_array().unwrap().iter().find_map(|finding| finding["leaf"].as_u64());
     assert_eq!((&refuted["outcome"], first), (&json!("refuted"), Some(leaf)), "{}", refuted["audit"]["findings"][0]);
     let genesis = story.rehearsal.world.trust.election_id().to_string();
     let text = run(tamga(), &["audit", path, "--genesis", &genesis]).await.ended_with(1);
     assert!(text.out.contains(&format!("first invalid entry: {leaf}\n")), "{text:?}");
-    story.tamga(&["results", path]).await.ended_with(1);
+    story.rehearsal.tamga(&["results", path]).await.ended_with(1);
     std::fs::write(&bundle, good).unwrap();
-    assert_ne!(story.tamga(&["audit", path]).await.ended_with(0).json()["checkpoint"], Value::Null);
+    assert_ne!(story.rehearsal.tamga(&["audit", path]).await.ended_with(0).json()["checkpoint"], Value::Null);
 }
 
 async fn a_node_that_is_asked_to_end_ends_in_order(story: &mut Story) {
@@ -284,17 +275,4 @@ async fn a_node_that_is_asked_to_end_ends_in_order(story: &mut Story) {
         let ledger = story.rehearsal.data(node).join("ledger");
         run(tamga_node(), &["fsck", ledger.to_str().unwrap()]).await.ended_with(0);
     }
-}
-
-/// The first entry bundle of a copy.
-fn find_bundle(folder: &Path) -> std::path::PathBuf {
-    let entries = folder.join("tile").join("entries");
-    let mut stack = vec![entries];
-    while let Some(place) = stack.pop() {
-        if place.is_file() {
-            return place;
-        }
-        stack.extend(std::fs::read_dir(place).unwrap().map(|entry| entry.unwrap().path()));
-    }
-    panic!("no entry bundle in {}", folder.display())
 }

@@ -1,8 +1,6 @@
 //! Checks the public HTTP interface with third-party code: `tlog_tiles` reads the tiles, `signed_note` the checkpoint,
 //! and `ct-merkle` the proofs. Both trees are also recomputed from the entries.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use sha2::digest::consts::U32;

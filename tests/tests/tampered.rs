@@ -1,10 +1,9 @@
 //! A node whose files were tampered with while it was stopped must not cosign again: it reports the problem and exits.
 //! The other four nodes publish without it, and it rejoins once its files are restored.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::path::{Path, PathBuf};
 use tamga_ledger::entry::Entry;
+use tamga_tests::files::flip_middle;
 use tamga_tests::wait::GENEROUS;
 use tamga_tests::{Plan, Rehearsal, Voter};
 
@@ -22,10 +21,7 @@ const TAMPERINGS: [TamperCase; 5] = [
     TamperCase {
         what: "a byte in the middle of the entries",
         file: "ledger/entries/00000000.seg",
-        change: |bytes| {
-            let middle = bytes.len() / 2;
-            bytes[middle] ^= 1;
-        },
+        change: flip_middle,
         says: &["00000000.seg", "leaf"],
     },
     TamperCase {
@@ -54,10 +50,7 @@ const TAMPERINGS: [TamperCase; 5] = [
     TamperCase {
         what: "a byte of a confidential body",
         file: "ledger/confidential/1/00000000.seg",
-        change: |bytes| {
-            let middle = bytes.len() / 2;
-            bytes[middle] ^= 1;
-        },
+        change: flip_middle,
         says: &["confidential"],
     },
     TamperCase {

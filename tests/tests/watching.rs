@@ -1,7 +1,5 @@
 //! `tamga watch` as people run it: for hours, with a webhook, a command, and a view on a terminal.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use axum::Router;
 use axum::http::StatusCode;
 use serde_json::json;
@@ -29,7 +27,7 @@ async fn webhook() -> (SocketAddr, Posted) {
 }
 
 fn urls(rehearsal: &Rehearsal) -> Vec<String> {
-    rehearsal.ids().map(|node| format!("http://{}", rehearsal.public(node))).collect()
+    rehearsal.ids().map(|node| rehearsal.url(node)).collect()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -7,6 +7,7 @@ mod shares;
 use crate::common::mirror::StoreSource;
 use crate::common::{ORGANISATIONS, World, genesis_plan, key, phase_filler};
 use crate::node::{MockNode, NodeBehaviour};
+use rcgen::PublicKeyData as _;
 use sha2::{Digest as _, Sha256};
 use std::path::Path;
 use std::sync::Arc;
@@ -43,7 +44,7 @@ fn client(trust: &Trust, nodes: &[&MockNode], transport: Transport) -> DeviceCli
     DeviceClient::new(Arc::new(trust.clone()), &endpoints, OPTIONS, Arc::new(TcpDial), entropy).unwrap()
 }
 
-fn records(world: &World, count: u32) -> Vec<Submission> {
+pub(crate) fn records(world: &World, count: u32) -> Vec<Submission> {
     (0..count).map(|number| world.report(number % 4 + 1, &phase(Phase::Balance))).collect()
 }
 
@@ -206,7 +207,7 @@ async fn receipt_is_accepted_only_for_the_requested_record() {
 /// Returns a certificate, and an election in which node 1 has that certificate's key.
 fn pinned() -> (rustls::ServerConfig, Trust, ElectionId) {
     let certified = rcgen::generate_simple_self_signed(vec!["tamga-node".to_owned()]).unwrap();
-    let spki = Sha256::digest(certified.signing_key.public_key_der_of()).into();
+    let spki = Sha256::digest(certified.signing_key.subject_public_key_info()).into();
     let mut plan = genesis_plan();
     plan.organisations[0].nodes[0].tls_spki_sha256 = Digest(spki);
     let part = DefinitionPart { part_kind: 4, number: 0, content: Vec::new() };
@@ -225,16 +226,6 @@ fn pinned() -> (rustls::ServerConfig, Trust, ElectionId) {
         .unwrap();
     tls.alpn_protocols = vec![b"h2".to_vec()];
     (tls, trust, election)
-}
-
-trait PublicKeyDerOf {
-    fn public_key_der_of(&self) -> Vec<u8>;
-}
-
-impl PublicKeyDerOf for rcgen::KeyPair {
-    fn public_key_der_of(&self) -> Vec<u8> {
-        rcgen::PublicKeyData::subject_public_key_info(self)
-    }
 }
 
 #[tokio::test]

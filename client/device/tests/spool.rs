@@ -1,15 +1,15 @@
 //! Tests of the device's spool, one for each hazard.
 
+use crate::client::records;
 use crate::common::mirror::StoreSource;
 use crate::common::{ORGANISATIONS, World, phase_filler};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::author::phase;
 use tamga_device::{Spool, SpoolError};
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::{Kind, Phase};
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::Record;
-use tamga_ledger::submission::{SHARES_BYTES_MAX, Submission};
+use tamga_ledger::submission::SHARES_BYTES_MAX;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::{Disk, MemDisk, Open};
 use tamga_verify::verify::{VerifiedSource, prove};
@@ -18,10 +18,6 @@ const PATH: &str = "/spool/records";
 
 fn open(disk: &MemDisk, election: &ElectionId) -> Spool {
     Spool::open(Arc::new(disk.clone()), Path::new(PATH), *election).unwrap().0
-}
-
-fn records(world: &World, count: u32) -> Vec<Submission> {
-    (0..count).map(|number| world.report(number % 4 + 1, &phase(Phase::Balance))).collect()
 }
 
 fn bytes(disk: &MemDisk) -> Vec<u8> {
@@ -66,8 +62,7 @@ fn spooled_records_survive_a_power_cut() {
 fn settled_and_withdrawn_records_do_not_return_to_the_spool() {
     let mut world = World::newest();
     let disk = MemDisk::default();
-    world.seal_roll();
-    world.open_all();
+    world.open_polls();
     let kept = records(&world, 3);
     let mut spool = open(&disk, world.scribe.election());
     for record in &kept {

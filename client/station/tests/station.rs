@@ -21,29 +21,29 @@ mod version_4;
 mod version_5;
 
 use crate::common::pages::{Browser, serve, signatures};
-use crate::common::{EMBARGO_MS, ORGANISATIONS, ROLL, genesis_plan, key, unit};
+use crate::common::{EMBARGO_MS, ORGANISATIONS, genesis_plan, key, unit};
 use crate::node::NodeBehaviour;
+use faulty_registry::admit_elsewhere;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 use tamga_client::author::{GenesisDraft, close_phase, open_phase, phase, replace_phase};
 use tamga_client::counting::Part;
-use tamga_client::registry::{FileRegistry, Registry};
 use tamga_client::station::connection::{RegistryClient, RegistryServer, ServerError, TlsIdentity};
-use tamga_client::station::{
-    AttestationRequest, Attestor as _, Desk, DeskAnswer, LocalRegistry, ReportOutcome, StationCard,
-};
+use tamga_client::station::{AttestationRequest, Attestor as _, Desk, DeskAnswer, ReportOutcome, StationCard};
 use tamga_ledger::kinds::{Basis, Counters, DefinitionPart, Phase, StationPhase};
 use tamga_ledger::summary::paper_code;
 use tamga_ledger::trust::Trust;
-use tamga_platform::clock::{Clock, ManualClock};
+use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::{Disk as _, OsDisk};
-use tamga_platform::entropy::{OsEntropy, SeededEntropy};
+use tamga_platform::entropy::SeededEntropy;
 use tamga_test_support::pages::FORM;
 use tamga_test_support::pages::snapshot_element;
 use tamga_test_support::program::{Program, repository_path};
 use tamga_test_support::snapshot;
-use town::{OWN, Town, ask, report, tag_keys};
+use tamga_test_support::wait::eventually;
+use town::local_registry;
+use town::{OWN, Town, ask, report};
+use version_4::{SIGNED, set_time};
 
 #[tokio::test]
 async fn every_voter_is_admitted_once_despite_network_and_power_cuts() {
@@ -76,13 +76,7 @@ async fn every_voter_is_admitted_once_despite_network_and_power_cuts() {
     town.cut(true);
     assert_eq!(ask(&desk, "10000000000003").await, DeskAnswer::NoLine);
     assert_eq!(report(&desk, &phase(Phase::OfflineStart)).await, ReportOutcome::Kept);
-    {
-        let mut world = town.world.lock().unwrap();
-        let report = world.report(3, &open_phase(0));
-        world.accept(report);
-        let elsewhere = world.identify(3, "10000000000003");
-        world.accept(elsewhere);
-    }
+    admit_elsewhere(&mut town.world.lock().unwrap(), "10000000000003");
     assert_eq!(ask(&desk, "20000000000002").await, DeskAnswer::OnlyOwn);
     assert_eq!(ask(&desk, "10000000000003").await, OWN);
     assert_eq!(ask(&desk, "10000000000004").await, OWN);
@@ -119,8 +113,7 @@ async fn every_voter_is_admitted_once_despite_network_and_power_cuts() {
 #[tokio::test]
 async fn last_voters_ballot_counts_as_handed_out_after_a_timeout() {
     let town = Town::new().await;
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
+    let desk = town.open_desk().await;
     assert_eq!(ask(&desk, "10000000000001").await, OWN);
     desk.deliver().await.unwrap();
     assert_eq!(desk.day().due().len(), 1, "the printer works");
@@ -132,8 +125,7 @@ async fn last_voters_ballot_counts_as_handed_out_after_a_timeout() {
 #[tokio::test]
 async fn full_disk_is_reported_and_no_ballot_is_issued() {
     let town = Town::new().await;
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
+    let desk = town.open_desk().await;
     town.disk.break_down();
     assert!(matches!(ask(&desk, "10000000000001").await, DeskAnswer::Disk(_)));
     assert_eq!(town.admitted(), 0);
@@ -153,11 +145,7 @@ fn rehearsal_registry_refuses_a_real_election() {
     let election = draft.election_id();
     let trust = Trust::from_submission(draft.merge(&shares).unwrap(), Some(&election)).unwrap();
     let folder = tempfile::tempdir().unwrap();
-    let registry = LocalRegistry {
-        voters: FileRegistry::read(ROLL.as_bytes(), tag_keys(election)).unwrap(),
-        registry: Registry::new(election, key("registry"), Arc::new(OsEntropy)),
-        clock: Arc::new(ManualClock::at(0)),
-    };
+    let registry = local_registry(election, &Arc::new(ManualClock::at(0)));
     let own = TlsIdentity::open(&OsDisk, folder.path()).unwrap();
     assert!(matches!(RegistryServer::new(&trust, registry, vec![], &own), Err(ServerError::RealElection)));
 }
@@ -168,12 +156,17 @@ async fn pages(desk: Desk) -> (String, tempfile::TempDir) {
     serve(desk, &["chair", "secretary"]).await
 }
 
+/// Serves a desk's pages, and opens them. The folder has the members' keys.
+async fn browse(desk: Desk) -> (Browser, tempfile::TempDir) {
+    let (host, folder) = pages(desk).await;
+    (Browser::open(&host).await, folder)
+}
+
 #[tokio::test]
 async fn station_pages_reject_requests_from_other_browsers_and_origins() {
     let _snapshot = snapshot!();
     let town = Town::new().await;
-    let (host, _folder) = pages(town.desk()).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(town.desk()).await;
     let client = &browser.client;
     assert_eq!(client.request("GET", "/en", &[], &[]).await.status, 403);
     assert_eq!(client.request("GET", "/?start=browser", &[("Host", "127.0.0.2")], &[]).await.status, 421);
@@ -234,11 +227,7 @@ async fn registry_attests_voters_only_for_the_known_device_that_asks() {
     assert_eq!(identity("device").spki_sha256(), device.spki_sha256(), "the key stays");
     let card = StationCard::make(unit(1), &key("device 1"), device.spki_sha256());
     let card = StationCard::from_json(&serde_json::to_vec(&card).unwrap()).unwrap();
-    let attests = LocalRegistry {
-        voters: FileRegistry::read(ROLL.as_bytes(), tag_keys(town.election)).unwrap(),
-        registry: Registry::new(town.election, key("registry"), Arc::new(OsEntropy)),
-        clock: Arc::<ManualClock>::clone(&town.clock) as Arc<dyn Clock>,
-    };
+    let attests = local_registry(town.election, &town.clock);
     let trust = town.world.lock().unwrap().trust.clone();
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
@@ -262,13 +251,14 @@ async fn registry_attests_voters_only_for_the_known_device_that_asks() {
 }
 
 const PROTOCOL: &str = "/en/protocol";
+
+const DAY: &str = "/en/day";
 /// The hand count of a [`closed`] unit.
 const FIGURES: &str = "&f0-0=4&f0-1=4&f0-2=4&f0-3=1&f0-4=2&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=1&f2-2=1";
 
 /// A unit that has closed after four voters, one of them of constituency 2.
 async fn closed(town: &Town) -> Desk {
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
+    let desk = town.open_desk().await;
     for number in ["10000000000001", "10000000000002", "10000000000003", "20000000000001"] {
         assert!(ask(&desk, number).await.is_ballot());
     }
@@ -284,20 +274,17 @@ async fn computer_with_a_slow_clock_submits_its_protocol_by_the_nodes_time() {
     // The embargo is over. This machine's clock still shows the opening time, so it takes the time from receipts.
     town.world.lock().unwrap().time_ms = EMBARGO_MS + 60_000;
     desk.deliver().await.unwrap();
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(desk).await;
     let page = browser.protocol(FIGURES).await;
     assert!(page.contains("The protocol is in the ledger"), "{page}");
 }
 
 #[tokio::test]
 async fn computer_with_a_fast_clock_warns_about_it_and_about_closing_early() {
-    const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
     let _snapshot = snapshot!();
     let town = Town::new().await;
     town.clock.advance(6 * 3_600_000);
-    let (host, _folder) = pages(town.desk()).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(town.desk()).await;
     let page = browser.post("/en/day", &format!("phase=1&list_total=4&seals=&equipment={SIGNED}")).await;
     snapshot_element(&page, "role=status");
     assert!(page.contains("This computer's clock is wrong"), "{page}");
@@ -311,11 +298,8 @@ async fn abandoned_correction_keeps_the_part_that_opens_the_recorded_protocol() 
     let _snapshot = snapshot!();
     let town = Town::new().await;
     let desk = closed(&town).await;
-    let after = EMBARGO_MS + 60_000;
-    town.clock.set(after);
-    town.world.lock().unwrap().time_ms = after;
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    set_time(&town, EMBARGO_MS + 60_000);
+    let (browser, _folder) = browse(desk).await;
     let opens = || {
         let part = Part::from_json(&town.disk.read(Path::new("/station/unit.hand"), 1 << 20).unwrap()).unwrap();
         part.check(&town.world.lock().unwrap().state)
@@ -348,73 +332,56 @@ async fn abandoned_correction_keeps_the_part_that_opens_the_recorded_protocol() 
 
     let page = browser.protocol(&corrected).await;
     assert!(page.contains("The protocol is in the ledger"), "{page}");
-    for _ in 0..100 {
-        if opens().is_ok() {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    eventually("the part of the correction", || opens().is_ok()).await;
     assert_eq!(opens(), Ok(1), "the correction's part has taken its place");
 }
 
 #[tokio::test]
 async fn protocol_is_entered_twice_reconciled_signed_by_each_member_and_printed() {
-    const PAGE: &str = "/en/protocol";
     let _snapshot = snapshot!();
     let town = Town::new().await;
-    let (host, _folder) = pages(closed(&town).await).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(closed(&town).await).await;
 
     // The form's lines, the votes for the station's own constituency, and one ballot for the other constituency.
     let lines = |eight: u32, valid: u32| format!("&f0-0=4&f0-1=4&f0-2={eight}&f0-3=1&f0-4={valid}");
     let votes = "&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=1&f2-0=&f2-1=&f2-2=1&f2-3=&f2-4=";
-    let page = browser.get(PAGE).await;
+    let page = browser.get(PROTOCOL).await;
     assert!(page.contains("Votes, constituency 2") && page.contains("1. K1"), "{page}");
     let output = browser.post("/en/protocol/check", &format!("f0-0=4&f0-1=5{votes}")).await;
     assert_eq!(output, r#"{"f0-1":"line 1 = 4; line 2 = 5. The first must not be less than the second."}"#);
 
-    let page = browser.post(PAGE, &format!("step=type&by=chair{}&f1-0=1", lines(4, 2))).await;
+    let page = browser.post(PROTOCOL, &format!("step=type&by=chair{}&f1-0=1", lines(4, 2))).await;
     assert!(
         page.contains(r#"data-about="f1-1">Enter a number."#) && page.contains(r#"value="4""#),
         "what was typed stays: {page}"
     );
-    let page = browser.post(PAGE, &format!("step=type&by=chair{}{votes}", lines(7, 2))).await;
+    let page = browser.post(PROTOCOL, &format!("step=type&by=chair{}{votes}", lines(7, 2))).await;
     assert!(page.contains("chair has typed") && !page.contains(r#"value="7""#), "the second does not see it: {page}");
-    let page = browser.post(PAGE, &format!("step=type&by=chair{}{votes}", lines(4, 2))).await;
+    let page = browser.post(PROTOCOL, &format!("step=type&by=chair{}{votes}", lines(4, 2))).await;
     snapshot_element(&page, "role=alert");
-    let page = browser.post(PAGE, &format!("step=type&by=secretary{}{votes}", lines(4, 2))).await;
+    let page = browser.post(PROTOCOL, &format!("step=type&by=secretary{}{votes}", lines(4, 2))).await;
     snapshot_element(&page, "role=alert");
     assert!(page.contains("chair: 7") && page.contains("secretary: 4"), "{page}");
     // Both members typed the same figures, but a relation fails, so the page does not offer signing.
-    let page = browser.post(PAGE, "step=settle&f0-2=5").await;
+    let page = browser.post(PROTOCOL, "step=settle&f0-2=5").await;
     snapshot_element(&page, "role=alert");
-    let page = browser.post(PAGE, "step=settle&f0-2=4&f0-1=4").await;
+    let page = browser.post(PROTOCOL, "step=settle&f0-2=4&f0-1=4").await;
     snapshot_element(&page, "role=status");
 
-    let page = browser.post(PAGE, "step=draft&seals=S1+S2&signs0=yes").await;
+    let page = browser.post(PROTOCOL, "step=draft&seals=S1+S2&signs0=yes").await;
     snapshot_element(&page, "class=error");
-    let page = browser.post(PAGE, "step=draft&seals=S1+S2&signs0=yes&signs1=yes").await;
+    let page = browser.post(PROTOCOL, "step=draft&seals=S1+S2&signs0=yes&signs1=yes").await;
     let members = signatures(&page);
     assert_eq!(members.len(), 2, "{page}");
-    browser.post(PAGE, &members[0]).await;
+    browser.post(PROTOCOL, &members[0]).await;
     assert!(browser.get("/en/protocol/print").await.is_empty(), "nothing to print before everybody has signed");
-    let page = browser.post(PAGE, &members[1]).await;
+    let page = browser.post(PROTOCOL, &members[1]).await;
     snapshot_element(&page, "role=status");
     assert!(page.contains("1 not sent yet"), "{page}");
 
     // The embargo ends.
-    let after = EMBARGO_MS + 60_000;
-    town.clock.set(after);
-    town.world.lock().unwrap().time_ms = after;
-    let mut page = String::new();
-    for _ in 0..100 {
-        page = browser.get(PAGE).await;
-        if page.contains("The protocol is in the ledger") {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    assert!(page.contains("The protocol is in the ledger"), "{page}");
+    set_time(&town, EMBARGO_MS + 60_000);
+    browser.client.wait_for_page(PROTOCOL, "The protocol is in the ledger").await;
     let id = {
         let world = town.world.lock().unwrap();
         let protocol = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap();
@@ -427,20 +394,16 @@ async fn protocol_is_entered_twice_reconciled_signed_by_each_member_and_printed(
     assert!(print.contains(&format!("https://ledger.example/p/{code}")) && print.contains("<svg"), "{print}");
 
     // A correction names the protocol that it replaces.
-    let page = browser.post(PAGE, "step=correct&reason=2").await;
+    let page = browser.post(PROTOCOL, "step=correct&reason=2").await;
     assert!(page.contains("Two members each type in the paper protocol"), "{page}");
+    let corrected = votes.replace("f1-0=1&f1-1=1", "f1-0=2&f1-1=0");
     for member in ["chair", "secretary"] {
-        browser
-            .post(
-                PAGE,
-                &format!("step=type&by={member}{}{}", lines(4, 2), votes.replace("f1-0=1&f1-1=1", "f1-0=2&f1-1=0")),
-            )
-            .await;
+        browser.post(PROTOCOL, &format!("step=type&by={member}{}{corrected}", lines(4, 2))).await;
     }
-    let page = browser.post(PAGE, "step=draft&seals=&signs0=yes&signs1=yes").await;
+    let page = browser.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes").await;
     let mut signed = String::new();
     for member in signatures(&page) {
-        signed = browser.post(PAGE, &member).await;
+        signed = browser.post(PROTOCOL, &member).await;
     }
     assert!(signed.contains("The protocol is in the ledger"), "{signed}");
     let world = town.world.lock().unwrap();
@@ -450,12 +413,9 @@ async fn protocol_is_entered_twice_reconciled_signed_by_each_member_and_printed(
 
 #[tokio::test]
 async fn day_pages_handle_a_mobile_box_the_balance_paper_lists_and_a_replaced_computer() {
-    const DAY: &str = "/en/day";
-    const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
     let _snapshot = snapshot!();
     let town = Town::new().await;
-    let (host, _folder) = pages(town.desk()).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(town.desk()).await;
     browser.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     browser.identify("10000000000001").await;
     browser.post("/en", "number=").await;
@@ -496,8 +456,7 @@ async fn day_pages_handle_a_mobile_box_the_balance_paper_lists_and_a_replaced_co
 
     // The machine fails. Another one takes over, using the figures from the paper list.
     town.clock.advance(600_000);
-    let (host, _folder) = pages(town.another_desk()).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(town.another_desk()).await;
     let page = browser.post(DAY, &format!("phase=10&list_total=4&own=1&other=0&old=KEG-2&new=KEG-3{SIGNED}")).await;
     snapshot_element(&page, "role=status");
     assert!(page.contains("Close the polls"), "{page}");
@@ -507,17 +466,10 @@ async fn day_pages_handle_a_mobile_box_the_balance_paper_lists_and_a_replaced_co
 #[tokio::test]
 async fn voter_admitted_just_before_a_computer_failure_is_checked_against_the_paper_list() {
     let town = Town::new().await;
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
+    let desk = town.open_desk().await;
     assert_eq!(ask(&desk, "10000000000001").await, OWN);
     drop(desk);
-    {
-        let mut world = town.world.lock().unwrap();
-        let opening = world.report(3, &open_phase(0));
-        world.accept(opening);
-        let elsewhere = world.identify(3, "10000000000003");
-        world.accept(elsewhere);
-    }
+    admit_elsewhere(&mut town.world.lock().unwrap(), "10000000000003");
     let desk = town.another_desk();
     let counters = Counters { identified_local: 1, ..Counters::default() };
     report(&desk, &StationPhase { list_total: 4, counters, ..replace_phase("KEG-1", "KEG-2") }).await;
@@ -531,17 +483,13 @@ async fn voter_admitted_just_before_a_computer_failure_is_checked_against_the_pa
 
 #[tokio::test]
 async fn wrong_voter_count_from_a_failed_computer_can_be_corrected() {
-    const DAY: &str = "/en/day";
-    const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
     let _snapshot = snapshot!();
     let town = Town::new().await;
-    let (host, _folder) = pages(town.desk()).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(town.desk()).await;
     browser.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     browser.identify("10000000000001").await;
 
-    let (host, _folder) = pages(town.another_desk()).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(town.another_desk()).await;
     browser.post(DAY, &format!("phase=10&list_total=4&own=11&other=0&old=KEG-1&new=KEG-2{SIGNED}")).await;
     let closing = "phase=7&early=yes&printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=0";
     let page = browser.post(DAY, &format!("{closing}{SIGNED}")).await;
@@ -555,12 +503,9 @@ async fn wrong_voter_count_from_a_failed_computer_can_be_corrected() {
 
 #[tokio::test]
 async fn voter_who_leaves_without_a_ballot_does_not_get_the_unit_flagged() {
-    const DAY: &str = "/en/day";
-    const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
     let _snapshot = snapshot!();
     let town = Town::new().await;
-    let (host, _folder) = pages(town.desk()).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(town.desk()).await;
     browser.post(DAY, &format!("phase=1&list_total=4&seals=&equipment={SIGNED}")).await;
     browser.identify("10000000000001").await;
     // The printer fails, and two voters do not wait.

@@ -52,7 +52,7 @@ impl Accident {
 fn run_in(folder: &Path, line: &str, genesis: &str) -> (i32, String) {
     let line = line.replace('@', folder.to_str().unwrap());
     let output = tamga(&line.split(' ').chain(["--genesis", genesis]).collect::<Vec<_>>());
-    (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+    (output.code, output.text())
 }
 
 /// A command line, and a test of whether it reads a file and so must not pass if that file is damaged.

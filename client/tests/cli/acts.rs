@@ -21,10 +21,7 @@ struct Commission {
 impl Commission {
     fn new() -> Self {
         let mut world = World::version_1().opened();
-        world.vote();
-        let builders = world.count_and_close();
-        world.seal_voting();
-        world.publish_counts(&builders);
+        world.vote_and_count();
         let desk = Desk::new();
         desk.write("act.pdf", "a decision");
         Self { world, desk }

@@ -1,7 +1,8 @@
 //! Tests what commands report about copies with altered or missing files.
 
-use super::{ORGANISATIONS, OsDisk, StoreSource, World, bundle, copy, download, ledger, offset_of, run, tamga, walk};
-use std::path::PathBuf;
+use super::{World, bundle, copy, ledger, offset_of, run, tamga};
+use tamga_test_support::files::change_file;
+use tamga_test_support::files::read_files;
 
 #[test]
 fn first_bad_entry_is_reported_whichever_byte_is_changed() {
@@ -30,9 +31,7 @@ fn changed_tiles_are_findings_and_blame_no_entry() {
     for tile in ["tile/0/000", "blake3/tile/0/001"] {
         let copy = copy();
         let path = copy.path().join(tile);
-        let mut bytes = std::fs::read(&path).unwrap();
-        bytes[1000] ^= 0x80;
-        std::fs::write(&path, bytes).unwrap();
+        change_file(&path, |bytes| bytes[1000] ^= 0x80);
         let (code, audit) = run("audit", copy.path(), &[]);
         let findings = audit["audit"]["findings"].as_array().unwrap();
         assert_eq!((code, findings.len(), findings[0]["check"].as_str()), (1, 1, Some("tile-differs")), "{audit:#}");
@@ -42,11 +41,8 @@ fn changed_tiles_are_findings_and_blame_no_entry() {
 #[test]
 fn a_changed_confidential_body_is_found() {
     let copy = copy();
-    let mut names: Vec<PathBuf> = walk(&copy.path().join("tile/confidential"));
-    names.sort();
-    let (path, mut bytes) = names
+    let (path, mut bytes) = read_files(&copy.path().join("tile/confidential"))
         .into_iter()
-        .map(|path| (path.clone(), std::fs::read(path).unwrap()))
         .find(|(_, bytes)| bytes.iter().any(|byte| *byte != 0))
         .unwrap();
     let at = bytes.iter().rposition(|byte| *byte != 0).unwrap();
@@ -82,10 +78,7 @@ fn single_poll_of_a_server_that_rolled_back_exits_with_an_error() {
     let mut world = World::newest();
     let folder = tempfile::tempdir().unwrap();
     let place = |name: &str| folder.path().join(name);
-    let publish = |world: &World, name: &str| {
-        let source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
-        download(&source, &world.trust, &OsDisk, &place(name), |_, _| {}).unwrap();
-    };
+    let publish = |world: &World, name: &str| world.save_copy(&place(name));
     publish(&world, "old");
     world.seal_roll();
     publish(&world, "one");
@@ -94,12 +87,12 @@ fn single_poll_of_a_server_that_rolled_back_exits_with_an_error() {
     let [one, other, state] = ["one", "other", "state"].map(|name| place(name).display().to_string());
     let look = |sources: &[&str]| {
         let options = ["watch", "--once", "--plain", "--genesis", &genesis, "--state", &state];
-        tamga(&[&options[..], sources].concat()).status.code()
+        tamga(&[&options[..], sources].concat()).code
     };
     // The first server has the files needed to compare the other's older state.
-    assert_eq!(look(&[&one]), Some(0));
-    assert_eq!(look(&[&one, &other]), Some(0));
+    assert_eq!(look(&[&one]), 0);
+    assert_eq!(look(&[&one, &other]), 0);
     std::fs::remove_dir_all(&other).unwrap();
     std::fs::rename(place("old"), &other).unwrap();
-    assert_eq!(look(&[&one, &other]), Some(2));
+    assert_eq!(look(&[&one, &other]), 2);
 }

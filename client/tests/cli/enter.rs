@@ -8,11 +8,8 @@ use tamga_client::election::import::find_other_ballots_line;
 use tamga_client::election::{FormFile, shipped_form};
 use tamga_ledger::definition::{VisitorCounts, Visitors};
 use tamga_ledger::kinds::{Body as _, Kind, Protocol};
-use tamga_ledger::trust::Trust;
-use tamga_test_election::audited::publish;
-use tamga_test_election::copy::Copy;
 use tamga_test_election::version_4::Plan4;
-use tamga_test_election::{World, record_key, sign_genesis, unit};
+use tamga_test_election::{World, record_key, unit};
 
 const HEADING: &str = "УИК;L1;L2;L9;L10;К1;К2;К3;Против всех;Недействительные";
 const FIGURES: [&str; 2] = ["90;31;1;30;15;10;4;1;1", "80;42;2;40;20;15;5;0;2"];
@@ -29,7 +26,7 @@ impl Commission {
         let mut plan = Plan4 { single_constituency: true, ..Plan4::new() };
         plan.choices().visitors = Visitors::Everybody;
         plan.choices().visitor_counts = VisitorCounts::Joined;
-        Self::from_world(&plan, &World::defined_4(&plan), scans)
+        Self::from_world(&World::defined_4(&plan), scans)
     }
 
     /// Creates the folder for a parliamentary election in which stations 1 and 4 have closed. Also returns its ledger.
@@ -39,15 +36,13 @@ impl Commission {
         world.close_4(1, [0, 0]);
         world.close_4(4, [0, 0]);
         assert!(world.seal_voting_4().is_accepted());
-        (Self::from_world(&plan, &world, &[("1.pdf", "home"), ("4.pdf", "remote")]), world)
+        (Self::from_world(&world, &[("1.pdf", "home"), ("4.pdf", "remote")]), world)
     }
 
-    fn from_world(plan: &Plan4, world: &World, scans: &[(&str, &str)]) -> Self {
-        let trust = Trust::from_submission(sign_genesis(&plan.election()), None).unwrap();
+    fn from_world(world: &World, scans: &[(&str, &str)]) -> Self {
         let desk = Desk::new();
-        let note = publish(&trust, world, 4);
-        let archive = vec![(world.state.size().get(), note.clone())];
-        Copy { note, archive, ..Copy::from_leaves(&world.leaves) }.write(&desk.path("copy"));
+
+        world.write_copy(&desk.path("copy"));
         scans.iter().for_each(|(name, text)| desk.write(&format!("scans/{name}"), text));
         Self { desk, genesis: world.state.election_id().to_string() }
     }
@@ -270,7 +265,7 @@ fn identical_recount_keeps_its_cells_and_proves_only_what_is_unproven() {
     let mut cells = Vec::new();
     // The first protocol's proof is never sent.
     for (sequence, drafted, sent) in [(100, 2, 1), (110, 2, 2), (120, 1, 1)] {
-        let commission = Commission::from_world(&Plan4::new(), &world, &[("1.pdf", "home")]);
+        let commission = Commission::from_world(&world, &[("1.pdf", "home")]);
         commission.desk.write("codes/1-1.txt", &code.to_text());
         assert!(commission.enter(&table, "--replace").err.contains("without --audit-codes"));
         assert_prints(&commission.enter(&table, "--replace --audit-codes codes"), 0, &["1 draft"]);
@@ -351,7 +346,7 @@ fn a_table_with_rows_for_other_constituencies_is_compared_by_their_sums() {
     for draft in read_drafts(&commission, "drafts/protocols.drafts").drafts() {
         assert!(world.submit(&draft.clone().sign(&[&record_key(1), &record_key(2)]).unwrap()).is_accepted());
     }
-    let observer = Commission::from_world(&Plan4::new(), &world, &[]);
+    let observer = Commission::from_world(&world, &[]);
     let compare = |rows: &str| {
         observer.desk.write("copies.csv", &format!("{heading}\n{rows}"));
         observer.run(&format!("protocols compare copy copies.csv --genesis {}", observer.genesis))

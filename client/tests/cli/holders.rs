@@ -3,10 +3,11 @@
 use super::embargo::BASE_MS;
 use crate::cards::{Desk, Ran};
 use crate::common::{Setting, World, key, unit};
+use crate::registry_service::revoke;
 use serde_json::{Value, json};
 use tamga_client::author::Grant;
 use tamga_client::counting::{ConfirmedHolders, HolderCard, HolderError, HolderList, OpeningKey, Part};
-use tamga_ledger::kinds::{Basis, HolderClass, RotationReason};
+use tamga_ledger::kinds::{Basis, HolderClass};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain, public_key};
 use tamga_platform::entropy::OsEntropy;
@@ -35,11 +36,8 @@ impl Workstation {
         for registration in world.scribe.register_keys(&commission, &grants).unwrap() {
             world.accept(registration);
         }
-        let dismissed = [public_key(&key("dismissed")).id()];
-        let revocation = world.scribe.revoke_keys(&[public_key(&commission)], &dismissed, RotationReason::Compromised);
-        world.accept(revocation.unwrap().sign(&[&commission]).unwrap());
-        world.seal_roll();
-        world.open_all();
+        revoke(&mut world, "dismissed");
+        world.open_polls();
         world.vote();
         let openings = world.count_and_close()[&1].openings();
         let election = world.state.election_id();

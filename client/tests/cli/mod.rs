@@ -1,8 +1,11 @@
 //! Runs the `tamga` program on intact and tampered copies of a ledger.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
+use crate::cards::Ran;
+use crate::common::copy::files_in;
 use crate::common::{self, mirror};
+use tamga_test_election::copy::write;
+use tamga_test_support::files::change_file;
+use tamga_test_support::files::flip_middle;
 
 use common::copy::walk;
 use common::{ORGANISATIONS, World, key, phase_filler};
@@ -11,7 +14,6 @@ use serde_json::Value;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::Output;
 use std::sync::OnceLock;
 use tamga_client::source::download;
 use tamga_ledger::evidence::{Claim, Entries, Evidence};
@@ -47,10 +49,7 @@ fn ledger() -> &'static Ledger {
     LEDGER.get_or_init(|| {
         let mut world = World::version_1().opened();
         phase_filler(&mut world, 600);
-        world.vote();
-        let builders = world.count_and_close();
-        world.seal_voting();
-        world.publish_counts(&builders);
+        world.vote_and_count();
         world.seal_results();
         let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         let folder = tempfile::tempdir().unwrap();
@@ -62,25 +61,12 @@ fn ledger() -> &'static Ledger {
 
 fn copy() -> TempDir {
     let target = tempfile::tempdir().unwrap();
-    copy_folder(ledger().folder.path(), target.path());
+    write(&files_in(ledger().folder.path()), target.path()).unwrap();
     target
 }
 
-fn copy_folder(from: &Path, to: &Path) {
-    std::fs::create_dir_all(to).unwrap();
-    for entry in std::fs::read_dir(from).unwrap() {
-        let entry = entry.unwrap();
-        let target = to.join(entry.file_name());
-        if entry.file_type().unwrap().is_dir() {
-            copy_folder(&entry.path(), &target);
-        } else {
-            std::fs::copy(entry.path(), target).unwrap();
-        }
-    }
-}
-
-fn tamga(arguments: &[&str]) -> Output {
-    crate::cards::program().command().args(arguments).output().unwrap()
+fn tamga(arguments: &[&str]) -> Ran {
+    crate::cards::program().args(arguments).run_blocking()
 }
 
 /// Runs a command with the right digest, and returns the exit code and the JSON.
@@ -88,9 +74,7 @@ fn run(command: &str, source: &Path, more: &[&str]) -> (i32, Value) {
     let genesis = ledger().world.scribe.election().to_string();
     let source = source.display().to_string();
     let arguments = [&["--json", command, &source, "--genesis", &genesis], more].concat();
-    let output = tamga(&arguments);
-    let text = String::from_utf8(output.stdout).unwrap();
-    (output.status.code().unwrap(), serde_json::from_str(&text).unwrap_or_else(|_| panic!("{command}: {text:?}")))
+    tamga(&arguments).code_and_json()
 }
 
 fn bundle(folder: &Path, index: u64) -> PathBuf {
@@ -164,15 +148,14 @@ fn waiting_message_is_printed_separately_from_the_json_output() {
     let genesis = ledger().world.scribe.election().to_string();
     let node = starting_node(ledger().folder.path().to_owned(), 2);
     let output = tamga(&["--json", "--wait", "30", "checkpoint", &node, "--genesis", &genesis]);
-    let printed = String::from_utf8(output.stderr).unwrap();
-    let document: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {printed}"));
+    let document = output.json();
+    let printed = output.err;
     assert_eq!(document["outcome"], "verified", "{document:#}");
     assert!(printed.contains("waiting for the organisations") && printed.contains("for up to 30 s"), "{printed}");
     // Without waiting, the output is still a JSON document.
     let node = starting_node(ledger().folder.path().to_owned(), usize::MAX);
     let output = tamga(&["--json", "--wait", "0", "checkpoint", &node, "--genesis", &genesis]);
-    let document: Value = serde_json::from_slice(&output.stdout).unwrap();
-    assert_eq!((output.status.code(), document["outcome"].as_str()), (Some(2), Some("unchecked")));
+    assert_eq!(output.ended_with(2).json()["outcome"], "unchecked");
 }
 
 #[test]
@@ -221,9 +204,8 @@ fn audit_writes_a_cache_and_an_html_report() {
     let genesis = ledger().world.scribe.election().to_string();
     let source = copy.path().display().to_string();
     for (lang, words) in [("ky", "№100 жазуу"), ("ru", "Запись № 100"), ("en", "Entry 100")] {
-        let output = tamga(&["audit", &source, "--genesis", &genesis, "--lang", lang, "--html", &html]);
-        let text = String::from_utf8(output.stdout).unwrap();
-        assert!(output.status.code() == Some(1) && text.contains(words), "{text}");
+        let text = tamga(&["audit", &source, "--genesis", &genesis, "--lang", lang, "--html", &html]).ended_with(1).out;
+        assert!(text.contains(words), "{text}");
         assert!(std::fs::read_to_string(&html).unwrap().contains(words));
     }
     let (_, audit) = run("audit", copy.path(), &[]);
@@ -253,9 +235,8 @@ fn a_courts_bundle_is_made_and_verified_offline() {
         ("ru", "ПОДТВЕРЖДЕНО", "Пакет для суда"),
         ("en", "VERIFIED", "Court bundle"),
     ] {
-        let output = tamga(&["verify", &out, "--genesis", &genesis, "--lang", lang]);
-        let text = String::from_utf8(output.stdout).unwrap();
-        assert!(output.status.success() && text.starts_with(first) && text.contains(words), "{text}");
+        let text = tamga(&["verify", &out, "--genesis", &genesis, "--lang", lang]).ended_with(0).out;
+        assert!(text.starts_with(first) && text.contains(words), "{text}");
     }
     // Cases: with a court order, wrong usage, one changed byte, and a subject without entries.
     let (code, made) = run("bundle", folder, &["--station", "1", "--order", "7/2026", "--out", &out]);
@@ -265,13 +246,10 @@ fn a_courts_bundle_is_made_and_verified_offline() {
         [&["--station", "1", "--record", &record][..], &[], &["--station", "1", "--bodies", "x"], &["--station", "0"]]
     {
         let all = [&["bundle", &folder, "--genesis", &genesis, "--out", &out], wrong].concat();
-        assert_eq!(tamga(&all).status.code(), Some(2), "{wrong:?}");
+        assert_eq!(tamga(&all).code, 2, "{wrong:?}");
     }
     assert_eq!(run("bundle", Path::new(&folder), &["--station", "99", "--out", &out]).0, 2);
-    let mut bytes = std::fs::read(&out).unwrap();
-    let middle = bytes.len() / 2;
-    bytes[middle] ^= 1;
-    std::fs::write(&out, bytes).unwrap();
+    change_file(&out, |bytes| flip_middle(bytes));
     assert_ne!(run("verify", Path::new(&out), &[]).0, 0);
 }
 
@@ -342,9 +320,8 @@ fn commands_print_human_readable_output_by_default() {
         ("checkpoint", "3 of 3"),
         ("anomalies", "This list accuses nobody"),
     ] {
-        let output = tamga(&[command, &folder, "--genesis", &genesis]);
-        let text = String::from_utf8(output.stdout).unwrap();
-        assert!(output.status.success() && text.starts_with("VERIFIED") && text.contains(words), "{text}");
+        let text = tamga(&[command, &folder, "--genesis", &genesis]).ended_with(0).out;
+        assert!(text.starts_with("VERIFIED") && text.contains(words), "{text}");
     }
 }
 
@@ -382,11 +359,11 @@ fn wrong_election_or_missing_source_exits_as_unchecked() {
     let folder = ledger().folder.path().display().to_string();
     let other = "00".repeat(32);
     // The receipt is valid but is not the requested one, so it refutes nothing about that one.
-    assert_eq!(tamga(&["audit", &folder, "--genesis", &other]).status.code(), Some(2));
-    assert_eq!(tamga(&["audit", "/nonexistent", "--genesis", &other]).status.code(), Some(2));
-    assert_eq!(tamga(&["checkpoint", "http://127.0.0.1:1", "--genesis", &other]).status.code(), Some(2));
-    assert_eq!(tamga(&["checkpoint", &folder]).status.code(), Some(2), "the digest has to be given");
-    assert_eq!(tamga(&["checkpoint", &folder, "--genesis", "abc"]).status.code(), Some(2));
+    assert_eq!(tamga(&["audit", &folder, "--genesis", &other]).code, 2);
+    assert_eq!(tamga(&["audit", "/nonexistent", "--genesis", &other]).code, 2);
+    assert_eq!(tamga(&["checkpoint", "http://127.0.0.1:1", "--genesis", &other]).code, 2);
+    assert_eq!(tamga(&["checkpoint", &folder]).code, 2, "the digest has to be given");
+    assert_eq!(tamga(&["checkpoint", &folder, "--genesis", "abc"]).code, 2);
 }
 
 #[test]
@@ -443,7 +420,7 @@ fn evidence_verifies_offline_in_three_languages_and_invalid_evidence_is_rejected
     let digest = election.to_string();
     let verify = |file: &str, more: &[&str]| {
         let output = tamga(&[&["evidence", "verify", file, "--genesis", &digest], more].concat());
-        (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
+        (output.code, output.out)
     };
     let copy = ledger.folder.path().display().to_string();
     let broken = write("broken", claim(RecordId([5; 32]), 1_000));
@@ -467,7 +444,7 @@ fn evidence_verifies_offline_in_three_languages_and_invalid_evidence_is_rejected
     let early = write("early", claim(RecordId([5; 32]), world.time_ms * 2));
     assert_eq!(verify(&early, &["--ledger", &copy]).0, 1);
     let other = tamga(&["evidence", "verify", &broken, "--genesis", &"ab".repeat(32), "--ledger", &copy]);
-    assert_eq!(other.status.code(), Some(2));
+    assert_eq!(other.code, 2);
     std::fs::write(folder.path().join("noise"), b"noise").unwrap();
     assert_eq!(verify(&folder.path().join("noise").display().to_string(), &[]).0, 2);
 }
@@ -496,18 +473,13 @@ fn translated_output_contains_no_english_except_names() {
     let out = tempfile::tempdir().unwrap();
     let file = |name: &str| out.path().join(name).display().to_string();
     let record = ledger().world.leaves[60].id.to_string();
-    assert!(
-        tamga(&["prove", &folder, "--genesis", &genesis, "--leaf", "60", "--out", &file("proof")]).status.success()
-    );
+    tamga(&["prove", &folder, "--genesis", &genesis, "--leaf", "60", "--out", &file("proof")]).ended_with(0);
     // A damaged copy, so that there are findings.
     let damaged = file("damaged");
-    assert!(tamga(&["download", &folder, &damaged, "--genesis", &genesis]).status.success());
+    tamga(&["download", &folder, &damaged, "--genesis", &genesis]).ended_with(0);
     let bundle =
         walk(Path::new(&damaged)).into_iter().find(|path| path.to_string_lossy().contains("entries/000")).unwrap();
-    let mut bytes = std::fs::read(&bundle).unwrap();
-    let middle = bytes.len() / 2;
-    bytes[middle] ^= 1;
-    std::fs::write(&bundle, bytes).unwrap();
+    change_file(&bundle, |bytes| flip_middle(bytes));
     for (lang, first) in [("ky", ["ТАСТЫКТАЛДЫ", "ЖОККО ЧЫГАРЫЛДЫ"]), ("ru", ["ПОДТВЕРЖДЕНО", "ОПРОВЕРГНУТО"])]
     {
         let court = file(&format!("court.{lang}"));
@@ -531,8 +503,7 @@ fn translated_output_contains_no_english_except_names() {
             (&["verify", &file("proof")], first[0]),
         ];
         for (arguments, first) in asked {
-            let output = tamga(&[arguments, &["--genesis", &genesis, "--lang", lang]].concat());
-            let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+            let text = tamga(&[arguments, &["--genesis", &genesis, "--lang", lang]].concat()).text();
             assert!(text.starts_with(first), "{text}");
             for word in [
                 "entries",

@@ -6,6 +6,8 @@ use serde_json::Value;
 use std::net::TcpListener;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use tamga_test_support::files::change_file;
+use tamga_test_support::files::flip_middle;
 use tempfile::TempDir;
 
 /// A folder for settings and one for caches, as each user of a machine has them.
@@ -51,10 +53,7 @@ fn election_is_pinned_once_and_later_commands_resume_from_its_audit() {
     let cache = home.0.path().join("cache/tamga/audits").join(&genesis);
     let head = ["head-a", "head-b"].map(|name| cache.join(name)).into_iter().find(|path| path.exists()).unwrap();
     for file in [head, cache.join("journal"), cache.join("audit")] {
-        let mut bytes = std::fs::read(&file).unwrap();
-        let middle = bytes.len() / 2;
-        bytes[middle] ^= 1;
-        std::fs::write(&file, bytes).unwrap();
+        change_file(&file, |bytes| flip_middle(bytes));
         assert_eq!(asked(&["results", "kg-2025"]), Value::Null, "{}", file.display());
         assert_eq!(asked(&["results", "kg-2025"]), entries, "{}", file.display());
     }

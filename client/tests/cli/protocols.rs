@@ -1,15 +1,12 @@
 //! Tests tables of protocols: drafting from them, and comparing observers' copies with the ledger.
 
 use super::{ledger, tamga};
-use crate::common::mirror::StoreSource;
-use crate::common::{EMBARGO_MS, ORGANISATIONS, World, form, key, protocol, unit};
+use crate::common::{EMBARGO_MS, World, form, key, protocol, unit};
 use serde_json::Value;
 use std::path::Path;
 use tamga_client::author::Draft;
-use tamga_client::source::download;
 use tamga_ledger::kinds::{Basis, Protocol};
 use tamga_ledger::sign::public_key;
-use tamga_platform::disk::OsDisk;
 use tamga_tables::write::{Cell, Form, Table};
 use tamga_words::Language;
 
@@ -18,25 +15,17 @@ fn protocols(world: &World, what: &str, copy: &Path, table: &Path, more: &[&str]
     let genesis = world.scribe.election().to_string();
     let copy = copy.to_str().unwrap();
     let table = table.to_str().unwrap();
-    let output = tamga(&[&["--json", "protocols", what, copy, table, "--genesis", &genesis], more].concat());
-    let text = String::from_utf8(output.stdout).unwrap();
-    let printed =
-        serde_json::from_str(&text).unwrap_or_else(|_| panic!("{text:?} {:?}", String::from_utf8(output.stderr)));
-    (output.status.code().unwrap(), printed)
+    tamga(&[&["--json", "protocols", what, copy, table, "--genesis", &genesis], more].concat()).code_and_json()
 }
 
 #[test]
 fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
-    let mut world = World::version_1().opened();
-    world.vote();
-    world.count_and_close();
-    world.seal_voting();
+    let mut world = World::sealed_1();
     world.time_ms = EMBARGO_MS;
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name);
     let published = |world: &World, name: &str| {
-        let source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
-        download(&source, &world.trust, &OsDisk, &path(name), |_, _| {}).unwrap();
+        world.save_copy(&path(name));
         path(name)
     };
     let copy = published(&world, "before");
@@ -124,13 +113,13 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
     let lines = path("lines.csv");
     let message =
         tamga(&["protocols", "compare", copy.to_str().unwrap(), lines.to_str().unwrap(), "--genesis", &genesis]);
-    assert!(String::from_utf8(message.stdout).unwrap().contains("NO VOTES were read"));
+    assert!(message.out.contains("NO VOTES were read"));
 
     // The table lists the ledger's flags and the units that have no protocol yet.
     let genesis = world.scribe.election().to_string();
     let list = path("anomalies.csv");
     let arguments = ["anomalies", copy.to_str().unwrap(), "--genesis", &genesis, "--listed", "0", "--out"];
-    assert!(tamga(&[&arguments[..], &[list.to_str().unwrap()]].concat()).status.success());
+    tamga(&[&arguments[..], &[list.to_str().unwrap()]].concat()).ended_with(0);
     let list = std::fs::read_to_string(list).unwrap();
     assert!(list.contains("transcribed;") && list.contains("Station 2;without a hand protocol;2;1;"), "{list}");
 }
@@ -138,10 +127,7 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
 /// A copy is handed out at night and the protocol is corrected in the morning, or the copy is of the machine count.
 #[test]
 fn differing_copy_points_to_the_entry_with_matching_figures() {
-    let mut world = World::version_1().opened();
-    world.vote();
-    world.count_and_close();
-    world.seal_voting();
+    let mut world = World::sealed_1();
     world.time_ms = EMBARGO_MS;
     let [chair, secretary] = World::members(1);
     let (machine, _) = protocol(&world, 1, Basis::Machine);
@@ -163,8 +149,7 @@ fn differing_copy_points_to_the_entry_with_matching_figures() {
     let folder = tempfile::tempdir().unwrap();
     let copy = folder.path().join("copy");
     let table = folder.path().join("copies.csv");
-    download(&StoreSource::new(&world, world.checkpoint(&ORGANISATIONS)), &world.trust, &OsDisk, &copy, |_, _| {})
-        .unwrap();
+    world.save_copy(&copy);
     let same_as = |votes: &str| {
         let text = format!("УИК;К1;К2;К3;Против всех;Недействительные\n1;{votes};0;0;0\n");
         std::fs::write(&table, text).unwrap();
@@ -192,10 +177,7 @@ fn differing_copy_points_to_the_entry_with_matching_figures() {
 /// The printed form and `tamga protocols check` call this relation R4. The ledger numbers it 3.
 #[test]
 fn cli_names_a_broken_relation_as_the_form_does() {
-    let mut world = World::version_1().opened();
-    world.vote();
-    world.count_and_close();
-    world.seal_voting();
+    let mut world = World::sealed_1();
     world.time_ms = EMBARGO_MS;
     let [chair, secretary] = World::members(1);
     let (mut body, _) = protocol(&world, 1, Basis::Hand);
@@ -207,12 +189,11 @@ fn cli_names_a_broken_relation_as_the_form_does() {
 
     let folder = tempfile::tempdir().unwrap();
     let [copy, list] = ["copy", "list.csv"].map(|name| folder.path().join(name));
-    download(&StoreSource::new(&world, world.checkpoint(&ORGANISATIONS)), &world.trust, &OsDisk, &copy, |_, _| {})
-        .unwrap();
+    world.save_copy(&copy);
     let genesis = world.scribe.election().to_string();
     let file = list.to_str().unwrap();
     let message = tamga(&["anomalies", copy.to_str().unwrap(), "--genesis", &genesis, "--out", file]);
-    for text in [String::from_utf8(message.stdout).unwrap(), std::fs::read_to_string(&list).unwrap()] {
+    for text in [message.out, std::fs::read_to_string(&list).unwrap()] {
         assert!(text.contains("soft-relation-broken (R1)") && text.contains("hard-relation-broken (R4)"), "{text}");
     }
 }
@@ -232,7 +213,7 @@ fn entering_a_hand_protocol_overwrites_no_votes_file_or_other_part() {
         let files = [("--seed", &seed), ("--part", &part), ("--out", &out)];
         let files: Vec<&str> = files.into_iter().flat_map(|(name, path)| [name, path.to_str().unwrap()]).collect();
         let ran = tamga(&[&place[..], &figures, &files[..], remote].concat());
-        (ran.status.code().unwrap(), String::from_utf8(ran.stdout).unwrap())
+        (ran.code, ran.out)
     };
     for second in ["2=0,1,0,0,0", "1=0,1,0,0,0"] {
         let (code, printed) = draft("1", &["--remote", "2=1,0,0,0,0", "--remote", second]);

@@ -1,8 +1,9 @@
 //! Sums the machine counts on the command line, using a copy of the ledger.
 
 use super::batches::node;
-use crate::cards::{Desk, Ran};
+use crate::cards::Ran;
 use crate::common::{CLOSES_MS, EMBARGO_MS, Setting, World, counted, form, key, protocol, seed, unit};
+use crate::doubts::SavedLedger;
 use tamga_client::author::{Draft, close_phase};
 use tamga_client::counting::{BatchBuilder, Part};
 use tamga_ledger::commitment::Counts;
@@ -41,20 +42,11 @@ fn without_two_machines() -> (World, Vec<Part>) {
     (world, parts)
 }
 
-/// The commission's desk, with a copy of the ledger and the parts of units.
-struct Commission {
-    desk: Desk,
-    genesis: String,
-}
-
-impl Commission {
-    fn new(world: &World, parts: &[Part]) -> Self {
-        let desk = Desk::new();
-        world.save_copy(&desk.path("copy"));
-        for part in parts {
-            desk.write(&format!("{}.part", part.unit.station), &part.to_json());
-        }
-        Self { desk, genesis: world.scribe.election().to_string() }
+impl SavedLedger {
+    fn with_parts(world: &World, parts: &[Part]) -> Self {
+        let saved = Self::from_world(world);
+        parts.iter().for_each(|part| saved.desk.write(&format!("{}.part", part.unit.station), &part.to_json()));
+        saved
     }
 
     fn draft(&self, what: &str) -> Ran {
@@ -77,7 +69,7 @@ const ALL_PARTS: &str = "1.part 2.part 3.part";
 fn units_with_a_failed_scanner_do_not_block_opening_the_totals() {
     let (mut world, parts) = without_two_machines();
     assert_eq!(parts[0].check(&world.state), Ok(2), "holders take the part");
-    let commission = Commission::new(&world, &parts);
+    let commission = SavedLedger::with_parts(&world, &parts);
     let members = World::members(1);
     let [chair, secretary] = members.each_ref().map(public_key);
     commission
@@ -94,7 +86,7 @@ fn units_with_a_failed_scanner_do_not_block_opening_the_totals() {
 fn totals_that_together_reveal_a_single_ballot_give_a_warning() {
     let _snapshot = snapshot!();
     let (mut world, parts) = without_two_machines();
-    let warnings = |world: &World| Commission::new(world, &parts).draft_total(ALL_PARTS).ended_with(0).err;
+    let warnings = |world: &World| SavedLedger::with_parts(world, &parts).draft_total(ALL_PARTS).ended_with(0).err;
     let without_hand_counts = warnings(&world);
     for station in 1..=4 {
         let [chair, secretary] = World::members(station);
@@ -112,7 +104,7 @@ fn totals_that_together_reveal_a_single_ballot_give_a_warning() {
 fn all_parts_that_fail_to_open_are_reported_in_one_run() {
     let _snapshot = snapshot!();
     let (world, parts) = without_two_machines();
-    let commission = Commission::new(&world, &parts);
+    let commission = SavedLedger::with_parts(&world, &parts);
     let mut other = parts[1].clone();
     other.openings[0].counts = Counts::new(vec![1, 0, 0, 0, 0]).unwrap();
     commission.desk.write("2.part", &other.to_json());
@@ -132,10 +124,10 @@ fn all_parts_that_fail_to_open_are_reported_in_one_run() {
 fn a_total_that_the_ledger_would_now_reject_is_not_sent() {
     let _snapshot = snapshot!();
     let (mut world, parts) = without_two_machines();
-    let drafter = Commission::new(&world, &parts);
+    let drafter = SavedLedger::with_parts(&world, &parts);
     drafter.draft_total(ALL_PARTS).ended_with(0);
     let total = drafter.read_draft().sign(&[&key("cec/record")]).unwrap();
-    let Commission { desk, genesis } = drafter;
+    let SavedLedger { desk, genesis } = drafter;
     std::fs::write(desk.path("total.record"), total.to_bytes()).unwrap();
     let submit = |world: &World| {
         let node = node(desk.path("copy"), world.state.clone(), world.time_ms);

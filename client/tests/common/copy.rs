@@ -16,6 +16,7 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::{LeafIndex, TilePath, TreeSize, decode_bundle, encode_bundle};
 use tamga_platform::disk::OsDisk;
+pub use tamga_test_support::files::walk;
 
 /// A copy of a ledger in memory, as `tamga download` writes it.
 #[derive(Clone)]
@@ -114,12 +115,6 @@ impl MemoryCopy {
     }
 }
 
-/// Lists every file under a folder. The list is empty if the folder does not exist.
-pub fn walk(folder: &Path) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path());
-    entries.flat_map(|path| if path.is_dir() { walk(&path) } else { vec![path] }).collect()
-}
-
 /// Reads every file under a folder, keyed by relative path.
 pub fn files_in(folder: &Path) -> BTreeMap<String, Vec<u8>> {
     let name = |path: &PathBuf| path.strip_prefix(folder).unwrap().to_str().unwrap().to_owned();
@@ -157,8 +152,7 @@ pub fn governed() -> MemoryCopy {
     let leaf = world.leaves.len() as u64 - 1;
     let receipt = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS)).receipt(leaf);
     publish(&world, &mut published);
-    world.seal_roll();
-    world.open_all();
+    world.open_polls();
     world.identify(1, "10000000000001");
     MemoryCopy::with(&world, &published, Some(History { steps: vec![receipt] }))
 }

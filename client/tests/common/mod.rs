@@ -28,9 +28,10 @@ use tamga_client::registry::{
 };
 use tamga_ledger::ids::{Digest, Maybe, Nonce, RecordId, RollLeaf};
 use tamga_ledger::judge::RULES_VERSION;
+use tamga_ledger::kinds::RotationReason;
 use tamga_ledger::kinds::{
-    Attestation, AttestedVoter, Basis, Candidate, Constituency, Counters, Decree, DefinitionPart, Form, FormLine,
-    HolderClass, KeyGrant, MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, Protocol, SeatRule, Station,
+    Attestation, AttestedVoter, Basis, Candidate, Constituency, Decree, DefinitionPart, Form, FormLine, HolderClass,
+    KeyGrant, MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, Protocol, SeatRule, Station,
 };
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
@@ -40,6 +41,8 @@ use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_test_election::audited::sign_checkpoint;
+use tamga_test_election::bodies::balanced_counters;
+use tamga_test_election::counted::blank_protocol;
 pub use tamga_test_election::unit;
 use tamga_test_election::{World as Ledger, relation, title};
 
@@ -392,9 +395,14 @@ impl World {
     }
 
     /// Seals the roll and opens all units.
-    pub fn opened(mut self) -> Self {
+    pub fn open_polls(&mut self) {
         self.seal_roll();
         self.open_all();
+    }
+
+    /// Like [`open_polls`](Self::open_polls), for a world that was just founded.
+    pub fn opened(mut self) -> Self {
+        self.open_polls();
         self
     }
 
@@ -445,18 +453,14 @@ pub fn protocol(world: &World, station: u32, basis: Basis) -> (Protocol, Vec<Ope
     };
     let [chair, secretary] = World::members(station);
     let protocol = Protocol {
-        form: "test".to_owned(),
-        form_version: 1,
         basis: basis as u8,
         lines: lines_of(&form(), value),
         counts: own.cloned().unwrap_or_default(),
         cells,
         seals: vec!["S-1".to_owned()],
         present: vec![public_key(&chair).id(), public_key(&secretary).id()],
-        dissenting: Vec::new(),
-        explanation: 0,
-        scan: Maybe(None),
         closing_salt: Maybe((basis == Basis::Machine).then_some(Nonce([station as u8; 16]))),
+        ..blank_protocol()
     };
     (protocol, openings)
 }
@@ -504,18 +508,7 @@ impl World {
         self.time_ms = self.base_ms + CLOSES_MS;
         for station in 1..=4 {
             let state = self.state.unit(unit(station)).unwrap();
-            let local = state.identified_local;
-            let remote = state.identified_remote;
-            let counters = Counters {
-                identified_local: local,
-                identified_remote: remote,
-                slips: local + remote,
-                signatures: local + remote,
-                printed_own: local,
-                printed_other: remote,
-                spoiled: 0,
-                scanned: local + remote,
-            };
+            let counters = balanced_counters(state.identified_local, state.identified_remote);
             let (machine, _) = protocol(self, station, Basis::Machine);
             let report = self.report(station, &close_phase(4, counters, Some(machine.closing_digest())));
             self.accept(report);
@@ -569,17 +562,39 @@ impl World {
         self.accept(submission);
     }
 
+    /// Plays the day from the first voter to the published counts.
+    pub fn vote_and_count(&mut self) {
+        self.vote();
+        let builders = self.count_and_close();
+        self.seal_voting();
+        self.publish_counts(&builders);
+    }
+
+    /// Has the commission revoke the key with this name.
+    pub fn revoke(&mut self, name: &str) -> Verdict {
+        let commission = key("cec/record");
+        let revoked = [public_key(&key(name)).id()];
+        let draft = self.scribe.revoke_keys(&[public_key(&commission)], &revoked, RotationReason::Compromised);
+        self.submit(draft.unwrap().sign(&[&commission]).unwrap())
+    }
+
     /// Plays the whole election under rules version 1.
     pub fn finished_1() -> Self {
         Self::finished_in(Setting::version(1))
     }
 
+    /// Plays the election under rules version 1 up to the Voting seal.
+    pub fn sealed_1() -> Self {
+        let mut world = Self::version_1().opened();
+        world.vote();
+        world.count_and_close();
+        world.seal_voting();
+        world
+    }
+
     pub fn finished_in(setting: Setting) -> Self {
         let mut world = Self::founded(0, setting).opened();
-        world.vote();
-        let builders = world.count_and_close();
-        world.seal_voting();
-        world.publish_counts(&builders);
+        world.vote_and_count();
         world.seal_results();
         world
     }

@@ -99,7 +99,7 @@ fn find_outcome(election: &Election) -> (Outcome, Vec<u32>) {
 
 /// Audits the reported election in full with one of its acts. Returns `None` if the act leaves nothing to plan.
 fn play_act(reported: &Election, act: usize, timing: Timing, paper: &[Counts]) -> Option<Election> {
-    let mut election = reported.fork();
+    let mut election = reported.clone();
     let (scope, effect) = list_acts(reported).swap_remove(act);
     if timing == Timing::AfterPlan {
         assert!(audit_in_full(&mut election, paper));
@@ -126,7 +126,7 @@ fn confirmed_outcome_is_the_one_that_true_protocols_give_under_the_same_acts() {
                     if status(&election.world.state).is_none_or(|audit| audit.decision != Decision::Confirmed) {
                         continue;
                     }
-                    let mut lawful = truthful.fork();
+                    let mut lawful = truthful.clone();
                     if timing == Timing::AfterPlan {
                         enact(&mut lawful, scope, effect.clone());
                     }

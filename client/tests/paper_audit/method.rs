@@ -25,14 +25,7 @@ fn count_presidential(counts: [u64; 5]) -> Election {
     plan.founding.rules = 5;
     plan.founding.stations = (1..=STATIONS).map(|station| (station, 0, 1)).collect();
     plan.choices().majority_base = Base::Line("2".to_owned());
-    let stations: Vec<u32> = (1..=STATIONS).collect();
-    let mut election = Election::open(&plan, &stations);
-    let world = &mut election.world;
-    stations.iter().for_each(|station| world.admit(*station, *station, 0..12));
-    stations.iter().for_each(|station| world.close_4(*station, [12, 0]));
-    assert!(world.seal_voting_4().is_accepted());
-    stations.iter().for_each(|station| assert!(world.count_4(*station, &counts, &[]).is_accepted()));
-    election
+    Election::counted(&plan, counts)
 }
 
 /// Plans an audit with the default method and this fixed size, rolls the dice, and gives boards 1 and 2 their keys.
@@ -210,7 +203,7 @@ fn play_piles(assert_agrees: fn(&Election, Decision)) {
     report(&mut election, 1, unit(1), &[1], |count| count.counts = shown.to_vec());
     report(&mut election, 1, unit(3), &[2], |count| count.counts = shown.to_vec());
     assert_eq!(list_piles(&election), [(2, vec![1])], "the empty hall could hold enough ballots to change the outcome");
-    let mut omitted = election.fork();
+    let mut omitted = election.clone();
     report(&mut omitted, 1, unit(2), &[1], |count| count.mismatches = vec![1]);
     assert_agrees(&omitted, Decision::NotConfirmed);
     report(&mut election, 1, unit(2), &[1], |_| {});

@@ -142,8 +142,7 @@ async fn readiness_reports_a_failed_signing_device_and_an_unreachable_ledger() {
 async fn comparing_the_roll_does_not_read_the_entries_of_election_day() {
     let mut world = World::newest();
     assert!(amend(&mut world, 1, &[VOTER], &[NEW_VOTER]));
-    world.seal_roll();
-    world.open_all();
+    world.open_polls();
     phase_filler(&mut world, 260);
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     let opened = VerifiedSource::open(&source, world.scribe.election()).unwrap();
@@ -182,8 +181,7 @@ async fn voters_cannot_be_linked_across_rounds_even_with_the_same_table_and_keys
     let servers = [Server::start(&rounds[0], &table).await, Server::start(&rounds[1], &table).await];
     let mut tags = Vec::new();
     for (world, server) in rounds.iter_mut().zip(&servers) {
-        world.seal_roll();
-        world.open_all();
+        world.open_polls();
         let attested = ask(&server.client(world, "device 1"), 1, "device 1", &numbers[0]).await.unwrap().unwrap();
         let facts = IdentificationFacts { attestation: Some(attested.attestation), ..world.attest(1, &numbers[0]).0 };
         let identification = world.identify_as(1, facts);

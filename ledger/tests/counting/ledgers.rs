@@ -3,8 +3,7 @@
 use super::*;
 use tamga_labels::counting::{explain, export_cells, headline, national_headline};
 use tamga_ledger::definition::Territory;
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
+use tamga_ledger::kinds::{ActEffect, Issuer};
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::counting::check_rules;
 use tamga_ledger::tally::{
@@ -12,6 +11,7 @@ use tamga_ledger::tally::{
 };
 use tamga_test_election::World;
 use tamga_test_election::protocols::ProtocolsPlan;
+use tamga_test_election::version_4::legal_act;
 use tamga_words::Language;
 
 const HARE: &str = "closed-lists method=largest-remainder";
@@ -39,16 +39,7 @@ fn publish(rule: &str, stations: u32) -> World {
 }
 
 fn enact(world: &mut World, scope: Scope, effect: ActEffect) {
-    let act = LegalAct {
-        number: world.sequence.to_string(),
-        date: "2025-11-30".to_owned(),
-        issuer: Issuer::Central as u8,
-        issuer_number: 0,
-        effect,
-        effective_ms: 0,
-        final_act: 1,
-        document: Digest([3; 32]),
-    };
+    let act = legal_act(&world.sequence.to_string(), Issuer::Central, effect);
     assert!(world.by_organisations(&[1], scope, &act).is_accepted());
 }
 

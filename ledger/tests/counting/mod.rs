@@ -10,8 +10,8 @@ use rand_chacha::ChaCha20Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use tamga_ledger::definition::CountingRule;
 use tamga_ledger::kinds::{Candidate, Constituency};
-use tamga_ledger::record::Title;
 use tamga_ledger::tally::counting::{Allocation, Rule, RuleCalculation, RuleError, RuleOutcome, Totals};
+use tamga_test_election::title;
 
 /// Splits `NAME PARAMETER=VALUE ...`.
 fn split_rule(text: &str) -> (&str, impl Iterator<Item = (&str, &str)>) {
@@ -28,10 +28,6 @@ pub(crate) fn define_rule(text: &str) -> CountingRule {
 fn parse(text: &str) -> Result<Rule, RuleError> {
     let (name, parameters) = split_rule(text);
     Rule::parse(name, parameters)
-}
-
-fn title(text: &str) -> Title {
-    Title { ky: text.to_owned(), ru: text.to_owned(), en: text.to_owned() }
 }
 
 fn ballot(seats: u32, sexes: &[u8]) -> Constituency {

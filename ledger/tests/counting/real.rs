@@ -5,17 +5,16 @@ use super::*;
 use itertools::Itertools as _;
 use serde_json::Value;
 use std::collections::BTreeMap;
-use std::path::Path;
 use tamga_ledger::assessment::{ContestAssessment, Standing, assess};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::tally::Outcome;
 use tamga_test_election::protocols::ProtocolsPlan;
+use tamga_test_election::tools::data_path;
 
 type Row = BTreeMap<String, String>;
 
 fn read(file: &str) -> String {
-    let data = std::env::var_os("TAMGA_DATA").expect("TAMGA_DATA must name the folder of outside data");
-    std::fs::read_to_string(Path::new(&data).join("elections").join(file)).expect(file)
+    std::fs::read_to_string(data_path("elections").join(file)).expect(file)
 }
 
 fn read_official(election: &str) -> Value {

@@ -10,6 +10,7 @@ use tamga_ledger::irregularities::ballot_balances;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Authentic, Submission, authenticate};
 use tamga_ledger::tally::{CertainResult, certain_results};
+use tamga_test_election::tools::data_path;
 
 /// The winner's position, or the two who advance in ascending order. `None` while that is open.
 type Call = Option<Vec<u32>>;
@@ -127,8 +128,7 @@ fn read_calls(state: &State) -> Vec<Call> {
 
 /// Reads a table of outside data without its heading. None of these files quotes a cell.
 fn read_cells(name: &str) -> Vec<Vec<String>> {
-    let data = std::env::var_os("TAMGA_DATA").expect("TAMGA_DATA must name the folder of outside data");
-    let text = std::fs::read_to_string(std::path::Path::new(&data).join("elections").join(name)).unwrap();
+    let text = std::fs::read_to_string(data_path("elections").join(name)).unwrap();
     text.lines().skip(1).map(|line| line.split(',').map(str::to_owned).collect()).collect()
 }
 

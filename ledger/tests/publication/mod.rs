@@ -1,6 +1,4 @@
 //! Ledgers of protocols, and what rules version 6 keeps in the totals of a full election.
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 mod arrival;
 mod counts;
 mod definitions;

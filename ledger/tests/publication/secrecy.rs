@@ -1,14 +1,9 @@
 //! The embargo, and stations that are too small to publish.
 
 use super::*;
-use tamga_ledger::entry::{Entry, Payload};
 
 const FEW: [u64; 5] = [0, 9, 0, 0, 0];
 const SCAN: Digest = Digest([1; 32]);
-
-fn ends_with_stub(world: &World) -> bool {
-    matches!(Entry::from_bytes(&world.leaves.last().unwrap().entry).unwrap().payload, Payload::Stub(_))
-}
 
 fn public_scans(world: &World) -> Vec<bool> {
     world.state.documents().iter().map(|named| world.state.may_be_public(named)).collect()
@@ -30,9 +25,9 @@ fn counts_stay_out_of_the_ledger_until_the_embargo_ends() {
     let mut world = plan_with_remote_votes().found();
     world.time_ms -= 1;
     assert_eq!(world.publish(1, &COUNTS), refused(Refusal::Embargo));
-    assert!(ends_with_stub(&world));
+    assert!(world.ends_with_stub());
     assert_eq!(world.publish_remote_total(1, Basis::Hand, &COUNTS), refused(Refusal::Embargo));
-    assert!(ends_with_stub(&world));
+    assert!(world.ends_with_stub());
     assert_eq!(result(&world, 1).outcome, Outcome::Voting);
     check_story(&world);
 }
@@ -43,11 +38,11 @@ fn small_counts_are_withheld_and_stay_in_the_bound() {
     let withheld = world.published_protocol(1, Basis::Hand, 9, &FEW);
     let shown = Protocol { counts: FEW.to_vec(), cells: Vec::new(), ..withheld.clone() };
     assert_eq!(world.publish_protocol(1, &shown), refused(Refusal::SmallCell));
-    assert!(ends_with_stub(&world));
+    assert!(world.ends_with_stub());
     let mut total = world.state.build_remote_total(Basis::Hand, FEW.to_vec());
     total.counts = FEW.to_vec();
     assert_eq!(world.by_organisations(&[1], Scope::Constituency(1), &total), refused(Refusal::SmallCell));
-    assert!(ends_with_stub(&world));
+    assert!(world.ends_with_stub());
 
     assert!(world.publish_protocol(1, &withheld).is_accepted());
     assert_eq!(world.publish_remote_total(1, Basis::Hand, &FEW), clean());

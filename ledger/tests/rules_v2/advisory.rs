@@ -1,6 +1,5 @@
 //! Under versions 1 to 3 the certain result is advisory: it exposes what the tally overlooks, and changes nothing.
 
-use super::corrections::count;
 use super::kit::counted::{hand_protocol, opening};
 use super::kit::*;
 use super::{check_story, clean};
@@ -14,9 +13,9 @@ use tamga_ledger::tally::{Outcome, Reason, certain_results, margins, results_dig
 fn the_advisory_result_withholds_a_seat_that_an_annulled_unit_decides() {
     let mut world = World::evening_under(3, &[1, 3]);
     let shown = hand_protocol(1, [50, 40, 0, 40], &[10, 25, 5, 0, 0], &[(2, [0; 5])]);
-    assert!(count(&mut world, 1, &shown).is_accepted());
+    assert!(world.file_protocol(1, &shown).is_accepted());
     let hidden = [(1, [0, 0, 20, 0, 0])];
-    assert!(count(&mut world, 3, &hand_protocol(3, [40, 12, 0, 12], &[12, 0, 0, 0, 0], &hidden)).is_accepted());
+    assert!(world.file_protocol(3, &hand_protocol(3, [40, 12, 0, 12], &[12, 0, 0, 0, 0], &hidden)).is_accepted());
     let total = opening(1, [0, 0, 20, 0, 0], &[(3, 1)], Basis::Hand);
     assert_eq!(world.record(Scope::Constituency(1), &[&record_key(1)], &total), clean());
     let result = certain_results(&world.state).remove(0);
@@ -27,7 +26,7 @@ fn the_advisory_result_withholds_a_seat_that_an_annulled_unit_decides() {
     let mut recount = hand_protocol(3, [40, 13, 0, 12], &[12, 0, 0, 0, 0], &[(1, [0, 0, 1, 0, 0])]);
     recount.basis = ProtocolBasis::Recount as u8;
     recount.explanation = 3;
-    assert!(count(&mut world, 3, &recount).is_accepted());
+    assert!(world.file_protocol(3, &recount).is_accepted());
     assert_eq!(world.act(3, "2", ActEffect::Annul), clean());
     check_story(&world);
 
@@ -45,7 +44,7 @@ fn the_advisory_result_withholds_a_seat_that_an_annulled_unit_decides() {
 fn margins_are_known_after_a_lot() {
     let mut world = World::evening_under(3, &[1]);
     let tied = hand_protocol(1, [30, 25, 0, 25], &[10, 5, 10, 0, 0], &[(2, [0; 5])]);
-    assert!(count(&mut world, 1, &tied).is_accepted());
+    assert!(world.file_protocol(1, &tied).is_accepted());
     let margins = |world: &World| margins(world.state.definition(), &tally(&world.state).constituencies[0]);
     assert_eq!(margins(&world), None);
     let lot = version_4::legal_act("1", Issuer::Central, ActEffect::Lot { order: vec![3, 1] });

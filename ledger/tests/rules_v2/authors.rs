@@ -3,32 +3,20 @@
 use super::kit::*;
 use super::{check_story, clean, refused};
 use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_test_election::bodies::case_step;
+use tamga_test_election::bodies::countersign;
 
 fn remark(world: &mut World, author: &SigningKey, station: u32) -> Verdict {
-    let body = Countersign {
-        target: Maybe(None),
-        finding: CountersignFinding::NotPosted as u8,
-        lines: vec![],
-        counts: vec![],
-        photo: Maybe(None),
-    };
+    let body = countersign(CountersignFinding::NotPosted);
     world.record(Scope::Unit(unit(station)), &[author], &body)
 }
 
 fn case(world: &mut World, author: &SigningKey, state: CaseState, opened_by: Option<RecordId>) -> Verdict {
-    let body = Case {
-        category: 1,
-        state: state as u8,
-        opened_by: Maybe(opened_by),
-        deadline_ms: 0,
-        target: Maybe(None),
-        act: Maybe(None),
-        document: Digest([3; 32]),
-    };
+    let body = case_step(state, opened_by);
     world.record(Scope::Station(1), &[author], &body)
 }
 

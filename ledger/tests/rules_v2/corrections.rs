@@ -3,10 +3,8 @@
 use super::kit::counted::{hand_protocol, opening};
 use super::kit::*;
 use super::{check_story, clean, flagged, refused};
-use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
-use tamga_ledger::submission::Submission;
 use tamga_ledger::tally::tally;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
@@ -20,16 +18,6 @@ pub(super) fn paper(station: u32, papers: u64, shown: bool) -> Protocol {
     } else {
         hand_protocol(station, [30, papers, 0, 0], &[], &[(1, counts), (2, [0; 5])])
     }
-}
-
-/// Submits a station's first hand protocol, or a correction of the one in force.
-pub(super) fn count(world: &mut World, station: u32, body: &Protocol) -> Verdict {
-    let keys = [member_key(station, 1), member_key(station, 2)];
-    let keys = [&keys[0], &keys[1]];
-    let mut record = world.draft(Scope::Unit(unit(station)), &keys, body);
-    let earlier = world.state.unit(unit(station)).and_then(|known| known.protocol(Basis::Hand));
-    record.supersedes = Maybe(earlier.map(|protocol| protocol.id));
-    world.submit(&Submission::public(record.sign(&keys).unwrap()))
 }
 
 fn open_total(world: &mut World, papers: u64, stations: &[(u32, u32)]) -> Verdict {
@@ -46,16 +34,20 @@ fn votes(world: &World) -> u64 {
 #[test]
 fn correction_cannot_show_ballots_that_an_opened_total_already_includes() {
     let mut world = World::evening_under(3, &[1, 2, 3]);
-    assert_eq!(count(&mut world, 1, &paper(1, 12, true)), flagged(&[NO_BATCHES]));
-    assert_eq!(count(&mut world, 2, &paper(2, 12, true)), flagged(&[NO_BATCHES]));
-    assert!(count(&mut world, 2, &paper(2, 10, false)).is_accepted(), "no total is open yet");
-    assert_eq!(count(&mut world, 3, &paper(3, 2, false)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(1, &paper(1, 12, true)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(2, &paper(2, 12, true)), flagged(&[NO_BATCHES]));
+    assert!(world.file_protocol(2, &paper(2, 10, false)).is_accepted(), "no total is open yet");
+    assert_eq!(world.file_protocol(3, &paper(3, 2, false)), flagged(&[NO_BATCHES]));
     assert_eq!(open_total(&mut world, 12, &[(2, 1), (3, 1)]), clean());
     assert_eq!(votes(&world), 12 + 12);
-    assert_eq!(count(&mut world, 2, &paper(2, 10, true)), refused(Refusal::OpeningExists));
-    assert!(count(&mut world, 2, &paper(2, 0, false)).is_accepted(), "not shown, it may be corrected to any figure");
-    assert_eq!(count(&mut world, 2, &paper(2, 10, true)), refused(Refusal::OpeningExists), "the total still has them");
-    assert!(count(&mut world, 2, &paper(2, 11, false)).is_accepted());
+    assert_eq!(world.file_protocol(2, &paper(2, 10, true)), refused(Refusal::OpeningExists));
+    assert!(world.file_protocol(2, &paper(2, 0, false)).is_accepted(), "not shown, it may be corrected to any figure");
+    assert_eq!(
+        world.file_protocol(2, &paper(2, 10, true)),
+        refused(Refusal::OpeningExists),
+        "the total still has them"
+    );
+    assert!(world.file_protocol(2, &paper(2, 11, false)).is_accepted());
     assert_eq!(votes(&world), 12 + 12, "the total stays as it was opened");
     check_story(&world);
 }
@@ -64,15 +56,15 @@ fn correction_cannot_show_ballots_that_an_opened_total_already_includes() {
 #[test]
 fn correction_cannot_hide_ballots_that_an_opened_total_excludes() {
     let mut world = World::evening_under(3, &[1, 2, 3]);
-    assert_eq!(count(&mut world, 1, &paper(1, 12, true)), flagged(&[NO_BATCHES]));
-    assert_eq!(count(&mut world, 2, &paper(2, 10, false)), flagged(&[NO_BATCHES]));
-    assert_eq!(count(&mut world, 3, &paper(3, 10, false)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(1, &paper(1, 12, true)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(2, &paper(2, 10, false)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(3, &paper(3, 10, false)), flagged(&[NO_BATCHES]));
     assert_eq!(world.act(2, "1", ActEffect::Annul), clean());
     assert_eq!(open_total(&mut world, 10, &[(3, 1)]), clean());
-    assert_eq!(count(&mut world, 1, &paper(1, 12, false)), refused(Refusal::OpeningExists));
-    assert!(count(&mut world, 1, &paper(1, 13, true)).is_accepted());
-    assert_eq!(count(&mut world, 2, &paper(2, 10, false)), refused(Refusal::OpeningExists), "annulled then");
-    assert!(count(&mut world, 2, &paper(2, 10, true)).is_accepted());
+    assert_eq!(world.file_protocol(1, &paper(1, 12, false)), refused(Refusal::OpeningExists));
+    assert!(world.file_protocol(1, &paper(1, 13, true)).is_accepted());
+    assert_eq!(world.file_protocol(2, &paper(2, 10, false)), refused(Refusal::OpeningExists), "annulled then");
+    assert!(world.file_protocol(2, &paper(2, 10, true)).is_accepted());
     check_story(&world);
 }
 
@@ -81,16 +73,16 @@ fn correction_cannot_hide_ballots_that_an_opened_total_excludes() {
 #[test]
 fn recount_of_few_ballots_is_recorded() {
     let mut world = World::evening_under(3, &[1, 2, 3]);
-    assert_eq!(count(&mut world, 1, &paper(1, 10, true)), flagged(&[NO_BATCHES]));
-    assert_eq!(count(&mut world, 2, &paper(2, 9, false)), flagged(&[NO_BATCHES]));
-    assert_eq!(count(&mut world, 3, &paper(3, 2, false)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(1, &paper(1, 10, true)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(2, &paper(2, 9, false)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(3, &paper(3, 2, false)), flagged(&[NO_BATCHES]));
     assert_eq!(open_total(&mut world, 11, &[(2, 1), (3, 1)]), clean());
-    assert!(count(&mut world, 1, &paper(1, 9, false)).is_accepted());
+    assert!(world.file_protocol(1, &paper(1, 9, false)).is_accepted());
     assert_eq!(votes(&world), 11, "nine papers are in no sum (docs/reference/RULES.md §18)");
-    assert!(count(&mut world, 1, &paper(1, 10, true)).is_accepted());
-    assert!(count(&mut world, 2, &paper(2, 10, true)).is_accepted());
+    assert!(world.file_protocol(1, &paper(1, 10, true)).is_accepted());
+    assert!(world.file_protocol(2, &paper(2, 10, true)).is_accepted());
     assert_eq!(votes(&world), 10 + 10 + 11, "nine papers count twice (docs/reference/RULES.md §18)");
-    assert!(count(&mut world, 2, &paper(2, 10, false)).is_accepted(), "they need not be shown");
+    assert!(world.file_protocol(2, &paper(2, 10, false)).is_accepted(), "they need not be shown");
     assert_eq!(votes(&world), 10 + 11);
     check_story(&world);
 }
@@ -99,13 +91,13 @@ fn recount_of_few_ballots_is_recorded() {
 #[test]
 fn version_2_accepts_corrections_that_show_or_hide_ballots_after_a_total() {
     let mut world = World::evening_2(&[1, 2, 3]);
-    assert_eq!(count(&mut world, 1, &paper(1, 12, true)), flagged(&[NO_BATCHES]));
-    assert_eq!(count(&mut world, 2, &paper(2, 10, false)), flagged(&[NO_BATCHES]));
-    assert_eq!(count(&mut world, 3, &paper(3, 2, false)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(1, &paper(1, 12, true)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(2, &paper(2, 10, false)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(3, &paper(3, 2, false)), flagged(&[NO_BATCHES]));
     assert_eq!(open_total(&mut world, 12, &[(2, 1), (3, 1)]), clean());
-    assert!(count(&mut world, 2, &paper(2, 10, true)).is_accepted());
+    assert!(world.file_protocol(2, &paper(2, 10, true)).is_accepted());
     assert_eq!(votes(&world), 12 + 10 + 12, "ten papers count twice");
-    assert!(count(&mut world, 1, &paper(1, 12, false)).is_accepted());
+    assert!(world.file_protocol(1, &paper(1, 12, false)).is_accepted());
     assert_eq!(votes(&world), 10 + 12, "twelve papers are in no sum");
     check_story(&world);
 }

@@ -8,7 +8,6 @@ use tamga_ledger::codec;
 use tamga_ledger::definition::part_digest;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
-use tamga_ledger::state::State;
 use tamga_ledger::verdict::{FlagCode, Refusal};
 
 const OUTSIDE: (FlagCode, u64) = (FlagCode::OutsideHours, 0);
@@ -80,7 +79,7 @@ fn mobile_box_may_open_the_day_before() {
     stations[0].units = vec![1, 2];
     parts[1].content = codec::encode(&stations);
     let digests = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
-    let mut world = World { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
+    let mut world = World::empty();
     assert_eq!(world.submit(&sign_genesis(&Election { parts: digests, ..election_2() })), clean());
     for part in parts {
         assert_eq!(world.record(Scope::Election, &[&record_key(1)], &part), clean());

@@ -10,10 +10,11 @@ use tamga_ledger::definition::part_digest;
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
-use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tally::{ConstituencyResult, tally};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_test_election::counted::blank_protocol;
+use tamga_test_election::version_4::legal_act;
 
 /// Returns the usual test definition with `seats` seats per constituency, and one majority part for each item in
 /// `rules`.
@@ -33,7 +34,7 @@ fn definition(seats: u32, rules: &[u8]) -> Vec<DefinitionPart> {
 fn defined(rules_version: u32, parts: &[DefinitionPart]) -> (Election, World, Verdict) {
     let digests = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
     let election = Election { rules_version, parts: digests, ..election_2() };
-    let mut world = World { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
+    let mut world = World::empty();
     assert_eq!(world.submit(&sign_genesis(&election)), clean());
     let verdicts = parts.iter().map(|part| world.record(Scope::Election, &[&record_key(1)], part));
     let last = verdicts.last().unwrap();
@@ -64,18 +65,10 @@ fn protocol(world: &mut World, station: u32, counts: [u64; 5], replaces: Option<
     let line = |code: &str, value| LineValue { code: code.to_owned(), value };
     let commitment = commit(&Counts::new(vec![0; 5]).unwrap(), &blinding(station, 99, other));
     let body = Protocol {
-        form: "test".to_owned(),
-        form_version: 1,
-        basis: ProtocolBasis::Hand as u8,
         lines: vec![line("1", all), line("2", all), line("9", invalid), line("10", all - invalid)],
         counts: counts.to_vec(),
         cells: vec![Cell { constituency: other, papers: 0, commitment }],
-        seals: vec![],
-        present: vec![],
-        dissenting: vec![],
-        explanation: 0,
-        scan: Maybe(None),
-        closing_salt: Maybe(None),
+        ..blank_protocol()
     };
     let keys = [member_key(station, 1), member_key(station, 2)];
     let keys = [&keys[0], &keys[1]];
@@ -88,14 +81,9 @@ fn protocol(world: &mut World, station: u32, counts: [u64; 5], replaces: Option<
 
 fn act(world: &mut World, number: &str, effect: ActEffect) -> Verdict {
     let act = LegalAct {
-        number: number.to_owned(),
-        date: "2027-01-25".to_owned(),
-        issuer: Issuer::Central as u8,
-        issuer_number: 0,
-        effect,
-        effective_ms: 0,
         final_act: 0,
         document: Digest(*blake3::hash(number.as_bytes()).as_bytes()),
+        ..legal_act(number, Issuer::Central, effect)
     };
     world.record(Scope::Constituency(1), &[&record_key(1)], &act)
 }

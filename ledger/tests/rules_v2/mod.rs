@@ -19,8 +19,6 @@
 //! | `statements` | releases and statements |
 //! | `majority` | more than half of the votes, or a second round |
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use tamga_test_election as kit;
 
 mod advisory;
@@ -41,22 +39,12 @@ mod units;
 mod unseen;
 
 use kit::World;
-use kit::audited::audited;
-use kit::version_2::election_under;
-use tamga_ledger::state_cache::{self, Mark};
 
 use crate::verdicts::{clean, flagged, refused};
 
 /// Checks the invariants at the end of a scenario: an auditor, with or without confidential bodies, finds the same
 /// verdicts and roots, and a node that restarts from its saved state has exactly the same state.
 fn check_story(world: &World) {
-    (0..3).for_each(|seed| kit::disk_index::judge_again(world, seed));
-    let election = election_under(world.state.rules());
-    for with_bodies in [true, false] {
-        assert_eq!(audited(&election, world, with_bodies).findings, [], "with bodies: {with_bodies}");
-    }
-    let step = world.state.save(&Mark::new(), None);
-    let head = step.head.expect("one step is enough for a small ledger");
-    let loaded = state_cache::load(&head, &mut step.append.as_slice(), &world.state.election_id()).unwrap();
-    assert_eq!(format!("{:?}", loaded.state), format!("{:?}", world.state));
+    (1..3).for_each(|seed| kit::disk_index::judge_again(world, seed));
+    crate::rules_v4::check_story(world);
 }

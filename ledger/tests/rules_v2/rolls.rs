@@ -8,6 +8,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tamga_platform::disk::{Disk as _, Open};
 use tamga_platform::sim_disk::SimDisk;
+use tamga_test_election::bodies::bare_phase;
 
 fn chunk(leaves: &[RollLeaf]) -> RollChunk {
     let mut sorted = leaves.to_vec();
@@ -70,16 +71,7 @@ fn printed_list_total_must_match_the_roll_with_or_without_late_additions() {
     for (list_total, due) in [(30, clean()), (31, clean()), (32, flagged(&[(FlagCode::ListTotalDiffers, 0)]))] {
         let mut world = World::open_2(&[]);
         assert!(amend(&mut world, AmendmentBasis::LeftOut, &[], &[501]).is_accepted());
-        let body = StationPhase {
-            phase: Phase::Open as u8,
-            list_total,
-            counters: Counters::default(),
-            seals: vec![],
-            equipment: vec![],
-            roles: vec![],
-            checkpoint_size_seen: 0,
-            protocol_digest: Maybe(None),
-        };
+        let body = bare_phase(Phase::Open, list_total, Counters::default());
         assert_eq!(world.by_members(1, &body), due, "{list_total}");
     }
 }

@@ -1,6 +1,6 @@
 //! Rejected records that would publish secret counts. Admission turns them away by their content.
 
-use super::corrections::{count, paper};
+use super::corrections::paper;
 use super::kit::counted::{hand_protocol, opening};
 use super::kit::*;
 use ed25519_dalek::SigningKey;
@@ -65,21 +65,21 @@ fn a_used_number_does_not_publish_an_embargoed_protocol() {
 fn a_stale_total_is_turned_away() {
     let mut world = World::evening_under(3, &[3, 4]);
     let hidden = |station, counts| hand_protocol(station, [30, 0, 0, 0], &[], &[(1, counts), (2, [0; 5])]);
-    assert!(count(&mut world, 3, &hidden(3, [0; 5])).is_accepted());
-    assert!(count(&mut world, 4, &hidden(4, [6, 6, 0, 0, 0])).is_accepted());
+    assert!(world.file_protocol(3, &hidden(3, [0; 5])).is_accepted());
+    assert!(world.file_protocol(4, &hidden(4, [6, 6, 0, 0, 0])).is_accepted());
     let keys = [&record_key(1)];
     let total = opening(1, [6, 6, 0, 0, 0], &[(3, 1), (4, 1)], Basis::Hand);
     let record = world.draft(Scope::Constituency(1), &keys, &total);
     assert_eq!(review(&world, &record, &keys), (Verdict::Accepted(vec![]), false));
-    assert!(count(&mut world, 3, &hidden(3, [0, 0, 1, 0, 0])).is_accepted());
+    assert!(world.file_protocol(3, &hidden(3, [0, 0, 1, 0, 0])).is_accepted());
     assert_eq!(review(&world, &record, &keys), (Verdict::Refused(Refusal::OpeningInvalid), true));
 }
 
 #[test]
 fn rejected_copies_and_tables_are_turned_away_if_they_show_a_small_cell() {
     let mut world = World::evening_under(3, &[1, 2, 3]);
-    assert!(count(&mut world, 1, &paper(1, 12, true)).is_accepted());
-    assert!(count(&mut world, 2, &paper(2, 3, false)).is_accepted());
+    assert!(world.file_protocol(1, &paper(1, 12, true)).is_accepted());
+    assert!(world.file_protocol(2, &paper(2, 3, false)).is_accepted());
     for (ballots, expected) in [(3, true), (12, false)] {
         let counts = vec![ballots, 0, 0, 0, 0];
         let finding = CountersignFinding::Copy as u8;

@@ -1,9 +1,8 @@
 //! Tests what a summary table may reveal about the units that it leaves out.
 
-use super::corrections::{NO_BATCHES, count, paper};
+use super::corrections::{NO_BATCHES, paper};
 use super::kit::*;
 use super::{check_story, clean, flagged, refused};
-use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
@@ -12,16 +11,8 @@ const INCOMPLETE: (FlagCode, u64) = (FlagCode::SummaryIncomplete, 1);
 
 /// Submits the commission's table for constituency 1, whose only source is the protocol of station 1.
 fn table(world: &mut World, lines: [u64; 4], counts: &[u64]) -> Verdict {
-    let line = |(code, value): (&str, u64)| LineValue { code: code.to_owned(), value };
-    let body = SummaryTable {
-        form: "test".to_owned(),
-        form_version: 1,
-        sources: vec![world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id],
-        lines: ["1", "2", "9", "10"].into_iter().zip(lines).map(line).collect(),
-        counts: counts.to_vec(),
-        dissenting: vec![],
-        scan: Maybe(None),
-    };
+    let source = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
+    let body = counted::summary_table(&[source], lines, counts);
     world.record(Scope::Constituency(1), &[&record_key(1)], &body)
 }
 
@@ -30,8 +21,8 @@ fn table(world: &mut World, lines: [u64; 4], counts: &[u64]) -> Verdict {
 #[test]
 fn summary_table_cannot_reveal_the_counts_of_a_unit_that_it_omits() {
     let mut world = World::evening_under(3, &[1, 2, 3]);
-    assert_eq!(count(&mut world, 1, &paper(1, 12, true)), flagged(&[NO_BATCHES]));
-    assert_eq!(count(&mut world, 2, &paper(2, 3, false)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(1, &paper(1, 12, true)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(2, &paper(2, 3, false)), flagged(&[NO_BATCHES]));
     assert_eq!(table(&mut world, [30, 12, 0, 12], &[15, 0, 0, 0, 0]), refused(Refusal::SmallCell));
     assert_eq!(table(&mut world, [30, 12, 0, 15], &[]), refused(Refusal::SmallCell), "valid papers");
     assert_eq!(table(&mut world, [30, 12, 0, 12], &[12, 0, 0, 0, 0]), flagged(&[INCOMPLETE]));
@@ -46,8 +37,8 @@ fn summary_table_cannot_reveal_the_counts_of_a_unit_that_it_omits() {
 #[test]
 fn a_wrong_table_is_recorded_where_nothing_is_hidden() {
     let mut world = World::evening_under(3, &[1, 2, 3]);
-    assert_eq!(count(&mut world, 1, &paper(1, 12, true)), flagged(&[NO_BATCHES]));
-    assert_eq!(count(&mut world, 2, &paper(2, 10, true)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(1, &paper(1, 12, true)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(2, &paper(2, 10, true)), flagged(&[NO_BATCHES]));
     let wrong = table(&mut world, [30, 12, 0, 12], &[22, 0, 0, 0, 0]);
     assert_eq!(wrong, flagged(&[(FlagCode::SummaryDiffers, 1), INCOMPLETE]));
 }
@@ -55,8 +46,8 @@ fn a_wrong_table_is_recorded_where_nothing_is_hidden() {
 #[test]
 fn version_2_records_a_wrong_table_whatever_it_leaves_out() {
     let mut world = World::evening_2(&[1, 2, 3]);
-    assert_eq!(count(&mut world, 1, &paper(1, 12, true)), flagged(&[NO_BATCHES]));
-    assert_eq!(count(&mut world, 2, &paper(2, 3, false)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(1, &paper(1, 12, true)), flagged(&[NO_BATCHES]));
+    assert_eq!(world.file_protocol(2, &paper(2, 3, false)), flagged(&[NO_BATCHES]));
     let wrong = table(&mut world, [30, 12, 0, 12], &[15, 0, 0, 0, 0]);
     assert_eq!(wrong, flagged(&[(FlagCode::SummaryDiffers, 1), INCOMPLETE]));
     check_story(&world);

@@ -9,6 +9,7 @@ use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::{Coverage, tally};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_test_election::counted::blank_protocol;
 
 /// Submits a hand protocol with only hidden cells, with the given ballots for each constituency's first candidate.
 fn protocol(world: &mut World, station: u32, papers: [u32; 2]) -> Verdict {
@@ -20,18 +21,9 @@ fn protocol(world: &mut World, station: u32, papers: [u32; 2]) -> Verdict {
         commitment: commit(&Counts::new(vec![u64::from(papers)]).unwrap(), &blinding(station, 99, constituency)),
     };
     let body = Protocol {
-        form: "test".to_owned(),
-        form_version: 1,
-        basis: ProtocolBasis::Hand as u8,
         lines: vec![line("1", all), line("2", all), line("9", 0), line("10", 0)],
-        counts: vec![],
         cells: papers.into_iter().zip(1..).map(cell).collect(),
-        seals: vec![],
-        present: vec![],
-        dissenting: vec![],
-        explanation: 0,
-        scan: Maybe(None),
-        closing_salt: Maybe(None),
+        ..blank_protocol()
     };
     world.by_members(station, &body)
 }

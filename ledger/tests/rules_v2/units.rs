@@ -3,11 +3,11 @@
 use super::kit::version_2::CLOSES_MS;
 use super::kit::*;
 use super::{check_story, clean, flagged, refused};
-use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::verdict::{FlagCode, Refusal};
+use tamga_test_election::bodies::countersign;
 
 const OUTSIDE: (FlagCode, u64) = (FlagCode::OutsideHours, 0);
 const REOPENED: (FlagCode, u64) = (FlagCode::Reopened, 0);
@@ -93,13 +93,7 @@ fn the_commission_closes_a_unit_that_does_not_close_itself() {
 #[test]
 fn a_remark_does_not_open_a_unit() {
     let mut world = World::open_2(&[1]);
-    let remark = Countersign {
-        target: Maybe(None),
-        finding: CountersignFinding::NotPosted as u8,
-        lines: vec![],
-        counts: vec![],
-        photo: Maybe(None),
-    };
+    let remark = countersign(CountersignFinding::NotPosted);
     assert_eq!(world.record(Scope::Unit(unit(4)), &[&record_key(3)], &remark), clean());
     assert_eq!(world.batch(4, 1, [[0; 5]; 2], true), refused(Refusal::UnitNotOpen));
     let offline = world.identification_with(4, 1, voter(1, 0), 0, vec![]);

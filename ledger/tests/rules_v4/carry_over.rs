@@ -6,15 +6,11 @@ use super::kit::*;
 use super::{check_story, clean, refused};
 use ed25519_dalek::SigningKey;
 use tamga_ledger::history::History;
-use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::*;
-use tamga_ledger::receipt::Receipt;
 use tamga_ledger::record::Scope;
-use tamga_ledger::tree::{
-    Blake3Tree, Frontier, Hash, LeafIndex, Sha256Tree, TreeHash, TwinInclusionProof, prove_inclusion,
-};
-use tamga_ledger::trust::Trust;
+use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_test_election::bodies::case_step;
 
 fn revocation(key: &SigningKey) -> KeyRevocation {
     KeyRevocation { keys: vec![id(key)], reason: RotationReason::ALL[0] as u8 }
@@ -32,40 +28,13 @@ pub(super) fn two_rounds() -> (World, World) {
 
 /// Returns the verdict on a record that only this member of station 1 signs.
 fn complain(world: &mut World, member: &SigningKey) -> Verdict {
-    let case = Case {
-        category: 1,
-        state: CaseState::Filed as u8,
-        opened_by: Maybe(None),
-        deadline_ms: 0,
-        target: Maybe(None),
-        act: Maybe(None),
-        document: Digest([6; 32]),
-    };
+    let case = case_step(CaseState::Filed, None);
     world.record(Scope::Station(1), &[member], &case)
-}
-
-/// Returns a function that computes the hash of any complete subtree over these entries.
-fn reader<H: TreeHash>(entries: &[Vec<u8>]) -> impl FnMut(u8, u64) -> Result<Hash, ()> {
-    move |level, index| {
-        let mut frontier = Frontier::<H>::new();
-        for entry in entries.chunks(1 << level).nth(index as usize).unwrap() {
-            frontier.push(H::leaf(entry)).unwrap();
-        }
-        Ok(frontier.root())
-    }
 }
 
 /// Returns the receipt of a leaf, under a checkpoint of the whole ledger with this many cosigners.
 pub(super) fn receipt(world: &World, leaf: LeafIndex, cosigners: u32) -> Vec<u8> {
-    let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
-    let trust = Trust::from_entry(&entries[0], &world.state.election_id()).unwrap();
-    let size = world.state.size();
-    let proof = TwinInclusionProof {
-        sha256: prove_inclusion::<Sha256Tree, _>(&mut reader::<Sha256Tree>(&entries), leaf, size).unwrap(),
-        blake3: prove_inclusion::<Blake3Tree, _>(&mut reader::<Blake3Tree>(&entries), leaf, size).unwrap(),
-    };
-    let entry = entries[leaf.get() as usize].clone();
-    Receipt { leaf, entry, proof, checkpoint: publish(&trust, world, cosigners) }.to_bytes()
+    world.receipt(leaf, publish(&world.genesis_trust(), world, cosigners)).to_bytes()
 }
 
 /// Copies the world's last entry as a revocation of `key`, under a checkpoint with this many cosigners.

@@ -46,10 +46,6 @@ pub(super) fn voting(remote_stations: u32) -> World {
     world
 }
 
-pub(super) fn is_stub(world: &World) -> bool {
-    matches!(Entry::from_bytes(&world.leaves.last().unwrap().entry).unwrap().payload, Payload::Stub(_))
-}
-
 fn status(world: &World, station: u32, constituency: u32) -> Option<CellStatus> {
     world.state.hidden_cell_in_force(unit(station), constituency).map(|cell| cell.status)
 }
@@ -142,7 +138,7 @@ fn an_audit_tells_an_invalid_proof_from_the_valid_ones_in_its_batch() {
     let valid = [4, 6].map(|station| world.prove(unit(station), &CELLS));
     assert_eq!(world.file_proof(4, &valid[0]), clean());
     assert_eq!(world.file_proof(5, &forged), refused(Refusal::ProofInvalid));
-    assert!(!is_stub(&world));
+    assert!(!world.ends_with_stub());
     assert_eq!(world.file_proof(6, &valid[1]), clean());
 
     // With one thread, neighbouring proofs share a batch.
@@ -291,10 +287,10 @@ fn a_false_complaint_excludes_nothing_and_publishes_no_share() {
 
     for complaint in [&about_good_share, &of_holder_3, &with_other_ciphertext, &with_other_key] {
         assert_eq!(complain(&mut world, 1, 4, complaint), refused(Refusal::ComplaintUnfounded));
-        assert!(is_stub(&world));
+        assert!(world.ends_with_stub());
     }
     assert_eq!(complain(&mut world, 3, 5, &of_holder_3), refused(Refusal::ProofUnknown));
-    assert!(is_stub(&world));
+    assert!(world.ends_with_stub());
     assert_eq!(status(&world, 4, 1), Some(CellStatus::Proven));
     check_story(&world);
 }

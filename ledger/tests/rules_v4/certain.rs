@@ -14,7 +14,6 @@ use tamga_ledger::definition::{
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
-use tamga_ledger::state::State;
 use tamga_ledger::tally::{
     Cause, CertainResult, ConstituencyResult, Coverage, ElectedCandidate, Outcome, Reason, Remedy, Seats, Shares,
     TerritoryResult, certain_results, flips, results_digest, tally, territory_results,
@@ -261,7 +260,7 @@ fn a_constituency_with_candidates_of_one_sex_holds_no_vote() {
     constituencies[1].candidates[1].sex = 0;
     parts[0].content = codec::encode(&constituencies);
     let digests = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
-    let mut world = World { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
+    let mut world = World::empty();
     assert_eq!(world.submit(&sign_genesis(&Election { parts: digests, ..plan.election() })), clean());
     for part in &parts {
         assert_eq!(world.by_organisations(&[1], Scope::Election, part), clean());

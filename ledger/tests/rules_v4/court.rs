@@ -10,18 +10,12 @@ use tamga_ledger::history::History;
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::Scope;
-use tamga_ledger::tree::{ConsistencyProof, Frontier, Hash, LeafIndex, MultiProof, TreeHash, TwinConsistencyProof};
+use tamga_ledger::tree::{ConsistencyProof, LeafIndex, MultiProof, TreeHash, TwinConsistencyProof};
 use tamga_ledger::trust::Trust;
+use tamga_test_election::audited::subtree_roots;
 
 fn prove_leaves<H: TreeHash>(world: &World, leaves: &[LeafIndex]) -> MultiProof<H> {
-    let mut subtree_root = |level: u8, index: u64| -> Result<Hash, ()> {
-        let mut frontier = Frontier::<H>::new();
-        for leaf in world.leaves.iter().skip((index << level) as usize).take(1 << level) {
-            frontier.push(H::leaf(&leaf.entry)).unwrap();
-        }
-        Ok(frontier.root())
-    };
-    MultiProof::prove(&mut subtree_root, leaves, world.state.size()).unwrap()
+    MultiProof::prove(&mut subtree_roots::<H>(&world.entries()), leaves, world.state.size()).unwrap()
 }
 
 /// Returns a bundle about all records of these kinds, with the keys that signed them and no confidential bodies.

@@ -6,12 +6,13 @@ use super::kit::version_4::{Plan4, protocol_4};
 use super::kit::{EMBARGO_MS, World, member_key, unit};
 use super::{check_story, clean, flagged, refused};
 use tamga_ledger::definition::EmbargoRule;
-use tamga_ledger::ids::{Maybe, RecordId};
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{
     ActEffect, Basis, Counters, Countersign, CountersignFinding, NOTICES_MAX, Phase, Protocol, ProtocolNotice,
 };
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{FlagCode, Refusal};
+use tamga_test_election::bodies::countersign;
 
 const EXTENDED_MS: u64 = EMBARGO_MS + 3_600_000;
 
@@ -96,13 +97,7 @@ fn a_member_quorum_announces_a_limited_number_of_protocols() {
 
 #[test]
 fn a_copy_of_a_protocol_follows_the_embargo_of_its_station() {
-    let copy = Countersign {
-        target: Maybe(None),
-        finding: CountersignFinding::Copy as u8,
-        lines: vec![],
-        counts: shown().counts,
-        photo: Maybe(None),
-    };
+    let copy = Countersign { counts: shown().counts, ..countersign(CountersignFinding::Copy) };
     let mut world = world_under(EmbargoRule::OwnStation);
     assert_eq!(world.by_organisations(&[2], Scope::Unit(unit(1)), &copy), clean());
     assert_eq!(world.act(2, "1", ActEffect::Extend { until_ms: EXTENDED_MS }), clean());

@@ -1,7 +1,5 @@
 //! Version 4 of the rules. Each file tests one guarantee, usually by attacking it as a single party with real keys.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use tamga_test_election as kit;
 
 mod admissions;
@@ -49,4 +47,13 @@ pub(crate) fn check_story(world: &World) {
     let head = step.head.expect("one step is enough for a small ledger");
     let loaded = state_cache::load(&head, &mut step.append.as_slice(), &world.state.election_id()).unwrap();
     assert_eq!(format!("{:?}", loaded.state), format!("{:?}", world.state));
+}
+
+/// Returns a ledger with a Voting seal, whose only station admitted ten voters and scanned their ballots.
+pub(crate) fn closed_world(rules: u32) -> World {
+    let mut world = World::open_4(&crate::rules_v5::under(rules, kit::version_4::Plan4::new()), &[1]);
+    world.admit(1, 1, 0..10);
+    world.close_4(1, [10, 0]);
+    assert!(world.seal_voting_4().is_accepted());
+    world
 }

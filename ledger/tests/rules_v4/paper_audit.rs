@@ -1,6 +1,5 @@
 //! Nobody chooses the dice or the protocols after seeing the other, and an audit publishes no hidden count.
 
-use super::cell_proofs::is_stub;
 use super::certain::{EMPTY, counted, evening, file, presidential, result};
 use super::kit::version_4::{Plan4, legal_act, members};
 use super::kit::*;
@@ -197,7 +196,7 @@ fn no_count_of_a_hidden_cell_reaches_the_ledger() {
         let authentic = authenticate(&submission.to_bytes(), &world.state.election_id(), &world.state).unwrap();
         assert_eq!(world.state.exposes_counts(world.time_ms, &authentic), Some(refusal), "a node turns it away");
         assert_eq!(world.submit(&submission), refused(refusal));
-        assert!(is_stub(&world));
+        assert!(world.ends_with_stub());
     }
     assert_eq!(report(&mut world, 1, &intact(id, &COUNTS[0], &[1])), refused(Refusal::ContentInvalid));
     assert_eq!(report(&mut world, 2, &intact(id, &[], &[2])), refused(Refusal::ContentInvalid));

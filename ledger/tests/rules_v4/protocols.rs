@@ -1,20 +1,13 @@
 //! Limits on hand protocols and their cells, and the rank of a recount.
 
 use super::kit::counted::opening;
-use super::kit::version_4::{Plan4, legal_act, protocol_4, transcribed};
+use super::kit::version_4::{legal_act, protocol_4, transcribed};
 use super::kit::{World, record_key, unit};
 use super::{check_story, clean, last_id, refused};
+use crate::rules_v4::closed_world;
 use tamga_ledger::kinds::{ActEffect, Basis, HAND_PROTOCOLS_MAX, Issuer, Protocol, ProtocolBasis};
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::Refusal;
-
-fn sealed_world() -> World {
-    let mut world = World::open_4(&Plan4::new(), &[1]);
-    world.admit(1, 1, 0..10);
-    world.close_4(1, [10, 0]);
-    assert!(world.seal_voting_4().is_accepted());
-    world
-}
 
 fn hand() -> Protocol {
     protocol_4(1, &[6, 4, 0, 0, 0], &[(2, [0; 5])])
@@ -31,7 +24,7 @@ fn order_recount(world: &mut World, issuer: Issuer) {
 
 #[test]
 fn a_recount_loses_its_rank_when_its_order_is_cancelled() {
-    let mut world = sealed_world();
+    let mut world = closed_world(4);
     assert_eq!(world.file_protocol(1, &hand()), clean());
     order_recount(&mut world, Issuer::Court);
     let cancel = legal_act("2", Issuer::Supreme, ActEffect::Cancel { act: last_id(&world) });
@@ -47,7 +40,7 @@ fn a_recount_loses_its_rank_when_its_order_is_cancelled() {
 
 #[test]
 fn each_recount_order_allows_one_more_protocol() {
-    let mut world = sealed_world();
+    let mut world = closed_world(4);
     (0..HAND_PROTOCOLS_MAX).for_each(|_| assert!(world.file_protocol(1, &hand()).is_accepted()));
     assert_eq!(world.file_protocol(1, &hand()), refused(Refusal::TooManyProtocols));
     order_recount(&mut world, Issuer::Central);
@@ -61,14 +54,14 @@ fn each_recount_order_allows_one_more_protocol() {
 
 #[test]
 fn a_cell_beyond_the_range_of_its_proof_is_rejected() {
-    let mut world = sealed_world();
+    let mut world = closed_world(4);
     let body = protocol_4(1, &[6, 4, 0, 0, 0], &[(2, [65_536, 0, 0, 0, 0])]);
     assert_eq!(world.file_protocol(1, &body), refused(Refusal::ContentInvalid));
 }
 
 #[test]
 fn the_commission_opens_no_total() {
-    let mut world = sealed_world();
+    let mut world = closed_world(4);
     assert_eq!(world.file_protocol(1, &hand()), clean());
     let machine = opening(2, [0; 5], &[(1, 1)], Basis::Machine);
     let hand = opening(2, [0; 5], &[(1, 1)], Basis::Hand);

@@ -1,6 +1,6 @@
 //! Holders open exactly the approved totals, and no two totals disclose a cell.
 
-use super::cell_proofs::{CELLS, evening, is_stub, voting};
+use super::cell_proofs::{CELLS, evening, voting};
 use super::kit::remote::{Hidden, holder_key, proposal};
 use super::kit::version_4::{legal_act, protocol_4, transcribed};
 use super::kit::{EMBARGO_MS, World, record_key, unit};
@@ -17,6 +17,13 @@ fn count(world: &mut World, stations: impl IntoIterator<Item = u32>) {
     for station in stations {
         assert!(world.count_4(station, &[], &CELLS).is_accepted());
     }
+}
+
+/// Returns an evening on which both remote stations have filed and proven their cells.
+fn counted_evening() -> World {
+    let mut world = evening(2);
+    count(&mut world, 4..=5);
+    world
 }
 
 fn annul(world: &mut World, stations: impl IntoIterator<Item = u32>) {
@@ -67,27 +74,25 @@ fn nothing_is_released_before_the_voting_seal_and_the_embargo() {
 
 #[test]
 fn a_sum_before_the_set_is_approved_is_not_published() {
-    let mut world = evening(2);
-    count(&mut world, 4..=5);
+    let mut world = counted_evening();
     assert_eq!(world.by_holder(1, &proposal(&[1])), clean());
     assert_eq!(world.by_holder(1, &world.approval(&[1])), clean());
     assert_eq!(world.by_holder(1, &world.approval(&[1])), refused(Refusal::ReleaseStepRepeated));
-    assert!(!is_stub(&world) && world.state.total_releases(1).is_empty());
+    assert!(!world.ends_with_stub() && world.state.total_releases(1).is_empty());
 
     let items = vec![world.sum_of(1, &world.state.proposals(1)[0].set)];
     for (step, refusal) in
         [(ReleaseStep::Sum, Refusal::ReleaseSetUnknown), (ReleaseStep::Approve, Refusal::ContentInvalid)]
     {
         assert_eq!(world.by_holder(1, &Release { step: step as u8, items: items.clone() }), refused(refusal));
-        assert!(is_stub(&world));
+        assert!(world.ends_with_stub());
     }
     check_story(&world);
 }
 
 #[test]
 fn a_wrong_sum_is_rejected_and_the_other_holders_continue() {
-    let mut world = evening(2);
-    count(&mut world, 4..=5);
+    let mut world = counted_evening();
     assert_eq!(world.by_holder(1, &proposal(&[1])), clean());
     let approval = world.approval(&[1]);
     for holder in [1, 2] {
@@ -102,7 +107,7 @@ fn a_wrong_sum_is_rejected_and_the_other_holders_continue() {
     short.items[0].sum.truncate(32);
     for sums in [altered, short, world.sums(2, &[1])] {
         assert_eq!(world.by_holder(1, &sums), refused(Refusal::SumInvalid));
-        assert!(is_stub(&world));
+        assert!(world.ends_with_stub());
     }
     assert_eq!(opened(&world, 1), None);
 
@@ -332,7 +337,7 @@ fn a_cheating_station_and_a_vanished_holder_do_not_block_the_total() {
         assert_eq!(world.state.check_against_journal(&[stalled], &next_set(&world).unwrap()), Ok(()));
         assert_eq!(approve_and_sum_once(&mut world, [1, 3]), flagged(&[(FlagCode::ReleaseRepaired, 1)]));
         assert_eq!(world.by_holder(2, &late_sum), refused(Refusal::ReleaseSetUnknown));
-        assert!(is_stub(&world));
+        assert!(world.ends_with_stub());
         assert_eq!(world.by_holder(3, &world.sums(3, &[1])), clean());
         assert_eq!(opened(&world, 1).unwrap(), total);
         assert_eq!(world.state.total_releases(1).len(), 1, "a repair uses up no release");

@@ -15,10 +15,6 @@ fn last_entry(world: &World) -> Entry {
     Entry::from_bytes(&world.leaves.last().unwrap().entry).unwrap()
 }
 
-fn is_stub(world: &World) -> bool {
-    matches!(last_entry(world).payload, Payload::Stub(_))
-}
-
 fn two_ballots() -> Protocol {
     protocol_4(1, &[1, 1, 0, 0, 0], &[(2, [0; 5])])
 }
@@ -31,26 +27,26 @@ fn file_without_quorum(world: &mut World, body: &Protocol) {
 fn counts_stay_out_of_the_ledger_whichever_rule_is_broken_first() {
     let mut world = World::open_4(&Plan4::new(), &[1]);
     file_without_quorum(&mut world, &two_ballots());
-    assert!(is_stub(&world));
+    assert!(world.ends_with_stub());
 
     world.sequence -= 1;
     assert_eq!(world.file_protocol(1, &two_ballots()), refused(Refusal::SequenceUsed));
-    assert!(is_stub(&world));
+    assert!(world.ends_with_stub());
 
     let lines_only = Protocol { counts: vec![], form: "other".to_owned(), ..two_ballots() };
     assert_eq!(world.file_protocol(1, &lines_only), refused(Refusal::FormUnknown));
-    assert!(is_stub(&world));
+    assert!(world.ends_with_stub());
 
     assert_eq!(
         world.file_protocol(2, &Protocol { explanation: 99, ..two_ballots() }),
         refused(Refusal::ContentInvalid)
     );
-    assert!(is_stub(&world));
+    assert!(world.ends_with_stub());
 
     world.time_ms = EMBARGO_MS;
     let early = opening(1, [2, 0, 0, 0, 0], &[(1, 1)], Basis::Machine);
     assert_eq!(world.by_members(1, &early), refused(Refusal::CoverageIncomplete));
-    assert!(is_stub(&world));
+    assert!(world.ends_with_stub());
     check_story(&world);
 }
 
@@ -60,10 +56,10 @@ fn a_rejected_table_with_counts_is_a_stub() {
     let Protocol { form, form_version, lines, counts, scan, .. } = two_ballots();
     let table = SummaryTable { form, form_version, sources: vec![], lines, counts, dissenting: vec![], scan };
     assert_eq!(world.by_organisations(&[2], Scope::Constituency(1), &table), refused(Refusal::KeyNotAuthorised));
-    assert!(is_stub(&world));
+    assert!(world.ends_with_stub());
     let territorial = TerritorialTable { territory: 1, constituency: 1, table };
     assert_eq!(world.by_organisations(&[2], Scope::Election, &territorial), refused(Refusal::KeyNotAuthorised));
-    assert!(is_stub(&world));
+    assert!(world.ends_with_stub());
     check_story(&world);
 }
 
@@ -71,7 +67,7 @@ fn a_rejected_table_with_counts_is_a_stub() {
 fn a_rejected_protocol_without_counts_is_published() {
     let mut world = World::open_4(&Plan4::new(), &[1]);
     file_without_quorum(&mut world, &protocol_4(1, &[], &[(1, [1, 1, 0, 0, 0]), (2, [0; 5])]));
-    assert!(!is_stub(&world));
+    assert!(!world.ends_with_stub());
     check_story(&world);
 }
 

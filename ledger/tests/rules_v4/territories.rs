@@ -6,12 +6,12 @@ use super::kit::*;
 use super::{check_story, clean, flagged, last_id, refused};
 use ed25519_dalek::SigningKey;
 use tamga_ledger::definition::{EmbargoRule, Territory, VisitorCounts};
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::*;
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::submission::Submission;
+use tamga_ledger::record::Scope;
 use tamga_ledger::summary::compute_territorial_table;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_test_election::bodies::case_step;
 
 const NORTH: u32 = 1;
 const SOUTH: u32 = 2;
@@ -93,7 +93,7 @@ fn a_territorial_key_has_no_rights_outside_its_stations() {
     assert_eq!(world.record(Scope::Unit(unit(1)), &[&district], &setup), clean());
     // The north has the same number as the constituency, which must not matter.
     for scope in [Scope::Constituency(NORTH), Scope::Election] {
-        let verdict = world.record(scope, &[&territorial_key(NORTH)], &case(CaseState::Filed, None));
+        let verdict = world.record(scope, &[&territorial_key(NORTH)], &case_step(CaseState::Filed, None));
         assert_eq!(verdict, refused(Refusal::KeyNotAuthorised));
     }
     let unknown = territorial_grant(&world, &key(8_203), 9);
@@ -147,9 +147,7 @@ fn computed_table(world: &World, territory: u32) -> TerritorialTable {
 }
 
 fn sign_table(world: &mut World, signer: u32, table: &TerritorialTable, supersedes: Option<RecordId>) -> Verdict {
-    let key = territorial_key(signer);
-    let record = Record { supersedes: Maybe(supersedes), ..world.draft(Scope::Election, &[&key], table) };
-    world.submit(&Submission::public(record.sign(&[&key]).unwrap()))
+    world.supersede(Scope::Election, &[territorial_key(signer)], table, supersedes)
 }
 
 #[test]
@@ -232,23 +230,11 @@ fn before_the_last_station_closes_a_table_may_only_repeat_published_counts() {
     check_story(&world);
 }
 
-fn case(state: CaseState, opened_by: Option<RecordId>) -> Case {
-    Case {
-        category: 1,
-        state: state as u8,
-        opened_by: Maybe(opened_by),
-        deadline_ms: 0,
-        target: Maybe(None),
-        act: Maybe(None),
-        document: Digest([6; 32]),
-    }
-}
-
 #[test]
 fn a_territory_decides_its_own_complaints_but_not_the_appeals() {
     let mut world = with_commissions(World::enrolled_4(&plan_with_territories()));
     let [filer, _] = members(1);
-    assert_eq!(world.record(Scope::Station(1), &[&filer], &case(CaseState::Filed, None)), clean());
+    assert_eq!(world.record(Scope::Station(1), &[&filer], &case_step(CaseState::Filed, None)), clean());
     let opened = Some(last_id(&world));
     let steps = [
         (territorial_key(SOUTH), CaseState::Dismissed, refused(Refusal::KeyNotAuthorised)),
@@ -259,7 +245,7 @@ fn a_territory_decides_its_own_complaints_but_not_the_appeals() {
         (record_key(1), CaseState::Granted, clean()),
     ];
     for (signer, state, due) in steps {
-        assert_eq!(world.record(Scope::Station(1), &[&signer], &case(state, opened)), due, "{state:?}");
+        assert_eq!(world.record(Scope::Station(1), &[&signer], &case_step(state, opened)), due, "{state:?}");
     }
     check_story(&world);
 }
@@ -272,13 +258,13 @@ fn late_complaints_and_decisions_are_flagged_and_the_commission_cannot_move_the_
     let mut world = World::enrolled_4(&plan);
     world.time_ms = CLOSES_MS + 60_001;
     let late = flagged(&[(FlagCode::ComplaintLate, CLOSES_MS + 60_000)]);
-    assert_eq!(world.by_organisations(&[2], Scope::Station(1), &case(CaseState::Filed, None)), late);
+    assert_eq!(world.by_organisations(&[2], Scope::Station(1), &case_step(CaseState::Filed, None)), late);
     let opened = Some(last_id(&world));
     let deadline_ms = world.state.time_ms() + 100_000;
-    let postponed = Case { deadline_ms: deadline_ms * 2, ..case(CaseState::Examined, opened) };
+    let postponed = Case { deadline_ms: deadline_ms * 2, ..case_step(CaseState::Examined, opened) };
     assert_eq!(world.by_organisations(&[1], Scope::Station(1), &postponed), clean());
     world.time_ms = deadline_ms + 1;
-    let verdict = world.by_organisations(&[1], Scope::Station(1), &case(CaseState::Dismissed, opened));
+    let verdict = world.by_organisations(&[1], Scope::Station(1), &case_step(CaseState::Dismissed, opened));
     assert_eq!(verdict, flagged(&[(FlagCode::DeadlinePassed, deadline_ms)]));
     check_story(&world);
 }

@@ -1,6 +1,7 @@
 //! Protocols and corrections that reach the ledger out of order, because anyone can submit a printed one.
 
 use super::under;
+use crate::rules_v4::closed_world;
 use crate::rules_v4::{check_story, refused};
 use itertools::Itertools as _;
 use tamga_ledger::ids::{Maybe, RecordId};
@@ -10,14 +11,6 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::Refusal;
 use tamga_test_election::version_4::{Plan4, members, protocol_4, transcribed};
 use tamga_test_election::{EMBARGO_MS, World, record_key, unit};
-
-fn closed_world(rules: u32) -> World {
-    let mut world = World::open_4(&under(rules, Plan4::new()), &[1]);
-    world.admit(1, 1, 0..10);
-    world.close_4(1, [10, 0]);
-    assert!(world.seal_voting_4().is_accepted());
-    world
-}
 
 fn hand(first: u64) -> Protocol {
     Protocol { explanation: 1, ..protocol_4(1, &[first, 10 - first, 0, 0, 0], &[(2, [0; 5])]) }

@@ -1,21 +1,13 @@
 //! Tests which pages of a unit's paper may be published, and who can take a file down.
 
-use super::{QUORUM, under};
+use super::QUORUM;
+use crate::rules_v4::closed_world;
 use tamga_ledger::documents::{MediaType, Page, PageRole, Withheld, takedown_statement};
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::Protocol;
 use tamga_ledger::record::Scope;
 use tamga_test_election::World;
-use tamga_test_election::version_4::{Plan4, protocol_4};
-
-/// Returns a ledger in which station 1 has closed with ten ballots of its own.
-fn closed_world(rules: u32) -> World {
-    let mut world = World::open_4(&under(rules, Plan4::new()), &[1]);
-    world.admit(1, 1, 0..10);
-    world.close_4(1, [10, 0]);
-    assert!(world.seal_voting_4().is_accepted());
-    world
-}
+use tamga_test_election::version_4::protocol_4;
 
 /// Files a hand protocol with a scan, and returns the scan's only page.
 fn file_scan(world: &mut World, remote: u64, scan: u8) -> Page {

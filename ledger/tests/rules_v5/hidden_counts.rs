@@ -3,12 +3,12 @@
 use super::kit::{World, unit};
 use super::{EMPTY, check_story, clean, evening, file, presidential, reasons, refused, result, under};
 use tamga_ledger::definition::VisitorCounts;
-use tamga_ledger::ids::Maybe;
 use tamga_ledger::irregularities::{UnitNote, notes_of};
 use tamga_ledger::kinds::{Countersign, CountersignFinding};
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::{Outcome, Reason, unit_results};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_test_election::bodies::countersign;
 
 /// The counts on the paper protocol of station 2. With them, candidate 1 has 35 of 62 votes.
 const PAPER: [u64; 5] = [20, 0, 10, 0, 0];
@@ -26,13 +26,7 @@ fn awaiting_station_2(rules: u32) -> World {
 }
 
 fn file_copy(world: &mut World) -> Verdict {
-    let copy = Countersign {
-        target: Maybe(None),
-        finding: CountersignFinding::Copy as u8,
-        lines: Vec::new(),
-        counts: PAPER.to_vec(),
-        photo: Maybe(None),
-    };
+    let copy = Countersign { counts: PAPER.to_vec(), ..countersign(CountersignFinding::Copy) };
     world.by_organisations(&[3], Scope::Unit(unit(2)), &copy)
 }
 

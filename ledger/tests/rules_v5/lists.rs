@@ -4,12 +4,14 @@ use super::kit::version_4::legal_act;
 use super::kit::{World, key, record_key, unit};
 use super::{EMPTY, QUORUM, clean, counted, enact, last_id, presidential, refused, turned_away, under};
 use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::ids::Maybe;
 use tamga_ledger::irregularities::SMALL_LISTS;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::planted;
+use tamga_test_election::bodies::case_step;
+use tamga_test_election::bodies::countersign;
 
 fn counted_under(rules: u32) -> World {
     counted(&under(rules, presidential()), [[28, 0, 2, 0, 0], [10, 0, 20, 0, 0], EMPTY])
@@ -57,13 +59,7 @@ fn observer_keys_of_the_commission_cannot_shut_out_an_organisations_copy() {
         let mut world = counted_under(rules);
         let scope = Scope::Unit(unit(1));
         let protocol = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
-        let assent = Countersign {
-            target: Maybe(Some(protocol)),
-            finding: CountersignFinding::Assent as u8,
-            lines: Vec::new(),
-            counts: Vec::new(),
-            photo: Maybe(None),
-        };
+        let assent = Countersign { target: Maybe(Some(protocol)), ..countersign(CountersignFinding::Assent) };
         fill_with_observers(&mut world, scope, &assent);
         assert_eq!(world.state.unit(unit(1)).unwrap().countersigned.len(), 192);
         let copy = Countersign { finding: CountersignFinding::Copy as u8, counts: vec![8, 0, 22, 0, 0], ..assent };
@@ -76,15 +72,7 @@ fn observer_keys_of_the_commission_cannot_shut_out_an_organisations_copy() {
 fn observer_keys_of_the_commission_cannot_shut_out_an_organisations_complaint() {
     planted::choose_for_thread(vec![SMALL_LISTS]);
     let mut world = counted_under(5);
-    let case = Case {
-        category: 1,
-        state: CaseState::Filed as u8,
-        opened_by: Maybe(None),
-        deadline_ms: 0,
-        target: Maybe(None),
-        act: Maybe(None),
-        document: Digest([4; 32]),
-    };
+    let case = case_step(CaseState::Filed, None);
     fill_with_observers(&mut world, Scope::Station(1), &case);
     assert_eq!(world.by_organisations(&[1], Scope::Station(1), &case), refused(Refusal::TooManyActs));
     assert_eq!(world.by_organisations(&[3], Scope::Station(1), &case), clean());

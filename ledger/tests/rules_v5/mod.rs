@@ -1,7 +1,5 @@
 //! Version 5 of the rules, and the measures that protect version 4 from the same faults. Each test tells one story that
 //! the election simulator also finds.
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 mod corrections;
 mod definitions;
 mod delegation;

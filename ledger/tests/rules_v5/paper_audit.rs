@@ -2,9 +2,10 @@
 
 use super::kit::version_4::Plan4;
 use super::kit::{World, unit};
+use super::pile_counts::start;
 use super::{QUORUM, check_story, clean, counted, enact, last_id, presidential, refused, result, under};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, AuditSeed, BallotCondition};
+use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, BallotCondition};
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_paper_audit::{ConstituencyAudit, Decision, status};
@@ -12,16 +13,6 @@ use tamga_paper_audit::{ConstituencyAudit, Decision, status};
 fn plan(world: &mut World) -> Verdict {
     let plan = AuditPlan { constituencies: vec![1], risk_limit_ppm: 50_000, roll_ms: world.time_ms + 60_000 };
     world.by_organisations(&QUORUM, Scope::Election, &plan)
-}
-
-/// Plans an audit and rolls its dice. Returns the plan's id.
-fn start(world: &mut World) -> RecordId {
-    assert_eq!(plan(world), clean());
-    let plan = last_id(world);
-    world.time_ms += 60_000;
-    let seed = AuditSeed { plan, dice: "27182818284590452353".to_owned() };
-    assert_eq!(world.by_organisations(&QUORUM, Scope::Election, &seed), clean());
-    plan
 }
 
 fn report(world: &mut World, plan: RecordId, station: u32, counts: [u64; 5]) {
@@ -43,7 +34,7 @@ fn landslide(rules: u32) -> World {
 fn count_with_more_ballots_than_its_unit_holds_does_not_confirm_the_outcome() {
     for rules in [4, 5] {
         let mut world = landslide(rules);
-        let id = start(&mut world);
+        let id = start(&mut world, &[1], None);
         // Honest boards find that both large protocols are false, and that candidate 3 won.
         for station in [1, 2] {
             report(&mut world, id, station, [5, 0, 25, 0, 0]);
@@ -63,7 +54,7 @@ fn rival_who_was_struck_only_while_the_plan_was_recorded_is_still_audited() {
         let mut world = counted(&under(rules, Plan4::new()), [[14, 6, 10, 0, 0], [14, 6, 10, 0, 0], [9, 3, 0, 0, 0]]);
         assert_eq!(enact(&mut world, &[1], Scope::Constituency(1), ActEffect::Strike { position: 3 }), clean());
         let strike = last_id(&world);
-        let id = start(&mut world);
+        let id = start(&mut world, &[1], None);
         assert_eq!(enact(&mut world, &[1], Scope::Election, ActEffect::Cancel { act: strike }), clean());
         assert_eq!(audit(&world).decision, Decision::CountEverything, "the sample was not drawn for this rival");
         for station in [1, 2] {
@@ -79,10 +70,10 @@ fn rival_who_was_struck_only_while_the_plan_was_recorded_is_still_audited() {
 #[test]
 fn new_plan_applies_only_until_the_earlier_one_finds_a_discrepancy() {
     let mut world = landslide(5);
-    let first = start(&mut world);
+    let first = start(&mut world, &[1], None);
     assert_eq!(plan(&mut world), refused(Refusal::AuditExists));
     assert_eq!(enact(&mut world, &[1], Scope::Constituency(1), ActEffect::Withdraw { position: 2 }), clean());
-    let second = start(&mut world);
+    let second = start(&mut world, &[1], None);
     report(&mut world, first, 3, [5, 0, 5, 0, 0]);
     assert_eq!(audit(&world).plan, second);
     report(&mut world, first, 1, [5, 0, 25, 0, 0]);

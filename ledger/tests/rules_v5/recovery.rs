@@ -4,8 +4,8 @@ use super::kit::version_4::Plan4;
 use super::kit::{World, attest, device_key, id, key, registry_key, tag, unit, voter};
 use super::{QUORUM, check_story, clean, refused, under};
 use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::{Digest, Nonce};
-use tamga_ledger::kinds::{AttestedVoter, Governance, Identification};
+use tamga_ledger::ids::Nonce;
+use tamga_ledger::kinds::{AttestedVoter, Identification};
 use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
 
 const VALIDITY_MS: u64 = 600_000;
@@ -15,15 +15,7 @@ const HOUR_MS: u64 = 3_600_000;
 fn recovered(rules: u32) -> (World, u64) {
     let mut world = World::open_4(&under(rules, Plan4::new()), &[1, 3]);
     let kept_ms = world.state.time_ms();
-    let head = world.state.head();
-    let decision = Governance::ClusterEpoch {
-        number: world.state.nodes().cluster_epoch() + 1,
-        size: head.size.get(),
-        sha256: Digest(*head.roots.sha256.as_bytes()),
-        blake3: Digest(*head.roots.blake3.as_bytes()),
-        voters: vec![1, 2, 3],
-        learners: Vec::new(),
-    };
+    let decision = crate::governance::new_cluster_epoch(&world, &[1, 2, 3], &[]);
     world.time_ms += VALIDITY_MS + 1;
     assert_eq!(world.govern(&QUORUM, &decision), clean());
     (world, kept_ms)

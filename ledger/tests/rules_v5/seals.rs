@@ -4,12 +4,13 @@ use super::kit::version_4::{Plan4, legal_act, protocol_4};
 use super::kit::{World, record_key};
 use super::{EMPTY, QUORUM, check_story, clean, counted, enact, presidential, refused, result, turned_away, under};
 use std::collections::BTreeSet;
-use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::ids::Maybe;
 use tamga_ledger::irregularities::has_changed_since_results_seal;
-use tamga_ledger::kinds::{ActEffect, Case, CaseState, Issuer, LegalAct, Protocol, ProtocolBasis, Stage, Statement};
+use tamga_ledger::kinds::{ActEffect, CaseState, Issuer, LegalAct, Protocol, ProtocolBasis, Stage, Statement};
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::Outcome;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_test_election::bodies::case_step;
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -79,15 +80,7 @@ fn act_dated_in_the_future_does_not_change_the_winner_after_the_archive_seal() {
 #[test]
 fn acts_complaints_and_ordered_recounts_are_refused_after_the_archive_seal() {
     let mut world = counted(&under(5, presidential()), [[20, 5, 5, 0, 0], [16, 4, 10, 0, 0], EMPTY]);
-    let complaint = Case {
-        category: 1,
-        state: CaseState::Filed as u8,
-        opened_by: Maybe(None),
-        deadline_ms: 0,
-        target: Maybe(None),
-        act: Maybe(None),
-        document: Digest([3; 32]),
-    };
+    let complaint = case_step(CaseState::Filed, None);
     assert_eq!(world.seal_by(&[1, 2], Stage::Results), clean());
     assert!(world.by_organisations(&[2], Scope::Election, &complaint).is_accepted());
     assert_eq!(enact(&mut world, &[1], Scope::Station(2), ActEffect::Recount), clean());

@@ -1,6 +1,4 @@
 //! The guards of rules version 6, and what nodes do about the same faults on older ledgers.
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 mod boxes;
 mod late_admissions;
 mod photographs;

@@ -9,7 +9,7 @@ use tamga_platform::disk::{Disk, MemDisk};
 
 use super::support::{SMALL_SEGMENTS, append, disk_with, entry, files, folder, leaf, open, size};
 
-const VERIFY_ALL: Options = Options { verify_all: true, ..SMALL_SEGMENTS };
+pub(crate) const VERIFY_ALL: Options = Options { verify_all: true, ..SMALL_SEGMENTS };
 
 /// Builds a ledger of 1,200 entries in 20 synced frames across several segments, with archived checkpoints.
 fn ledger() -> Vec<(PathBuf, Vec<u8>)> {
@@ -23,7 +23,7 @@ fn ledger() -> Vec<(PathBuf, Vec<u8>)> {
     files(&disk, folder())
 }
 
-fn find(all: &[(PathBuf, Vec<u8>)], end: &str) -> usize {
+pub(crate) fn find(all: &[(PathBuf, Vec<u8>)], end: &str) -> usize {
     all.iter().position(|(path, _)| path.ends_with(end)).unwrap_or_else(|| panic!("no file {end}"))
 }
 

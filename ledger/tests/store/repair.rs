@@ -3,6 +3,8 @@
 mod ends;
 mod interrupted;
 
+use super::damage::VERIFY_ALL;
+use super::damage::find;
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -13,7 +15,7 @@ use tamga_ledger::store::repair::{
     BodyClaim, Job, PeerEntry, Peers, Proofs, ProvenHead, Refusal, RepairError, RepairStep, RepairSummary, TreeName,
     examine, repair, repair_faults,
 };
-use tamga_ledger::store::{Confidential, LogPosition, Options, Store, StoreError, fsck};
+use tamga_ledger::store::{Confidential, LogPosition, Store, StoreError, fsck};
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TileKind, TilePath, TreeHead, TreeSize};
 use tamga_platform::disk::{Disk, MemDisk, Open};
 use tamga_platform::failing_disk::{FailingDisk, Operation};
@@ -26,7 +28,6 @@ use super::support::{
 type Files = Vec<(PathBuf, Vec<u8>)>;
 
 const QUARANTINE: &str = "/quarantine/1";
-const VERIFY_ALL: Options = Options { verify_all: true, ..SMALL_SEGMENTS };
 /// The number of leaves in the ledger. A checkpoint covers the first `PUBLISHED` of them.
 const LEAVES: u64 = 1500;
 const PUBLISHED: u64 = 1380;
@@ -232,10 +233,6 @@ fn assert_twins(sound: &Files, disk: &MemDisk, what: &str) {
         assert!(expected == found, "{what}: {} differs from byte {differs:?} on", path.display());
     }
     assert_clean(disk);
-}
-
-fn find(all: &Files, end: &str) -> usize {
-    all.iter().position(|(path, _)| path.ends_with(end)).unwrap_or_else(|| panic!("no file {end}"))
 }
 
 fn segments(all: &Files) -> Vec<usize> {

@@ -1,5 +1,6 @@
 //! Admission keeps forgeries, secret counts, and records whose id collides with another one, out of the log.
 
+use crate::cluster::world_secrets;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +13,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::store::{NewEntry, Options, Store};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_node::core::{Answer, NodeSecrets};
+use tamga_node::core::Answer;
 use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, alone_tuning};
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::ManualClock;
@@ -30,16 +31,11 @@ const WAIT: Duration = Duration::from_secs(10);
 async fn start_with(world: &World) -> (Alone, AloneSetup) {
     let clock = Arc::new(ManualClock::at(kit::NOON_MS));
     let entropy = Arc::new(SeededEntropy::new(1));
-    let secrets = NodeSecrets {
-        cosigner: kit::cosigner_key(1),
-        log: kit::log_key(1),
-        promise: kit::promise_key(1),
-        batch: kit::batch_key(1),
-    };
+
     let setup = AloneSetup {
         genesis: kit::sign_genesis(&election_under(3)),
         nodes: 3,
-        secrets: secrets.into(),
+        secrets: world_secrets(1).into(),
         folder: Path::new("/data/node").to_owned(),
         seams: alone_deps(Arc::new(SimDisk::new(1)), Arc::clone(&clock) as _, entropy, Arc::new(Inline)),
         tuning: alone_tuning(),

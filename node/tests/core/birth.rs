@@ -2,8 +2,9 @@
 //! takes part under its old id.
 
 use std::sync::Arc;
+use tamga_node::testing::successor;
+use tamga_test_election::founding::cosigner_name;
 
-use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Governance, NodeKeys, NodeRole, RemovalReason};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
@@ -38,8 +39,7 @@ async fn stops_because_it_lived_before(core: &Core) {
 /// Identifies voters of station 1 through `node`.
 async fn vote(cluster: &Cluster, node: u32, voters: std::ops::Range<u32>) {
     for voter in voters {
-        let judged = cluster.submit(node, cluster.election.identification(1, 1, voter, now_ms())).await.judged;
-        assert!(judged.is_some_and(|judged| judged.verdict.is_accepted()));
+        cluster.admit(node, voter).await;
     }
 }
 
@@ -56,8 +56,7 @@ async fn cluster_bootstraps_in_any_start_order_once_enough_nodes_are_up() {
             eventually("it says what it waits for", waits).await;
             assert!(is_untouched(cluster.core(node)) && !cluster.core(node).status().is_ready());
         }
-        cluster.start_node(third).await;
-        cluster.wait_ready().await;
+        cluster.start_nodes([third]).await;
         assert!(cluster.running.values().all(|running| running.core.status().unborn.is_none()));
         cluster.stop().await;
     }
@@ -76,8 +75,7 @@ async fn node_with_the_wrong_cluster_epoch_names_the_right_one_and_joins_once_co
     assert!(why.contains("`cluster_epoch = 0`"), "{why}");
     cluster.stop_node(3).await;
     cluster.cluster_epoch = None;
-    cluster.start_node(3).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([3]).await;
     cluster.stop().await;
 }
 
@@ -134,8 +132,7 @@ async fn wiped_node_cannot_be_confirmed_by_a_peer_that_was_offline() {
     cluster.start_node(wiped).await;
     stops_because_it_lived_before(cluster.core(wiped)).await;
     cluster.stop_node(wiped).await;
-    cluster.start_node(leader).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([leader]).await;
     vote(&cluster, leader, 3..5).await;
     cluster.stop().await;
 }
@@ -181,16 +178,8 @@ async fn a_second_process_with_a_nodes_id_and_keys_is_refused() {
 
 /// Returns the keys of a new node in node 1's organisation.
 fn keys(node: u32) -> NodeKeys {
-    let own = secrets(node);
-    NodeKeys {
-        id: node,
-        cosigner_name: format!("node{node}.example/cosigner"),
-        cosigner_key: public_key(&own.cosigner),
-        log_key: public_key(&own.log),
-        promise_key: public_key(&own.promise),
-        batch_key: public_key(&own.batch),
-        tls_spki_sha256: Digest([node as u8; 32]),
-    }
+    let cosigner_key = public_key(&secrets(node).cosigner);
+    NodeKeys { cosigner_name: cosigner_name(node), cosigner_key, ..successor(node, node) }
 }
 
 async fn decide(cluster: &Cluster, decision: &Governance) {

@@ -7,6 +7,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use tamga_node::proto::{GetHighestCosignedReply, GetHighestCosignedRequest, GetHistoryReply, GetHistoryRequest};
 
 use futures::stream::BoxStream;
 use hyper_util::rt::{TokioExecutor, TokioIo};
@@ -102,15 +103,12 @@ impl Peer for Other {
 
     async fn get_highest_cosigned(
         &self,
-        _: Request<tamga_node::proto::GetHighestCosignedRequest>,
-    ) -> Result<Response<tamga_node::proto::GetHighestCosignedReply>, Status> {
+        _: Request<GetHighestCosignedRequest>,
+    ) -> Result<Response<GetHighestCosignedReply>, Status> {
         Err(Status::unavailable(""))
     }
 
-    async fn get_history(
-        &self,
-        _: Request<tamga_node::proto::GetHistoryRequest>,
-    ) -> Result<Response<tamga_node::proto::GetHistoryReply>, Status> {
+    async fn get_history(&self, _: Request<GetHistoryRequest>) -> Result<Response<GetHistoryReply>, Status> {
         Err(Status::unavailable(""))
     }
 

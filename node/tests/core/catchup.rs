@@ -4,6 +4,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
+use tamga_ledger::tree::decode_bundle;
+use tamga_node::proto::{GetHighestCosignedReply, GetHighestCosignedRequest, GetHistoryReply, GetHistoryRequest};
 
 use axum::Router;
 use bytes::Bytes;
@@ -34,10 +36,7 @@ async fn three_of_four(folder: &tempfile::TempDir) -> Cluster {
     let mut cluster = Cluster::new(folder.path(), TestElection::new(4, STATIONS, VOTERS, now_ms()));
     cluster.tuning.compact_entries = 1;
     cluster.tuning.log_entries_kept = 0;
-    for node in 1..=3 {
-        cluster.start_node(node).await;
-    }
-    cluster.wait_ready().await;
+    cluster.start_nodes(1..=3).await;
     cluster
 }
 
@@ -95,8 +94,7 @@ async fn a_fresh_node_joins_although_all_logs_are_purged() {
     purged(&cluster).await;
     let published = cluster.core(1).published().borrow().clone().unwrap().checkpoint.size;
 
-    cluster.start_node(4).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([4]).await;
     let fresh = cluster.core(4);
     assert!(fresh.store().size() >= published);
     assert!(bodies(fresh) >= 40);
@@ -127,8 +125,7 @@ async fn a_fresh_node_joins_although_all_logs_are_purged() {
 async fn node_that_was_offline_fetches_only_the_missing_entries() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = three_of_four(&folder).await;
-    cluster.start_node(4).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([4]).await;
     cluster.open_polls().await;
     vote(&cluster, 0..5).await;
     let away = (1..=4).find(|node| Some(*node) != cluster.leader()).unwrap();
@@ -148,8 +145,7 @@ async fn node_that_was_offline_fetches_only_the_missing_entries() {
         restart_shaped(&mut cluster, node, watch).await;
     }
     cluster.wait_ready().await;
-    cluster.start_node(away).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([away]).await;
     let other = (1..=4).find(|node| *node != away).unwrap();
     same_ledger(&cluster, away, other);
     let asked = first_asked.load(Ordering::SeqCst) as u64;
@@ -172,8 +168,7 @@ async fn catch_up_skips_lying_peers_and_completes_from_an_honest_one() {
         restart_shaped(&mut cluster, node, lie).await;
     }
     cluster.wait_ready().await;
-    cluster.start_node(4).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([4]).await;
     same_ledger(&cluster, 4, 3);
     cluster.stop().await;
 }
@@ -205,8 +200,7 @@ async fn catch_up_leaves_the_node_unchanged_if_all_peers_lie() {
         restart_shaped(&mut cluster, node, Arc::new(Ok)).await;
     }
     cluster.wait_ready().await;
-    cluster.start_node(4).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([4]).await;
     same_ledger(&cluster, 4, 1);
     cluster.stop().await;
 }
@@ -252,8 +246,7 @@ async fn interrupted_transfer_resumes_at_the_end_of_the_ledger() {
         restart_shaped(&mut cluster, node, watch).await;
     }
     cluster.wait_ready().await;
-    cluster.start_node(4).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([4]).await;
     assert_eq!(sent_again.load(Ordering::SeqCst), 0, "what was proven is kept");
     assert!(!cluster.node_folder(4).join("catchup").exists());
     same_ledger(&cluster, 4, 1);
@@ -333,19 +326,16 @@ impl Peer for ShapingPeer {
 
     async fn get_highest_cosigned(
         &self,
-        request: Request<tamga_node::proto::GetHighestCosignedRequest>,
-    ) -> Result<Response<tamga_node::proto::GetHighestCosignedReply>, Status> {
+        request: Request<GetHighestCosignedRequest>,
+    ) -> Result<Response<GetHighestCosignedReply>, Status> {
         let key = tamga_ledger::ids::PublicKey(request.get_ref().key.as_ref().try_into().unwrap());
         let note = self.core.highest_cosigned(&key).await;
-        Ok(Response::new(tamga_node::proto::GetHighestCosignedReply { note }))
+        Ok(Response::new(GetHighestCosignedReply { note }))
     }
 
-    async fn get_history(
-        &self,
-        _: Request<tamga_node::proto::GetHistoryRequest>,
-    ) -> Result<Response<tamga_node::proto::GetHistoryReply>, Status> {
+    async fn get_history(&self, _: Request<GetHistoryRequest>) -> Result<Response<GetHistoryReply>, Status> {
         let history = self.core.history().unwrap().to_vec().into();
-        Ok(Response::new(tamga_node::proto::GetHistoryReply { history }))
+        Ok(Response::new(GetHistoryReply { history }))
     }
 
     type TakeEntriesStream = BoxStream<'static, Result<EntriesPart, Status>>;
@@ -382,14 +372,7 @@ const LIES: [fn(EntriesPart) -> EntriesPart; 8] = [
 ];
 
 fn unpack(bytes: &Bytes) -> Vec<Vec<u8>> {
-    let mut all = Vec::new();
-    let mut rest = bytes.as_ref();
-    while let Some((length, after)) = rest.split_first_chunk::<2>() {
-        let (one, after) = after.split_at(usize::from(u16::from_be_bytes(*length)));
-        all.push(one.to_vec());
-        rest = after;
-    }
-    all
+    decode_bundle(bytes).unwrap().into_iter().map(<[u8]>::to_vec).collect()
 }
 
 fn pack(all: &[Vec<u8>]) -> Bytes {

@@ -26,10 +26,6 @@ fn set(cluster: &Cluster, node: u32, off_ms: i64) {
     cluster.clocks[&node].store(off_ms, Ordering::SeqCst);
 }
 
-fn status(cluster: &Cluster, node: u32) -> NodeStatus {
-    cluster.core(node).status()
-}
-
 /// Admits a voter through `node`, waits for the verdict, and returns it with its leaf and time.
 async fn admitted(cluster: &Cluster, node: u32, voter: u32) -> Judgement {
     let record = cluster.election.identification(1, 1, voter, now_ms());
@@ -61,10 +57,10 @@ async fn leader_whose_clock_jumps_a_day_ahead_hands_over_and_the_cluster_continu
             assert!(judged.verdict.is_accepted(), "round {round}: {}", judged.verdict);
             assert!(judged.time_ms < now_ms() + MINUTE_MS, "round {round}: the false time is in the ledger");
         }
-        eventually("its status says how far its clock is off", || is_off(&status(&cluster, wrong), DAY_MS)).await;
-        assert!(is_off(&status(&cluster, others[0]), 0));
+        eventually("its status says how far its clock is off", || is_off(&cluster.core(wrong).status(), DAY_MS)).await;
+        assert!(is_off(&cluster.core(others[0]).status(), 0));
         set(&cluster, wrong, 0);
-        eventually("its clock is right again", || is_off(&status(&cluster, wrong), 0)).await;
+        eventually("its clock is right again", || is_off(&cluster.core(wrong).status(), 0)).await;
         if !all_run {
             cluster.start_node(others[1]).await;
         }
@@ -83,15 +79,15 @@ async fn follower_whose_clock_is_a_day_slow_keeps_up_and_reports_the_skew() {
     let leader = cluster.leader().unwrap();
     let slow = cluster.follower();
     set(&cluster, slow, -DAY_MS);
-    eventually("its status says how far its clock is off", || is_off(&status(&cluster, slow), -DAY_MS)).await;
+    eventually("its status says how far its clock is off", || is_off(&cluster.core(slow).status(), -DAY_MS)).await;
     let judged = admitted(&cluster, leader, 10).await;
     assert!(judged.verdict.is_accepted() && judged.time_ms.abs_diff(now_ms()) < MINUTE_MS);
     let third = (1..=3).find(|node| ![leader, slow].contains(node)).unwrap();
     cluster.stop_node(third).await;
     let judged = admitted(&cluster, leader, 11).await;
     assert!(judged.verdict.is_accepted() && judged.time_ms.abs_diff(now_ms()) < MINUTE_MS);
-    eventually("the slow one has it", || status(&cluster, slow).applied_size > judged.leaf.get()).await;
-    eventually("it withholds its cosignature", || status(&cluster, slow).cosigner.contains("withholding")).await;
+    eventually("the slow one has it", || cluster.core(slow).status().applied_size > judged.leaf.get()).await;
+    eventually("it withholds its cosignature", || cluster.core(slow).status().cosigner.contains("withholding")).await;
     set(&cluster, slow, 0);
     cluster.start_node(third).await;
     let judged = admitted(&cluster, slow, 12).await;
@@ -107,7 +103,7 @@ async fn node_with_a_wrong_clock_uses_cluster_time_for_refusals_and_promises() {
     let mut cluster = cluster(&folder).await;
     let wrong = cluster.follower();
     set(&cluster, wrong, DAY_MS);
-    eventually("it knows that its clock is fast", || is_off(&status(&cluster, wrong), DAY_MS)).await;
+    eventually("it knows that its clock is fast", || is_off(&cluster.core(wrong).status(), DAY_MS)).await;
     let counts =
         Countersign { target: Maybe(None), finding: 2, lines: Vec::new(), counts: vec![2; 5], photo: Maybe(None) };
     let early = cluster.election.record(Scope::Unit(tamga_test_election::unit(1)), &[&record_key(1)], &counts);
@@ -115,7 +111,7 @@ async fn node_with_a_wrong_clock_uses_cluster_time_for_refusals_and_promises() {
     assert!(matches!(&answer, Answer::Refusal { code, .. } if code == "embargo"), "{answer:?}");
 
     set(&cluster, wrong, -DAY_MS);
-    eventually("it knows that its clock is slow", || is_off(&status(&cluster, wrong), -DAY_MS)).await;
+    eventually("it knows that its clock is slow", || is_off(&cluster.core(wrong).status(), -DAY_MS)).await;
     let record = cluster.election.identification(1, 1, 10, now_ms());
     // The wait is too short for a verdict.
     let promise = cluster.submit_within(wrong, record, Some(Duration::ZERO)).await;
@@ -130,17 +126,11 @@ async fn ledger_with_a_future_timestamp_keeps_growing_and_is_published() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::new(folder.path(), TestElection::new(3, 1, 60, now_ms()));
     (1..=3).for_each(|node| set(&cluster, node, DAY_MS));
-    for node in 1..=3 {
-        cluster.start_node(node).await;
-    }
-    cluster.wait_ready().await;
+    cluster.start_nodes(1..=3).await;
     cluster.open_polls().await;
     cluster.stop().await;
     (1..=3).for_each(|node| set(&cluster, node, 0));
-    for node in 1..=3 {
-        cluster.start_node(node).await;
-    }
-    cluster.wait_ready().await;
+    cluster.start_nodes(1..=3).await;
     for node in 1..=3 {
         // Under rules version 1 the attestation counts as expired, but the record still enters the ledger.
         let judged = admitted(&cluster, node, 10 + node).await;
@@ -158,8 +148,7 @@ async fn a_node_that_starts_a_day_ahead_cosigns_nothing_and_archives_by_the_clus
     let wrong = cluster.follower();
     cluster.stop_node(wrong).await;
     set(&cluster, wrong, DAY_MS);
-    cluster.start_node(wrong).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([wrong]).await;
     let judged = admitted(&cluster, wrong % 4 + 1, 10).await;
     let core = cluster.core(wrong);
     core.receipt(judged.leaf, Duration::from_secs(30)).await.unwrap();
@@ -168,12 +157,12 @@ async fn a_node_that_starts_a_day_ahead_cosigns_nothing_and_archives_by_the_clus
     let latest_ms = checkpoint.cosignatures().iter().map(|one| one.time_s * 1_000).max().unwrap();
     assert!(latest_ms < now_ms() + MINUTE_MS, "a cosignature is dated tomorrow");
     assert!(archived.time_ms < now_ms() + MINUTE_MS, "the archive is dated tomorrow");
-    eventually("it says why", || status(&cluster, wrong).cosigner.contains("clock")).await;
-    assert!(status(&cluster, wrong).cosigned_size <= judged.leaf.get());
+    eventually("it says why", || cluster.core(wrong).status().cosigner.contains("clock")).await;
+    assert!(cluster.core(wrong).status().cosigned_size <= judged.leaf.get());
 
     set(&cluster, wrong, 0);
-    eventually("its clock is right again", || is_off(&status(&cluster, wrong), 0)).await;
+    eventually("its clock is right again", || is_off(&cluster.core(wrong).status(), 0)).await;
     let judged = admitted(&cluster, wrong, 11).await;
-    eventually("it cosigns again", || status(&cluster, wrong).cosigned_size > judged.leaf.get()).await;
+    eventually("it cosigns again", || cluster.core(wrong).status().cosigned_size > judged.leaf.get()).await;
     cluster.stop().await;
 }

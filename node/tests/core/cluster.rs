@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::Duration;
+use tamga_ledger::tree::LeafIndex;
+use tamga_test_support::wait::until;
 
 use axum::{Extension, Router};
 use bytes::Bytes;
@@ -139,10 +141,7 @@ impl Cluster {
     /// Starts a cluster and waits until all nodes have caught up.
     pub(crate) async fn start(folder: &Path, election: TestElection) -> Self {
         let mut cluster = Self::new(folder, election);
-        for node in 1..=cluster.election.nodes() {
-            cluster.start_node(node).await;
-        }
-        cluster.wait_ready().await;
+        cluster.start_nodes(1..=cluster.election.nodes()).await;
         cluster
     }
 
@@ -193,6 +192,14 @@ impl Cluster {
         self.running.insert(node, RunningNode { core, serving });
     }
 
+    /// Starts these nodes, and waits until every running node is ready.
+    pub(crate) async fn start_nodes(&mut self, nodes: impl IntoIterator<Item = u32>) {
+        for node in nodes {
+            self.start_node(node).await;
+        }
+        self.wait_ready().await;
+    }
+
     fn router(&self, node: u32, core: &Arc<Core>) -> Router {
         self.routers.get(&node).map_or_else(|| peer::router(core), |router| router(core))
     }
@@ -234,6 +241,14 @@ impl Cluster {
     /// Submits through `node` and returns the promise, verified.
     pub(crate) async fn submit(&self, node: u32, submission: Bytes) -> Promise {
         self.submit_within(node, submission, None).await
+    }
+
+    /// Admits a voter of station 1 through a node, and returns the leaf.
+    pub(crate) async fn admit(&self, node: u32, voter: u32) -> LeafIndex {
+        let record = self.election.identification(1, 1, voter, now_ms());
+        let judged = self.submit(node, record).await.judged.expect("a verdict");
+        assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
+        judged.leaf
     }
 
     /// Like [`submit`](Self::submit), with the given timeout for the verdict.
@@ -288,13 +303,7 @@ pub(crate) async fn eventually(what: &str, holds: impl Fn() -> bool) {
 
 /// Like [`eventually`], but reports the current state on timeout.
 pub(crate) async fn eventually_or(what: &str, holds: impl Fn() -> bool, standing: impl Fn() -> String) {
-    for _ in 0..1_200 {
-        if holds() {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-    panic!("never: {what}\n{}", standing());
+    until(what, async || if holds() { Ok(()) } else { Err(standing()) }).await;
 }
 
 /// The system clock, shifted by an offset in milliseconds.

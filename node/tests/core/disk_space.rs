@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use tamga_ledger::tree::LeafIndex;
 use tamga_node::core::Answer;
 use tamga_node::testing::TestElection;
 use tokio::time::{sleep, timeout};
@@ -20,49 +19,41 @@ async fn refused(cluster: &Cluster, node: u32, voter: u32) -> &'static str {
     }
 }
 
-async fn admitted(cluster: &Cluster, node: u32, voter: u32) -> LeafIndex {
-    let record = cluster.election.identification(1, 1, voter, now_ms());
-    let judged = cluster.submit(node, record).await.judged.expect("a verdict");
-    assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
-    judged.leaf
-}
-
-fn status(cluster: &Cluster, node: u32) -> tamga_node::core::NodeStatus {
-    cluster.core(node).status()
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_refuses_records_before_its_disk_is_full_and_resumes_when_space_is_freed() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(folder.path(), TestElection::new(3, 1, 20, now_ms())).await;
     cluster.open_polls().await;
-    let before = admitted(&cluster, 1, 0).await;
+    let before = cluster.admit(1, 0).await;
 
     // A follower with a full disk accepts nothing but still serves reads. The others continue.
     let follower = cluster.follower();
     let others: Vec<u32> = (1..=3).filter(|node| *node != follower).collect();
     cluster.disks[&follower].has(100 * MIB);
-    eventually("the follower sees it", || status(&cluster, follower).disk_full).await;
-    assert!(!status(&cluster, follower).is_ready() && status(&cluster, follower).fatal.is_none());
+    eventually("the follower sees it", || cluster.core(follower).status().disk_full).await;
+    assert!(!cluster.core(follower).status().is_ready() && cluster.core(follower).status().fatal.is_none());
     assert_eq!(refused(&cluster, follower, 1).await, "disk-full");
-    let meanwhile = admitted(&cluster, others[0], 2).await;
+    let meanwhile = cluster.admit(others[0], 2).await;
     assert!(cluster.core(follower).store().entry(before).is_ok());
-    assert!(status(&cluster, follower).applied_size <= meanwhile.get(), "it has taken entries without room for them");
+    assert!(
+        cluster.core(follower).status().applied_size <= meanwhile.get(),
+        "it has taken entries without room for them"
+    );
 
     // Once it has space again, it catches up and accepts records without a restart.
     cluster.disks[&follower].has(u64::MAX);
     eventually("the follower takes part again", || {
-        status(&cluster, follower).is_ready() && status(&cluster, follower).applied_size > meanwhile.get()
+        cluster.core(follower).status().is_ready() && cluster.core(follower).status().applied_size > meanwhile.get()
     })
     .await;
-    admitted(&cluster, follower, 1).await;
+    cluster.admit(follower, 1).await;
 
     // A leader with a full disk hands over, and another node sequences the records.
     let leader = cluster.leader().unwrap();
     cluster.disks[&leader].has(200 * MIB);
     eventually("another leads", || cluster.leader().is_some_and(|now| now != leader)).await;
     let other = cluster.leader().unwrap();
-    admitted(&cluster, other, 3).await;
+    cluster.admit(other, 3).await;
     assert_eq!(refused(&cluster, leader, 4).await, "disk-full");
 
     // When all disks are full, no node makes a promise that it could not keep.
@@ -70,11 +61,11 @@ async fn node_refuses_records_before_its_disk_is_full_and_resumes_when_space_is_
         cluster.disks[&node].has(200 * MIB);
     }
     for node in 1..=3 {
-        eventually("every node sees it", || status(&cluster, node).disk_low).await;
+        eventually("every node sees it", || cluster.core(node).status().disk_low).await;
         assert_eq!(refused(&cluster, node, 4).await, "disk-full");
     }
     for node in 1..=3 {
-        assert_eq!(status(&cluster, node).outbox_records, 0);
+        assert_eq!(cluster.core(node).status().outbox_records, 0);
         cluster.disks[&node].has(u64::MAX);
     }
     cluster.wait_ready().await;

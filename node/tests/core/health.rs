@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::RecvTimeoutError;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use tamga_test_support::files::flip_bit;
 
 use axum::body::{Body, to_bytes};
 use axum::http::{Request, StatusCode};
@@ -17,7 +18,7 @@ use tamga_node::core::{Answer, Core, Index, Stall};
 use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, other_cosigners};
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
-use tamga_platform::disk::{Disk, Open, OsDisk};
+use tamga_platform::disk::{Disk, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::failing_disk::{FailingDisk, Operation};
 use tokio::time::timeout;
@@ -232,7 +233,7 @@ async fn admin_page(core: &Arc<Core>, path: &str) -> (StatusCode, String) {
 }
 
 /// Repairs the disk when a test fails. Otherwise its blocked threads would keep the test from ending.
-struct RepairOnDrop(FaultyDisk);
+pub(crate) struct RepairOnDrop(pub(crate) FaultyDisk);
 
 impl Drop for RepairOnDrop {
     fn drop(&mut self) {
@@ -248,10 +249,7 @@ async fn a_leader_whose_disk_hangs_hands_over_and_is_not_ready_until_the_disk_re
     cluster.shared_disk = Some(disk.mount());
     // The followers must not be the ones to depose the leader.
     cluster.tuning.starve_after = Duration::from_secs(600);
-    for node in 1..=3 {
-        cluster.start_node(node).await;
-    }
-    cluster.wait_ready().await;
+    cluster.start_nodes(1..=3).await;
     let records = cluster.election.preparation();
     let hung = cluster.leader().unwrap();
     let healthy = cluster.core(cluster.follower());
@@ -330,7 +328,7 @@ async fn damage_found_while_answering_a_peer_does_not_stop_the_node() {
     let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
     assert!(alone.eventually(|alone| alone.core.status().published_size >= 1).await);
     let archive = folder.path().join("ledger/checkpoints/archive.log");
-    flip_a_byte(&archive, std::fs::metadata(&archive).unwrap().len() - 1);
+    flip_bit(&archive, std::fs::metadata(&archive).unwrap().len() - 1);
     assert_eq!(alone.core.highest_cosigned(&PublicKey([0; 32])).await, "");
     let status = alone.core.status();
     assert_eq!(status.damaged.clone().expect("known at once").file, archive);
@@ -371,15 +369,7 @@ async fn retrying_peer_gets_no_cosignature_before_the_last_signed_state_is_writt
 
 /// Flips a byte after the segment header, the frame header and the entry's length.
 fn flip_a_byte_of_the_first_entry(path: &Path) {
-    flip_a_byte(path, 128 + 64 + 2 + 40);
-}
-
-/// Writes only that one byte, because the node may be writing elsewhere in the file.
-fn flip_a_byte(path: &Path, at: u64) {
-    let file = OsDisk.open(path, Open::ReadWrite).unwrap();
-    let mut byte = [0];
-    file.read_exact_at(&mut byte, at).unwrap();
-    file.write_all_at(&[byte[0] ^ 1], at).unwrap();
+    flip_bit(path, 128 + 64 + 2 + 40);
 }
 
 /// Monitoring polls the status constantly. A reader that held the lock on the published checkpoint would stop

@@ -44,10 +44,7 @@ async fn leader_is_not_deposed_by_a_temporary_quorum_loss_or_a_burst() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::new(folder.path(), TestElection::new(4, 1, VOTERS, now_ms()));
     cluster.tuning.starve_after = PATIENCE;
-    for node in 1..=4 {
-        cluster.start_node(node).await;
-    }
-    cluster.wait_ready().await;
+    cluster.start_nodes(1..=4).await;
     cluster.open_polls().await;
     let leader = cluster.leader().unwrap();
     let others: Vec<u32> = (1..=4).filter(|node| *node != leader).collect();

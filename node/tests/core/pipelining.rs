@@ -1,5 +1,6 @@
 //! Tests that identifications do not wait for earlier calls and batches, and that all other records do.
 
+use crate::health::RepairOnDrop;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -26,10 +27,7 @@ async fn start(cluster: &mut Cluster) {
     cluster.tuning.election_ms_min = 3_000;
     cluster.tuning.election_ms_max = 4_000;
     cluster.tuning.peer_timeout = Duration::from_secs(120);
-    for node in 1..=3 {
-        cluster.start_node(node).await;
-    }
-    cluster.wait_ready().await;
+    cluster.start_nodes(1..=3).await;
     cluster.open_polls().await;
 }
 
@@ -53,15 +51,6 @@ async fn assert_applied_in_order(core: &Core, records: &[Bytes]) {
     assert!(leaves().is_sorted());
 }
 
-/// Unblocks the disk when dropped, so that a failed test does not hang.
-struct BlockedDisk<'a>(&'a FaultyDisk);
-
-impl Drop for BlockedDisk<'_> {
-    fn drop(&mut self) {
-        self.0.has(None);
-    }
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn only_batches_of_identifications_are_in_flight_together() {
     let folder = tempfile::tempdir().unwrap();
@@ -81,7 +70,7 @@ async fn only_batches_of_identifications_are_in_flight_together() {
         wait_until_idle(leader).await;
         // Batches are now committed but not applied, so the lag counts those in flight.
         disk.has(Some(Fault::Slow("entries")));
-        let blocked = BlockedDisk(&disk);
+        let blocked = RepairOnDrop(disk.clone());
         for (count, record) in (1_u64..).zip(&records) {
             submit_without_waiting(leader, record).await;
             eventually(case, || leader.status().apply_lag >= count.min(expected_in_flight)).await;
@@ -143,7 +132,7 @@ async fn records_survive_proposals_that_fail_with_later_batches_in_flight() {
     let leader = cluster.core(cluster.leader().unwrap());
     wait_until_idle(leader).await;
     disk.has(Some(Fault::Slow("entries")));
-    let blocked = BlockedDisk(&disk);
+    let blocked = RepairOnDrop(disk.clone());
     // Eight batches are in flight, and the last record stays in the queue.
     let records: Vec<_> = (0..9).map(|voter| cluster.election.identification(1, 1, voter, now_ms())).collect();
     for (count, record) in (1_u64..).zip(&records) {

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use tamga_test_support::files::change_file;
 
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_node::testing::TestElection;
@@ -15,10 +16,7 @@ const WAIT: Duration = Duration::from_secs(30);
 async fn voted(folder: &Path, save_entries: u64) -> Cluster {
     let mut cluster = Cluster::new(folder, TestElection::new(3, STATIONS, VOTERS, now_ms()));
     cluster.tuning.save_entries = save_entries;
-    for node in 1..=3 {
-        cluster.start_node(node).await;
-    }
-    cluster.wait_ready().await;
+    cluster.start_nodes(1..=3).await;
     cluster.open_polls().await;
     vote(&cluster, 0..10).await;
     cluster
@@ -27,11 +25,9 @@ async fn voted(folder: &Path, save_entries: u64) -> Cluster {
 /// Identifies voters at station 1, and waits until every node has published each tenth one.
 async fn vote(cluster: &Cluster, voters: std::ops::Range<u32>) {
     for voter in voters {
-        let record = cluster.election.identification(1, 1, voter, now_ms());
-        let judged = cluster.submit(cluster.leader().unwrap(), record).await.judged.expect("a verdict");
-        assert!(judged.verdict.is_accepted());
+        let leaf = cluster.admit(cluster.leader().unwrap(), voter).await;
         for node in cluster.running.keys().filter(|_| voter % 10 == 9) {
-            cluster.core(*node).receipt(judged.leaf, WAIT).await.unwrap();
+            cluster.core(*node).receipt(leaf, WAIT).await.unwrap();
         }
     }
 }
@@ -58,8 +54,7 @@ async fn cleanly_stopped_node_restores_its_state_without_replaying_entries() {
     let mut cluster = voted(folder.path(), u64::MAX).await;
     let before = cluster.core(1).published().borrow().clone().unwrap();
     cluster.stop_node(1).await;
-    cluster.start_node(1).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([1]).await;
     assert_eq!(cluster.core(1).status().replayed_entries, 0);
     let after = cluster.core(1).published().borrow().clone().unwrap();
     assert!(after.checkpoint.size >= before.checkpoint.size);
@@ -69,8 +64,7 @@ async fn cleanly_stopped_node_restores_its_state_without_replaying_entries() {
     let size = cluster.core(1).status().applied_size;
     cluster.stop_node(1).await;
     std::fs::remove_dir_all(state_of(&cluster, 1)).unwrap();
-    cluster.start_node(1).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([1]).await;
     assert!(cluster.core(1).status().replayed_entries >= size);
     judges_as_before(&cluster, 1, 51).await;
     let view = |node: u32| cluster.core(node).published().borrow().clone().unwrap();
@@ -95,8 +89,7 @@ async fn only_entries_since_the_last_save_are_replayed_after_a_crash() {
     for name in ["head", "journal"] {
         std::fs::copy(kept.join(name), state.join(name)).unwrap();
     }
-    cluster.start_node(1).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([1]).await;
     let status = cluster.core(1).status();
     assert!(status.replayed_entries >= 20 && status.replayed_entries < status.applied_size, "{status:?}");
     judges_as_before(&cluster, 1, 60).await;
@@ -142,8 +135,7 @@ async fn a_saved_state_that_is_damaged_or_of_another_ledger_is_not_used() {
 }
 
 async fn restarted_from_entries(cluster: &mut Cluster, voter: &mut u32) {
-    cluster.start_node(1).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([1]).await;
     // The ledger has more entries than the ten initial voters, and all of them were replayed.
     assert!(cluster.core(1).status().replayed_entries > 15);
     judges_as_before(cluster, 1, *voter).await;
@@ -156,8 +148,7 @@ async fn shelved(folder: &Path) -> Cluster {
     cluster.stop_node(1).await;
     // A replay moves everything that it has judged to the on-disk index.
     std::fs::remove_dir_all(state_of(&cluster, 1)).unwrap();
-    cluster.start_node(1).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([1]).await;
     cluster.stop_node(1).await;
     cluster
 }
@@ -168,9 +159,7 @@ fn spoil(cluster: &Cluster, kind: &str) {
     let paths: Vec<PathBuf> = paths.filter(|path| path.to_str().unwrap().ends_with(kind)).collect();
     assert!(!paths.is_empty(), "{kind}");
     for path in paths {
-        let mut bytes = std::fs::read(&path).unwrap();
-        bytes.iter_mut().step_by(4_096).for_each(|byte| *byte ^= 1);
-        std::fs::write(&path, &bytes).unwrap();
+        change_file(&path, |bytes| bytes.iter_mut().step_by(4_096).for_each(|byte| *byte ^= 1));
     }
 }
 
@@ -180,8 +169,7 @@ async fn damaged_disk_index_causes_no_false_verdict_and_is_rebuilt_on_restart() 
         let folder = tempfile::tempdir().unwrap();
         let mut cluster = shelved(folder.path()).await;
         spoil(&cluster, kind);
-        cluster.start_node(1).await;
-        cluster.wait_ready().await;
+        cluster.start_nodes([1]).await;
         // Without the marks, node 1 would admit this voter again. Without the roll, it would not know them.
         let again = cluster.submit(2, cluster.election.identification(2, 1, 3, now_ms())).await;
         let judged = again.judged.expect("a verdict");
@@ -204,8 +192,7 @@ async fn disk_index_damage_found_at_startup_only_causes_a_replay() {
     let state = state_of(&cluster, 1);
     let kept = folder.path().join("kept");
     std::fs::rename(&state, &kept).unwrap();
-    cluster.start_node(1).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([1]).await;
     judges_as_before(&cluster, 1, 49).await;
     cluster.stop_node(1).await;
     std::fs::remove_dir_all(&state).unwrap();

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 use std::time::Duration;
+use tamga_test_support::files::walk;
 
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::evidence::{Evidence, VerifiedEvidence};
@@ -109,10 +110,7 @@ async fn refusals_at_admission_are_counted_in_the_ledger() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::new(folder.path(), TestElection::new(3, STATIONS, VOTERS, now_ms()));
     cluster.tuning.refusals_every = Duration::from_millis(500);
-    for node in 1..=3 {
-        cluster.start_node(node).await;
-    }
-    cluster.wait_ready().await;
+    cluster.start_nodes(1..=3).await;
     cluster.open_polls().await;
     let node = cluster.follower();
     let mut forged = cluster.election.identification(1, 1, 1, now_ms()).to_vec();
@@ -169,10 +167,7 @@ async fn ledger_continues_after_all_nodes_restart() {
     assert!(matches!(cluster.try_start(1).await.unwrap_err(), CoreError::Locked(_)));
 
     cluster.stop().await;
-    for node in 1..=3 {
-        cluster.start_node(node).await;
-    }
-    cluster.wait_ready().await;
+    cluster.start_nodes(1..=3).await;
     assert_eq!(cluster.core(1).store().size(), size);
     assert!(cluster.core(1).status().cosigned_size >= cosigned);
     let published = cluster.core(1).published().borrow().clone().expect("the archived checkpoint is served at once");
@@ -208,10 +203,7 @@ async fn a_promised_record_survives_in_the_outbox_until_there_is_a_leader() {
 
     // Stop that node too, then restart all of them. The record is sequenced without being resubmitted.
     cluster.stop_node(kept).await;
-    for node in 1..=3 {
-        cluster.start_node(node).await;
-    }
-    cluster.wait_ready().await;
+    cluster.start_nodes(1..=3).await;
     let id = id_of(&submission);
     for node in 1..=3 {
         // Print every node's status on a timeout: on a loaded machine, the record once failed to arrive within a
@@ -300,13 +292,11 @@ async fn node_that_diverges_from_a_quorum_halts_and_keeps_the_evidence() {
 
 /// Reads a folder's evidence files in order, and verifies them as a third party would.
 fn evidence(folder: &std::path::Path, trust: &Trust) -> Vec<VerifiedEvidence> {
-    let mut paths: Vec<_> = std::fs::read_dir(folder).unwrap().map(|file| file.unwrap().path()).collect();
-    paths.sort();
     let verify = |path: &std::path::PathBuf| {
         let file = Evidence::from_bytes(&std::fs::read(path).unwrap()).unwrap();
         file.verify(&file.trust(trust.election_id()).unwrap()).unwrap()
     };
-    paths.iter().map(verify).collect()
+    walk(folder).iter().map(verify).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -26,7 +26,7 @@ use crate::cluster::now_ms;
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Sets up a single-node cluster.
-async fn setup(election: &TestElection, folder: &Path) -> AloneSetup {
+pub(crate) async fn setup(election: &TestElection, folder: &Path) -> AloneSetup {
     let deps = alone_deps(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
     let mut setup = AloneSetup::new(election, folder, deps);
     setup.tuning.ledger_reserve_bytes = 0;

@@ -10,7 +10,7 @@ use tamga_node::api::{Site, router};
 use tamga_node::config::Limits;
 use tamga_node::listeners::{Caller, Stopper};
 use tamga_node::proto::{GetCheckpointRequest, GetDocumentRequest};
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps};
+use tamga_node::testing::{Alone, TestElection};
 use tamga_platform::clock::Clock as _;
 use tonic::Code;
 use tonic_reflection::pb::v1::ServerReflectionRequest;
@@ -33,11 +33,7 @@ struct TestSite {
 impl TestSite {
     async fn start(folder: &Path, limits: Limits, address: Option<&str>) -> Self {
         let election = TestElection::under_rules(1, 1, 20, 1_000, SystemClock.now_ms());
-        let deps = alone_deps(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
-        let mut setup = AloneSetup::new(&election, folder, deps);
-        setup.tuning.ledger_reserve_bytes = 0;
-        setup.begin().await.unwrap();
-        let alone = setup.start().await.unwrap();
+        let alone = crate::version_2::setup(&election, folder).await.start().await.unwrap();
         for record in election.preparation() {
             alone.submit(record, PATIENCE).await.unwrap().judged.unwrap();
         }
@@ -77,8 +73,8 @@ impl TestSite {
             let response = self.open(host, path, &[]).await;
             if response.status() != StatusCode::OK {
                 let refusal = read(response).await;
-                assert_eq!((refusal.status.as_u16(), refusal.problem().as_str()), (503, "busy"));
-                assert_eq!(refusal.headers[header::RETRY_AFTER], "1");
+                assert_eq!((refusal.status, refusal.problem().as_str()), (503, "busy"));
+                assert_eq!(refusal.header("retry-after").unwrap(), "1");
                 return unread;
             }
             unread.push(response);
@@ -89,7 +85,12 @@ impl TestSite {
 
 async fn read(response: Response<Body>) -> Answer {
     let (head, body) = response.into_parts();
-    Answer { status: head.status, headers: head.headers, body: to_bytes(body, 1 << 24).await.unwrap() }
+    let headers = head.headers.iter().map(|(name, value)| (name.to_string(), value.to_str().unwrap().to_owned()));
+    Answer {
+        status: head.status.as_u16(),
+        headers: headers.collect(),
+        body: to_bytes(body, 1 << 24).await.unwrap().into(),
+    }
 }
 
 fn first_receipt() -> GetReceiptRequest {
@@ -106,7 +107,7 @@ async fn stalled_readers_exhaust_only_their_own_quota() {
     let mut stalled = served.exhaust(1, &served.bundle).await;
     let other = read(served.open(2, &served.bundle, &[]).await).await;
     assert!(other.body == expected, "another address still gets the whole bundle");
-    assert_eq!(other.headers[header::CONTENT_LENGTH], expected.len().to_string());
+    assert_eq!(other.header("content-length").unwrap(), expected.len().to_string());
 
     for host in 2..40 {
         stalled.extend(served.exhaust(host, &served.bundle).await);
@@ -156,10 +157,10 @@ async fn a_table_is_built_once_and_its_bytes_are_shared() {
 
     let path = "/en/tables/stations.csv";
     let plain = read(served.open(1, path, &[]).await).await;
-    assert!(plain.text().lines().count() > 20 && !plain.headers.contains_key(header::CONTENT_ENCODING));
-    assert_eq!(plain.headers[header::CONTENT_LENGTH], plain.body.len().to_string());
+    assert!(plain.text().lines().count() > 20 && plain.header("content-encoding").is_none());
+    assert_eq!(plain.header("content-length").unwrap(), plain.body.len().to_string());
     let packed = read(served.open(1, path, &[("accept-encoding", "gzip")]).await).await;
-    assert_eq!(packed.headers[header::CONTENT_ENCODING], "gzip");
+    assert_eq!(packed.header("content-encoding").unwrap(), "gzip");
     assert_eq!(std::io::read_to_string(tamga_site::download::gunzip(&packed.body[..])).unwrap(), plain.text());
     for missing in ["/en/tables/nothing.csv", "/en/tables/stations.csv?at=7"] {
         assert_eq!(served.open(1, missing, &[]).await.status(), StatusCode::NOT_FOUND, "{missing}");
@@ -207,8 +208,8 @@ async fn a_reader_cannot_put_an_address_or_a_made_up_query_into_a_shared_cache()
         let served = TestSite::start(folder.path(), Limits::default(), address).await;
         for path in ["/en/", "/en/how", "/en/records/0", "/en/feed.xml", "/en/tables", "/api/v1/stations/1"] {
             let answer = read(served.open(1, path, &forged).await).await;
-            let is_private = answer.headers[header::CACHE_CONTROL].to_str().unwrap().contains("private");
-            assert_eq!((answer.status, is_private), (StatusCode::OK, address.is_none()), "{path}");
+            let is_private = answer.header("cache-control").unwrap().contains("private");
+            assert_eq!((answer.status, is_private), (200, address.is_none()), "{path}");
             assert!(is_private || !answer.text().contains("elsewhere.example"), "{path}");
         }
         let how = read(served.open(1, "/en/how", &forged).await).await;
@@ -285,7 +286,7 @@ async fn refused_submissions_are_charged_without_blocking_other_connections() {
 
     // Responses served from memory bypass the router, but follow the same caching rule.
     node.get("/tile/0/000.p/1").await;
-    assert_eq!(node.get("/tile/0/000.p/1?x=1").await.headers[header::CACHE_CONTROL], "no-store");
+    assert_eq!(node.get("/tile/0/000.p/1?x=1").await.header("cache-control").unwrap(), "no-store");
     drop((stranger, neighbour));
     node.stop().await;
 }

@@ -21,6 +21,7 @@ use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_ledger::{codec, definition::part_digest, ids::Digest, ids::Maybe};
 use tamga_test_election::counted::{cells, hand_protocol, opening};
+use tamga_test_election::version_4::legal_act;
 use tamga_test_election::version_4::protocol_4;
 use tamga_test_election::{self as kit, EMBARGO_MS, NOON_MS, World, record_key, unit, version_2::CLOSES_MS};
 
@@ -114,7 +115,7 @@ impl Day {
         let genesis = kit::sign_genesis(&election);
         let trust = Trust::from_submission(genesis.clone(), None).unwrap();
         let liar = 1 + RandomStream::new(seed, &format!("{lie:?}")).below(3) as u32;
-        let world = World { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
+        let world = World::empty();
         let mut day = Self { world, trust, published: Vec::new(), place: None, lie, liar, random };
         day.world.submit(&genesis);
         for part in &parts {
@@ -407,18 +408,8 @@ impl Day {
         for (station, ballots) in (1..).zip(ballots.iter()) {
             let scanned = ballots.iter().flatten().sum::<u64>() as u32;
             let state = self.world.state.unit(unit(station)).unwrap();
-            let local = state.identified_local;
-            let remote = state.identified_remote;
-            let counters = Counters {
-                identified_local: local,
-                identified_remote: remote,
-                slips: local + remote,
-                signatures: local + remote,
-                printed_own: local,
-                printed_other: remote,
-                spoiled: 0,
-                scanned,
-            };
+            let counters =
+                Counters { scanned, ..kit::bodies::balanced_counters(state.identified_local, state.identified_remote) };
             let body = kit::bodies::phase(Phase::Close, 0, counters, kit::id(&kit::member_key(station, 1)));
             self.report(Lie::ClosingReport, station, body, |body| body.counters.scanned -= 1);
         }
@@ -456,14 +447,8 @@ impl Day {
             let results = tally(&self.world.state);
             let elected = results.constituencies[constituency as usize - 1].seats.positions().unwrap();
             let body = LegalAct {
-                number: format!("{constituency}"),
                 date: "2025-12-05".to_owned(),
-                issuer: Issuer::Central as u8,
-                issuer_number: 0,
-                effect: ActEffect::Elect { positions: elected },
-                effective_ms: 0,
-                final_act: 1,
-                document: Digest([3; 32]),
+                ..legal_act(&format!("{constituency}"), Issuer::Central, ActEffect::Elect { positions: elected })
             };
             let other = |body: &mut LegalAct| body.effect = ActEffect::Elect { positions: vec![2, 3] };
             self.append_or_falsify(

@@ -1,12 +1,17 @@
 //! Audits a test world, as someone with the public copy would.
 
+use super::copy::Copy;
 use super::founding::cosigner_name;
 use super::{World, cosigner_key, log_key, sign_genesis};
 use ed25519_dalek::SigningKey;
+use std::path::Path;
 use tamga_ledger::audit::{Auditor, Report};
 use tamga_ledger::kinds::Election;
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
-use tamga_ledger::tree::TreeHead;
+use tamga_ledger::receipt::Receipt;
+use tamga_ledger::tree::{
+    Blake3Tree, Frontier, Hash, LeafIndex, Sha256Tree, TreeHash, TreeHead, TwinInclusionProof, prove_inclusion,
+};
 use tamga_ledger::trust::Trust;
 
 /// Returns a checkpoint that each of `cosigners` signs under its name, and that `log` signs as the log.
@@ -44,4 +49,46 @@ pub fn audited(election: &Election, world: &World, with_bodies: bool) -> Report 
         auditor.add(&entries, if with_bodies { &bodies } else { &[] });
     }
     auditor.finish().0
+}
+
+/// Returns a reader of the tree over `entries`, from which proofs are built.
+pub fn subtree_roots<H: TreeHash>(entries: &[Vec<u8>]) -> impl FnMut(u8, u64) -> Result<Hash, ()> {
+    move |level, index| {
+        let mut frontier = Frontier::<H>::new();
+        for entry in &entries[(index << level) as usize..][..1 << level] {
+            frontier.push(H::leaf(entry)).unwrap();
+        }
+        Ok(frontier.root())
+    }
+}
+
+impl World {
+    /// Returns what a verifier knows from the genesis record alone.
+    pub fn genesis_trust(&self) -> Trust {
+        Trust::from_entry(&self.leaves[0].entry, &self.state.election_id()).unwrap()
+    }
+
+    /// Returns the bytes of every entry.
+    pub fn entries(&self) -> Vec<Vec<u8>> {
+        self.leaves.iter().map(|leaf| leaf.entry.clone()).collect()
+    }
+
+    /// Returns the receipt of a leaf under `checkpoint`, which must be for the whole ledger.
+    pub fn receipt(&self, leaf: LeafIndex, checkpoint: String) -> Receipt {
+        let entries = self.entries();
+        let size = self.state.size();
+        let proof = TwinInclusionProof {
+            sha256: prove_inclusion(&mut subtree_roots::<Sha256Tree>(&entries), leaf, size).unwrap(),
+            blake3: prove_inclusion(&mut subtree_roots::<Blake3Tree>(&entries), leaf, size).unwrap(),
+        };
+        Receipt { leaf, entry: entries[leaf.get() as usize].clone(), proof, checkpoint }
+    }
+
+    /// Publishes the ledger with the cosignature of every organisation, and writes a copy of it into `folder`.
+    pub fn write_copy(&self, folder: &Path) {
+        let trust = self.genesis_trust();
+        let note = publish(&trust, self, trust.election().organisations.len() as u32);
+        let archive = vec![(self.state.size().get(), note.clone())];
+        Copy { note, archive, ..Copy::from_leaves(&self.leaves) }.write(folder);
+    }
 }

@@ -2,7 +2,9 @@
 
 use super::blinding;
 use tamga_ledger::commitment::{self, Blinding, BlindingPurpose, Counts, commit};
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::kinds::SummaryTable;
 use tamga_ledger::kinds::{Basis, Cell, LineValue, Protocol, TotalOpening};
 
 pub fn cells(station: u32, number: u32, counts: [[u64; 5]; 2]) -> Vec<Cell> {
@@ -59,4 +61,15 @@ pub fn hand_protocol(station: u32, lines: [u64; 4], counts: &[u64], cells: &[(u3
     };
     body.cells = cells.iter().map(cell).collect();
     body
+}
+
+/// Builds a hand protocol on the test form without any lines, counts or seals.
+pub fn blank_protocol() -> Protocol {
+    Protocol { lines: vec![], seals: vec![], ..protocol([0; 4], &[]) }
+}
+
+/// Builds a summary table on the test form, whose four lines have these values.
+pub fn summary_table(sources: &[RecordId], lines: [u64; 4], counts: &[u64]) -> SummaryTable {
+    let Protocol { form, form_version, lines, counts, .. } = protocol(lines, counts);
+    SummaryTable { form, form_version, sources: sources.to_vec(), lines, counts, dissenting: vec![], scan: Maybe(None) }
 }

@@ -1,10 +1,10 @@
 //! Elections whose outcome is doubtful, or whose stations did something unusual that no verdict flags.
 
+use crate::bodies::countersign;
 use crate::counted::hand_protocol;
 use crate::version_4::{Plan4, legal_act, member_kinds, protocol_4, replacement};
 use crate::{World, member_key, unit};
 use tamga_ledger::definition::Base;
-use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::{ActEffect, Basis, Countersign, CountersignFinding, HolderClass, Issuer, KeyRegistration};
 use tamga_ledger::record::Scope;
 
@@ -40,9 +40,7 @@ pub fn confirm(world: &mut World, station: u32) {
 
 /// Records an organisation's copy of a station's protocol.
 pub fn file_copy(world: &mut World, station: u32, counts: &[u64]) {
-    let finding = CountersignFinding::Copy as u8;
-    let copy =
-        Countersign { target: Maybe(None), finding, lines: Vec::new(), counts: counts.to_vec(), photo: Maybe(None) };
+    let copy = Countersign { counts: counts.to_vec(), ..countersign(CountersignFinding::Copy) };
     assert!(world.by_organisations(&[2], Scope::Unit(unit(station)), &copy).is_accepted());
 }
 

@@ -3,9 +3,9 @@
 //! A [`World`] holds the ledger's state and every key, so a test can submit any record and inspect its verdict:
 //!
 //! ```
-//! use tamga_test_election::{World, voter};
+//! use tamga_test_election::{World, version_4::Plan4, voter};
 //!
-//! let mut world = World::open_newest();
+//! let mut world = World::open_4(&Plan4::newest(), &[1]);
 //! assert!(world.identify(1, 1, voter(1, 0)).is_accepted());
 //! // The same voter cannot be admitted twice.
 //! assert!(!world.identify(1, 1, voter(1, 0)).is_accepted());
@@ -48,6 +48,8 @@ pub use founding::{ElectionSettings, Role, relation, sign_by, title};
 
 use ed25519_dalek::SigningKey;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose};
+use tamga_ledger::entry::{Entry, Payload};
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::ids::{Digest, KeyId, Maybe, Nonce, PublicKey, Tag};
 use tamga_ledger::judge::{IntegrationOutcome, NewLeaf, RULES_VERSION};
 use tamga_ledger::kinds::*;
@@ -59,6 +61,10 @@ use tamga_ledger::verdict::Verdict;
 
 pub const NOON_MS: u64 = 1_764_489_600_000;
 pub const EMBARGO_MS: u64 = NOON_MS + 1_000_000;
+
+/// The kinds of record that a member's key signs before rules version 4.
+pub const MEMBER_KINDS_1: [Kind; 4] =
+    [Kind::StationPhase, Kind::IdentificationVoid, Kind::TotalOpening, Kind::Protocol];
 
 /// Returns a signing key that is derived from this number.
 pub fn key(seed: u32) -> SigningKey {
@@ -195,7 +201,7 @@ pub enum Outcome {
 }
 
 /// A test ledger: its state, its clock, the last sequence number used, and all its leaves.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct World {
     pub state: State,
     pub time_ms: u64,
@@ -207,11 +213,6 @@ impl World {
     /// Returns a world without any record.
     pub fn empty() -> Self {
         Self { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() }
-    }
-
-    /// Returns a world under the newest rules, in which the holders are appointed and all units are open.
-    pub fn open_newest() -> Self {
-        Self::open_4(&version_4::Plan4::newest(), &STATIONS.map(|(station, ..)| station))
     }
 
     pub fn new_1() -> Self {
@@ -227,27 +228,13 @@ impl World {
 
     /// Submits a governance decision signed by these organisations. The first is its author.
     pub fn govern(&mut self, organisations: &[u32], change: &Governance) -> Verdict {
-        let keys: Vec<SigningKey> = organisations.iter().copied().map(record_key).collect();
-        self.record(Scope::Election, &keys.iter().collect::<Vec<_>>(), change)
+        self.by_organisations(organisations, Scope::Election, change)
     }
 
     /// Returns a version 1 world in which the election is defined, the keys are registered, the roll is sealed and all
     /// units are open.
     pub fn open_1() -> Self {
-        let mut world = Self::new_1();
-        world.define();
-        world.register_keys();
-        for (station, kind, _) in STATIONS {
-            if kind == 0 {
-                let verdict = world.roll(station);
-                assert_eq!(verdict, Verdict::Accepted(vec![]));
-            }
-        }
-        assert_eq!(world.seal(Stage::Roll), Verdict::Accepted(vec![]));
-        for (station, _, _) in STATIONS {
-            assert_eq!(world.phase(station, Phase::Open, Counters::default()), Verdict::Accepted(vec![]));
-        }
-        world
+        Self::open_under(1, &STATIONS.map(|(station, ..)| station))
     }
 
     /// Submits a record. With the `shelved` feature, the record is also judged against a copy of the state that has
@@ -300,6 +287,24 @@ impl World {
         self.submit(&Submission::public(signed))
     }
 
+    /// Like [`record`](Self::record), for a record that may correct an earlier one.
+    pub fn supersede<B: Body>(
+        &mut self,
+        scope: Scope,
+        keys: &[SigningKey],
+        body: &B,
+        old: Option<RecordId>,
+    ) -> Verdict {
+        let keys: Vec<&SigningKey> = keys.iter().collect();
+        let record = Record { supersedes: Maybe(old), ..self.draft(scope, &keys, body) };
+        self.submit(&Submission::public(record.sign(&keys).unwrap()))
+    }
+
+    /// Returns whether the last entry is a stub, which keeps nothing of its record's body.
+    pub fn ends_with_stub(&self) -> bool {
+        matches!(Entry::from_bytes(&self.leaves.last().unwrap().entry).unwrap().payload, Payload::Stub(_))
+    }
+
     pub fn define(&mut self) {
         for part in parts() {
             assert_eq!(self.record(Scope::Election, &[&record_key(1)], &part), Verdict::Accepted(vec![]));
@@ -310,29 +315,24 @@ impl World {
         bodies::grant(&self.state.election_id(), key, class, scope, kinds, NOON_MS * 2)
     }
 
-    pub fn register_keys(&mut self) {
-        let mut grants = vec![self.grant(
-            &registry_key(),
-            HolderClass::Registry,
-            Scope::Election,
-            &[Kind::RollChunk, Kind::RollAmendment, Kind::Identification],
-        )];
-        for (station, _, _) in STATIONS {
+    /// Returns the grants for the registry, and for every station's device, scanner and two members.
+    pub fn station_grants(&self, member_kinds: &[Kind]) -> Vec<KeyGrant> {
+        let kinds = [Kind::RollChunk, Kind::RollAmendment, Kind::Identification];
+        let mut grants = vec![self.grant(&registry_key(), HolderClass::Registry, Scope::Election, &kinds)];
+        for station in self.state.definition().stations().keys().copied() {
             let scope = Scope::Unit(unit(station));
             grants.push(self.grant(&device_key(station), HolderClass::Device, scope, &[Kind::Identification]));
             grants.push(self.grant(&scanner_key(station), HolderClass::Scanner, scope, &[Kind::BallotBatch]));
-            for member in 1..=2 {
-                let kinds = [Kind::StationPhase, Kind::IdentificationVoid, Kind::TotalOpening, Kind::Protocol];
-                grants.push(self.grant(
-                    &member_key(station, member),
-                    HolderClass::Member,
-                    Scope::Station(station),
-                    &kinds,
-                ));
+            for key in version_4::members(station) {
+                grants.push(self.grant(&key, HolderClass::Member, Scope::Station(station), member_kinds));
             }
         }
-        let verdict = self.record(Scope::Election, &[&record_key(1)], &KeyRegistration { grants });
-        assert_eq!(verdict, Verdict::Accepted(vec![]));
+        grants
+    }
+
+    pub fn register_keys(&mut self) {
+        let registration = KeyRegistration { grants: self.station_grants(&MEMBER_KINDS_1) };
+        assert_eq!(self.by_organisations(&[1], Scope::Election, &registration), Verdict::Accepted(vec![]));
     }
 
     pub fn roll(&mut self, station: u32) -> Verdict {
@@ -361,8 +361,7 @@ impl World {
     }
 
     pub fn by_members<B: Body>(&mut self, station: u32, body: &B) -> Verdict {
-        let keys = [member_key(station, 1), member_key(station, 2)];
-        self.record(Scope::Unit(unit(station)), &[&keys[0], &keys[1]], body)
+        self.by_members_of(unit(station), body)
     }
 
     /// Builds an online identification at `station` of a voter who is on the roll of `home`.
@@ -411,8 +410,8 @@ pub fn blinding(station: u32, number: u32, constituency: u32) -> Blinding {
 }
 
 pub fn signed(leaf: &NewLeaf) -> SignedRecord {
-    match tamga_ledger::entry::Entry::from_bytes(&leaf.entry).unwrap().payload {
-        tamga_ledger::entry::Payload::Full(signed) => signed,
-        tamga_ledger::entry::Payload::Stub(_) => panic!("a stub"),
+    match Entry::from_bytes(&leaf.entry).unwrap().payload {
+        Payload::Full(signed) => signed,
+        Payload::Stub(_) => panic!("a stub"),
     }
 }

@@ -12,10 +12,9 @@ use tamga_ledger::codec;
 use tamga_ledger::definition::{
     Base, ExtraParts, LegalChoices, MAJORITY_PART_KIND, Presentation, ProtocolsOnly, StationLabel, part_digest,
 };
-use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::*;
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::submission::Submission;
+use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::Verdict;
 
 /// Describes a ledger of protocols with four organisations. Line 1 of its form is the electorate, line 2 the voters who
@@ -144,10 +143,8 @@ impl World {
 
     /// Has the commission file or correct a constituency's remote total.
     pub fn publish_remote_total(&mut self, constituency: u32, basis: Basis, counts: &[u64]) -> Verdict {
-        let key = record_key(1);
         let body = self.state.build_remote_total(basis, counts.to_vec());
-        let supersedes = Maybe(self.state.remote_total(basis, constituency).map(|total| total.id));
-        let record = Record { supersedes, ..self.draft(Scope::Constituency(constituency), &[&key], &body) };
-        self.submit(&Submission::public(record.sign(&[&key]).unwrap()))
+        let in_force = self.state.remote_total(basis, constituency).map(|total| total.id);
+        self.supersede(Scope::Constituency(constituency), &[record_key(1)], &body, in_force)
     }
 }

@@ -56,3 +56,12 @@ pub fn go_checker(folder: &Path) -> PathBuf {
 
 /// Turns off optimisation, which shortens a Go build by a quarter. All builds must use it to share their cache.
 pub const GO_FLAGS: &str = "-gcflags=all=-N -l";
+
+/// Returns the path of a file or folder among the outside data.
+///
+/// # Panics
+/// If `TAMGA_DATA` is not set.
+#[must_use]
+pub fn data_path(name: &str) -> PathBuf {
+    PathBuf::from(std::env::var_os("TAMGA_DATA").expect("TAMGA_DATA must name the folder of outside data")).join(name)
+}

@@ -1,7 +1,7 @@
 //! Test worlds under rules version 2 or later.
 
 use super::{EMBARGO_MS, NOON_MS, STATIONS, World, election_1, record_key, sign_genesis, title, unit};
-use tamga_ledger::ids::Digest;
+use crate::version_4::legal_act;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::Verdict;
@@ -36,7 +36,7 @@ impl World {
     }
 
     fn enrolled_under(rules: u32) -> Self {
-        let mut world = Self::new_under(rules);
+        let mut world = if rules == 1 { Self::new_1() } else { Self::new_under(rules) };
         world.define();
         world.register_keys();
         for (station, ..) in STATIONS.into_iter().filter(|(_, kind, _)| *kind == 0) {
@@ -50,8 +50,7 @@ impl World {
         Self::open_under(2, stations)
     }
 
-    /// Returns a test ledger in which the roll is sealed and the given stations are open. `rules` is the rules version,
-    /// and must be 2 or later.
+    /// Returns a test ledger in which the roll is sealed and the given stations are open.
     pub fn open_under(rules: u32, stations: &[u32]) -> Self {
         let mut world = Self::enrolled_under(rules);
         assert_eq!(world.seal(Stage::Roll), Verdict::Accepted(vec![]));
@@ -100,16 +99,6 @@ impl World {
 
     /// Submits the commission's legal act about a station.
     pub fn act(&mut self, station: u32, number: &str, effect: ActEffect) -> Verdict {
-        let act = LegalAct {
-            number: number.to_owned(),
-            date: "2025-11-30".to_owned(),
-            issuer: Issuer::Central as u8,
-            issuer_number: 0,
-            effect,
-            effective_ms: 0,
-            final_act: 1,
-            document: Digest([3; 32]),
-        };
-        self.record(Scope::Station(station), &[&record_key(1)], &act)
+        self.by_organisations(&[1], Scope::Station(station), &legal_act(number, Issuer::Central, effect))
     }
 }

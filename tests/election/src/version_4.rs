@@ -3,8 +3,8 @@
 use super::counted::hand_protocol;
 use super::version_2::CLOSES_MS;
 use super::{
-    EMBARGO_MS, ElectionSettings, VOTERS_A_STATION, World, bodies, counted, device_key, founding, id, member_key,
-    promise_key, record_key, registry_key, scanner_key, sign_genesis, title, unit, voter,
+    EMBARGO_MS, ElectionSettings, VOTERS_A_STATION, World, bodies, counted, founding, id, member_key, promise_key,
+    record_key, scanner_key, sign_genesis, title, unit, voter,
 };
 use ed25519_dalek::SigningKey;
 use tamga_ledger::definition::{ExtraParts, LegalChoices, MAJORITY_PART_KIND, part_digest};
@@ -159,17 +159,7 @@ impl World {
 
     /// Has two organisations register the keys of the registry and of every station.
     pub fn register_station_keys(&mut self) {
-        let kinds = [Kind::RollChunk, Kind::RollAmendment, Kind::Identification];
-        let mut grants = vec![self.grant(&registry_key(), HolderClass::Registry, Scope::Election, &kinds)];
-        for station in self.state.definition().stations().keys().copied() {
-            let scope = Scope::Unit(unit(station));
-            grants.push(self.grant(&device_key(station), HolderClass::Device, scope, &[Kind::Identification]));
-            grants.push(self.grant(&scanner_key(station), HolderClass::Scanner, scope, &[Kind::BallotBatch]));
-            for key in members(station) {
-                grants.push(self.grant(&key, HolderClass::Member, Scope::Station(station), &member_kinds()));
-            }
-        }
-        for grants in grants.chunks(GRANTS_MAX) {
+        for grants in self.station_grants(&member_kinds()).chunks(GRANTS_MAX) {
             let registration = KeyRegistration { grants: grants.to_vec() };
             assert_eq!(self.by_organisations(&[1, 2], Scope::Election, &registration), Verdict::Accepted(vec![]));
         }

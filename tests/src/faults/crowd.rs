@@ -86,9 +86,6 @@ pub struct Crowd {
 
 impl Crowd {
     /// Starts a crowd of clients that uses all nodes.
-    ///
-    /// # Panics
-    /// Does not panic in practice.
     #[must_use]
     pub fn start(rehearsal: &Rehearsal, seed: u64) -> Self {
         let world = Arc::clone(&rehearsal.world);
@@ -127,9 +124,6 @@ impl Crowd {
     }
 
     /// Waits until `count` more verdicts have been received.
-    ///
-    /// # Panics
-    /// If the wait times out.
     pub async fn more(&self, count: usize) {
         let due = self.verdicts() + count;
         until("verdicts", async || {
@@ -141,9 +135,6 @@ impl Crowd {
 
     /// Waits for `count` more verdicts from nodes that are not in `than`, which shows that the rest of the cluster is
     /// making progress.
-    ///
-    /// # Panics
-    /// If the wait times out.
     pub async fn more_elsewhere(&self, than: &[u32], count: usize) {
         let elsewhere = || {
             let verdict = |one: &&AcknowledgedRecord| one.promise.judged.is_some() && !than.contains(&one.node);

@@ -1,6 +1,6 @@
 //! A minimal HTTP/1.1 client that makes one request per connection, and a server for mocks.
 
-use crate::wait::block_on;
+use crate::wait::{block_on, until};
 use axum::Router;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -36,21 +36,24 @@ impl Answer {
     }
 
     /// Returns the body as text.
-    ///
-    /// # Panics
-    /// If it is not UTF-8.
     #[must_use]
     pub fn text(&self) -> &str {
         str::from_utf8(&self.body).unwrap()
     }
 
     /// Parses the body as JSON.
-    ///
-    /// # Panics
-    /// If it is not JSON.
     #[must_use]
     pub fn json(&self) -> serde_json::Value {
         serde_json::from_slice(&self.body).unwrap_or_else(|error| panic!("{error}: {self:?}"))
+    }
+
+    /// Checks that the response is a problem document, and returns the last part of its type.
+    #[must_use]
+    pub fn problem(&self) -> String {
+        assert_eq!(self.header("content-type"), Some("application/problem+json"), "{self:?}");
+        let problem = self.json();
+        assert_eq!(problem["status"], self.status);
+        problem["type"].as_str().unwrap().strip_prefix("urn:tamga:problem:").unwrap().to_owned()
     }
 }
 
@@ -119,6 +122,21 @@ pub async fn found(address: SocketAddr, path: &str) -> Answer {
     answer
 }
 
+/// Repeats a GET request until its response satisfies `holds`, and returns that response.
+pub async fn wait_for(address: SocketAddr, path: &str, holds: impl Fn(&Answer) -> bool) -> Answer {
+    until(path, async || match get(address, path).await {
+        Ok(answer) if holds(&answer) => Ok(answer),
+        Ok(answer) => Err(format!("{}: {}", answer.status, String::from_utf8_lossy(&answer.body))),
+        Err(error) => Err(error.to_string()),
+    })
+    .await
+}
+
+/// Repeats a GET request until its response contains `text`.
+pub async fn wait_for_text(address: SocketAddr, path: &str, text: &str) {
+    wait_for(address, path, |answer| answer.text().contains(text)).await;
+}
+
 /// Writes bytes to a new connection, and reads until the other side closes it.
 ///
 /// # Errors
@@ -132,9 +150,6 @@ pub async fn exchange(address: SocketAddr, bytes: &[u8]) -> std::io::Result<Vec<
 }
 
 /// Serves `router` on a free loopback port. Returns the address, and the task that accepts connections.
-///
-/// # Panics
-/// If no port is free.
 pub async fn serve(router: Router) -> (SocketAddr, JoinHandle<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     (listener.local_addr().unwrap(), tokio::spawn(async { axum::serve(listener, router).await.unwrap() }))

@@ -5,6 +5,7 @@
 //! | [`program`] | runs a program to its end, or keeps it running as a server |
 //! | [`http`] | a minimal HTTP client, which shows what a third-party client would see |
 //! | [`pages`] | a session that fills in a program's forms without a browser |
+//! | [`files`] | lists, reads, copies and damages files |
 //! | [`mod@snapshot`] | compares the wording of a test's output with a reviewed file |
 //! | [`wait`] | waits for conditions, so that no test sleeps and hopes that something has happened |
 //!
@@ -12,6 +13,7 @@
 
 #![allow(clippy::unwrap_used, clippy::missing_panics_doc, reason = "test code: a panic is how a test fails")]
 
+pub mod files;
 pub mod http;
 pub mod pages;
 pub mod program;

@@ -26,6 +26,11 @@ pub async fn until<T, E: Debug>(what: &str, mut ask: impl AsyncFnMut() -> Result
     }
 }
 
+/// Like [`until`], for a condition that returns no value.
+pub async fn eventually(what: &str, holds: impl Fn() -> bool) {
+    until(what, async || holds().then_some(()).ok_or("it does not hold")).await;
+}
+
 /// Like [`until`], but blocks the thread until `holds` returns true.
 #[track_caller]
 pub fn until_blocking(what: &str, mut holds: impl FnMut() -> bool) {

@@ -12,7 +12,9 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use tamga_pictures::samples::jpeg;
 use tamga_platform::port::ReservedPort;
-use tamga_tests::http::{found, get};
+use tamga_test_election::tools::data_path;
+use tamga_tests::http::found;
+use tamga_tests::http::{Answer, wait_for};
 use tamga_tests::page::Reader;
 use tamga_tests::wait::until;
 use team::{CHECKER, COORDINATOR, TYPIST, Team, find_value};
@@ -46,8 +48,7 @@ impl Protocol {
 }
 
 fn read_data(name: &str) -> String {
-    let data = PathBuf::from(std::env::var_os("TAMGA_DATA").expect("TAMGA_DATA names the outside data"));
-    fs::read_to_string(data.join("elections/ge-2018-president").join(name)).unwrap()
+    fs::read_to_string(data_path("elections/ge-2018-president").join(name)).unwrap()
 }
 
 /// Returns the candidates, and the protocols of `size` stations from all over the country.
@@ -122,23 +123,12 @@ impl Night {
     /// Waits until the site's votes are the sum of these protocols.
     async fn await_totals(&self, protocols: &[Protocol]) {
         let expected = add_up(protocols.iter());
-        until(&format!("the totals {expected:?}"), async || {
-            let results = found(self.site, "/api/v1/results").await.json();
-            if results["parallel"]["contests"][0]["counts"] == json!(expected) {
-                Ok(())
-            } else {
-                Err(results.to_string())
-            }
-        })
-        .await;
+        let has_totals = |results: &Answer| results.json()["parallel"]["contests"][0]["counts"] == json!(expected);
+        wait_for(self.site, "/api/v1/results", has_totals).await;
     }
 
     async fn await_photograph(&self, image: &str, is_public: bool) {
-        until("the photograph's status", async || {
-            let status = get(self.site, &format!("/documents/{image}")).await.unwrap().status;
-            if (status == 200) == is_public { Ok(()) } else { Err(status) }
-        })
-        .await;
+        wait_for(self.site, &format!("/documents/{image}"), |answer| (answer.status == 200) == is_public).await;
     }
 
     fn save_page(&self, name: &str, page: &str) {

@@ -17,6 +17,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use std::{env, fs};
+use tamga_platform::clock::Clock as _;
+use tamga_tests::files::walk;
 
 use bytes::Bytes;
 use ed25519_dalek::SigningKey;
@@ -122,8 +124,7 @@ fn the_earlier_version_can_read_the_folder_after_todays_has_run_on_it() {
         holds(&alone, &expected);
         alone.core.shutdown().await;
     });
-    let mut files = Vec::new();
-    files_in(unpacked, &mut files);
+    let files = walk(unpacked);
     assert!(files.len() > 10, "{files:#?}");
     for path in files {
         let name = path.strip_prefix(unpacked).unwrap().to_str().unwrap();
@@ -133,12 +134,6 @@ fn the_earlier_version_can_read_the_folder_after_todays_has_run_on_it() {
         // Preallocated log files are empty or zero-filled. The state's journal has no header.
         let empty = bytes.iter().take(head.len()).all(|byte| *byte == 0) || name == "state/journal";
         assert!(empty || bytes.starts_with(head), "{name}: {:?}", &bytes[..bytes.len().min(16)]);
-    }
-}
-
-fn files_in(folder: &Path, files: &mut Vec<PathBuf>) {
-    for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
-        if path.is_dir() { files_in(&path, files) } else { files.push(path) }
     }
 }
 
@@ -465,12 +460,8 @@ fn describe_node(alone: &Alone, setup: &AloneSetup, keys: fn(u32) -> NodeSecrets
     })
 }
 
-fn clock_ms(clock: &ManualClock) -> u64 {
-    tamga_platform::clock::Clock::now_ms(clock)
-}
-
 fn clock_s(clock: &ManualClock) -> u64 {
-    clock_ms(clock) / 1_000
+    clock.now_ms() / 1_000
 }
 
 fn told(alone: &Alone, promise: &Promise) -> Value {

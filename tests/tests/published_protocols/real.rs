@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use tamga_test_election::tools::checker_python;
+use tamga_test_election::tools::data_path;
 use tamga_tests::program::{Program, repository_path};
 
 struct RealElection {
@@ -16,8 +17,7 @@ struct RealElection {
 }
 
 fn find_folder(election: &str) -> PathBuf {
-    let data = std::env::var_os("TAMGA_DATA").expect("TAMGA_DATA must name the folder of outside data");
-    PathBuf::from(data).join("elections").join(election)
+    data_path("elections").join(election)
 }
 
 fn read_official(election: &str) -> Value {

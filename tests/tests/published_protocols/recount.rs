@@ -27,11 +27,7 @@ impl PublicSite {
     }
 
     async fn wait_for_page(&self, path: &str, text: &str) {
-        until(text, async || {
-            let page = http::get(self.0, &format!("/en/{path}")).await.unwrap();
-            if page.text().contains(text) { Ok(()) } else { Err(page.text().to_owned()) }
-        })
-        .await;
+        http::wait_for_text(self.0, &format!("/en/{path}"), text).await;
     }
 
     /// Waits until the result has this standing, and the first candidate this many votes.

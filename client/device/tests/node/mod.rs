@@ -124,23 +124,19 @@ impl MockNode {
     /// Starts a node behind TLS with this certificate.
     pub async fn start_tls(node: u32, election: ElectionId, tls: rustls::ServerConfig) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap();
-        let inner = Self::inner(node, election, NodeBehaviour::Honest);
+        let (mut mock, connect) = Self::start_in_memory(node, election, NodeBehaviour::Honest);
+        mock.address = listener.local_addr().unwrap();
         let acceptor = tokio_rustls::TlsAcceptor::from(Arc::new(tls));
-        let (send, receive) = mpsc::unbounded_channel::<std::io::Result<TlsIo>>();
-        let accepting = async move {
+        tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 // A client that rejects the certificate disconnects. Keep serving the others.
-                if let Ok(stream) = acceptor.accept(stream).await {
-                    let _ = send.send(Ok(TlsIo(stream)));
-                }
+                let Ok(mut stream) = acceptor.accept(stream).await else { continue };
+                let (mut near, far) = tokio::io::duplex(1 << 16);
+                let _ = connect.send(far);
+                tokio::spawn(async move { tokio::io::copy_bidirectional(&mut stream, &mut near).await });
             }
-        };
-        let server = server(&inner).serve_with_incoming(UnboundedReceiverStream::new(receive));
-        let task = Arc::new(tokio::spawn(async move {
-            tokio::join!(accepting, server).1.unwrap();
-        }));
-        Self { inner, address, task }
+        });
+        mock
     }
 
     fn inner(node: u32, election: ElectionId, behaviour: NodeBehaviour) -> Arc<MockState> {
@@ -498,45 +494,5 @@ impl generated::reading_server::Reading for Service {
         _: Request<generated::StreamEntriesRequest>,
     ) -> Result<Response<Self::StreamEntriesStream>, Status> {
         Err(Status::unimplemented("not played"))
-    }
-}
-
-#[derive(Debug)]
-pub struct TlsIo(tokio_rustls::server::TlsStream<tokio::net::TcpStream>);
-
-impl tonic::transport::server::Connected for TlsIo {
-    type ConnectInfo = ();
-
-    fn connect_info(&self) {}
-}
-
-impl tokio::io::AsyncRead for TlsIo {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut std::task::Context<'_>,
-        buf: &mut tokio::io::ReadBuf<'_>,
-    ) -> std::task::Poll<std::io::Result<()>> {
-        Pin::new(&mut self.0).poll_read(cx, buf)
-    }
-}
-
-impl tokio::io::AsyncWrite for TlsIo {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        cx: &mut std::task::Context<'_>,
-        buf: &[u8],
-    ) -> std::task::Poll<std::io::Result<usize>> {
-        Pin::new(&mut self.0).poll_write(cx, buf)
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut std::task::Context<'_>) -> std::task::Poll<std::io::Result<()>> {
-        Pin::new(&mut self.0).poll_flush(cx)
-    }
-
-    fn poll_shutdown(
-        mut self: Pin<&mut Self>,
-        cx: &mut std::task::Context<'_>,
-    ) -> std::task::Poll<std::io::Result<()>> {
-        Pin::new(&mut self.0).poll_shutdown(cx)
     }
 }

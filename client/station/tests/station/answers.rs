@@ -1,9 +1,9 @@
 //! Several tabs and a device share one desk: what each says about a ballot applies to its own voter.
 
-use super::town::{Town, report};
-use super::{Browser, pages};
+use super::Browser;
+use super::browse;
+use super::town::Town;
 use crate::common::pages::field_value;
-use tamga_client::author::open_phase;
 use tamga_test_support::pages::snapshot_element;
 use tamga_test_support::snapshot;
 
@@ -12,10 +12,9 @@ const SECOND: &str = "10000000000002";
 
 async fn open_station() -> (Town, Browser, tempfile::TempDir) {
     let town = Town::new().await;
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
-    let (host, folder) = pages(desk).await;
-    (town, Browser::open(&host).await, folder)
+    let desk = town.open_desk().await;
+    let (browser, folder) = browse(desk).await;
+    (town, browser, folder)
 }
 
 /// The hidden field that the page's forms submit.

@@ -1,5 +1,6 @@
 //! A restored folder, a full disk, and an evening whose results do not all arrive.
 
+use super::browse;
 use super::evening::{SWITCH_OFF, TYPED, close, wait_for};
 use super::printed::closed_station;
 use super::town::{OWN, Town, ask, report};
@@ -9,7 +10,7 @@ use super::{Browser, FIGURES, pages};
 use crate::common::pages::serve_shared;
 use crate::common::{EMBARGO_MS, key, unit};
 use std::sync::Arc;
-use tamga_client::author::{close_phase, open_phase, phase};
+use tamga_client::author::{close_phase, phase};
 use tamga_ledger::courier::CourierFile;
 use tamga_ledger::definition::LegalChoices;
 use tamga_ledger::kinds::{Counters, Phase, UnitClosure};
@@ -28,8 +29,7 @@ async fn open_town() -> Town {
 
 async fn open_town_under(rules: u32) -> Town {
     let town = Town::from_world(world(rules, false, LegalChoices::default(), Vec::new())).await;
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
+    let desk = town.open_desk().await;
     desk.deliver().await.unwrap();
     town
 }
@@ -180,8 +180,7 @@ async fn station_that_reconnects_after_the_voting_seal_signs_for_its_late_admiss
     desk.catch_up().await.unwrap();
     desk.deliver().await.unwrap();
     desk.catch_up().await.unwrap();
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(desk).await;
     wait_for(&browser, "Some admissions arrived after the voting was sealed").await;
     assert_eq!(state(&town).late_admissions(unit(1)).unsigned.len(), 1);
     assert!(browser.get("/en/day").await.contains("Sign the closing report again"));
@@ -194,8 +193,7 @@ async fn station_that_was_offline_all_day_gives_late_admissions() {
     let town = Town::from_world(world(6, false, LegalChoices::default(), Vec::new())).await;
     let connected = town.with_another_node().await;
     town.cut(true);
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
+    let desk = town.open_desk().await;
     report(&desk, &phase(Phase::OfflineStart)).await;
     assert_eq!(ask(&desk, VOTERS[0]).await, OWN);
     report(&desk, &close_phase(4, Counters { identified_local: 1, ..Counters::default() }, None)).await;
@@ -211,13 +209,10 @@ async fn station_that_was_offline_all_day_gives_late_admissions() {
 #[tokio::test]
 async fn scanner_counts_that_come_after_the_voting_seal_leave_no_open_task() {
     let town = Town::from_world(world(6, true, LegalChoices::default(), Vec::new())).await;
-    let desk = town.desk();
-    desk.catch_up().await.unwrap();
-    vote(&town, &desk).await;
+    let desk = town.desk_after_voting().await;
     report(&desk, &phase(Phase::OfflineStart)).await;
     town.cut(true);
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(desk).await;
     browser.post("/en/scanner", &format!("{TYPED}&total=4")).await;
     close(&browser, &browser.get("/en/day").await).await;
     set_time(&town, EMBARGO_MS + 60_000);

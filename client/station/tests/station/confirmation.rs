@@ -1,7 +1,8 @@
 //! A typed number admits nobody until it is confirmed, and a voter can dispute an admission.
 
+use super::Browser;
+use super::browse;
 use super::town::{Town, ask, report, tag_keys};
-use super::{Browser, pages};
 use crate::common::pages::field_value;
 use crate::common::{ROLL, key, unit};
 use std::sync::Arc;
@@ -53,8 +54,7 @@ async fn start_registry(town: &Town, names: Option<&str>) -> (Arc<RegistryClient
 async fn open_station(town: &Town, names: Option<&str>) -> (Browser, tempfile::TempDir) {
     let desk = town.desk_with(start_registry(town, names).await.0);
     report(&desk, &open_phase(4)).await;
-    let (host, folder) = pages(desk).await;
-    (Browser::open(&host).await, folder)
+    browse(desk).await
 }
 
 async fn confirm(browser: &Browser, page: &str, fields: &str) -> String {

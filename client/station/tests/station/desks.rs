@@ -1,5 +1,6 @@
 //! Two desks serve one polling room, and end the day with one closing report and one protocol.
 
+use super::browse;
 use super::evening::{SWITCH_OFF, wait_for};
 use super::town::{Town, ask, report};
 use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, world};
@@ -185,8 +186,7 @@ async fn a_computer_that_replaces_the_first_desk_admits_nobody_until_it_knows_th
     let spare = town.another_desk();
     spare.catch_up().await.unwrap();
     assert_eq!(ask(&spare, AT_SECOND[0]).await, DeskAnswer::DesksUnknown);
-    let (host, _keys) = pages(spare).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _keys) = browse(spare).await;
     browser.post("/en/desks", "desks=5").await;
     assert_eq!(answer(&browser.identify(AT_SECOND[0]).await), "other-desk");
     browser.post("/en/desks", &format!("step=failed&desk=2{SIGNED}")).await;

@@ -1,12 +1,13 @@
 //! The evening of a unit: the scanner's counts, the checks on remote ballots, dissent and the closing checklist.
 
 use super::answers::device;
+use super::browse;
 use super::town::{Town, ask, report};
 use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, town, vote};
 use super::{Browser, FIGURES, PROTOCOL, closed, pages};
 use crate::common::pages::{field_value, signatures};
 use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, unit};
-use tamga_client::author::{open_phase, phase};
+use tamga_client::author::phase;
 use tamga_ledger::definition::LegalChoices;
 use tamga_ledger::kinds::{Basis, Phase};
 use tamga_test_support::pages::snapshot_element;
@@ -20,11 +21,9 @@ pub(crate) const TYPED: &str = "step=type&also=2&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-
 
 async fn station_with_scanner() -> (Town, Browser, TempDir) {
     let town = town(true, LegalChoices::default()).await;
-    let desk = town.desk();
-    desk.catch_up().await.unwrap();
-    vote(&town, &desk).await;
-    let (host, folder) = pages(desk).await;
-    (town, Browser::open(&host).await, folder)
+    let desk = town.desk_after_voting().await;
+    let (browser, folder) = browse(desk).await;
+    (town, browser, folder)
 }
 
 /// Submits the closing form as it appears on `page`.
@@ -123,8 +122,7 @@ async fn votes_that_differ_from_the_scanners_are_shown_after_both_entries_and_mu
 async fn closing_warns_of_surplus_signatures_and_of_a_voter_who_was_admitted_elsewhere() {
     let _snapshot = snapshot!();
     let town = town(false, LegalChoices::default()).await;
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
+    let desk = town.open_desk().await;
     let other = town.another_desk();
     other.catch_up().await.unwrap();
     assert!(ask(&other, "10000000000001").await.is_ballot());
@@ -142,10 +140,8 @@ async fn closing_warns_of_surplus_signatures_and_of_a_voter_who_was_admitted_els
 #[tokio::test]
 async fn a_scanner_cannot_show_running_totals_while_people_vote() {
     let town = town(true, LegalChoices::default()).await;
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let desk = town.open_desk().await;
+    let (browser, _folder) = browse(desk).await;
     let counts = r#"{"counts":{"1":[0,0,0,0,0]}}"#;
     assert_eq!(device(&browser, "scanner", counts).await.0, "409");
     set_time(&town, CLOSES_MS);
@@ -162,8 +158,7 @@ async fn counts_and_a_complaint_that_were_signed_offline_arrive_in_order() {
     report(&desk, &phase(Phase::OfflineStart)).await;
     town.cut(true);
     set_time(&town, CLOSES_MS);
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(desk).await;
     let complaint = format!("kind=complaint&person=Observer&text=Queue&member=0&passphrase=&salt={}", "01".repeat(16));
     assert!(browser.post("/en/cases", &complaint).await.contains("not sent yet"));
     let page = browser.post("/en/day", &format!("{COUNTERS}&scanned=4&box2=unused{SIGNED}")).await;
@@ -182,8 +177,7 @@ async fn counts_and_a_complaint_that_were_signed_offline_arrive_in_order() {
 #[tokio::test]
 async fn more_remote_ballots_than_were_handed_out_must_be_confirmed() {
     let town = Town::new().await;
-    let (host, _folder) = pages(closed(&town).await).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(closed(&town).await).await;
     assert!(browser.get(PROTOCOL).await.contains("handed out here: 1"));
     let typo = FIGURES.replace("f2-2=1", "f2-2=100");
     let remarks = browser.post("/en/protocol/check", &typo).await;
@@ -202,8 +196,7 @@ async fn dissent_is_recorded_and_older_rules_still_need_the_file_handed_over() {
     let town = Town::new().await;
     let desk = closed(&town).await;
     set_time(&town, EMBARGO_MS + 60_000);
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(desk).await;
     for member in ["chair", "secretary"] {
         browser.post(PROTOCOL, &format!("step=type&by={member}{FIGURES}")).await;
     }

@@ -1,10 +1,12 @@
 //! One registry instance answers wrongly. Voters still get their ballots, and nobody gets a second one.
 
+use super::browse;
 use super::town::{OWN, Town, ask, report, tag_keys};
 use super::{Browser, pages};
 use crate::common::pages::field_value;
 use crate::common::{OPENS_MS, ROLL, World, key, unit};
 use crate::node::NodeBehaviour;
+use crate::station::town::local_registry;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -14,12 +16,11 @@ use tamga_client::registry::{FileRegistry, PersonalNumber, Registry, RegistryAda
 use tamga_client::source::HttpSource;
 use tamga_ledger::kinds::{AttestedVoter, Phase};
 use tamga_ledger::sign::public_key;
-use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_registry::{
-    AttestationFuture, AttestationRequest, AttestationResponse, Attestor, ClockCheck, LocalRegistry, RegistryClient,
-    RegistryFailover, RegistryServer, StationCard, SurnameCheck, SurnameFuture, TlsIdentity,
+    AttestationFuture, AttestationRequest, AttestationResponse, Attestor, ClockCheck, RegistryClient, RegistryFailover,
+    RegistryServer, StationCard, SurnameCheck, SurnameFuture, TlsIdentity,
 };
 use tamga_station::{Desk, DeskAnswer, OfflineVoterList};
 use tamga_test_support::pages::snapshot_element;
@@ -219,8 +220,7 @@ async fn the_list_alone_decides_while_the_nodes_are_silent_and_a_duplicate_is_re
 async fn an_instance_that_denies_every_surname_cannot_keep_a_visitor_from_voting() {
     let _snapshot = snapshot!();
     let town = Town::new().await;
-    let (host, _folder) = pages(open_desk(&town, Fault::None, Fault::None).await.0).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(open_desk(&town, Fault::None, Fault::None).await.0).await;
     let mut page = browser.post("/en", &format!("number={VISITOR}")).await;
     let voter = field_value(&page, "voter").to_owned();
     for _ in 0..4 {
@@ -234,11 +234,7 @@ async fn an_instance_that_denies_every_surname_cannot_keep_a_visitor_from_voting
 /// Starts a real registry server that allows one request a minute, and returns a client for station 1.
 async fn start_server(town: &Town, check: &ClockCheck) -> Arc<RegistryClient> {
     let identity = TlsIdentity::open(&MemDisk::default(), "/tls".as_ref()).unwrap();
-    let registry = LocalRegistry {
-        voters: FileRegistry::read(ROLL.as_bytes(), tag_keys(town.election)).unwrap(),
-        registry: Registry::new(town.election, key("registry"), Arc::new(OsEntropy)),
-        clock: Arc::<ManualClock>::clone(&town.clock),
-    };
+    let registry = local_registry(town.election, &town.clock);
     let cards = vec![StationCard::make(unit(1), &key("device 1"), identity.spki_sha256())];
     let trust = town.world.lock().unwrap().trust.clone();
     let server = RegistryServer::new(&trust, registry, cards, &identity).unwrap();

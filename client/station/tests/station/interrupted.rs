@@ -3,7 +3,7 @@
 use super::town::{OWN, Town, ask, report};
 use crate::common::unit;
 use crate::node::NodeBehaviour;
-use tamga_client::author::{open_phase, phase};
+use tamga_client::author::phase;
 use tamga_client::station::{Desk, DeskAnswer, ReportOutcome};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::Phase;
@@ -13,8 +13,7 @@ use tamga_ledger::verdict::Verdict;
 async fn offline_voter_is_identified_once_after_a_power_cut_at_any_step() {
     for changes in 0.. {
         let town = Town::new().await;
-        let desk = town.desk();
-        report(&desk, &open_phase(4)).await;
+        let desk = town.open_desk().await;
         report(&desk, &phase(Phase::OfflineStart)).await;
         town.disk.cut_after(changes);
         let answer = ask(&desk, "10000000000001").await;
@@ -35,8 +34,7 @@ async fn offline_voter_is_identified_once_after_a_power_cut_at_any_step() {
 
 /// Drops the connection while the ledger is asked about a voter, who then gets a ballot offline.
 async fn broken(town: &Town, behaviour: NodeBehaviour) -> Desk {
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
+    let desk = town.open_desk().await;
     town.node.behave(behaviour);
     assert_eq!(ask(&desk, "10000000000001").await, DeskAnswer::NoAnswer);
     report(&desk, &phase(Phase::OfflineStart)).await;

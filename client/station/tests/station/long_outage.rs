@@ -1,11 +1,11 @@
 //! An outage outlasts the offline allowance, or affects only the registry.
 
+use super::browse;
 use super::town::{OWN, Town, ask, report};
 use super::version_4::SIGNED;
-use super::{Browser, pages};
 use crate::common::{ROLL, Setting, World, genesis_plan, unit};
 use std::sync::atomic::Ordering;
-use tamga_client::author::{open_phase, phase};
+use tamga_client::author::phase;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::verdict::{Flag, FlagCode, Verdict};
@@ -19,12 +19,10 @@ async fn members_sign_to_continue_beyond_the_allowance_and_the_ledger_flags_thos
     let mut plan = genesis_plan();
     plan.offline_identifications_max = 2;
     let town = Town::from_world(World::from_plan(plan, ROLL, 0, Setting::version(1))).await;
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
+    let desk = town.open_desk().await;
     town.cut(true);
     report(&desk, &phase(Phase::OfflineStart)).await;
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(desk).await;
     snapshot_element(&browser.identify("10000000000001").await, "id=allowance-left");
     browser.identify("10000000000002").await;
     let page = browser.post("/en/day/allowance", "allowance=yes&signs0=yes").await;
@@ -52,14 +50,12 @@ async fn members_sign_to_continue_beyond_the_allowance_and_the_ledger_flags_thos
 async fn connection_is_not_shown_as_restored_while_the_registry_is_down() {
     let _snapshot = snapshot!();
     let town = Town::new().await;
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
+    let desk = town.open_desk().await;
     assert_eq!(ask(&desk, "10000000000001").await, OWN);
     town.line.cut.store(true, Ordering::Relaxed);
     assert_eq!(ask(&desk, "10000000000002").await, DeskAnswer::NoLine);
     report(&desk, &phase(Phase::OfflineStart)).await;
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(desk).await;
     let page = browser.client.wait_for_page("/en", "but the registry cannot").await;
     assert!(!page.contains("seems to be back"), "{page}");
     let page = browser.post("/en/day", &format!("phase=5{SIGNED}")).await;

@@ -1,7 +1,7 @@
 //! A cluster recovery loses identifications whose voters already have their ballots.
 
 use super::faulty_registry::admit_elsewhere;
-use super::town::{Town, ask, report};
+use super::town::{Town, ask};
 use crate::common::{World, unit};
 use crate::node::{MockNode, NodeBehaviour};
 use tamga_client::author::open_phase;
@@ -16,8 +16,7 @@ async fn lose_three_admissions() -> (Town, Desk) {
     let kept = Town::new().await;
     let opening = town.world.lock().unwrap().report(1, &open_phase(4));
     kept.world.lock().unwrap().accept(opening);
-    let desk = town.desk();
-    report(&desk, &open_phase(4)).await;
+    let desk = town.open_desk().await;
     desk.deliver().await.unwrap();
     for number in VOTERS {
         assert!(ask(&desk, number).await.is_ballot());

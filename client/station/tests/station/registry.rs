@@ -1,19 +1,18 @@
 //! The registry's defences against a stolen station machine: signatures, revocation and the rate limit.
 
-use super::town::tag_keys;
 use crate::common::mirror::StoreSource;
-use crate::common::{OPENS_MS, ORGANISATIONS, ROLL, World, key, unit};
+use crate::common::{OPENS_MS, ORGANISATIONS, World, key, unit};
+use crate::station::town::local_registry;
 use std::num::NonZeroU32;
 use std::sync::Arc;
-use tamga_client::registry::{FileRegistry, Registry, RegistryError};
+use tamga_client::registry::{FileRegistry, RegistryError};
 use tamga_client::station::connection::{RegistryClient, RegistryServer, TlsIdentity};
-use tamga_client::station::{AttestationRequest, Attestor as _, LocalRegistry, RevokedKeys, StationCard};
+use tamga_client::station::{AttestationRequest, Attestor as _, RevokedKeys, StationCard};
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::kinds::RotationReason;
 use tamga_ledger::sign::public_key;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::OsDisk;
-use tamga_platform::entropy::OsEntropy;
 
 /// A running registry that knows the devices of stations 1 and 2.
 struct Fixture {
@@ -33,11 +32,7 @@ impl Fixture {
             folder: tempfile::tempdir().unwrap(),
         };
         let election = *fixture.world.scribe.election();
-        let registry = LocalRegistry {
-            voters: FileRegistry::read(ROLL.as_bytes(), tag_keys(election)).unwrap(),
-            registry: Registry::new(election, key("registry"), Arc::new(OsEntropy)),
-            clock: Arc::<ManualClock>::clone(&fixture.clock),
-        };
+        let registry = local_registry(election, &fixture.clock);
         let card = |station| {
             let device = format!("device {station}");
             StationCard::make(unit(station), &key(&device), fixture.identity(&device).spki_sha256())

@@ -1,11 +1,12 @@
 //! A station keeps its scanner's counts to itself while they may lack a few ballots. The mock node applies only the
 //! rules, so under version 4 it would accept any counts that the station sent.
 
+use super::browse;
 use super::evening::{SCANNER, SWITCH_OFF, TYPED, wait_for};
 use super::town::Town;
-use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, vote, world};
+use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, world};
 use super::version_5::seal_voting;
-use super::{Browser, FIGURES, pages};
+use super::{Browser, FIGURES};
 use crate::common::pages::field_value;
 use crate::common::{EMBARGO_MS, unit};
 use tamga_ledger::definition::LegalChoices;
@@ -24,11 +25,8 @@ async fn closed_station(rules: u32, counts: &str, scanned: u32) -> (Town, Browse
 
 async fn close_with_box(rules: u32, counts: &str, scanned: u32, answer: &str) -> (Town, Browser, TempDir) {
     let town = Town::from_world(world(rules, true, LegalChoices::default(), Vec::new())).await;
-    let desk = town.desk();
-    desk.catch_up().await.unwrap();
-    vote(&town, &desk).await;
-    let (host, folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let desk = town.desk_after_voting().await;
+    let (browser, folder) = browse(desk).await;
     browser.post(SCANNER, &format!("{counts}&total={scanned}")).await;
     let day = browser.get("/en/day").await;
     let version = field_value(&day, "scanner_counts");

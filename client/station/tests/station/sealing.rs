@@ -1,7 +1,8 @@
 //! A station that encrypts its part for the holders.
 
+use super::browse;
 use super::town::Town;
-use super::{Browser, FIGURES, PROTOCOL, closed, pages};
+use super::{FIGURES, PROTOCOL, closed};
 use crate::common::{EMBARGO_MS, key};
 use std::path::Path;
 use std::time::Duration;
@@ -52,8 +53,7 @@ async fn with_holders_installed_a_station_writes_neither_part_nor_seed_in_the_cl
     let after = EMBARGO_MS + 60_000;
     town.clock.set(after);
     town.world.lock().unwrap().time_ms = after;
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(desk).await;
 
     let page = browser.protocol(FIGURES).await;
     assert!(page.contains("The protocol is in the ledger"), "{page}");

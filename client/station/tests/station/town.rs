@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tamga_client::author::Grant;
+use tamga_client::author::open_phase;
 use tamga_client::registry::{
     CommissionKey, FileRegistry, PersonalNumber, Registry, RegistryError, RegistryKey, TagKeys,
 };
@@ -60,6 +61,15 @@ impl Attestor for Line {
 
 pub(crate) fn tag_keys(election: ElectionId) -> TagKeys {
     TagKeys::new(election, RegistryKey::new([3; 32]), CommissionKey::new([4; 32]))
+}
+
+/// Returns a registry that knows the roll, and attests by this clock.
+pub(crate) fn local_registry(election: ElectionId, clock: &Arc<ManualClock>) -> LocalRegistry<FileRegistry> {
+    LocalRegistry {
+        voters: FileRegistry::read(ROLL.as_bytes(), tag_keys(election)).unwrap(),
+        registry: Registry::new(election, key("registry"), Arc::new(OsEntropy)),
+        clock: Arc::<ManualClock>::clone(clock),
+    }
 }
 
 /// Station 1 with its registry, and a node that judges by the rules.
@@ -151,6 +161,21 @@ impl Town {
 
     pub(crate) fn desk(&self) -> Desk {
         self.desk_with(Arc::<Line>::clone(&self.line))
+    }
+
+    /// Like [`desk`](Self::desk), but also opens the polls.
+    pub(crate) async fn open_desk(&self) -> Desk {
+        let desk = self.desk();
+        report(&desk, &open_phase(4)).await;
+        desk
+    }
+
+    /// Like [`desk`](Self::desk), but also admits four voters and moves the clock to closing time.
+    pub(crate) async fn desk_after_voting(&self) -> Desk {
+        let desk = self.desk();
+        desk.catch_up().await.unwrap();
+        super::version_4::vote(self, &desk).await;
+        desk
     }
 
     pub(crate) fn cut(&self, cut: bool) {

@@ -1,14 +1,15 @@
 //! A station that follows its pages under rules version 4.
 
+use super::browse;
 use super::town::{Town, ask, report};
-use super::{Browser, FIGURES, PROTOCOL, pages, signatures};
-use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, ROLL, Setting, World, definition, genesis_plan, key, unit};
+use super::{FIGURES, PROTOCOL, signatures};
+use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, ROLL, Setting, World, definition, genesis_plan, unit};
 use std::path::Path;
 use tamga_client::author::open_phase;
 use tamga_client::station::{Desk, DeskAnswer, Field, Figures, ProofStatus};
 use tamga_ledger::definition::{EmbargoRule, ExtraParts, LegalChoices, StationLimits, VisitorCounts, Visitors};
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{Basis, RotationReason};
+use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::{Signer, public_key};
 use tamga_ledger::state::State;
@@ -45,10 +46,7 @@ pub(crate) fn world(rules: u32, has_scanner: bool, choices: LegalChoices, limits
     let mut world = World::from_parts(genesis_plan(), ROLL, 0, setting, &parts);
     world.appoint_holders();
     // Members may only sign the counts of a scanner that has no key of its own.
-    let commission = key("cec/record");
-    let scanner = [public_key(&key("scanner 1")).id()];
-    let draft = world.scribe.revoke_keys(&[public_key(&commission)], &scanner, RotationReason::Compromised);
-    assert!(world.submit(draft.unwrap().sign(&[&commission]).unwrap()).is_accepted());
+    assert!(world.revoke("scanner 1").is_accepted());
     world
 }
 
@@ -110,11 +108,8 @@ async fn sign_protocol(town: &Town, desk: &Desk) {
 async fn station_without_a_scanner_gets_no_flag_and_has_no_files_to_hand_over() {
     let _snapshot = snapshot!();
     let town = town(false, LegalChoices::default()).await;
-    let desk = town.desk();
-    desk.catch_up().await.unwrap();
-    vote(&town, &desk).await;
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let desk = town.desk_after_voting().await;
+    let (browser, _folder) = browse(desk).await;
     let day = browser.get("/en/day").await;
     assert!(!day.contains(r#"name="scanned""#) && day.contains("Was mobile box 1 used today?"), "{day}");
     let day = browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
@@ -145,8 +140,7 @@ async fn a_correction_only_proves_the_cells_that_it_changes() {
     desk.catch_up().await.unwrap();
     sign_protocol(&town, &desk).await;
     set_time(&town, EMBARGO_MS + 60_000);
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(desk).await;
     browser.client.wait_for_page(PROTOCOL, "There are no files to hand over.").await;
 
     for (figures, proofs) in
@@ -215,8 +209,7 @@ async fn a_unit_does_not_close_without_its_last_batch_unless_the_scanner_has_fai
     let town = town(true, LegalChoices::default()).await;
     let desk = town.desk();
     vote(&town, &desk).await;
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(desk).await;
     let closing = format!("{COUNTERS}&scanned=2&box2=used{SIGNED}");
     let page = browser.post("/en/day", &closing).await;
     snapshot_element(&page, "class=error");
@@ -236,13 +229,10 @@ async fn in_a_presidential_election_visitors_join_the_shown_counts_as_soon_as_th
     choices.visitor_counts = VisitorCounts::Joined;
     choices.embargo = EmbargoRule::OwnStation;
     let town = town(false, choices).await;
-    let desk = town.desk();
-    desk.catch_up().await.unwrap();
-    vote(&town, &desk).await;
+    let desk = town.desk_after_voting().await;
     assert_eq!(ask(&desk, VOTERS[3]).await.name(), DeskAnswer::HadBallot { at_ms: 0 }.name());
     assert_eq!(desk.protocol_due_ms(), CLOSES_MS + 60_000);
-    let (host, _folder) = pages(desk).await;
-    let browser = Browser::open(&host).await;
+    let (browser, _folder) = browse(desk).await;
     let day = browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
     snapshot_element(&day, "role=status");
     assert!(day.contains("Voters admitted from other stations"), "{day}");

@@ -2,7 +2,7 @@
 
 use super::evening::{SWITCH_OFF, wait_for};
 use super::town::Town;
-use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, vote, world};
+use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, world};
 use super::{Browser, FIGURES, PROTOCOL};
 use crate::common::pages::{serve, signatures};
 use crate::common::{EMBARGO_MS, World, key, unit};
@@ -12,6 +12,7 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{ActEffect, Basis, HolderClass, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::results_digest;
+use tamga_test_election::version_4::legal_act;
 use tamga_test_support::pages::snapshot_element;
 use tamga_test_support::snapshot;
 use tempfile::TempDir;
@@ -27,9 +28,7 @@ fn world_with_five_seats() -> World {
 }
 
 async fn station_after_voting(town: &Town, members: &[&str]) -> (Browser, TempDir) {
-    let desk = town.desk();
-    desk.catch_up().await.unwrap();
-    vote(town, &desk).await;
+    let desk = town.desk_after_voting().await;
     let (host, folder) = serve(desk, members).await;
     (Browser::open(&host).await, folder)
 }
@@ -93,14 +92,9 @@ fn seal_results_and_order_recount(world: &mut World) {
     let sealed = world.submit(draft.with_claim(&world.state, world.time_ms).unwrap().sign(&signers).unwrap());
     assert!(sealed.is_accepted(), "{sealed}");
     let order = LegalAct {
-        number: "17".to_owned(),
         date: "2025-12-20".to_owned(),
-        issuer: Issuer::Court as u8,
-        issuer_number: 0,
-        effect: ActEffect::Recount,
-        effective_ms: 0,
-        final_act: 1,
         document: Digest([9; 32]),
+        ..legal_act("17", Issuer::Court, ActEffect::Recount)
     };
     assert!(world.submit(world.scribe.write(Scope::Unit(unit(1)), &[&commission], &order).unwrap()).is_accepted());
 }

@@ -3,9 +3,10 @@
 use super::founding::commission;
 use super::{Day, clean, flagged, refused};
 use crate::kit::*;
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
+use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
+use tamga_test_election::bodies::case_step;
 
 pub fn run(day: &mut Day) {
     seats(day);
@@ -72,13 +73,9 @@ fn cases(day: &mut Day) {
     let observer = record_key(3);
     let place = Scope::Unit(unit(2));
     let case = |state: CaseState, opened_by| Case {
-        category: 1,
-        state: state as u8,
-        opened_by: Maybe(opened_by),
         deadline_ms: NOON_MS,
-        target: Maybe(None),
-        act: Maybe(None),
         document: Digest([8; 32]),
+        ..case_step(state, opened_by)
     };
     let stranger = case(CaseState::Granted, Some(RecordId([2; 32])));
     day.record("a case that nobody opened", place, &[&commission], &stranger, &refused(222));

@@ -161,36 +161,16 @@ fn seals(day: &mut Day) {
     seal(day, "results before voting is over", Stage::Results, &refused(191));
     let commission = commission(day);
     let head = day.world.state.head();
-    let wrong = Seal {
-        stage: Stage::Voting as u8,
-        size: head.size.get(),
-        sha256_root: Digest([1; 32]),
-        blake3_root: Digest(head.roots.blake3.to_bytes()),
-        admitted_root: Maybe(Some(Digest([2; 32]))),
-        tally: Maybe(None),
-    };
+    let wrong =
+        Seal { sha256_root: Digest([1; 32]), ..bodies::seal(Stage::Voting, &head, Some(Digest([2; 32])), None) };
     day.world.time_ms += 2_000;
     day.record("a head that was never cut", Scope::Election, &[&commission], &wrong, &refused(190));
     day.world.time_ms += 2_000;
-    let head = day.world.state.head();
-    let head = Seal {
-        size: head.size.get(),
-        sha256_root: Digest(head.roots.sha256.to_bytes()),
-        blake3_root: Digest(head.roots.blake3.to_bytes()),
-        ..wrong
-    };
+    let head = bodies::seal(Stage::Voting, &day.world.state.head(), Some(Digest([2; 32])), None);
     day.record("other voters admitted", Scope::Election, &[&commission], &head, &refused(192));
     seal(day, "voting is over", Stage::Voting, &clean());
     seal(day, "voting is over twice", Stage::Voting, &refused(105));
-    let head = day.world.state.head();
-    let tally = Seal {
-        stage: Stage::Results as u8,
-        size: head.size.get(),
-        sha256_root: Digest(head.roots.sha256.to_bytes()),
-        blake3_root: Digest(head.roots.blake3.to_bytes()),
-        admitted_root: Maybe(None),
-        tally: Maybe(Some(Digest([3; 32]))),
-    };
+    let tally = bodies::seal(Stage::Results, &day.world.state.head(), None, Some(Digest([3; 32])));
     day.world.time_ms += 2_000;
     day.record("another tally", Scope::Election, &[&commission], &tally, &refused(193));
     seal(day, "results are final", Stage::Results, &clean());

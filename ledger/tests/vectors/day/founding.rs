@@ -120,35 +120,13 @@ fn keys(day: &mut Day) {
 
 /// Gives an identification a confidential body without an attestation.
 pub fn secretive(mut record: Record, home: u32, voter: u32) -> (Record, Vec<u8>) {
-    let secret = tamga_ledger::codec::encode(&IdentificationSecret {
-        salt: tamga_ledger::ids::Digest(*blake3::hash(&record.sequence.to_be_bytes()).as_bytes()),
-        tag: tag(voter),
-        home_station: home,
-        method: 1,
-        attestation: vec![],
-    });
+    let secret = secret(&record.sequence.to_be_bytes(), tag(voter), home, vec![]);
     record.confidential = Maybe(Some(tamga_ledger::submission::confidential_digest(&secret)));
     (record, secret)
 }
 
 pub fn register_all(day: &mut Day) {
-    let mut grants = vec![day.world.grant(
-        &registry_key(),
-        HolderClass::Registry,
-        Scope::Election,
-        &[Kind::RollChunk, Kind::RollAmendment, Kind::Identification],
-    )];
-    for (station, _, _) in STATIONS {
-        let scope = Scope::Unit(unit(station));
-        grants.push(day.world.grant(&device_key(station), HolderClass::Device, scope, &[Kind::Identification]));
-        grants.push(day.world.grant(&scanner_key(station), HolderClass::Scanner, scope, &[Kind::BallotBatch]));
-        for member in 1..=2 {
-            let kinds = [Kind::StationPhase, Kind::IdentificationVoid, Kind::TotalOpening, Kind::Protocol];
-            let member = member_key(station, member);
-            grants.push(day.world.grant(&member, HolderClass::Member, Scope::Station(station), &kinds));
-        }
-    }
-    let body = KeyRegistration { grants };
+    let body = KeyRegistration { grants: day.world.station_grants(&MEMBER_KINDS_1) };
     day.record("registry, devices, scanners, members", Scope::Election, &[&record_key(1)], &body, &clean());
 }
 
@@ -265,17 +243,7 @@ fn premature(day: &mut Day) {
 
 /// Submits a seal for the current head. The seal's own time turns that head into a checkpoint boundary.
 pub fn seal(day: &mut Day, what: &str, stage: Stage, due: &super::Due) {
-    day.world.time_ms += 2_000;
-    let head = day.world.state.head();
-    let digest = |hash: tamga_ledger::tree::Hash| tamga_ledger::ids::Digest(hash.to_bytes());
-    let body = Seal {
-        stage: stage as u8,
-        size: head.size.get(),
-        sha256_root: digest(head.roots.sha256),
-        blake3_root: digest(head.roots.blake3),
-        admitted_root: Maybe((stage == Stage::Voting).then(|| day.world.state.admitted_root())),
-        tally: Maybe((stage == Stage::Results).then(|| tamga_ledger::tally::tally(&day.world.state).digest())),
-    };
+    let body = day.world.seal_of(stage);
     day.record(what, Scope::Election, &[&commission(day)], &body, due);
 }
 

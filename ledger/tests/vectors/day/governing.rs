@@ -7,7 +7,8 @@ use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::*;
 use tamga_ledger::note::{KeyName, KeyRole, VerifierKey};
 use tamga_ledger::record::Scope;
-use tamga_ledger::sign::{self, Domain};
+use tamga_test_election::bodies::cluster_epoch;
+use tamga_test_election::bodies::organisation_keys;
 
 /// Returns the commission's record key after its rotation.
 pub fn new_record_key() -> SigningKey {
@@ -120,15 +121,13 @@ fn rotations(day: &mut Day, all: &[u32]) {
     day.record("refusals by the old promise key", Scope::Election, &[&promise_key(1)], &summary, &refused(123));
     day.record("refusals by the new promise key", Scope::Election, &[&key(1_201)], &summary, &clean());
     let new = new_record_key();
-    let class = HolderClass::Organisation as u8;
-    let message = KeyGrant::possession_message(&day.world.state.election_id(), &public(&new), class, Scope::Election);
-    let change = Governance::OrganisationKeys {
-        organisation: "org1".to_owned(),
-        record_key: public(&new),
-        standby_cosigner_key: public(&standby_key(1)),
-        possession: sign::sign(&new, Domain::Possession, &message),
-        reason: RotationReason::Compromised as u8,
-    };
+    let change = organisation_keys(
+        &day.world.state.election_id(),
+        1,
+        &new,
+        public(&standby_key(1)),
+        RotationReason::Compromised,
+    );
     decide(day, "an organisation gets another record key", all, &change, &clean());
     let part = parts()[3].clone();
     day.record("by the organisation's old key", Scope::Election, &[&record_key(1)], &part, &refused(123));
@@ -151,14 +150,7 @@ fn epochs(day: &mut Day, all: &[u32]) {
 fn start_cluster_epoch(day: &mut Day, all: &[u32]) {
     let beginning = |day: &Day, ahead: u32, voters: &[u32], learners: &[u32]| {
         let head = day.world.state.head();
-        Governance::ClusterEpoch {
-            number: day.world.state.nodes().cluster_epoch() + ahead,
-            size: head.size.get(),
-            sha256: tamga_ledger::ids::Digest(*head.roots.sha256.as_bytes()),
-            blake3: tamga_ledger::ids::Digest(*head.roots.blake3.as_bytes()),
-            voters: voters.to_vec(),
-            learners: learners.to_vec(),
-        }
+        cluster_epoch(day.world.state.nodes().cluster_epoch() + ahead, &head, voters, learners)
     };
     let early = beginning(day, 1, &[4], &[]);
     let skipped = beginning(day, 2, &[4], &[]);

@@ -39,7 +39,6 @@ use serde_json::{Value, json};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{Body, Election};
 use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::state::State;
 use tamga_ledger::submission::{Rejection, Submission, authenticate};
 use tamga_ledger::tally::counting::RuleCalculation;
 use tamga_ledger::tally::{certain_results, results_digest, tally};
@@ -70,16 +69,14 @@ impl Day {
         voting::run(&mut day);
         refusing::run(&mut day);
         counting::run(&mut day);
-        assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
-        day
+        day.checked()
     }
 
     /// The second ledger.
     pub fn second() -> Self {
         let mut day = Self::begun(5);
         second::run(&mut day);
-        assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
-        day
+        day.checked()
     }
 
     /// Creates a ledger that contains only a genesis record with this many organisations.
@@ -89,7 +86,7 @@ impl Day {
 
     fn founded(election: Election) -> Self {
         let genesis = kit::sign_genesis(&election);
-        let mut world = World { state: State::empty(), time_ms: kit::NOON_MS, sequence: 1, leaves: Vec::new() };
+        let mut world = World::empty();
         assert_eq!(world.submit(&genesis), Verdict::Accepted(vec![]));
         let heads = vec![world.state.head()];
         Self {
@@ -107,6 +104,12 @@ impl Day {
     /// Returns the trust state of a verifier who has only the genesis record.
     pub fn trust(&self) -> Trust {
         Trust::from_submission(self.submissions[0].clone(), None).unwrap()
+    }
+
+    /// Asserts that every step had the expected verdict.
+    fn checked(self) -> Self {
+        assert!(self.surprises.is_empty(), "{:#?}", self.surprises);
+        self
     }
 
     /// Submits and expects a leaf with this verdict: flags by code, or a refusal.

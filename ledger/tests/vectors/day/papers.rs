@@ -7,6 +7,7 @@ use crate::kit::*;
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
+use tamga_test_election::bodies::countersign;
 
 pub fn run(day: &mut Day) {
     bases(day);
@@ -60,10 +61,9 @@ fn copies(day: &mut Day) {
     day.record("an observer's key", Scope::Election, &[&commission], &body, &clean());
     let copy = |target, finding: CountersignFinding, lines: &[(&str, u64)], counts: &[u64]| Countersign {
         target: Maybe(target),
-        finding: finding as u8,
         lines: lines.iter().map(|(code, value)| LineValue { code: (*code).to_owned(), value: *value }).collect(),
         counts: counts.to_vec(),
-        photo: Maybe(None),
+        ..countersign(finding)
     };
     let place = Scope::Unit(unit(1));
     let own = in_force(day, 1);

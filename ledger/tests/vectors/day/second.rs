@@ -9,10 +9,11 @@ use super::voting::phase_body;
 use super::{Day, clean, flagged, refused};
 use crate::kit::*;
 use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
-use tamga_ledger::sign::{self, Domain};
+use tamga_test_election::bodies::case_step;
+use tamga_test_election::bodies::organisation_keys;
 
 /// The numbers of local and remote voters at each station, which match its ballots.
 const VOTERS: [(u32, u32); 4] = [(9, 0), (1, 0), (0, 1), (0, 12)];
@@ -68,15 +69,7 @@ fn govern(day: &mut Day) {
     let election = day.world.state.election_id();
     let standby = |change: u32| {
         let record_key = record_key(3);
-        let class = HolderClass::Organisation as u8;
-        let message = KeyGrant::possession_message(&election, &public(&record_key), class, Scope::Election);
-        Governance::OrganisationKeys {
-            organisation: "org3".to_owned(),
-            record_key: public(&record_key),
-            standby_cosigner_key: public(&key(30_000 + change)),
-            possession: sign::sign(&record_key, Domain::Possession, &message),
-            reason: RotationReason::Routine as u8,
-        }
+        organisation_keys(&election, 3, &record_key, public(&key(30_000 + change)), RotationReason::Routine)
     };
     let mut decide =
         |what: &str, change: &Governance, due: &super::Due| day.record(what, Scope::Election, &keys, change, due);
@@ -167,28 +160,14 @@ fn contest(day: &mut Day) {
     let annul = act("2-3", ActEffect::Annul);
     day.record("station 3 is annulled", Scope::Unit(unit(3)), &[&commission], &annul, &clean());
     day.record("the total again, three units fewer", place, &[&commission], &sum(&[4]), &flagged(&[28]));
-    let case = Case {
-        category: 1,
-        state: CaseState::Filed as u8,
-        opened_by: Maybe(None),
-        deadline_ms: 0,
-        target: Maybe(None),
-        act: Maybe(None),
-        document: Digest([8; 32]),
-    };
+    let case = Case { document: Digest([8; 32]), ..case_step(CaseState::Filed, None) };
     day.record("a complaint that nobody decides", Scope::Unit(unit(3)), &[&record_key(4)], &case, &clean());
 }
 
 /// Countersigns one unit 256 times.
 fn countersign(day: &mut Day) {
     let say = |day: &mut Day, what: &str, station: u32, due: &super::Due| {
-        let body = Countersign {
-            target: Maybe(None),
-            finding: CountersignFinding::NotPosted as u8,
-            lines: vec![],
-            counts: vec![],
-            photo: Maybe(None),
-        };
+        let body = bodies::countersign(CountersignFinding::NotPosted);
         day.record(what, Scope::Unit(unit(station)), &[&record_key(2)], &body, due);
     };
     for number in 1..=256 {

@@ -14,7 +14,8 @@ use crate::kit::*;
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
-use tamga_ledger::sign::{Domain, sign};
+use tamga_test_election::bodies::case_step;
+use tamga_test_election::bodies::organisation_keys;
 
 pub(super) const QUORUM: [u32; 3] = [1, 3, 4];
 pub(super) const STATION_1: [u64; 5] = [6, 3, 1, 0, 0];
@@ -35,8 +36,7 @@ impl Day {
         count_again(&mut day, plan);
         revoke(&mut day, plan);
         sign_daily(&mut day);
-        assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
-        day
+        day.checked()
     }
 
     pub(super) fn board<B: Body>(&mut self, what: &str, seeds: [u32; 2], station: u32, body: &B, due: &Due) {
@@ -216,15 +216,7 @@ fn sign_daily(day: &mut Day) {
     let seal = day.world.seal_of(Stage::Results);
     day.record("daily keys sign a seal", all, &[&first, &third], &seal, &refused(100));
 
-    let filed = Case {
-        category: 2,
-        state: CaseState::Filed as u8,
-        opened_by: Maybe(None),
-        deadline_ms: 0,
-        target: Maybe(None),
-        act: Maybe(None),
-        document: Digest([4; 32]),
-    };
+    let filed = Case { category: 2, document: Digest([4; 32]), ..case_step(CaseState::Filed, None) };
     day.record("a daily key files a case", place, &[&third], &filed, &clean());
     let opened_by = Maybe(Some(day.world.leaves.last().unwrap().id));
     let step = |state: CaseState| Case { state: state as u8, opened_by, ..filed.clone() };
@@ -255,15 +247,13 @@ fn revoke(day: &mut Day, plan: RecordId) {
     day.organisations("a revoked key is delegated again", &[2], Scope::Election, &revived, &refused(120));
 
     let new = key(929);
-    let class = HolderClass::Organisation as u8;
-    let message = KeyGrant::possession_message(&day.world.state.election_id(), &public(&new), class, Scope::Election);
-    let rotation = Governance::OrganisationKeys {
-        organisation: organisation_name(2),
-        record_key: public(&new),
-        standby_cosigner_key: public(&standby_key(2)),
-        possession: sign(&new, Domain::Possession, &message),
-        reason: RotationReason::Compromised as u8,
-    };
+    let rotation = organisation_keys(
+        &day.world.state.election_id(),
+        2,
+        &new,
+        public(&standby_key(2)),
+        RotationReason::Compromised,
+    );
     day.organisations("a stolen record key is replaced", &QUORUM, Scope::Election, &rotation, &clean());
     day.board("a key that it had delegated counts", THIRD_BOARD, 2, &pile, &refused(123));
     let fresh = delegation(day, 2, &[924], &[2]);

@@ -115,7 +115,7 @@ fn open_polls() -> (Submission, World) {
     let parts = definition(&plan);
     let digests = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
     let genesis = kit::sign_genesis(&Election { parts: digests, ..plan.election() });
-    let mut world = World { state: State::empty(), time_ms: kit::NOON_MS, sequence: 1, leaves: Vec::new() };
+    let mut world = World::empty();
     world.submit(&genesis);
     for part in &parts {
         assert!(world.by_organisations(&[1], Scope::Election, part).is_accepted());
@@ -218,14 +218,7 @@ pub(super) async fn start_lone_sealed(last: Stage) -> (Alone, AloneSetup) {
     let (alone, setup) = start_on_clock(&SimDisk::new(1), &clock, Arc::new(Inline)).await;
     submit_accepted(&alone, &EVENING.proofs[0]).await;
     submit_accepted(&alone, &EVENING.identification).await;
-    let mut world = mirror(&alone);
-    world.time_ms = kit::EMBARGO_MS;
-    clock.set(world.time_ms);
-    world.report(unit(3), Phase::Close, world.true_counters(3));
-    submit_accepted(&alone, &last_record(&world)).await;
-    // The node now writes the admission table, which the Voting seal needs.
-    assert!(alone.eventually(|alone| alone.core.store().size() > world.state.size()).await);
-    let mut world = mirror(&alone);
+    let mut world = close_last_station(&alone, &clock).await;
     for stage in [Stage::Voting, Stage::Results, Stage::Archive].into_iter().filter(|stage| *stage <= last) {
         world.seal_by(&[1, 2], stage);
         clock.set(world.time_ms);
@@ -233,6 +226,18 @@ pub(super) async fn start_lone_sealed(last: Stage) -> (Alone, AloneSetup) {
     }
     publish(&alone, world.time_ms).await;
     (alone, setup)
+}
+
+/// Closes station 3 after the embargo, and returns a mirror of the node once it has written the admission table, which
+/// the Voting seal needs.
+pub(super) async fn close_last_station(alone: &Alone, clock: &ManualClock) -> World {
+    let mut world = mirror(alone);
+    world.time_ms = kit::EMBARGO_MS;
+    clock.set(world.time_ms);
+    world.report(unit(3), Phase::Close, world.true_counters(3));
+    submit_accepted(alone, &last_record(&world)).await;
+    assert!(alone.eventually(|alone| alone.core.store().size() > world.state.size()).await);
+    mirror(alone)
 }
 
 /// Returns a world with the same ledger as the node.

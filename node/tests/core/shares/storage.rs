@@ -159,20 +159,14 @@ async fn archive(cluster: &Cluster, clock: &ManualClock) {
 async fn new_node_catches_up_after_all_others_have_erased_shares_and_tags() {
     let folder = tempfile::tempdir().unwrap();
     let (mut cluster, clock) = compacting_cluster(&folder);
-    for node in 1..=3 {
-        cluster.start_node(node).await;
-    }
-    cluster.wait_ready().await;
+    cluster.start_nodes(1..=3).await;
     archive(&cluster, &clock).await;
     cluster.stop().await;
     for node in 1..=3 {
         assert!(erase_shares(Arc::new(OsDisk), &cluster.node_folder(node)).unwrap() > 0);
         assert!(erase(Arc::new(OsDisk), &cluster.node_folder(node)).unwrap() > 0);
     }
-    for node in 1..=4 {
-        cluster.start_node(node).await;
-    }
-    cluster.wait_ready().await;
+    cluster.start_nodes(1..=4).await;
     let fresh = cluster.core(4);
     let size = cluster.core(1).store().size();
     eventually("it has every entry", || fresh.store().size() >= size).await;
@@ -220,8 +214,7 @@ async fn shares_reach_every_node_and_one_that_catches_up_unless_they_are_withhel
     drop(fresh);
     cluster.stop_node(4).await;
     withholds.store(false, Ordering::SeqCst);
-    cluster.start_node(4).await;
-    cluster.wait_ready().await;
+    cluster.start_nodes([4]).await;
     for running in cluster.running.values() {
         let core = &running.core;
         eventually("it has the shares", || EVENING.proofs.iter().all(|proof| has_shares(core, proof))).await;

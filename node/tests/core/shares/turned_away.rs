@@ -1,9 +1,10 @@
 //! A node keeps out records that rules version 4 would accept, but that would harm the election.
 
+use super::evening::close_last_station;
 use std::sync::Arc;
 
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct, Phase, Stage};
+use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct, Stage};
 use tamga_ledger::record::Scope;
 use tamga_node::core::Answer;
 use tamga_node::testing::AloneSetup;
@@ -14,7 +15,7 @@ use tamga_test_election::counted::opening;
 use tamga_test_election::version_4::{Plan4, legal_act};
 use tamga_test_election::{self as kit, World, unit};
 
-use super::evening::{EVENING, last_record, lone_setup, mirror, start_on_clock};
+use super::evening::{EVENING, last_record, lone_setup, start_on_clock};
 use super::*;
 
 /// Submits the last record of `world`, which the rules accepted there, and returns the code that turns it away.
@@ -57,14 +58,7 @@ async fn an_archive_seal_is_turned_away_until_a_pending_act_takes_effect() {
     let clock = Arc::new(ManualClock::at(kit::NOON_MS));
     let (alone, _) = start_on_clock(&SimDisk::new(1), &clock, Arc::new(Inline)).await;
     submit_accepted(&alone, &EVENING.identification).await;
-    let mut world = mirror(&alone);
-    world.time_ms = kit::EMBARGO_MS;
-    clock.set(world.time_ms);
-    world.report(unit(3), Phase::Close, world.true_counters(3));
-    submit_accepted(&alone, &last_record(&world)).await;
-    // The node now writes the admission table, which the Voting seal needs.
-    assert!(alone.eventually(|alone| alone.core.store().size() > world.state.size()).await);
-    let mut world = mirror(&alone);
+    let mut world = close_last_station(&alone, &clock).await;
     let effective_ms = world.time_ms + 60_000;
     let act = LegalAct { effective_ms, ..legal_act("1", Issuer::Central, ActEffect::Annul) };
     assert!(world.by_organisations(&[1], Scope::Unit(unit(1)), &act).is_accepted());

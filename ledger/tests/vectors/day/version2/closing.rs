@@ -139,15 +139,7 @@ fn sealed(day: &Day, head: &Seal, stations: &[u32]) -> VotingSeal {
 
 /// Returns a Voting seal for the current head.
 fn over_head(day: &Day) -> Seal {
-    let head = day.world.state.head();
-    Seal {
-        stage: Stage::Voting as u8,
-        size: head.size.get(),
-        sha256_root: Digest(head.roots.sha256.to_bytes()),
-        blake3_root: Digest(head.roots.blake3.to_bytes()),
-        admitted_root: Maybe(None),
-        tally: Maybe(None),
-    }
+    bodies::seal(Stage::Voting, &day.world.state.head(), None, None)
 }
 
 /// Tries the seal one millisecond before the last closing hour, when all units have closed and reported.

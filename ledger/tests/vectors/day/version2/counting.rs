@@ -9,6 +9,7 @@ use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
+use tamga_test_election::bodies::custody_event;
 
 const NONE: [u64; 5] = [0; 5];
 /// Station 2's hand count in the version 3 ledger. Its own ballots are a hidden cell in the nationwide total.
@@ -157,17 +158,7 @@ fn kept(day: &mut Day) {
     let rows = vec![RefusalCount { author: Maybe(None), code: "embargo".into(), count: 1 }];
     let refusals = RefusalSummary { node: 1, from_ms: 1, until_ms: 2, rows };
     day.record("refusals after the archive", all, &[&promise_key(1)], &refusals, &refused(105));
-    let scanner = Custody {
-        item: EquipmentKind::Scanner as u8,
-        serial: "S-1".to_owned(),
-        event: CustodyEvent::Enter as u8,
-        from: Maybe(None),
-        to: Maybe(None),
-        seals: vec![],
-        checks: 0,
-        place: String::new(),
-        key: Maybe(None),
-    };
+    let scanner = custody_event(EquipmentKind::Scanner, "S-1", CustodyEvent::Enter);
     day.record("equipment after the archive", all, &keys, &scanner, &refused(105));
     let again = Seal {
         stage: Stage::Archive as u8,

@@ -27,10 +27,10 @@ pub use definitions::ledgers;
 
 use super::Day;
 use crate::kit::*;
-use tamga_ledger::codec;
 use tamga_ledger::definition::part_digest;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::*;
+use tamga_test_election::bodies::balanced_counters as counters;
 
 pub const OPENS_MS: u64 = NOON_MS + 100_000;
 pub const CLOSES_MS: u64 = NOON_MS + 2_000_000;
@@ -56,30 +56,23 @@ impl Day {
         voting::run(&mut day);
         closing::run(&mut day);
         counting::run(&mut day);
-        assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
-        day
+        day.checked()
     }
 
     /// Builds an election with one seat per constituency, won by a majority.
     pub fn majority() -> Self {
-        let day = majority::run();
-        assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
-        day
+        majority::run().checked()
     }
 
     /// Builds a ledger with the maximum numbers of releases and of voters on several rolls. It is too large to store.
     pub fn at_the_limits() -> Self {
-        let day = limits::run();
-        assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
-        day
+        limits::run().checked()
     }
 
     /// Builds a ledger in which single authors make more remarks and cases than version 3 allows. It is too large to
     /// store.
     pub fn crowded(rules: u32) -> Self {
-        let day = room::run(rules);
-        assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
-        day
+        room::run(rules).checked()
     }
 
     /// Checks that a leaf has the expected time.
@@ -110,18 +103,7 @@ fn election_with(rules_version: u32, parts: &[DefinitionPart]) -> Election {
 
 /// Returns the usual definition, but with these stations.
 fn parts_with(places: &[(u32, u8, u32)]) -> Vec<DefinitionPart> {
-    let station = |(number, station_kind, constituency): &(u32, u8, u32)| Station {
-        number: *number,
-        station_kind: *station_kind,
-        constituency: *constituency,
-        title: "s".to_owned(),
-        opens_ms: OPENS_MS,
-        closes_ms: CLOSES_MS,
-        units: vec![1],
-    };
-    let mut parts = parts();
-    parts[1].content = codec::encode(&places.iter().map(station).collect::<Vec<_>>());
-    parts
+    ElectionSettings { stations: places.to_vec(), opens_ms: OPENS_MS, closes_ms: CLOSES_MS, ..founding(3) }.parts()
 }
 
 fn report(phase: Phase, list_total: u32, counters: Counters) -> StationPhase {
@@ -134,20 +116,6 @@ fn report(phase: Phase, list_total: u32, counters: Counters) -> StationPhase {
         roles: vec![],
         checkpoint_size_seen: 0,
         protocol_digest: Maybe(None),
-    }
-}
-
-/// Returns a unit's counters, all in balance.
-fn counters(local: u32, remote: u32) -> Counters {
-    Counters {
-        identified_local: local,
-        identified_remote: remote,
-        slips: local + remote,
-        signatures: local + remote,
-        printed_own: local,
-        printed_other: remote,
-        scanned: local + remote,
-        ..Counters::default()
     }
 }
 

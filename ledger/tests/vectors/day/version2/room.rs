@@ -3,9 +3,11 @@
 use super::{PLACES, election_with, parts_with};
 use crate::day::{Day, clean, refused};
 use crate::kit::*;
-use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
+use tamga_test_election::bodies::case_step;
+use tamga_test_election::bodies::countersign;
 
 pub fn run(rules: u32) -> Day {
     let parts = parts_with(&PLACES);
@@ -26,13 +28,7 @@ fn authors(day: &mut Day, rules: u32) {
     let kinds = [Kind::Countersign, Kind::Case];
     let grants = vec![day.world.grant(&observer, HolderClass::Observer, Scope::Station(1), &kinds)];
     day.record("an observer", Scope::Election, &[&record_key(1)], &KeyRegistration { grants }, &clean());
-    let remark = Countersign {
-        target: Maybe(None),
-        finding: CountersignFinding::NotPosted as u8,
-        lines: vec![],
-        counts: vec![],
-        photo: Maybe(None),
-    };
+    let remark = countersign(CountersignFinding::NotPosted);
     let place = Scope::Unit(unit(1));
     for number in 1..=129 {
         let due = up_to(128, number);
@@ -44,15 +40,7 @@ fn authors(day: &mut Day, rules: u32) {
     }
     day.record("a remark by another organisation", place, &[&other], &remark, &clean());
     day.record("a remark on another unit", Scope::Unit(unit(2)), &[&one], &remark, &clean());
-    let filed = Case {
-        category: 1,
-        state: CaseState::Filed as u8,
-        opened_by: Maybe(None),
-        deadline_ms: 0,
-        target: Maybe(None),
-        act: Maybe(None),
-        document: Digest([3; 32]),
-    };
+    let filed = Case { document: Digest([3; 32]), ..case_step(CaseState::Filed, None) };
     for number in 1..=257 {
         let due = up_to(256, number);
         day.record(&format!("case {number} of an observer"), Scope::Station(1), &[&observer], &filed, &due);

@@ -5,9 +5,9 @@ use super::{OPENS_MS, report, statement};
 use crate::day::counting::cells;
 use crate::day::{Day, Due, clean, flagged, refused, with_details};
 use crate::kit::*;
-use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
+use tamga_test_election::bodies::countersign;
 
 pub fn run(day: &mut Day) {
     open(day);
@@ -79,13 +79,7 @@ fn last_counter(day: &Day, station: u32) -> u64 {
 
 /// A remark about a unit that never opened does not enable anything at that unit.
 fn never(day: &mut Day) {
-    let remark = Countersign {
-        target: Maybe(None),
-        finding: CountersignFinding::NotPosted as u8,
-        lines: vec![],
-        counts: vec![],
-        photo: Maybe(None),
-    };
+    let remark = countersign(CountersignFinding::NotPosted);
     let place = Scope::Unit(unit(5));
     day.record("a remark about a unit that never opened", place, &[&record_key(2)], &remark, &clean());
     let offline = day.world.identification_with(5, 5, voter(5, 0), 0, vec![]);

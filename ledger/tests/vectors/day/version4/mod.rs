@@ -44,8 +44,7 @@ impl Day {
         voting::run(&mut day);
         counting::run(&mut day);
         releasing::run(&mut day);
-        assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
-        day
+        day.checked()
     }
 
     /// Runs routine steps of the test world, and adds their leaves. They must not set the time back or be stubs.

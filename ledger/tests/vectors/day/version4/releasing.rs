@@ -10,6 +10,7 @@ use crate::kit::*;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
+use tamga_test_election::bodies::case_step;
 
 pub(super) fn run(day: &mut Day) {
     first_release(day);
@@ -100,15 +101,7 @@ fn second_release(day: &mut Day) {
 
 fn seals(day: &mut Day) {
     day.world.time_ms = CLOSES_MS + 3 * DAY_MS;
-    let complaint = Case {
-        category: 1,
-        state: CaseState::Filed as u8,
-        opened_by: Maybe(None),
-        deadline_ms: 0,
-        target: Maybe(None),
-        act: Maybe(None),
-        document: Digest([4; 32]),
-    };
+    let complaint = Case { document: Digest([4; 32]), ..case_step(CaseState::Filed, None) };
     day.organisations("a complaint after its deadline", &[2], Scope::Election, &complaint, &flagged(&[73]));
     day.seal_4("the commission alone seals the results", &[1], Stage::Results, &refused(280));
     day.seal_4("the Results seal, after its deadline", &[1, 2], Stage::Results, &flagged(&[27, 74]));

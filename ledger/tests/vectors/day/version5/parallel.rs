@@ -30,8 +30,7 @@ impl Day {
         day.organisations("the sample's seed", &[2], Scope::Election, &reveal_sample(SEED), &clean());
         let annulment = legal_act("1", Issuer::Supreme, ActEffect::Annul);
         day.organisations("an act", &QUORUM, Scope::Station(1), &annulment, &refused(100));
-        assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
-        day
+        day.checked()
     }
 
     fn inbox<B: Body>(&mut self, what: &str, organisation: u32, station: u32, body: &B, due: &Due) {

@@ -15,6 +15,8 @@ use tamga_ledger::ids::{Digest, Maybe, Nonce, RecordId};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::summary::compute_territorial_table;
+use tamga_test_election::bodies::cluster_epoch;
+use tamga_test_election::bodies::custody_event;
 
 const ALL: Scope = Scope::Election;
 const HOUR_MS: u64 = 3_600_000;
@@ -37,8 +39,7 @@ impl Day {
         audit_paper(&mut day);
         day.seal_4("the Results seal", &[1, 2], Stage::Results, &clean());
         day.seal_4("the Archive seal", &[1, 2], Stage::Archive, &clean());
-        assert!(day.surprises.is_empty(), "{:#?}", day.surprises);
-        day
+        day.checked()
     }
 
     pub(in crate::day) fn last_id(&self) -> RecordId {
@@ -70,17 +71,7 @@ fn prepare() -> Day {
     ];
     day.organisations("a territorial key and two custodians", &[1, 2], ALL, &KeyRegistration { grants }, &clean());
     day.organisations("a revocation from the first round", &[4], ALL, &revocation, &clean());
-    let scanner = Custody {
-        item: EquipmentKind::Scanner as u8,
-        serial: "АСУ-8".to_owned(),
-        event: CustodyEvent::Enter as u8,
-        from: Maybe(None),
-        to: Maybe(None),
-        seals: Vec::new(),
-        checks: 0,
-        place: String::new(),
-        key: Maybe(None),
-    };
+    let scanner = custody_event(EquipmentKind::Scanner, "АСУ-8", CustodyEvent::Enter);
     day.record("a scanner enters the inventory", ALL, &[&key(710), &key(711)], &scanner, &clean());
     let no_scanner = UnitSetup { setup: Setup::NoScanner as u8 };
     day.organisations("a unit without a scanner", &[1], Scope::Unit(unit(8)), &no_scanner, &clean());
@@ -163,14 +154,7 @@ fn recover(day: &mut Day) {
     day.expect("a restored admission without a recovery", early, &refused(107));
 
     let head = day.world.state.head();
-    let epoch = Governance::ClusterEpoch {
-        number: day.world.state.nodes().cluster_epoch() + 1,
-        size: head.size.get(),
-        sha256: Digest(*head.roots.sha256.as_bytes()),
-        blake3: Digest(*head.roots.blake3.as_bytes()),
-        voters: vec![1, 2, 3],
-        learners: Vec::new(),
-    };
+    let epoch = cluster_epoch(day.world.state.nodes().cluster_epoch() + 1, &head, &[1, 2, 3], &[]);
     day.world.time_ms += 600_001;
     day.organisations("the cluster restarts", &QUORUM, ALL, &epoch, &clean());
     let restored = day.world.identification_with(1, 1, lost, Identification::RESTORED, vec![attestation]);
