@@ -1,20 +1,10 @@
 //! Runs `tamga analyse` on the guide's example and on a small ledger, and looks at the reports in a browser.
 
-use crate::cards::program;
-use serde_json::{Value, json};
-use std::path::{Path, PathBuf};
+use crate::prelude::*;
 use tamga_client::election::import::copies;
 use tamga_ledger::definition::{VisitorCounts, Visitors};
-use tamga_ledger::kinds::Basis;
-use tamga_ledger::trust::Trust;
-use tamga_tables::read::{Format, Table};
-use tamga_test_election::tools;
-use tamga_test_election::version_4::Plan4;
-use tamga_test_election::{NOON_MS, World, audited, copy, counted, sign_genesis, voter};
-use tamga_test_support::files::change_file;
-use tamga_test_support::files::flip_middle;
-use tamga_test_support::program::Program;
-use tempfile::TempDir;
+use tamga_tables::read::Table;
+use tamga_test_election::{NOON_MS, World, audited, copy, counted, sign_genesis};
 
 const GUIDE: &str = include_str!("../../docs/guides/analyse.md");
 const QUARTER_HOUR_MS: u64 = 15 * 60_000;

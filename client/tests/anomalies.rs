@@ -1,20 +1,9 @@
 //! Runs the anomaly report on the conformance vectors, read as JSON, whose ledger breaks every rule once. The expected
 //! groups are written out here with the vectors' own names and numbers, independently of the program's tables.
 
-use crate::common;
-use tamga_test_election::version_4::legal_act;
-
-use common::{CLOSES_MS, EMBARGO_MS, World, form, key, protocol, unit};
-use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
-use tamga_client::author::{IdentificationFacts, close_phase, phase};
+use crate::prelude::*;
 use tamga_client::report::{Anomalies, anomalies, unit_report};
 use tamga_ledger::audit::Auditor;
-use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::{ActEffect, Basis, Counters, Issuer, Phase};
-use tamga_ledger::record::Scope;
-use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::Verdict;
 
 /// Every group except the one for other refusals, with the vectors' names for its entries. `after-hours` and
 /// `late-protocol` are tested separately below.
@@ -316,13 +305,13 @@ fn unopened_and_offline_units_are_reported_and_long_lists_are_truncated() {
 
 #[test]
 fn every_backward_step_of_ledger_time_is_reported() {
-    let mut world = World::founded(0, common::Setting::version(3)).opened();
+    let mut world = World::founded(0, Setting::version(3)).opened();
     let start_ms = world.time_ms;
     let mut steps = Vec::new();
     for _ in 0..2 {
         for time_ms in [start_ms + 3_600_000, start_ms] {
             world.time_ms = time_ms;
-            common::phase_filler(&mut world, 1);
+            phase_filler(&mut world, 1);
         }
         steps.push((world.leaves.len() as u64 - 1, 3_600_000));
     }

@@ -1,10 +1,7 @@
 //! Tests `tamga ceremony`. Every figure has one source, and nothing is signed if two sources disagree.
 
-use crate::cards;
-
+use crate::prelude::*;
 use cards::Desk;
-use serde_json::json;
-use tamga_test_support::snapshot;
 
 /// Writes an edited copy of the `example-small` definition to this desk.
 fn definition(desk: &Desk, from: &str, to: &str) {
@@ -153,11 +150,11 @@ fn ceremony_folder_reports_its_stage_and_the_next_command() {
     std::fs::copy(desk.path("round/z.card.json"), desk.path("round/z (1).card.json")).unwrap();
     desk.run("ceremony draft round").snapshot(2);
     std::fs::remove_file(desk.path("round/z (1).card.json")).unwrap();
-    assert_eq!(step("draft", "tamga ceremony draft round")["organisations"], json!(cards::ORGANISATIONS));
+    assert_eq!(step("draft", "tamga ceremony draft round")["organisations"], json!(ORGANISATIONS));
     fine("ceremony draft round");
     let drafted = step("signatures", "tamga ceremony sign round");
     let id = drafted["election_id"].as_str().unwrap();
-    let keys = cards::ORGANISATIONS.map(|name| desk.keys(name));
+    let keys = ORGANISATIONS.map(|name| desk.keys(name));
     fine(&format!("ceremony sign round --id {id} --key {}", keys[1]));
     assert_eq!(step("signatures", "tamga ceremony sign")["missing"], json!(["cec", "observers"]));
     // Repeating the command with the same files gives the same draft, so the signature stays valid.
@@ -167,7 +164,7 @@ fn ceremony_folder_reports_its_stage_and_the_next_command() {
     // A signature over an earlier draft does not count.
     fine("ceremony draft round --rules 1");
     let drafted = step("signatures", "tamga ceremony sign");
-    assert_eq!(drafted["missing"], json!(cards::ORGANISATIONS));
+    assert_eq!(drafted["missing"], json!(ORGANISATIONS));
     let id = drafted["election_id"].as_str().unwrap();
     let signed = fine(&format!("ceremony sign round --id {id} --key {}", keys.join(" ")));
     snapshot::add("The last signature", signed.out.lines().find(|line| line.contains("genesis.cbor")).unwrap());

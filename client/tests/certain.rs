@@ -1,16 +1,8 @@
 //! Every output names the certain winners, and the units that keep the other seats open.
 
-use crate::cards::Desk;
-use crate::common::copy::files_in;
-use crate::doubts::SavedLedger;
-use crate::doubts::assert_says;
-use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use crate::prelude::*;
 use tamga_ledger::definition::Territory;
-use tamga_test_election::copy::write;
-use tamga_test_election::version_4::{Plan4, protocol_4};
-use tamga_test_election::{World, title};
-use tamga_test_support::program::repository_path;
+use tamga_test_election::World;
 
 impl SavedLedger {
     /// Runs a version 4 election in which only stations 1 and 2 have voters. Station 2 has four and files no protocol.

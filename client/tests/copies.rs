@@ -1,13 +1,10 @@
 //! Tables of protocols as people type them from paper, read for an election whose ballots are known.
 
-use crate::common::form;
+use crate::prelude::*;
 use tamga_client::author::DefinitionPlan;
 use tamga_client::election::import::{ImportError, TypedProtocols, copies, protocols};
-use tamga_ledger::definition::Definition;
-use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Candidate, Constituency, SeatRule, Station};
-use tamga_tables::read::{Format, Table};
-use tamga_test_election::title;
+use tamga_tables::read::Table;
 
 /// Defines one station in each of two constituencies. One name is on both ballots, at different positions.
 fn known_definition() -> Definition {
@@ -76,7 +73,7 @@ fn candidate_column_is_matched_by_name_to_each_stations_ballot() {
 
 #[test]
 fn invalid_ballots_are_found_under_the_heading_of_our_exports() {
-    for language in tamga_words::Language::ALL {
+    for language in Language::ALL {
         let headings = [language.say("Against all"), language.say("Invalid ballots")].join(";");
         let read = read_protocols(&format!("Station;Асанов Алмаз;Бекова Айнура;{headings}\n1;10;5;1;3\n")).unwrap();
         assert_eq!(counts(&read), [[10, 5, 1, 3]], "{headings}");

@@ -1,22 +1,14 @@
 //! Counts from a file, and the part that remembers what was committed.
 
-use crate::cards;
-use crate::common;
-
+use crate::prelude::*;
 use cards::Desk;
-use common::{World, seed, unit};
+use common::seed;
 use proptest::prelude::*;
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
-use tamga_client::counting::{
-    BATCHES_MAX, CountingError, CountsByConstituency, HolderList, Part, PartError, SealedPart, read_counts,
-};
-use tamga_ledger::commitment::{self, verify_opening};
-use tamga_ledger::definition::Definition;
-use tamga_ledger::ids::ElectionId;
+use tamga_client::counting::{BATCHES_MAX, CountingError, HolderList, PartError, SealedPart, read_counts};
+use tamga_ledger::commitment;
+use tamga_ledger::commitment::verify_opening;
 use tamga_ledger::kinds::BallotBatch;
-use tamga_platform::entropy::OsEntropy;
-use tamga_test_support::snapshot;
 
 static KNOWN: LazyLock<Definition> = LazyLock::new(|| World::newest().state.definition().as_ref().clone());
 const ELECTION: ElectionId = ElectionId([5; 32]);
@@ -93,8 +85,8 @@ fn committed_batch_cannot_be_committed_again_with_different_counts() {
 /// A desk with three holders, their keys and their list.
 fn with_holders() -> (Desk, [String; 3], HolderList) {
     let desk = Desk::new();
-    let keys = cards::ORGANISATIONS.map(|name| desk.keys(name));
-    for (name, key) in cards::ORGANISATIONS.iter().zip(&keys) {
+    let keys = ORGANISATIONS.map(|name| desk.keys(name));
+    for (name, key) in ORGANISATIONS.iter().zip(&keys) {
         desk.run(&format!("holders card --name {name} --key {key} --out {name}.holder")).ended_with(0);
     }
     desk.run("holders drill cec.holder university.holder observers.holder --out holders.json").ended_with(0);

@@ -1,27 +1,15 @@
 //! Tests what court bundles contain, what they never contain, and that no altered bundle verifies.
 
-use crate::common::{self, copy};
-use tamga_test_election::bodies::custody_event;
-
-use common::{ORGANISATIONS, World, key, phase_filler};
+use crate::prelude::*;
 use copy::{CheckpointArchive, MemoryCopy, large, publish, small};
-use std::collections::BTreeSet;
-use std::sync::OnceLock;
-use tamga_client::author::{Grant, archive_seal};
 use tamga_client::court::{BundleRequest, MakeError, court_page, describe_court_bundle, make};
-use tamga_client::evidence::Language;
-use tamga_client::source::Tree;
-use tamga_client::verify::{VerifiedSource, VerifyError, audit, cited_checkpoint, find_record, last_sequence};
+use tamga_client::verify::{cited_checkpoint, find_record, last_sequence};
 use tamga_ledger::court::{CourtBundle, CourtError, Subject, TEXT_BYTES_MAX};
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::{ElectionId, KeyId, Maybe, RecordId};
-use tamga_ledger::kinds::{
-    Basis, CHECKS_ALL, Custody, CustodyEvent, EquipmentKind, HolderClass, KeyRevocation, Kind, RotationReason,
-};
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::sign::public_key;
-use tamga_ledger::tree::{Blake3Tree, LeafIndex, SeveralProof, Sha256Tree, TileHashReader, TilePath};
-use tamga_ledger::verdict::Refusal;
+use tamga_ledger::entry::Payload;
+use tamga_ledger::ids::{KeyId, Maybe};
+use tamga_ledger::kinds::{CHECKS_ALL, Custody, CustodyEvent, EquipmentKind, KeyRevocation};
+use tamga_ledger::tree::{Blake3Tree, SeveralProof, Sha256Tree, TileHashReader, TilePath};
+use tamga_test_election::bodies::custody_event;
 
 fn election() -> &'static MemoryCopy {
     static COPY: OnceLock<MemoryCopy> = OnceLock::new();
@@ -256,7 +244,7 @@ fn station_bundle_includes_the_custody_history_of_its_equipment() {
     world.open_polls();
     happens(&mut world, "D-1", CustodyEvent::Check, Scope::Election, None);
     happens(&mut world, "D-2", CustodyEvent::Check, Scope::Election, None);
-    happens(&mut world, "D-1", CustodyEvent::Deploy, Scope::Unit(common::unit(1)), None);
+    happens(&mut world, "D-1", CustodyEvent::Deploy, Scope::Unit(unit(1)), None);
     let voted = world.identify(1, "10000000000001");
     world.accept(voted);
     happens(&mut world, "D-1", CustodyEvent::TakeBack, Scope::Election, None);
@@ -405,10 +393,10 @@ fn figures_are_labelled_with_candidates_only_if_they_match_the_ballot() {
     let published = CheckpointArchive::new();
     world.open_polls();
     world.vote_and_count();
-    let (mut short, _) = common::protocol(&world, 1, Basis::Hand);
+    let (mut short, _) = protocol(&world, 1, Basis::Hand);
     short.counts = vec![7, 8, 9];
     let [chair, secretary] = World::members(1);
-    let short = world.scribe.write(Scope::Unit(common::unit(1)), &[&chair, &secretary], &short).unwrap();
+    let short = world.scribe.write(Scope::Unit(unit(1)), &[&chair, &secretary], &short).unwrap();
     world.refuse(short, Refusal::ContentInvalid);
     let copy = MemoryCopy::new(&world, &published);
     let bundle = bundle(&copy, Subject::Station(1), "");
@@ -424,10 +412,10 @@ fn court_report_claims_no_signatures_for_a_stub() {
     world.open_polls();
     world.vote();
     world.count_and_close();
-    let (body, _) = common::protocol(&world, 1, Basis::Hand);
+    let (body, _) = protocol(&world, 1, Basis::Hand);
     let [chair, secretary] = World::members(1);
-    let unit = common::unit(1);
-    let early = world.scribe.protocol(&[&chair, &secretary], unit, &common::form(), &body, None).unwrap();
+    let unit = unit(1);
+    let early = world.scribe.protocol(&[&chair, &secretary], unit, &form(), &body, None).unwrap();
     world.refuse(early, Refusal::Embargo);
     let hidden = world.leaves[world.leaves.len() - 1].id;
     let shown = world.leaves[world.leaves.len() - 2].id;

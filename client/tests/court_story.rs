@@ -1,20 +1,11 @@
 //! Tests the first sheet of the court's report: what it says from the file alone, and what it adds from the ledger.
 
-use crate::cards::{Desk, Ran};
-use crate::doubts::assert_says;
-use serde_json::{Value, json};
-use std::path::Path;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{
-    self, ActEffect, AuditCount, AuditPlan, AuditSeed, Basis, CaseState, Issuer, Protocol, ProtocolBasis, Stage,
-};
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
+use tamga_ledger::kinds;
+use tamga_ledger::kinds::{CaseState, ProtocolBasis};
 use tamga_test_election::bodies::case_step;
 use tamga_test_election::counted::opening;
-use tamga_test_election::tools;
-use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
-use tamga_test_election::{World, unit, voter};
-use tamga_test_support::program::Program;
+use tamga_test_election::{World, unit};
 
 /// A counted presidential election with three stations, whose scanners read every ballot as a vote for candidate 1.
 struct Case {
@@ -222,8 +213,8 @@ fn the_ledger_reveals_an_annulment_that_was_left_out() {
     let path = case.desk.path("bundle");
     let mut bundle = tamga_ledger::court::CourtBundle::from_bytes(&std::fs::read(&path).unwrap()).unwrap();
     let act = bundle.items.pop().unwrap().leaf;
-    let source = DirectorySource::new(std::sync::Arc::new(tamga_platform::disk::OsDisk), &case.desk.path("copy"));
-    let opened = tamga_client::verify::VerifiedSource::open(&source, &case.world.state.election_id()).unwrap();
+    let source = DirectorySource::new(Arc::new(OsDisk), &case.desk.path("copy"));
+    let opened = VerifiedSource::open(&source, &case.world.state.election_id()).unwrap();
     let leaves: Vec<_> = bundle.items.iter().map(|item| item.leaf).collect();
     let files = opened.files;
     let size = opened.size();

@@ -1,14 +1,10 @@
 //! Tests election files: the shipped ones are valid, and all errors in a definition are reported at once.
 
-use crate::cards::program;
 use crate::legal_choices::MainFile;
-use serde_json::{Value, json};
-use std::path::Path;
-use tamga_client::election::{DefinitionSource, ElectionFile, shipped_elections};
-use tamga_ledger::definition::Definition;
+use crate::prelude::*;
+use tamga_client::election::{ElectionFile, shipped_elections};
 use tamga_ledger::kinds::{Candidate, Station};
-use tamga_tables::write::{Table, workbook};
-use tamga_test_support::snapshot;
+use tamga_tables::write::workbook;
 use tamga_words::Language;
 
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/data/elections/");

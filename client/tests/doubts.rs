@@ -1,14 +1,12 @@
 //! The reading commands warn of doubtful outcomes, follow confirmations, and report what no verdict flags.
 
-use crate::cards::{Desk, Ran};
-use serde_json::{Value, json};
+use crate::prelude::*;
 use tamga_ledger::definition::StationLimits;
-use tamga_ledger::kinds::{ActEffect, Basis, Election, Stage};
+use tamga_ledger::kinds::Election;
 use tamga_test_election::doubts::{
     confirm, correct_with_surplus_keys, count, file_copy, presidential_plan, version_3_without_voters, vote,
 };
 use tamga_test_election::version_2::election_under;
-use tamga_test_election::version_4::Plan4;
 use tamga_test_election::{World, unit};
 
 const WARNING: &str = "Warning: this outcome is doubtful";
@@ -38,7 +36,7 @@ impl SavedLedger {
     }
 
     /// Saves the ledger of a world that the client's record builders have written.
-    pub(crate) fn from_world(world: &crate::common::World) -> Self {
+    pub(crate) fn from_world(world: &common::World) -> Self {
         let desk = Desk::new();
         world.save_copy(&desk.path("copy"));
         Self { desk, genesis: world.scribe.election().to_string() }

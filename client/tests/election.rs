@@ -1,20 +1,12 @@
 //! A tiny election through the ledger's rules, written by the client's builders only.
 
-use crate::common;
-
-use common::{Setting, World, counted, form, home, key, protocol, unit};
-use tamga_client::author::{
-    AuthorError, GenesisDraft, IdentificationFacts, Lack, Mode, admitted_root, archive_seal, lacking, phase,
-    voting_seal,
-};
-use tamga_client::counting::{Part, PartError};
-use tamga_client::registry::RegistryAdapter as _;
-use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::{Basis, Phase, Stage};
+use crate::prelude::*;
+use common::{counted, home};
+use tamga_client::author::{AuthorError, GenesisDraft, Lack, Mode, admitted_root, lacking, voting_seal};
+use tamga_client::counting::PartError;
 use tamga_ledger::submission::{Rejection, authenticate};
 use tamga_ledger::tally::{Seats, tally};
-use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
-use tamga_platform::entropy::SeededEntropy;
+use tamga_ledger::verdict::{Flag, FlagCode};
 
 #[test]
 fn the_whole_election_is_accepted_and_the_tally_is_what_was_counted() {
@@ -120,9 +112,9 @@ fn counts_stay_hidden_until_the_embargo_ends_and_small_cells_for_ever() {
     let (body, _) = protocol(&world, 1, Basis::Hand);
     let early = world.scribe.protocol(&[&chair, &secretary], unit(1), &form(), &body, None).unwrap();
     world.refuse(early, Refusal::Embargo);
-    let stub = tamga_ledger::entry::Entry::from_bytes(&world.leaves.last().unwrap().entry).unwrap();
+    let stub = Entry::from_bytes(&world.leaves.last().unwrap().entry).unwrap();
     assert!(matches!(stub.payload, tamga_ledger::entry::Payload::Stub(_)), "counts may not stand in the entry");
-    world.time_ms = common::EMBARGO_MS;
+    world.time_ms = EMBARGO_MS;
     let [chair, secretary] = World::members(4);
     let small = builders[&4].opening(home(4).unwrap()).unwrap();
     let small = world.scribe.own_opening(&[&chair, &secretary], unit(4), &small).unwrap();
@@ -162,7 +154,7 @@ fn device_does_not_sign_a_protocol_that_breaks_a_hard_relation() {
     let mut world = World::version_1().opened();
     world.vote();
     let _ = world.count_and_close();
-    world.time_ms = common::EMBARGO_MS;
+    world.time_ms = EMBARGO_MS;
     let [chair, secretary] = World::members(1);
     let (mut body, _) = protocol(&world, 1, Basis::Hand);
     body.lines[4].value += 1;

@@ -1,21 +1,14 @@
 //! A unit's evening on its pages while offline. Typed input is never lost, and each page says what comes next.
 
-use crate::common::pages::{Browser, field_value, serve, signatures};
-use crate::common::{CLOSES_MS, OPENS_MS, ROLL, Setting, World, key, unit};
-use std::net::TcpListener;
+use crate::common::OPENS_MS;
+use crate::common::pages::{field_value, serve, signatures};
+use crate::prelude::*;
 use std::ops::Deref;
-use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::registry::{CommissionKey, RegistryKey, TagKeys};
 use tamga_client::station::{Desk, DeskPlan, OfflineVoterList};
 use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
-use tamga_ledger::definition::Definition;
 use tamga_platform::clock::ManualClock;
-use tamga_platform::disk::MemDisk;
-use tamga_platform::entropy::OsEntropy;
 use tamga_test_support::pages::snapshot_element;
-use tamga_test_support::snapshot;
-use tempfile::TempDir;
 
 const OPTIONS: DeviceOptions = DeviceOptions {
     deadline: Duration::from_millis(100),
@@ -67,7 +60,7 @@ impl StationBrowser {
             clock: Arc::<ManualClock>::clone(&clock),
             entropy: Arc::new(OsEntropy),
         };
-        let desk = Desk::open(std::path::Path::new("/station"), plan).unwrap();
+        let desk = Desk::open(Path::new("/station"), plan).unwrap();
         let (host, keys) = serve(desk, &["chair", "secretary", "member"]).await;
         Self { clock, browser: Browser::open(&host).await, _silent: silent, _keys: keys }
     }

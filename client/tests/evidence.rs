@@ -1,19 +1,14 @@
 //! Tests that the description of an evidence file claims no more than the file proves.
 
 use crate::common::copy::{CheckpointArchive, MemoryCopy};
-use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, World, key};
 use crate::monitor::decide;
+use crate::prelude::*;
 use tamga_client::author::node_rotate_keys;
-use tamga_client::evidence::{Language, SourceCopy, describe_evidence};
+use tamga_client::evidence::{SourceCopy, describe_evidence};
 use tamga_client::source::LedgerFiles;
-use tamga_ledger::entry::Entry;
-use tamga_ledger::evidence::{Claim, Entries, Evidence, EvidenceKind};
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{NodeKeys, RotationReason};
-use tamga_ledger::promise::{Judgement, Promise};
-use tamga_ledger::sign::public_key;
-use tamga_ledger::tree::LeafIndex;
+use tamga_ledger::evidence::EvidenceKind;
+use tamga_ledger::kinds::NodeKeys;
+use tamga_ledger::promise::Judgement;
 
 /// After a recovery, another record may occupy a leaf that an honest node had confirmed.
 #[test]

@@ -1,16 +1,8 @@
 //! Tests the exports that other programs read: NIST SP 1500-100 results and CSV tables.
 
-use crate::common;
-
-use common::{EMBARGO_MS, World, form, key, protocol, unit};
-use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use crate::prelude::*;
 use tamga_client::report::{Stamp, nist_report, no_formula, result_tables, tables};
-use tamga_client::verify::{ActSubject, ActView, ResultsView, results};
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct};
-use tamga_ledger::record::Scope;
-use tamga_tables::write::{Form, Table};
+use tamga_client::verify::{ActSubject, ActView, ResultsView};
 use tamga_words::Language;
 
 pub(crate) fn stamp(world: &World) -> Stamp {
@@ -247,7 +239,7 @@ fn exports_name_no_winner_during_a_recount() {
     let copy = folder.path().to_str().unwrap();
     let genesis = world.scribe.election().to_string();
     let asked = ["results", copy, "--genesis", &genesis, "--constituency", "1"];
-    let printed = crate::cards::program().args(asked).run_blocking().out;
+    let printed = program().args(asked).run_blocking().out;
     assert!(
         printed.contains("a recount is under way in 1/1, so no winners can be named yet") && !printed.contains("* "),
         "{printed}"

@@ -2,21 +2,14 @@
 //!
 //! The expected figures come from the planted ones, never from the assessment. `TAMGA_SEED` selects other figures.
 
-use crate::common::pages::Browser;
-use crate::doubts::{SavedLedger, assert_says};
-use serde_json::{Value, json};
+use crate::prelude::*;
 use tamga_ledger::definition::Territory;
-use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, Basis, Protocol};
-use tamga_ledger::record::Scope;
-use tamga_ledger::trust::Trust;
-use tamga_platform::entropy::{SeededEntropy, random_bytes};
+use tamga_platform::entropy::random_bytes;
 use tamga_site::PublishedState;
 use tamga_site::view::Views;
 use tamga_test_election::counted::opening;
 use tamga_test_election::doubts::{confirm, file_copy};
-use tamga_test_election::version_4::{Plan4, protocol_4};
-use tamga_test_election::{EMBARGO_MS, World, sign_genesis, title, unit, voter};
-use tamga_test_support::pages::PageClient;
+use tamga_test_election::{EMBARGO_MS, World, sign_genesis, unit};
 
 /// Words that no output may contain on an honest day.
 const ALARMS: [&str; 7] =

@@ -1,18 +1,14 @@
 //! Founding under rules version 5: stations' limits, warnings about earlier versions, and the second round.
 
-use crate::cards::{Desk, Ran};
 use crate::legal_choices::{
     assert_one_error, assert_prints, first_round_of, read_folder, real, save_ledger, shipped_text,
 };
-use serde_json::json;
-use tamga_client::election::ElectionPlan;
+use crate::prelude::*;
 use tamga_ledger::definition::{AgainstAllOption, StationLimits, TieRule};
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{ActEffect, HolderClass, Issuer, KeyRegistration, Kind};
-use tamga_ledger::record::Scope;
-use tamga_test_election::version_4::{Plan4, legal_act, member_kinds, members, replacement};
+use tamga_ledger::kinds::KeyRegistration;
+use tamga_test_election::version_4::{member_kinds, replacement};
 use tamga_test_election::{World, id, key, unit};
-use tamga_test_support::snapshot;
 
 const SMALL: &str = "example-president-small-v5";
 

@@ -7,30 +7,18 @@
 
 #![allow(clippy::unwrap_used, unreachable_pub, reason = "a test")]
 
-use crate::common::{self, copy};
-#[path = "../../fuzz/src/targets.rs"]
-mod targets;
-
-use common::{ORGANISATIONS, World, phase_filler};
-use serde_json::Value;
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
-use tamga_client::counting::{Opening, Part};
+use crate::prelude::*;
+use tamga_client::counting::Opening;
 use tamga_client::court::{BundleRequest, make};
-use tamga_client::registry::{CommissionKey, ImportedRoll, RegistryKey, TagKeys};
-use tamga_client::verify::VerifiedSource;
+use tamga_client::registry::ImportedRoll;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts};
 use tamga_ledger::court::Subject;
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::evidence::{Claim, Entries, Evidence};
-use tamga_ledger::ids::{ElectionId, RecordId};
-use tamga_ledger::kinds::Basis;
-use tamga_ledger::promise::{Judgement, Promise};
-use tamga_ledger::record::UnitId;
-use tamga_ledger::submission::Submission;
-use tamga_ledger::tree::{LeafHashes, LeafIndex, TwinFrontier, encode_bundle};
-use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_ledger::entry::Payload;
+use tamga_ledger::promise::Judgement;
+use tamga_ledger::tree::{LeafHashes, TwinFrontier, encode_bundle};
 use targets::{TARGETS, run};
+#[path = "../../fuzz/src/targets.rs"]
+mod targets;
 
 type Seeds = BTreeMap<&'static str, Vec<Vec<u8>>>;
 
@@ -136,7 +124,7 @@ fn generate_seeds() -> Seeds {
         twin.to_bytes()
     });
     seeds.insert("frontier", frontiers.collect());
-    let state = tamga_ledger::state::State::empty();
+    let state = State::empty();
     let step = state.save(&tamga_ledger::state_cache::Mark::new(), None);
     let head = step.head.unwrap();
     seeds.insert("saved", vec![[&(head.len() as u16).to_be_bytes()[..], &head, &step.append].concat()]);

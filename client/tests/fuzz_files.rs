@@ -2,16 +2,11 @@
 //! have a checksum, so each test builds its own input instead of using the seeds in `fuzz/seeds`.
 
 use crate::fuzz::assert_survives_mutations;
+use crate::prelude::*;
 use ed25519_dalek::SigningKey;
-use std::sync::Arc;
 use tamga_analysis::Sample;
-use tamga_client::author::{Draft, DraftSet, RecordBuilder, record_in_words};
-use tamga_client::counting::{AuditCode, UnitSeed};
+use tamga_client::author::record_in_words;
 use tamga_commission::service::MemberTable;
-use tamga_ledger::ids::{Digest, ElectionId};
-use tamga_ledger::kinds::ClosureReason;
-use tamga_ledger::record::{Record, UnitId};
-use tamga_platform::entropy::OsEntropy;
 use tamga_station::StationCard;
 use tamga_station::enrolment::{
     EnrolmentCode, EnrolmentRequest, FormCode, RequestedMember, Role, Seat, SignedMessage, StationCall,

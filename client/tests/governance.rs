@@ -1,17 +1,9 @@
 //! Tests that `tamga governance draft` reports what the ledger would refuse before anyone signs.
 
-use crate::cards;
-use crate::common;
-use crate::doubts::SavedLedger;
 use crate::monitor::decide;
-
+use crate::prelude::*;
 use cards::Ran;
-use common::{ORGANISATIONS, Setting, World};
 use sha2::{Digest as _, Sha256};
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::Governance;
-use tamga_test_support::program::{Program, repository_path};
-use tamga_test_support::snapshot;
 
 impl SavedLedger {
     fn finished(rules: u32) -> Self {

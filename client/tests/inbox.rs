@@ -1,11 +1,7 @@
 //! Tests the commands that create and manage an inbox, and the pages of its typists and coordinators.
 
-use crate::cards::program;
-use serde_json::{Value, json};
+use crate::prelude::*;
 use std::fs;
-use tamga_test_election::tools;
-use tamga_test_support::program::{Program, repository_path};
-use tempfile::TempDir;
 
 const CREATE: &str = "inbox create inbox --stations stations.csv --candidates candidates.csv --day 2027-01-24";
 

@@ -1,17 +1,8 @@
 //! Tests the translations of the monitor and of commands that need no ledger. The other commands are tested in `cli`.
 
-use crate::common::{self};
-
-use crate::cards::program;
-use common::World;
+use crate::prelude::*;
 use ed25519_dalek::SigningKey;
-use std::path::Path;
-use std::sync::Arc;
-use tamga_client::author::{RecordBuilder, record_in_words};
-use tamga_client::evidence::Language;
-use tamga_ledger::kinds::ClosureReason;
-use tamga_ledger::record::UnitId;
-use tamga_platform::entropy::OsEntropy;
+use tamga_client::author::record_in_words;
 
 /// Runs the program, and returns its output and exit code.
 fn run_for_text(arguments: &[&str]) -> (String, Option<i32>) {
@@ -207,7 +198,7 @@ fn input_errors_are_translated_but_json_errors_stay_in_english() {
     for case in cases {
         let command = case.command;
         let (json, status) = run_for_text(&[command, &["--json"]].concat());
-        let failure: serde_json::Value = serde_json::from_str(&json).unwrap();
+        let failure: Value = serde_json::from_str(&json).unwrap();
         assert_eq!((&failure["outcome"], status), (&"unchecked".into(), Some(2)), "{json}");
         assert_eq!(failure["code"], case.code, "{json}");
         assert!(failure["error"].as_str().unwrap().contains(case.error), "{json}");

@@ -1,23 +1,14 @@
 //! Election files of rules version 4: legal choices, territories, imports, the founders' text and the second round.
 
-use crate::cards::Desk;
 pub(crate) use crate::cards::assert_prints;
-use crate::common::mirror::StoreSource;
-use serde_json::Value;
-use std::collections::BTreeMap;
+use crate::prelude::*;
 use tamga_client::author::check_protocol;
-use tamga_client::election::{DefinitionFolder, DefinitionSource, ElectionPlan, shipped_election};
-use tamga_client::source::download;
+use tamga_client::election::{DefinitionFolder, DefinitionSource, shipped_election};
 use tamga_ledger::codec;
 use tamga_ledger::definition::*;
-use tamga_ledger::kinds::{HolderClass, KeyRevocation, Kind, RotationReason};
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::submission::Submission;
-use tamga_ledger::trust::Trust;
-use tamga_platform::disk::OsDisk;
-use tamga_test_election::version_4::{Plan4, protocol_4};
-use tamga_test_election::{self as kit, World};
-use tamga_test_support::snapshot;
+use tamga_ledger::kinds::KeyRevocation;
+use tamga_test_election as kit;
+use tamga_test_election::World;
 
 const SMALL: &str = "example-president-small";
 
@@ -228,10 +219,8 @@ pub(crate) fn first_round_of(plan: Plan4, against_all: AgainstAllOption) -> (Pla
     plan.founding.opens_ms = kit::NOON_MS - 60_000;
     plan.founding.stations.truncate(2);
     plan.extra.without_scanner = vec![UnitId { station: 2, unit: 2 }];
-    plan.extra.territories = vec![
-        Territory::new(1, 0, kit::title("region"), vec![1]),
-        Territory::new(2, 1, kit::title("district"), vec![2]),
-    ];
+    plan.extra.territories =
+        vec![Territory::new(1, 0, title("region"), vec![1]), Territory::new(2, 1, title("district"), vec![2])];
     let choices = plan.choices();
     choices.visitors = Visitors::Everybody;
     choices.second_round.against_all = against_all;
@@ -335,7 +324,7 @@ fn an_audit_of_both_rounds_reports_a_revocation_that_was_not_copied() {
 
     // A folder cannot take records, but the command has signed and saved them by then.
     std::fs::create_dir(desk.path("keys")).unwrap();
-    tamga_keys::write_key(&OsDisk, &desk.path("keys"), tamga_keys::Purpose::Record, &kit::record_key(4), None).unwrap();
+    tamga_keys::write_key(&OsDisk, &desk.path("keys"), tamga_keys::Purpose::Record, &record_key(4), None).unwrap();
     let copy = ["election", "copy-revocations", "second", "first", "--genesis", &id, "--key", "keys/record.key"];
     let copied = desk.tamga(&[&copy[..], &["--records", "copies", "--sequence", "500"]].concat());
     let saved = std::fs::read(desk.path("copies")).unwrap_or_else(|_| panic!("{copied:?}"));

@@ -38,6 +38,7 @@ mod monitor;
 mod nist;
 mod paper_audit;
 mod parallel_readers;
+mod prelude;
 mod programs;
 mod protocols;
 mod published_readers;

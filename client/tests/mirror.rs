@@ -1,29 +1,18 @@
 //! Tests mirrors: creating and updating them, crashing at every disk operation, and feeding them false data.
 
-use crate::common::{self, mirror as store};
-use tamga_test_support::files::change_file;
-
-use common::copy::{files_in, publish};
-use common::{ORGANISATIONS, World, key, phase_filler};
+use crate::prelude::*;
+use common::copy::publish;
 use rayon::iter::{IntoParallelRefIterator as _, ParallelIterator as _};
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use store::StoreSource;
-use tamga_client::author::{archive_seal, results_seal};
-use tamga_client::evidence::Language;
+use tamga_client::author::results_seal;
 use tamga_client::mirror::{Mirror, MirrorError, Update};
 use tamga_client::report::{Stamp, all_result_tables};
 use tamga_client::site::MirrorSite;
-use tamga_client::source::{DirectorySource, FetchOutcome, Resource, Source, SourceError, Tree, download};
-use tamga_client::verify::{CertainView, FailureKind, VerifiedSource, audit, results};
+use tamga_client::source::DirectorySource;
+use tamga_client::verify::{CertainView, FailureKind};
 use tamga_ledger::audit::Report;
-use tamga_ledger::ids::{Digest, ElectionId, RecordId};
-use tamga_ledger::tree::{LeafIndex, TileKind, TilePath, TreeSize};
-use tamga_platform::disk::{Disk, MemDisk, OsDisk, PublicDisk};
+use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
+use tamga_platform::disk::{Disk, PublicDisk};
 use tamga_platform::failing_disk::FailingDisk;
-use tamga_tables::write::Form;
-use tempfile::TempDir;
 
 /// One election at three points: within a bundle, later in the same bundle, and sealed several bundles later.
 struct LedgerSnapshots {
@@ -163,7 +152,7 @@ fn mirror_command_adds_the_allocators_missing_settings_and_keeps_its_process() {
     let days = days();
     let place = TestMirror::new(days.election);
     place.update(&days.moments[0]).unwrap();
-    let mut mirror = crate::cards::program()
+    let mut mirror = program()
         .command()
         .args(["--json", "mirror", "mirror", "second", "--every", "60", "--genesis", &days.election.to_string()])
         .current_dir(place.root.path())
@@ -284,7 +273,7 @@ fn incrementally_updated_mirror_matches_one_built_from_scratch() {
         assert_eq!(admitted(&old), admitted(&new));
         assert_eq!(admitted(&old).is_empty(), !source.confidential_public);
         if let Some(summary) = old.get("api/v1/admitted") {
-            let summary: serde_json::Value = serde_json::from_slice(summary).unwrap();
+            let summary: Value = serde_json::from_slice(summary).unwrap();
             assert!(summary["seal"].is_u64() && summary["count"].as_u64() > Some(0), "{summary}");
         }
     }

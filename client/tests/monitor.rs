@@ -1,31 +1,17 @@
 //! Tests the monitor. It stays silent while all sources are honest, and raises an alarm with an evidence file
 //! otherwise.
 
-use crate::common::{self, mirror};
-use tamga_test_support::files::walk;
-
-use common::{ORGANISATIONS, World, key, phase_filler};
-use mirror::StoreSource;
-use std::path::Path;
-use std::sync::{Arc, Mutex};
-use tamga_client::author::{RecordBuilder, node_rotate_keys, phase};
+use crate::prelude::*;
+use std::sync::Mutex;
+use tamga_client::author::node_rotate_keys;
 use tamga_client::device::{PromiseBook, SubmitOutcome};
 use tamga_client::monitor::{Alarm, AlarmKind, Event, Monitor, MonitorError, MonitorOptions, Round};
-use tamga_client::source::{FetchOutcome, Resource, Source, SourceError, Tree};
-use tamga_ledger::evidence::{Evidence, EvidenceKind, VerifiedEvidence};
+use tamga_ledger::evidence::{EvidenceKind, VerifiedEvidence};
 use tamga_ledger::history::History;
-use tamga_ledger::ids::{Nonce, RecordId};
-use tamga_ledger::kinds::{Governance, NodeKeys, Phase, RotationReason};
+use tamga_ledger::ids::Nonce;
+use tamga_ledger::kinds::NodeKeys;
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
-use tamga_ledger::promise::Promise;
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::sign::public_key;
-use tamga_ledger::submission::Submission;
-use tamga_ledger::tree::LeafIndex;
-use tamga_ledger::verdict::Refusal;
-use tamga_platform::disk::OsDisk;
-use tamga_platform::entropy::SeededEntropy;
-use tempfile::TempDir;
+use tamga_test_support::files::walk;
 
 /// The ways in which a test server can behave.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -340,7 +326,7 @@ fn two_drafts_with_one_sequence_number_raise_no_alarm() {
     // Somebody else of the same commission drafts from the same published state.
     let other = RecordBuilder::new(*world.scribe.election(), Arc::new(SeededEntropy::new(9)));
     let [chair, secretary] = World::members(1);
-    let draft = other.phase(&[&chair, &secretary], common::unit(1), &phase(Phase::Balance)).unwrap();
+    let draft = other.phase(&[&chair, &secretary], unit(1), &phase(Phase::Balance)).unwrap();
     world.refuse(draft, Refusal::SequenceUsed);
     let server = Server::new("one", &world);
     let watch = Watch::new(&[&server]);

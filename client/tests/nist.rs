@@ -1,14 +1,9 @@
 //! Validates NIST SP 1500-100 results against the standard's schema.
 
-use crate::common;
 use crate::exports::stamp;
-use tamga_test_election::tools::data_path;
-
-use common::World;
-use serde_json::Value;
-use std::path::{Path, PathBuf};
+use crate::prelude::*;
 use tamga_client::report::nist_report;
-use tamga_client::verify::results;
+use tamga_test_election::tools::data_path;
 
 fn report(world: &World) -> Value {
     let state = &world.state;

@@ -3,19 +3,15 @@
 mod acts;
 mod method;
 
-use crate::cards::{Desk, Ran, assert_prints};
-use serde_json::Value;
-use tamga_client::counting::{AuditCode, CountsByConstituency, UnitSeed, hide_cells};
+use crate::prelude::*;
+use tamga_client::counting::hide_cells;
 use tamga_ledger::definition::{AgainstAllRule, Base, CancelledLimit, StruckVotes};
-use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, AuditSeed, BallotCondition, Issuer, Protocol};
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_paper_audit::{ConstituencyAudit, Decision, Finding, remaining_units, status};
+use tamga_ledger::kinds::BallotCondition;
+use tamga_paper_audit::{ConstituencyAudit, Finding, remaining_units};
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_test_election::tools::checker_python;
-use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
 use tamga_test_election::{World, unit};
-use tamga_test_support::program::{Program, repository_path};
 
 const STATIONS: u32 = 24;
 const REPORTED: [u64; 5] = [10, 1, 1, 0, 0];

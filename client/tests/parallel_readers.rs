@@ -1,10 +1,8 @@
 //! The reading commands mark a parallel count as unofficial, name no winner, and carry its differences and photographs.
 
-use crate::doubts::{SavedLedger, assert_says};
-use serde_json::json;
+use crate::prelude::*;
 use tamga_ledger::documents::Document;
 use tamga_ledger::kinds::Takedown;
-use tamga_ledger::record::Scope;
 use tamga_test_election::parallel::plan;
 use tamga_test_election::{EMBARGO_MS, World};
 

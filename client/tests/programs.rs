@@ -1,18 +1,12 @@
 //! Under rules version 2, an audit lists the program that each node claims to run.
 
-use crate::common;
-
-use common::{ORGANISATIONS, World, key};
-use tamga_client::evidence::Language;
+use crate::prelude::*;
 use tamga_client::report::audit::program_word;
 use tamga_client::report::programs;
-use tamga_ledger::ids::{Digest, ElectionId, Maybe, Nonce};
+use tamga_ledger::ids::{Maybe, Nonce};
 use tamga_ledger::judge::IntegrationOutcome;
-use tamga_ledger::kinds::{Body as _, Election, Governance, Statement, Topic};
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::state::State;
-use tamga_ledger::submission::{Submission, authenticate};
-use tamga_ledger::verdict::Verdict;
+use tamga_ledger::kinds::{Election, Statement, Topic};
+use tamga_ledger::submission::authenticate;
 
 fn submit(state: &mut State, election: &ElectionId, submission: Submission) {
     let authentic = authenticate(&submission.to_bytes(), election, state).unwrap();

@@ -1,12 +1,10 @@
 //! Runs `tamga protocols check` on the shipped tables and on faulty ones.
 
-use crate::cards::program;
-use serde_json::{Value, json};
+use crate::prelude::*;
 use std::fmt::Write as _;
-use std::path::Path;
 use tamga_client::election::{FormFile, shipped_form};
 use tamga_client::protocols::{CheckError, CheckReport, Mapping, TableFinding, Unlikely, check};
-use tamga_tables::read::{Column, Format, ImportPlan, Table};
+use tamga_tables::read::{Column, ImportPlan, Table};
 
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/data/");
 

@@ -1,11 +1,8 @@
 //! Reads a ledger of protocols, and each counting rule, through commands, exports, mirrors and court reports.
 
-use crate::doubts::{SavedLedger, assert_says};
-use serde_json::{Value, json};
-use std::path::Path;
+use crate::prelude::*;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::{BallotNumbers, CountingRule, LinkedLedger};
-use tamga_ledger::kinds::{Basis, Protocol};
 use tamga_test_election::protocols::ProtocolsPlan;
 
 const NOTICE: &str = "never silently changed";

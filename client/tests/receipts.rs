@@ -1,20 +1,12 @@
 //! Tests the files that people present as receipts: intact, altered by an email program, from another election, or not
 //! receipts at all.
 
-use crate::common::{self};
-
+use crate::prelude::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use common::World;
-use serde_json::{Value, json};
-use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
 use tamga_client::verify::{NoReceipt, ProofBundle, ProofFile, TransitChange, read_proof};
-use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::Kind;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::summary::paper_code;
-use tempfile::TempDir;
 
 /// A folder with a copy of a ledger and the proofs of one entry: `bundle`, `leaf.tlog-proof`.
 struct Proofs {
@@ -66,7 +58,7 @@ impl Proofs {
 }
 
 fn tamga(arguments: &[&str], election: &str) -> (i32, Value) {
-    crate::cards::program().arg("--json").args(arguments).args(["--genesis", election]).run_blocking().code_and_json()
+    program().arg("--json").args(arguments).args(["--genesis", election]).run_blocking().code_and_json()
 }
 
 fn verify(path: &Path) -> (i32, Value) {

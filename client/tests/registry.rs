@@ -1,12 +1,7 @@
 //! The roll from a file, and voter tags.
 
-use crate::common;
-
-use tamga_client::registry::{
-    CommissionKey, FAULTS_LISTED_MAX, FileRegistry, RegistryAdapter as _, RegistryKey, RollFileError, TagKeys,
-};
-use tamga_ledger::ids::ElectionId;
-use tamga_tables::read::Format;
+use crate::prelude::*;
+use tamga_client::registry::{FAULTS_LISTED_MAX, FileRegistry, RollFileError};
 
 fn keys(election: u8, registry: u8, commission: u8) -> TagKeys {
     let registry = RegistryKey::new([registry; 32]);
@@ -109,7 +104,7 @@ fn unusable_register_table_gives_a_single_error() {
 
 #[test]
 fn voters_are_found_by_number_and_rolls_are_sorted() {
-    let registry = FileRegistry::read(common::ROLL.as_bytes(), keys(1, 1, 1)).unwrap();
+    let registry = FileRegistry::read(ROLL.as_bytes(), keys(1, 1, 1)).unwrap();
     assert_eq!(registry.voters(), 10);
     let voter = registry.find(&"40000000000002".parse().unwrap()).unwrap().unwrap();
     assert_eq!(voter.home_station, 4);

@@ -8,24 +8,16 @@ mod library;
 #[path = "registry_service/token.rs"]
 mod token;
 
-use crate::common::{ROLL, World, key, unit};
+use crate::prelude::*;
 use installation::Installation;
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::author::{Grant, RollChange};
-use tamga_client::registry::{CommissionKey, RegistryError, RegistryKey, TagKeys};
+use tamga_client::author::RollChange;
+use tamga_client::registry::RegistryError;
 use tamga_client::station::connection::RegistryFailover;
 use tamga_client::station::{AttestationRequest, AttestationResponse, Attestor};
 use tamga_keys::{Purpose, write_key};
 use tamga_ledger::ids::RollLeaf;
-use tamga_ledger::kinds::{AmendmentBasis, HolderClass};
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::public_key;
-use tamga_ledger::verdict::Verdict;
-use tamga_platform::disk::OsDisk;
-use tamga_test_support::http;
-use tamga_test_support::program::{Process, Program};
+use tamga_ledger::kinds::AmendmentBasis;
 use tamga_test_support::wait::until_blocking;
 
 const VOTER: &str = "10000000000001";

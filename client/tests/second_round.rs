@@ -1,14 +1,8 @@
 //! A presidential election that needs a majority: the first round's results, and the second round founded from them.
 
-use crate::cards;
-use crate::common::{self};
-
+use crate::prelude::*;
 use cards::Desk;
-use common::{ROLL, Setting, World};
-use serde_json::json;
-use std::collections::BTreeMap;
-use tamga_client::election::{DefinitionFolder, ElectionPlan};
-use tamga_platform::disk::OsDisk;
+use tamga_client::election::DefinitionFolder;
 
 /// Makes the world's stations open at 08:00 Bishkek time on 24 January 2027.
 const BASE_MS: u64 = 1_800_756_000_000 - common::OPENS_MS;
@@ -104,7 +98,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
         assert_eq!(*after, due);
     }
     assert_eq!(first.forms(), second.forms());
-    assert_eq!(plan.file().embargo_ms, BASE_MS + common::EMBARGO_MS + 14 * 86_400_000);
+    assert_eq!(plan.file().embargo_ms, BASE_MS + EMBARGO_MS + 14 * 86_400_000);
     assert!(plan.file().origin_prefix.ends_with(&format!("after-{}", &id[..16])));
 
     // The second round is founded like any election, and its roll is built from the same table with the same two keys.

@@ -2,23 +2,17 @@
 //!
 //! Stations 1 to 7 each count four ballots of visitors from constituency 2. A total needs ten ballots.
 
-use std::path::Path;
-use std::sync::Arc;
-use tamga_client::author::{AuthorError, DraftSet, RecordBuilder, SignedSet, embargo_end_ms};
-use tamga_client::counting::{CountsByConstituency, Opening, ShareRecipients, UnitSeed, hide_cells};
+use crate::prelude::*;
+use tamga_client::author::{AuthorError, SignedSet, embargo_end_ms};
+use tamga_client::counting::{Opening, ShareRecipients, hide_cells};
 use tamga_client::holder::{Concern, Holder, HolderKeys, Round, ShareHolderError, TotalStage, list_short_units};
 use tamga_keys::{Key, Passphrase, Passphrases, destroy_share_key};
 use tamga_ledger::definition::EmbargoRule;
 use tamga_ledger::hidden::{CellOpening, forge};
-use tamga_ledger::kinds::{ActEffect, Body as _, Cell, CellProof, Counters, Issuer, Phase, Protocol, Stage};
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::submission::Submission;
-use tamga_ledger::verdict::Verdict;
-use tamga_platform::disk::{Disk as _, MemDisk};
-use tamga_platform::entropy::SeededEntropy;
+use tamga_ledger::kinds::{Cell, CellProof};
+use tamga_platform::disk::Disk as _;
 use tamga_test_election::version_2::CLOSES_MS;
-use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4};
-use tamga_test_election::{EMBARGO_MS, World, id, key, public, record_key, signed, unit};
+use tamga_test_election::{EMBARGO_MS, World, id, key, public, signed, unit};
 
 const CLEAN: Verdict = Verdict::Accepted(Vec::new());
 const STATIONS: std::ops::RangeInclusive<u32> = 1..=7;
@@ -500,7 +494,7 @@ fn a_share_key_is_encrypted_at_rest_and_can_be_destroyed() {
     assert!(HolderKeys::create(&disk, folder, None, &entropy).is_err(), "keys are never replaced");
     assert!(tamga_keys::read_share_key(&disk, folder, &Passphrases::nowhere()).is_err());
 
-    let election = tamga_ledger::ids::ElectionId([1; 32]);
+    let election = ElectionId([1; 32]);
     let read = HolderKeys::read(&disk, folder, &Passphrases::fixed(WORDS)).unwrap();
     assert_eq!(read.card(&election, "a").unwrap().encryption_key, created.card(&election, "a").unwrap().encryption_key);
     destroy_share_key(&disk, folder).unwrap();

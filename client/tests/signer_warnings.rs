@@ -1,14 +1,9 @@
 //! The warnings of `tamga record` for the signers of confirmations, seals, recount orders and protocols.
 
-use crate::cards::{Desk, Ran};
 use crate::legal_choices::{assert_prints, save_ledger};
-use tamga_client::author::Draft;
-use tamga_ledger::kinds::{ActEffect, Body as _, Issuer, LegalAct, Stage};
-use tamga_ledger::record::Scope;
-use tamga_platform::disk::OsDisk;
+use crate::prelude::*;
 use tamga_test_election::doubts::counted;
-use tamga_test_election::version_4::{legal_act, members, protocol_4};
-use tamga_test_election::{World, public, record_key, unit};
+use tamga_test_election::{World, public, unit};
 
 const ACT: &str = "--number 1 --date 2025-12-05 --issuer central --document act.pdf";
 const BY_TWO: &str = "--by org1 --by org2";

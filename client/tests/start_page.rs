@@ -1,7 +1,6 @@
 //! Tests the start page in Chromium (`tests/browser/start.mjs`). `.ci/windows` runs the same script under Wine.
 
-use tamga_test_election::tools;
-use tamga_test_support::program::{Program, repository_path};
+use crate::prelude::*;
 
 const GENESIS: &str = "00edeb67fcb0fe401b6d968994075f76404848f9191399648a417a8e433f4f7e";
 

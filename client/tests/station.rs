@@ -1,13 +1,7 @@
 //! Starts the programs of a polling station and its registry offline, from a copy of the ledger.
 
-use crate::cards::{Desk, assert_prints};
-use crate::common::{ROLL, World, key};
+use crate::prelude::*;
 use crate::registry_service::revoke;
-use std::net::TcpListener;
-use tamga_test_support::files::change_file;
-use tamga_test_support::http;
-use tamga_test_support::pages::PageClient;
-use tamga_test_support::program::Process;
 use tamga_test_support::wait::block_on;
 
 /// Returns a command from docs/guides/station.md without its first word, with these values substituted.

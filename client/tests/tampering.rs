@@ -3,12 +3,9 @@
 //!
 //! Each alteration states its expected result: the leaf at which it begins, or that nothing in the copy can be trusted.
 
-use crate::common::copy;
 use crate::fuzz::SplitMix64;
-
+use crate::prelude::*;
 use copy::{MemoryCopy, governed, large, small};
-use std::collections::BTreeSet;
-use tamga_client::verify::VerifiedSource;
 
 /// Asserts that the audit names `leaf` first.
 fn assert_names_leaf(what: &str, copy: &MemoryCopy, leaf: u64) {

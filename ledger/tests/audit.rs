@@ -1,20 +1,11 @@
 //! Tests that the audit finds every falsification in a small ledger, and reports the leaf at which it begins.
 
-use std::sync::Arc;
-use tamga_ledger::audit::{Auditor, Check, FINDINGS_MAX, Finding, Report};
-use tamga_ledger::ids::Maybe;
-use tamga_ledger::kinds::*;
-use tamga_ledger::receipt::Receipt;
-use tamga_ledger::record::Scope;
-use tamga_ledger::store::{Confidential, LogPosition, NewEntry, Options, Store};
-use tamga_ledger::submission::Submission;
-use tamga_ledger::tree::{Frontier, Hash, HashReader, LeafHashes, LeafIndex, TwinInclusionProof, prove_inclusion};
-use tamga_ledger::trust::{Trust, TrustError};
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_platform::disk::{Disk, MemDisk};
-use tamga_test_election::audited::{audited, publish};
-use tamga_test_election::version_2::election_2;
-use tamga_test_election::*;
+use crate::prelude::*;
+use tamga_ledger::audit::{FINDINGS_MAX, Finding, Report};
+use tamga_ledger::tree::{Frontier, Hash, HashReader, LeafHashes, TwinInclusionProof, prove_inclusion};
+use tamga_ledger::trust::TrustError;
+use tamga_platform::disk::Disk;
+use tamga_test_election::audited::audited;
 
 struct Copy {
     trust: Trust,
@@ -233,8 +224,8 @@ fn an_honest_ledger_passes_without_bodies_whatever_mode_an_offline_device_states
         assert!(world.phase(1, Phase::OfflineStart, Counters::default()).is_accepted());
         let Submission { signed, confidential } = world.identification_with(1, 1, voter(1, 0), 0, vec![]);
         let mut record = signed.parse().unwrap();
-        let stated: Identification = tamga_ledger::codec::decode(&record.body, 1_024).unwrap();
-        record.body = tamga_ledger::codec::encode(&Identification { mode, ..stated });
+        let stated: Identification = codec::decode(&record.body, 1_024).unwrap();
+        record.body = codec::encode(&Identification { mode, ..stated });
         let signed = record.sign(&[&device_key(1)]).unwrap();
         assert!(world.submit(&Submission { signed, confidential }).is_accepted());
         let counters = Counters { identified_local: 1, printed_own: 1, slips: 1, ..Counters::default() };
@@ -282,7 +273,7 @@ fn trust_is_built_only_from_the_genesis_entry_with_the_pinned_digest() {
 fn receipt_verifies_only_for_its_own_entry() {
     let copy = copy();
     let leaves: Vec<LeafHashes> = copy.entries.iter().map(|entry| LeafHashes::from_entry(entry)).collect();
-    fn reader<H: tamga_ledger::tree::TreeHash>(hashes: Vec<Hash>) -> impl HashReader<Error = std::convert::Infallible> {
+    fn reader<H: TreeHash>(hashes: Vec<Hash>) -> impl HashReader<Error = std::convert::Infallible> {
         move |level: u8, index: u64| {
             let mut tree = Frontier::<H>::new();
             let width = 1_usize << level;
@@ -299,12 +290,8 @@ fn receipt_verifies_only_for_its_own_entry() {
             size,
         )
         .unwrap(),
-        blake3: prove_inclusion(
-            &mut reader::<tamga_ledger::tree::Blake3Tree>(leaves.iter().map(|leaf| leaf.blake3).collect()),
-            leaf,
-            size,
-        )
-        .unwrap(),
+        blake3: prove_inclusion(&mut reader::<Blake3Tree>(leaves.iter().map(|leaf| leaf.blake3).collect()), leaf, size)
+            .unwrap(),
     };
     let receipt = Receipt { leaf, entry: copy.entries[9].clone(), proof, checkpoint: copy.note.clone() };
     let bytes = receipt.to_bytes();

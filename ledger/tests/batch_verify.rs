@@ -1,16 +1,13 @@
 //! Tests that authenticating submissions in a batch gives the same results as authenticating each alone.
 
+use crate::prelude::*;
 use std::cell::Cell;
-use tamga_ledger::ids::{KeyId, Nonce, Signature};
-use tamga_ledger::kinds::AttestedVoter;
-use tamga_ledger::record::UnitId;
-use tamga_ledger::sign::{Domain, VerificationKey};
-use tamga_ledger::state::State;
+use tamga_ledger::ids::Signature;
+use tamga_ledger::sign::VerificationKey;
 use tamga_ledger::submission::{
-    AttestationCheck, Confidential, Content, KeySource, RandomnessSource, Secret, Submission, authenticate_all,
+    AttestationCheck, Confidential, Content, KeySource, RandomnessSource, Secret, authenticate_all,
     authenticate_submission,
 };
-use tamga_test_election::*;
 
 /// Returns 300 identifications with two signatures each. That is enough for batch verification with either source of
 /// randomness.

@@ -1,11 +1,12 @@
 //! Tests that commitments add up, open only to the committed counts, and use the pinned generators.
 
+use crate::prelude::*;
 use curve25519_dalek::ristretto::RistrettoPoint;
 use curve25519_dalek::scalar::Scalar;
 use proptest::prelude::*;
 use tamga_ledger::commitment::{
-    Blinding, BlindingError, BlindingPurpose, Commitment, CommitmentError, Counts, CountsError, OpeningError,
-    blinding_generator, commit, generator, sum, sum_openings, verify_opening,
+    BlindingError, Commitment, CommitmentError, CountsError, OpeningError, blinding_generator, generator, sum,
+    sum_openings, verify_opening,
 };
 
 fn counts(numbers: &[u64]) -> Counts {

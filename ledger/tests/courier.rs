@@ -1,9 +1,8 @@
 //! The encryption of courier files.
+use crate::prelude::*;
 use tamga_ledger::courier::{CourierContent, CourierError, CourierFile};
-use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::sign::public_key;
 use tamga_platform::entropy::OsEntropy;
-use tamga_test_election::{key, unit};
 
 const ELECTION: ElectionId = ElectionId([7; 32]);
 const TAG: &[u8] = b"a voter's secret tag";

@@ -1,15 +1,7 @@
 //! Scenarios that follow equipment from storage to the station and back (decree 3.6).
 
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::Maybe;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
 use tamga_ledger::state::{CustodyStatus, Piece};
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
-use tamga_test_election::bodies::bare_phase;
-use tamga_test_election::*;
-
-use crate::verdicts::{clean, codes};
 
 fn event(event: CustodyEvent) -> Custody {
     Custody {

@@ -1,12 +1,8 @@
 //! Tests the verdict predicted for an unsigned record, and who may reserve its sequence number.
 
+use crate::prelude::*;
 use tamga_ledger::inquiry::INQUIRY_VALIDITY_MS;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
 use tamga_ledger::reservation::{sign, verify};
-use tamga_ledger::submission::Submission;
-use tamga_test_election::bodies::case_step;
-use tamga_test_election::*;
 
 #[test]
 fn a_draft_gets_the_verdict_that_its_signed_record_gets_later() {

@@ -1,29 +1,15 @@
 //! Tests changes to the trust policy and to keys. The organisations decide each change, it takes effect at a particular
 //! leaf, and a reader can follow the changes from the genesis digest alone.
 
-use ed25519_dalek::SigningKey;
+use crate::prelude::*;
 use proptest::prelude::*;
-use std::sync::Arc;
-use tamga_ledger::audit::{Auditor, Check};
-use tamga_ledger::history::{History, HistoryError};
-use tamga_ledger::ids::{KeyId, PublicKey};
-use tamga_ledger::kinds::*;
-use tamga_ledger::note::{CheckpointVerifyError, KeyName, KeyRole, LogKey, UnverifiedCheckpoint, VerifierKey};
+use tamga_ledger::history::HistoryError;
+use tamga_ledger::note::{CheckpointVerifyError, KeyRole, VerifierKey};
 use tamga_ledger::policy::{IntersectionError, Name, Policy, Witness, tolerated_liars};
-use tamga_ledger::promise::Promise;
-use tamga_ledger::receipt::Receipt;
-use tamga_ledger::record::Scope;
-use tamga_ledger::state_cache::{Mark, load};
+use tamga_ledger::state_cache::load;
 use tamga_ledger::store::repair::Proofs as _;
-use tamga_ledger::store::{LogPosition, NewEntry, Options, Store};
-use tamga_ledger::tree::{LeafIndex, TreeHead, TreeSize, TwinInclusionProof};
-use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::Refusal;
-use tamga_platform::disk::MemDisk;
+use tamga_ledger::tree::{TreeHead, TreeSize, TwinInclusionProof};
 use tamga_test_election::audited::sign_checkpoint;
-use tamga_test_election::*;
-
-use crate::verdicts::{clean, refused};
 
 /// A cosigner's name and key.
 type Cosigner = (String, SigningKey);
@@ -143,7 +129,7 @@ fn node_keys_can_be_rotated_and_old_ones_cannot_be_reused() {
     let all = [1, 2, 3];
     let promise = Promise {
         election: world.state.election_id(),
-        record: tamga_ledger::ids::RecordId([5; 32]),
+        record: RecordId([5; 32]),
         node: 1,
         deadline_ms: NOON_MS,
         judged: None,
@@ -164,16 +150,13 @@ fn node_keys_can_be_rotated_and_old_ones_cannot_be_reused() {
         assert_eq!(Promise::verify(bytes, |id| nodes.promise_keys(id)), Ok(promise.clone()));
     }
     // After an orderly rotation both TLS keys are accepted. After a compromise only the new one is.
-    assert_eq!(
-        (nodes.by_spki(&tamga_ledger::ids::Digest([1; 32])), nodes.by_spki(&tamga_ledger::ids::Digest([201; 32]))),
-        (Some(1), Some(1))
-    );
+    assert_eq!((nodes.by_spki(&Digest([1; 32])), nodes.by_spki(&Digest([201; 32]))), (Some(1), Some(1)));
     let Governance::NodeRotateKeys { keys, .. } = &change else { unreachable!() };
-    let again = NodeKeys { tls_spki_sha256: tamga_ledger::ids::Digest([202; 32]), ..keys.clone() };
+    let again = NodeKeys { tls_spki_sha256: Digest([202; 32]), ..keys.clone() };
     let again = Governance::NodeRotateKeys { keys: again, reason: RotationReason::Compromised as u8 };
     assert_eq!(world.govern(&all, &again), clean());
-    assert_eq!(world.state.nodes().by_spki(&tamga_ledger::ids::Digest([201; 32])), None);
-    assert_eq!(world.state.nodes().by_spki(&tamga_ledger::ids::Digest([202; 32])), Some(1));
+    assert_eq!(world.state.nodes().by_spki(&Digest([201; 32])), None);
+    assert_eq!(world.state.nodes().by_spki(&Digest([202; 32])), Some(1));
 
     // No key can be reused, by any party or in any role.
     let used: [PublicKey; 8] = [

@@ -1,24 +1,17 @@
 //! Tests that each kind of evidence verifies from the genesis digest alone, and that a file that proves nothing is
 //! refused.
 
-use ed25519_dalek::{Signer as _, SigningKey};
+use crate::prelude::*;
+use ed25519_dalek::Signer as _;
 use proptest::prelude::*;
 use tamga_ledger::batch::{Batch, Item};
-use tamga_ledger::codec;
 use tamga_ledger::evidence::*;
-use tamga_ledger::ids::{ElectionId, PublicKey, RecordId, Signature};
-use tamga_ledger::kinds::*;
-use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
-use tamga_ledger::promise::{Judgement, Promise};
-use tamga_ledger::receipt::Receipt;
-use tamga_ledger::record::{Scope, SignedRecord};
-use tamga_ledger::sign::{self, Domain};
-use tamga_ledger::submission::Submission;
+use tamga_ledger::ids::Signature;
+use tamga_ledger::note::{Checkpoint, CosignerKey};
+use tamga_ledger::promise::Judgement;
+use tamga_ledger::record::SignedRecord;
 use tamga_ledger::tree::*;
-use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::Verdict;
 use tamga_test_election::audited::subtree_roots;
-use tamga_test_election::*;
 
 const NOW_S: u64 = NOON_MS / 1_000;
 
@@ -411,12 +404,12 @@ fn promised_verdict_that_differs_from_the_ledger_convicts_the_node() {
     let case = Case::new();
     let leaf = case.size() - 2;
     let entry = &case.world.leaves[leaf as usize];
-    let time_ms = tamga_ledger::entry::Entry::from_bytes(&entry.entry).unwrap().time_ms;
+    let time_ms = Entry::from_bytes(&entry.entry).unwrap().time_ms;
     let judged = |verdict: Verdict, time_ms| Some(Judgement { leaf: LeafIndex::new(leaf).unwrap(), time_ms, verdict });
     let claim = |promise| Claim::PromisedLeaf { promise, receipt: case.receipt(leaf) };
     let truth = case.promise(3, entry.id, NOON_MS, judged(entry.verdict.clone(), time_ms));
     assert!(matches!(case.verify(claim(truth)), Err(EvidenceError::AsPromised(_))));
-    let refused = Verdict::Refused(tamga_ledger::verdict::Refusal::AlreadyAdmitted);
+    let refused = Verdict::Refused(Refusal::AlreadyAdmitted);
     let lies = [
         case.promise(3, entry.id, NOON_MS, judged(refused, time_ms)),
         case.promise(3, entry.id, NOON_MS, judged(entry.verdict.clone(), time_ms + 1)),

@@ -1,22 +1,11 @@
 //! Tests node membership: the organisations decide it, every node judges those decisions, and no id or key is reused.
 
+use crate::prelude::*;
 use proptest::prelude::*;
-use std::sync::Arc;
 use tamga_ledger::batch::{Batch, BatchError, SignedBatch};
-use tamga_ledger::entry::Entry;
-use tamga_ledger::ids::{Digest, PublicKey};
-use tamga_ledger::kinds::*;
-use tamga_ledger::promise::{Promise, PromiseError};
-use tamga_ledger::receipt::Receipt;
-use tamga_ledger::record::Scope;
-use tamga_ledger::submission::Submission;
-use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_ledger::promise::PromiseError;
 use tamga_test_election::audited::sign_checkpoint;
 use tamga_test_election::bodies::cluster_epoch;
-use tamga_test_election::*;
-
-use crate::verdicts::{clean, refused};
 
 const ALL: [u32; 3] = [1, 2, 3];
 
@@ -224,7 +213,7 @@ fn repeated_governance_decision_is_not_applied_again() {
     let keys: Vec<_> = ALL.iter().map(|number| record_key(*number)).collect();
     let keys: Vec<_> = keys.iter().collect();
     let first = world.draft(Scope::Election, &keys, &change);
-    let again = tamga_ledger::record::Record { nonce: tamga_ledger::ids::Nonce([3; 16]), ..first.clone() };
+    let again = Record { nonce: Nonce([3; 16]), ..first.clone() };
     assert_eq!(world.submit(&Submission::public(first.sign(&keys).unwrap())), clean());
     assert!(matches!(world.try_submit(&Submission::public(first.sign(&keys).unwrap())), Outcome::Duplicate));
     assert_eq!(world.submit(&Submission::public(again.sign(&keys).unwrap())), refused(Refusal::SequenceUsed));
@@ -253,7 +242,7 @@ fn nodes_beyond_the_limit_are_refused() {
     assert_eq!(trust.with_nodes(world.state.nodes()).unwrap().nodes().len(), tamga_ledger::nodes::NODES_MAX);
 }
 
-fn batch_of(world: &World, proposer: u32, key: &ed25519_dalek::SigningKey) -> Vec<u8> {
+fn batch_of(world: &World, proposer: u32, key: &SigningKey) -> Vec<u8> {
     let election = world.state.election_id();
     let batch =
         Batch { version: 1, election, epoch: 0, term: 1, number: 1, time_ms: NOON_MS, proposer, cut: 0, items: vec![] };
@@ -283,7 +272,7 @@ fn batches_of_an_added_node_count_and_those_of_a_removed_one_do_not() {
 }
 
 /// Returns a receipt for the last leaf, cosigned by all organisations and signed with one log key.
-fn receipt_of_last(world: &World, trust: &Trust, log: &ed25519_dalek::SigningKey) -> Receipt {
+fn receipt_of_last(world: &World, trust: &Trust, log: &SigningKey) -> Receipt {
     let cosigners = ALL.map(|number| (founding::cosigner_name(number), cosigner_key(number)));
     let checkpoint = sign_checkpoint(trust, &world.state.head(), cosigners, 1_764_489_600, log.clone());
     world.receipt(world.leaves.last().unwrap().index, checkpoint)
@@ -295,7 +284,7 @@ fn a_verifier_learns_of_a_node_from_a_receipt() {
     let trust = Trust::from_submission(sign_genesis(&election_1()), None).unwrap();
     let promise = Promise {
         election: world.state.election_id(),
-        record: tamga_ledger::ids::RecordId([5; 32]),
+        record: RecordId([5; 32]),
         node: 4,
         deadline_ms: NOON_MS,
         judged: None,
@@ -339,7 +328,7 @@ fn a_replay_gives_the_same_registry() {
     world.govern(&ALL, &Governance::NodeSetRole { node: 4, role: NodeRole::Voter as u8 });
     world.govern(&ALL, &Governance::NodeRemove { node: 1, reason: RemovalReason::Lost as u8 });
     let trust = Trust::from_submission(sign_genesis(&election_1()), None).unwrap();
-    let mut auditor = tamga_ledger::audit::Auditor::new(trust);
+    let mut auditor = Auditor::new(trust);
     let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
     auditor.add(&entries, &[]);
     assert!(auditor.findings().is_empty(), "{:?}", auditor.findings());
@@ -349,7 +338,7 @@ fn a_replay_gives_the_same_registry() {
     let mut forged = Entry::from_bytes(&entries[2]).unwrap();
     assert_eq!(forged.verdict, refused(Refusal::GovernanceQuorum));
     forged.verdict = clean();
-    let mut auditor = tamga_ledger::audit::Auditor::new(auditor.trust().clone());
+    let mut auditor = Auditor::new(auditor.trust().clone());
     auditor.add(&[entries[0].clone(), entries[1].clone(), forged.to_bytes()], &[]);
     assert_eq!(auditor.findings().len(), 1, "{:?}", auditor.findings());
 }

@@ -1,15 +1,9 @@
 //! Tests who may ask whether a voter has been admitted, and what an answer proves.
 
-use ed25519_dalek::SigningKey;
+use crate::prelude::*;
 use proptest::prelude::*;
 use std::sync::LazyLock;
-use tamga_ledger::ids::{ElectionId, Nonce};
 use tamga_ledger::inquiry::*;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::{self, Domain};
-use tamga_ledger::verdict::Verdict;
-use tamga_test_election::*;
 
 const NODE: u32 = 2;
 const NOW_MS: u64 = NOON_MS + 50_000;
@@ -216,14 +210,13 @@ fn answer_verifies_only_for_its_own_inquiry_and_node() {
     assert_eq!(Answer::verify(&bytes, &asked, &sent, &public(&promise_key(1))), Err(AnswerError::Signature));
     // An impossible answer is refused even if the right key signed it.
     let size = answer.size.get();
-    for impossible in [
-        Answer { listed: false, ..answer.clone() },
-        Answer { admitted: Some(tamga_ledger::tree::LeafIndex::new(size).unwrap()), ..answer },
-    ] {
+    for impossible in
+        [Answer { listed: false, ..answer.clone() }, Answer { admitted: Some(LeafIndex::new(size).unwrap()), ..answer }]
+    {
         assert_eq!(verify(&impossible.sign(&node_key), &asked, &sent), Err(AnswerError::Content));
     }
     // The same key also signs promises, but an answer must not verify as a promise.
-    assert!(tamga_ledger::promise::Promise::verify(&bytes, |_| Some(public(&node_key))).is_err());
+    assert!(Promise::verify(&bytes, |_| Some(public(&node_key))).is_err());
 }
 
 proptest! {

@@ -1,16 +1,8 @@
 //! The successors of the frozen enums, and the records that rules version 6 no longer disguises.
-use crate::rules_v4::{check_story, clean, refused};
-use crate::rules_v5::{QUORUM, under};
+use crate::prelude::*;
+use crate::rules_v4::{clean, refused};
 use tamga_ledger::codec::encode;
-use tamga_ledger::documents::takedown_statement;
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Kind, OfficialCounts, OfficialFigures, RecordKind, Takedown};
-use tamga_ledger::record::Scope;
-use tamga_ledger::submission::Rejection;
-use tamga_ledger::verdict::Refusal;
 use tamga_test_election::parallel::plan;
-use tamga_test_election::{EMBARGO_MS, World, key, record_key, unit};
 
 const FILE: Digest = Digest([7; 32]);
 

@@ -1,20 +1,12 @@
 //! Scenarios with legal acts, including constituency 13 in 2025. Results are a function of protocols and acts, and
 //! nothing is overwritten. The oracle adds up plain numbers.
 
-use crate::verdicts::clean;
-use crate::verdicts::refused;
+use crate::prelude::*;
 use proptest::prelude::*;
 use std::collections::BTreeSet;
-use tamga_ledger::commitment::{Counts, commit};
-use tamga_ledger::ids::{Digest, KeyId, Maybe, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::state::{RecordedAct, State, in_force};
-use tamga_ledger::state_cache::{self, Mark};
-use tamga_ledger::tally::{Seats, differences, flips, tally, tally_at, unit_results};
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_ledger::state::{RecordedAct, in_force};
+use tamga_ledger::tally::{differences, tally_at};
 use tamga_test_election::counted::hand_blinding;
-use tamga_test_election::*;
 
 fn flags(verdict: &Verdict) -> Vec<FlagCode> {
     assert!(verdict.is_accepted(), "{verdict}");
@@ -353,7 +345,7 @@ fn a_recount_waits_for_a_newer_hand_protocol() {
     let keys = [member_key(1, 1), member_key(1, 2)];
     let mut draft = world.draft(Scope::Unit(unit(1)), &[&keys[0], &keys[1]], &protocol(1));
     draft.supersedes = Maybe(Some(in_force));
-    let again = tamga_ledger::submission::Submission::public(draft.sign(&[&keys[0], &keys[1]]).unwrap());
+    let again = Submission::public(draft.sign(&[&keys[0], &keys[1]]).unwrap());
     assert!(world.submit(&again).is_accepted());
     assert!(tally(&world.state).awaiting_recount.is_empty());
 }

@@ -21,6 +21,7 @@ mod inquiry;
 mod later_kinds;
 mod legal;
 mod papers;
+mod prelude;
 mod publication;
 mod refusals;
 mod rules;

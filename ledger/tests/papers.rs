@@ -1,17 +1,9 @@
 //! Scenarios with paper protocols: corrections, recounts, transcriptions, observers' copies and summary tables.
 
-use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts, commit};
-use tamga_ledger::ids::{Digest, ElectionId, Maybe, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
+use crate::verdicts::flagged;
 use tamga_ledger::summary::{check_table, paper_code, paper_qr};
-use tamga_ledger::tally::tally;
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tamga_test_election::counted::summary_table;
-use tamga_test_election::version_4::legal_act;
-use tamga_test_election::*;
-
-use crate::verdicts::{clean, flagged, refused};
 
 /// Returns a world in which the embargo has ended and no unit has any ballots in its batches.
 fn evening() -> World {
@@ -23,11 +15,11 @@ fn evening() -> World {
 /// Builds a hand protocol for station 1 that has only these counts for constituency 1.
 fn hand(counts: [u64; 5]) -> Protocol {
     let lines = [30, counts.iter().sum(), counts[4], counts[..4].iter().sum()];
-    Protocol { seals: vec![], ..counted::hand_protocol(1, lines, &counts, &[(2, [0; 5])]) }
+    Protocol { seals: vec![], ..hand_protocol(1, lines, &counts, &[(2, [0; 5])]) }
 }
 
 fn sign(world: &mut World, station: u32, body: &Protocol, corrects: Option<RecordId>) -> Verdict {
-    world.supersede(Scope::Unit(unit(station)), &version_4::members(station), body, corrects)
+    world.supersede(Scope::Unit(unit(station)), &members(station), body, corrects)
 }
 
 fn last(world: &World) -> (RecordId, u64) {
@@ -216,7 +208,7 @@ fn a_table_is_checked_line_by_line_and_again_after_a_correction() {
     let mut record = world.draft(place, &keys, &right);
     record.supersedes = Maybe(Some(replaced));
     let signed = record.sign(&keys).unwrap();
-    let verdict = world.submit(&tamga_ledger::submission::Submission::public(signed));
+    let verdict = world.submit(&Submission::public(signed));
     assert_eq!(verdict, flagged(&[(FlagCode::Correction, wrong_leaf)]));
     let (district, _) = last(&world);
     assert!(!world.state.tables().contains_key(&replaced));

@@ -1,13 +1,7 @@
 //! Tests the records in which a node reports what it refused. It may report only about itself, with its current promise
 //! key.
 
-use tamga_ledger::ids::Maybe;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
-use tamga_ledger::verdict::Refusal;
-use tamga_test_election::*;
-
-use crate::verdicts::{clean, refused};
+use crate::prelude::*;
 
 fn row(author: Option<u32>, code: &str, count: u64) -> RefusalCount {
     RefusalCount { author: Maybe(author.map(|number| id(&key(number)))), code: code.to_owned(), count }

@@ -1,20 +1,10 @@
 //! Scenarios for the rules of version 1, which check the code of each verdict.
 
+use crate::prelude::*;
 use proptest::prelude::*;
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::{Maybe, Nonce};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{RecordError, Scope};
-use tamga_ledger::sign;
-use tamga_ledger::state::State;
-use tamga_ledger::submission::{NoKeys, Rejection, Submission, authenticate};
-use tamga_ledger::tally::{Seats, tally};
-use tamga_ledger::verdict::{Flag, FlagCode, Refusal};
+use tamga_ledger::record::RecordError;
+use tamga_ledger::submission::NoKeys;
 use tamga_test_election::bodies::balanced_counters;
-use tamga_test_election::counted::opening;
-use tamga_test_election::*;
-
-use crate::verdicts::{clean, codes, refused};
 
 fn flagged(flags: &[FlagCode]) -> Vec<u16> {
     flags.iter().map(|flag| flag.number()).collect()
@@ -56,7 +46,7 @@ fn an_online_identification_needs_a_fresh_attestation_for_this_voter_unit_and_de
     assert_eq!(world.submit(&none), refused(Refusal::AttestationMissing));
 
     let good = world.identification(1, 1, voter(1, 0));
-    let secret: IdentificationSecret = tamga_ledger::codec::decode(&good.confidential, 16_384).unwrap();
+    let secret: IdentificationSecret = codec::decode(&good.confidential, 16_384).unwrap();
     let stolen = world.identification_with(1, 1, voter(1, 1), 1, secret.attestation.clone());
     assert_eq!(world.submit(&stolen), refused(Refusal::AttestationInvalid), "another voter");
     let elsewhere = world.identification_with(3, 1, voter(1, 0), 1, secret.attestation.clone());
@@ -188,7 +178,7 @@ fn key_registration_needs_proof_of_possession_a_single_role_and_a_valid_point() 
     };
     let stolen = KeyGrant { key: public(&key(51)), ..grant.clone() };
     assert_eq!(register(&mut world, stolen), refused(Refusal::PossessionInvalid));
-    let weak = KeyGrant { key: tamga_ledger::ids::PublicKey([0; 32]), ..grant.clone() };
+    let weak = KeyGrant { key: PublicKey([0; 32]), ..grant.clone() };
     assert_eq!(register(&mut world, weak), refused(Refusal::KeyUnacceptable));
     let mut wide = grant.clone();
     wide.kinds = vec![Kind::Protocol as u16];
@@ -453,7 +443,7 @@ fn proof_of_possession_is_bound_to_scope_and_class() {
     let grant = world.grant(&key(60), HolderClass::Device, Scope::Unit(unit(1)), &[Kind::Identification]);
     let elsewhere =
         KeyGrant::possession_message(&world.state.election_id(), &grant.key, grant.class, Scope::Unit(unit(2)));
-    assert!(!sign::verify(&grant.key, sign::Domain::Possession, &elsewhere, &grant.possession));
+    assert!(!sign::verify(&grant.key, Domain::Possession, &elsewhere, &grant.possession));
 }
 
 proptest! {
@@ -461,7 +451,7 @@ proptest! {
 
     #[test]
     fn authenticate_never_panics_on_arbitrary_bytes(bytes in proptest::collection::vec(any::<u8>(), 0..600)) {
-        let _ = authenticate(&bytes, &tamga_ledger::ids::ElectionId::ZERO, &NoKeys);
+        let _ = authenticate(&bytes, &ElectionId::ZERO, &NoKeys);
     }
 
     #[test]
@@ -469,6 +459,6 @@ proptest! {
         let mut bytes = sign_genesis(&election_1()).to_bytes();
         let at = at % bytes.len();
         bytes[at] ^= 1 << bit;
-        prop_assert!(authenticate(&bytes, &tamga_ledger::ids::ElectionId::ZERO, &NoKeys).is_err());
+        prop_assert!(authenticate(&bytes, &ElectionId::ZERO, &NoKeys).is_err());
     }
 }

@@ -1,19 +1,10 @@
 //! Tests that a saved state either loads exactly as it was, or is discarded with a reason.
 
+use crate::prelude::*;
 use proptest::prelude::*;
 use std::sync::LazyLock;
-use tamga_ledger::commitment::{Counts, commit};
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::{Digest, ElectionId};
-use tamga_ledger::judge::NewLeaf;
-use tamga_ledger::kinds::*;
-use tamga_ledger::state::State;
-use tamga_ledger::state_cache::{self, FileReader, Mark, SavedError};
-use tamga_ledger::store::LogPosition;
-use tamga_ledger::submission::{Confidential, Submission, authenticate_submission, reread};
-use tamga_ledger::verdict::Verdict;
-use tamga_platform::disk::{Disk as _, MemDisk, Open};
-use tamga_test_election::*;
+use tamga_ledger::state_cache::{FileReader, SavedError};
+use tamga_ledger::submission::{Confidential, authenticate_submission, reread};
 
 /// The two files of a saved state, as a node keeps them.
 #[derive(Debug, Clone, Default)]
@@ -386,7 +377,7 @@ proptest! {
         files.head = resealed(files.head);
         if let Ok(loaded) = files.load(&election) {
             prop_assert_eq!(loaded.state.election_id(), election);
-            let _ = tamga_ledger::tally::tally(&loaded.state);
+            let _ = tally(&loaded.state);
         }
     }
 }

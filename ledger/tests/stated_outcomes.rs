@@ -1,24 +1,14 @@
 //! Under rules version 6, seals, declarations and audit plans state an outcome, which signers and auditors check.
 //!
 //! The records go straight into the ledger, as they would through a dishonest node.
-use crate::rules_v4::certain::{EMPTY, counted, evening, file, presidential};
-use crate::rules_v4::{check_story, clean, last_id, refused};
-use crate::rules_v5::{QUORUM, enact, under};
-use tamga_ledger::audit::{Check, NotProven, Report};
+use crate::prelude::*;
+use crate::rules_v4::certain::{counted, evening};
+use crate::rules_v4::{clean, refused};
+use tamga_ledger::audit::Report;
 use tamga_ledger::definition::CountingRule;
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::{
-    ActEffect, AuditCount, AuditMethod, AuditPlan, AuditSeed, BettingPlan, Body, Issuer, LegalAct, OutcomeClaim,
-    PileCount, Protocol, ProtocolBasis, Seal, Stage,
-};
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::submission::{Submission, authenticate};
 use tamga_ledger::tally::statements::StatementStatus;
 use tamga_ledger::tally::{Revision, outcome_digest};
-use tamga_ledger::verdict::{Flag, FlagCode, Refusal, RefusalKind, Verdict};
 use tamga_test_election::audited::audited;
-use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
-use tamga_test_election::{World, id, key, record_key, unit};
 
 /// Candidate 1 has 36 of the 60 votes.
 const COUNTS: [[u64; 5]; 3] = [[20, 5, 5, 0, 0], [16, 4, 10, 0, 0], EMPTY];

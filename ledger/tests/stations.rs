@@ -1,16 +1,9 @@
 //! Scenarios for a precinct commission's reports on the day: the running balance, voided identifications, the mobile
 //! box and replaced equipment.
 
+use crate::prelude::*;
 use tamga_ledger::balance::{BalanceCheck, Discrepancy, Moment, discrepancies};
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
 use tamga_ledger::state::Collision;
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
-use tamga_test_election::bodies::bare_phase;
-use tamga_test_election::*;
-
-use crate::verdicts::{clean, codes, refused};
 
 fn numbers(flags: &[FlagCode]) -> Vec<u16> {
     flags.iter().map(|flag| flag.number()).collect()
@@ -182,10 +175,7 @@ fn batch_chain_continues_after_a_scanner_is_replaced() {
 }
 
 fn cell(constituency: u32, counts: [u64; 5]) -> Cell {
-    let commitment = tamga_ledger::commitment::commit(
-        &tamga_ledger::commitment::Counts::new(counts.to_vec()).unwrap(),
-        &blinding(1, 2, constituency),
-    );
+    let commitment = commit(&Counts::new(counts.to_vec()).unwrap(), &blinding(1, 2, constituency));
     Cell { constituency, papers: counts.iter().sum::<u64>() as u32, commitment }
 }
 

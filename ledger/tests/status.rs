@@ -1,17 +1,11 @@
 //! A result is only called sealed, declared or final if that very result was.
 
+use crate::prelude::*;
 use crate::rules_v4::certain::counted;
-use crate::rules_v4::{check_story, clean};
-use crate::rules_v5::{QUORUM, enact, under};
+use crate::rules_v4::clean;
+use ContestStage::{Archived, ChangedSinceSeal, Counting, Declared, Sealed};
 use tamga_labels::status::{ContestStage, ContestStatus, describe_contests};
 use tamga_ledger::assessment::assess_contests;
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::{ActEffect, Seal, Stage};
-use tamga_ledger::record::Scope;
-use tamga_test_election::World;
-use tamga_test_election::version_4::Plan4;
-
-use ContestStage::{Archived, ChangedSinceSeal, Counting, Declared, Sealed};
 
 /// Stations 1 and 2 are in the first constituency, and station 3 is in the second.
 fn count_election(rules: u32) -> World {

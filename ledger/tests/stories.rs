@@ -3,39 +3,24 @@
 //! Other incidents are tested with their rules: constituency 13 and the woman's seat in `legal`, the replaced scanner
 //! in `stations`, broken relations in `rules`, and the regional outage in `simulations/tests/outage`.
 
-use tamga_ledger::codec;
-use tamga_ledger::definition::part_digest;
-use tamga_ledger::ids::{Digest, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
-use tamga_ledger::state::State;
-use tamga_ledger::submission::Submission;
-use tamga_ledger::tally::tally;
-use tamga_ledger::tree::{Blake3Tree, Hash, TreeHash};
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
-use tamga_test_election::bodies::bare_phase;
-use tamga_test_election::*;
-
-use crate::verdicts::{clean, codes};
+use crate::prelude::*;
+use tamga_ledger::tree::Hash;
 
 /// Builds a hand protocol with the shown counts `own`, if any, and a hidden cell for each other constituency, blinded
 /// with `seed`.
 fn hand(seed: u8, own: &[u64], cells: &[(u32, [u64; 5])]) -> Protocol {
     let papers = own.iter().sum::<u64>();
     let invalid = own.last().copied().unwrap_or(0);
-    Protocol {
-        seals: vec![],
-        ..counted::hand_protocol(seed.into(), [30, papers, invalid, papers - invalid], own, cells)
-    }
+    Protocol { seals: vec![], ..hand_protocol(seed.into(), [30, papers, invalid, papers - invalid], own, cells) }
 }
 
 fn correct(world: &mut World, unit: UnitId, body: &Protocol, target: RecordId) -> Verdict {
-    world.supersede(Scope::Unit(unit), &version_4::members(unit.station), body, Some(target))
+    world.supersede(Scope::Unit(unit), &members(unit.station), body, Some(target))
 }
 
 fn remote_opening(counts: [u64; 5], seeds: &[u8]) -> TotalOpening {
     let cells: Vec<_> = seeds.iter().map(|seed| (u32::from(*seed), 1)).collect();
-    counted::opening(1, counts, &cells, Basis::Hand)
+    opening(1, counts, &cells, Basis::Hand)
 }
 
 fn act(number: &str, issuer: Issuer, effect: ActEffect) -> LegalAct {
@@ -105,10 +90,9 @@ fn result_before_a_late_correction_can_still_be_reconstructed() {
     assert_eq!(shown(&world.state), (2, 2, vec![17, 2, 3, 1, 1]));
     // Replaying the entries restores the intermediate version, because nothing was overwritten.
     let between = world.leaves[..world.leaves.len() - 1].iter().fold(State::empty(), |mut state, leaf| {
-        let entry = tamga_ledger::entry::Entry::from_bytes(&leaf.entry).unwrap();
+        let entry = Entry::from_bytes(&leaf.entry).unwrap();
         let submission = Submission { signed: signed(leaf), confidential: leaf.confidential.clone() };
-        let authentic =
-            tamga_ledger::submission::authenticate(&submission.to_bytes(), &state.election_id(), &state).unwrap();
+        let authentic = authenticate(&submission.to_bytes(), &state.election_id(), &state).unwrap();
         state.replay(&entry, &leaf.entry, authentic).unwrap();
         state
     });

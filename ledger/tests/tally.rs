@@ -1,10 +1,10 @@
 //! Tests percentages, successors and margins against brute-force oracles.
 
+use crate::prelude::*;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
-use tamga_ledger::kinds::Candidate;
 use tamga_ledger::tally::{
-    Contest, MajorityContest, Seats, SecondRound, Shares, Succession, WHOLE, Withheld, permille, seats, share, shares,
+    Contest, MajorityContest, SecondRound, Shares, Succession, WHOLE, Withheld, permille, seats, share, shares,
     successor,
 };
 

@@ -1,26 +1,20 @@
 //! Tests the listeners without a core: which certificates are accepted, and the limits on anonymous clients.
 
-use std::collections::VecDeque;
-use std::net::SocketAddr;
-use std::sync::Arc;
-use std::time::Duration;
-
-use axum::Router;
-use axum::body::{Body, to_bytes};
-use axum::extract::Request;
+use crate::prelude::*;
 use axum::routing::{get, post};
-use futures::StreamExt as _;
 use hyper::client::conn::http2::SendRequest;
 use hyper_util::rt::{TokioExecutor, TokioIo};
-use tamga_consensus::{Dialer, NodeId, PeerIdentity, Stream, TcpDialer};
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+use tamga_consensus::{NodeId, TcpDialer};
 use tamga_node::listeners::{
-    Gate, Handler, HttpServer, Network as _, PeerListener, PublicListener, Stopper, TcpNetwork, accept_connections,
+    Gate, Handler, HttpServer, Network as _, PeerListener, PublicListener, TcpNetwork, accept_connections,
 };
 use tamga_node::tls::{LivePins, Pins, ReloadableCertificate, TlsDialer, TlsIdentity, peer_server, public_server};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 const SOON: Duration = Duration::from_secs(10);
 const PATIENCE: Duration = Duration::from_millis(400);
@@ -305,7 +299,7 @@ async fn connections_beyond_the_limit_are_closed_and_slots_are_released() {
     let mut answered = false;
     for _ in 0..50 {
         answered = answered || ask_http1_if_open(connect(&running).await).await;
-        tokio::time::sleep(Duration::from_millis(20)).await;
+        sleep(Duration::from_millis(20)).await;
     }
     assert!(answered);
     running.stop().await;
@@ -430,12 +424,12 @@ async fn unfinished_requests_cannot_exceed_the_inbound_limit_or_lock_out_a_devic
         let started = Instant::now();
         while open() * SENT > 1 << 20 {
             assert!(started.elapsed() < SOON, "{path}: {} connections are still open", open());
-            tokio::time::sleep(Duration::from_millis(20)).await;
+            sleep(Duration::from_millis(20)).await;
         }
         assert!(open() > 0, "{path}: connections within the limit stay open");
 
         // The new request is larger than the stalled ones, and comes from the same address.
-        tokio::time::sleep(Duration::from_millis(1_100)).await;
+        sleep(Duration::from_millis(1_100)).await;
         let mut device = connect(&running).await;
         let head = "POST / HTTP/1.1\r\nHost: node\r\nConnection: close\r\nContent-Length: 250000\r\n\r\n";
         device.write_all(&[head.as_bytes(), &vec![0; 250_000]].concat()).await.unwrap();

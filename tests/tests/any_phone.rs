@@ -1,14 +1,7 @@
 //! Tests the site's verifier in a Chromium without Ed25519, and on a page that is not a secure context
 //! (`tests/browser/any-phone.mjs`).
 
-use serde_json::json;
-use tamga_ledger::kinds::{ActEffect, Issuer};
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::public_key;
-use tamga_test_election::tools;
-use tamga_test_election::version_4::legal_act;
-use tamga_tests::program::{Program, repository_path, run, tamga};
-use tamga_tests::{Plan, Rehearsal};
+use crate::prelude::*;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs Chromium and the npm packages"]

@@ -1,17 +1,10 @@
 //! Tests the HTTP API against a running cluster: pagination, ETags, compression, rate limits, problem responses, and
 //! conformance to the OpenAPI document.
 
-use serde_json::{Value, json};
-use std::collections::BTreeSet;
-use std::net::SocketAddr;
-use std::time::Duration;
+use crate::prelude::*;
 use tamga_node::proto::GetDocumentRequest;
 use tamga_node::proto::reading_client::ReadingClient;
-use tamga_tests::http::{self, Answer};
-use tamga_tests::{Plan, Rehearsal, day};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::TcpStream;
-use tokio::time::timeout;
 use tonic::Code;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -38,7 +31,7 @@ async fn api_serves_a_whole_election_day_with_pagination() {
 
 /// Waits until the API's lists, which are updated in the background, have reached `size`.
 async fn lists_have_come_up_to(address: SocketAddr, size: u64) {
-    http::wait_for(address, "/api/v1/irregularities", |lists| lists.json()["covered_size"] == size).await;
+    wait_for(address, "/api/v1/irregularities", |lists| lists.json()["covered_size"] == size).await;
 }
 
 /// Cached responses bypass the router, but HEAD requests never do. Both paths must give the same answer.
@@ -59,8 +52,8 @@ async fn the_quick_way_answers_like_the_long_one(address: SocketAddr) {
         "/ky/stations/1",
     ] {
         let long = http::ask(address, "HEAD", path, &[]).await.unwrap();
-        let first = http::found(address, path).await;
-        let second = http::found(address, path).await;
+        let first = found(address, path).await;
+        let second = found(address, path).await;
         assert_eq!(first.body, second.body, "{path}");
         assert_eq!(fields(&long), fields(&second), "{path}");
         let one = first.header("x-request-id").unwrap();
@@ -68,7 +61,7 @@ async fn the_quick_way_answers_like_the_long_one(address: SocketAddr) {
         assert!(one < next, "{path}: {one} {next}");
     }
     for (path, status) in [("/tile/0/999", 404), ("/tile/0/zzz", 400), ("/blake3/tile/entries/000.p/3", 400)] {
-        assert_eq!(http::get(address, path).await.unwrap().status, status, "{path}");
+        assert_eq!(get(address, path).await.unwrap().status, status, "{path}");
     }
     let packed = [("Accept-Encoding", "gzip")];
     for (path, encoding) in [("/api/v1/proofs/inclusion?leaf=5", None), ("/ky/stations/1", Some("gzip"))] {
@@ -91,7 +84,7 @@ async fn decisions_are_listed(address: SocketAddr) {
     let cases = whole_list(address, "/api/v1/cases?", 200).await;
     assert_eq!((&cases[0]["state"], &cases[0]["open"]), (&json!("filed"), &json!(true)));
     assert_eq!(whole_list(address, "/api/v1/tables?", 200).await, Vec::<Value>::new());
-    let detail = http::found(address, "/api/v1/constituencies/1").await.json();
+    let detail = found(address, "/api/v1/constituencies/1").await.json();
     let candidates = detail["constituency"]["candidates"].as_array().unwrap().len();
     assert_eq!(detail["margins"].as_array().unwrap().len(), candidates, "as on the page");
 }
@@ -99,7 +92,7 @@ async fn decisions_are_listed(address: SocketAddr) {
 /// gRPC gives the same bytes for the same address, and the same problems.
 async fn the_same_documents_come_over_grpc(address: SocketAddr) {
     let mut reading = ReadingClient::connect(format!("http://{address}")).await.unwrap();
-    let document = http::found(address, "/api/openapi.json").await.json();
+    let document = found(address, "/api/openapi.json").await.json();
     let has_get = |path: &str| document["paths"][path].get("get").is_some();
     let plain = |path: &&String| !path.contains('{') && *path != "/api/v1/events" && has_get(path);
     let mut compared = 0;
@@ -110,7 +103,7 @@ async fn the_same_documents_come_over_grpc(address: SocketAddr) {
             "/api/v1/proofs/consistency" => "/api/v1/proofs/consistency?from=3",
             path => path,
         };
-        let answer = http::found(address, path).await;
+        let answer = found(address, path).await;
         let request = GetDocumentRequest { address: path.to_owned() };
         let reply = reading.get_document(request).await.unwrap().into_inner();
         assert_eq!(Some(reply.content_type.as_str()), answer.header("content-type"), "{path}");
@@ -206,7 +199,7 @@ async fn what_is_new_is_told(address: SocketAddr, mut early: Stream) {
     assert!(sizes.len() > 1 && sizes.is_sorted_by(|one, next| one < next), "{sizes:?}");
     let came = |event: &Event| event.data["nation_cumulative"].as_array().unwrap().last().unwrap()["total"].as_u64();
     let turnout: Vec<u64> = events_named(&told, "turnout").filter_map(came).collect();
-    let now = http::found(address, "/api/v1/turnout").await.json();
+    let now = found(address, "/api/v1/turnout").await.json();
     let now = now["nation_cumulative"].as_array().unwrap().last().unwrap()["total"].as_u64().unwrap();
     assert!(turnout.len() > 1 && turnout.is_sorted() && turnout.last() == Some(&now), "{turnout:?} {now}");
     let third = events_named(&told, "protocol").nth(2).unwrap().id;
@@ -231,7 +224,7 @@ async fn rate_limited_client_is_told_when_to_retry() {
     let address = rehearsal.public(1);
     let mut last = None;
     for _ in 0..30 {
-        let answer = http::get(address, "/api/v1/proofs/inclusion?leaf=0").await.unwrap();
+        let answer = get(address, "/api/v1/proofs/inclusion?leaf=0").await.unwrap();
         let status = answer.status;
         last = Some(answer);
         if status != 200 {
@@ -244,7 +237,7 @@ async fn rate_limited_client_is_told_when_to_retry() {
     assert!((1..=6).contains(&wait), "{refused:?}");
     assert_eq!(refused.json()["type"], json!("urn:tamga:problem:too-many-requests"));
     // Requests to the admin listener are not rate-limited.
-    assert_eq!(http::get(rehearsal.node(1).admin_address(), "/healthz").await.unwrap().status, 200);
+    assert_eq!(get(rehearsal.node(1).admin_address(), "/healthz").await.unwrap().status, 200);
 }
 
 /// The schemathesis checks that every response must pass.
@@ -266,7 +259,7 @@ async fn schemathesis_finds_no_answer_that_the_document_does_not_describe() {
     lists_have_come_up_to(rehearsal.public(1), agreed).await;
     let document = format!("http://{}/api/openapi.json", rehearsal.public(1));
     // A fixed seed keeps CI reproducible. Streams never end, so they are excluded.
-    tamga_tests::program::Program::new(&tool)
+    Program::new(&tool)
         .args(["run", &document, "--phases", "coverage,fuzzing", "--max-examples", "20", "--seed", "1", "--no-color"])
         .args(["--exclude-path", "/api/v1/events", "--request-timeout", "60", "--checks", CHECKS])
         .in_folder(rehearsal.folder())
@@ -275,10 +268,10 @@ async fn schemathesis_finds_no_answer_that_the_document_does_not_describe() {
 }
 
 async fn the_definition_is_there(address: SocketAddr, rehearsal: &Rehearsal) {
-    let election = http::found(address, "/api/v1/election").await.json();
+    let election = found(address, "/api/v1/election").await.json();
     assert_eq!(election["election_id"], json!(rehearsal.world.trust.election_id().to_string()));
     assert_eq!((&election["real"], election["organisations"].as_array().unwrap().len()), (&json!(false), 3));
-    let one = http::found(address, "/api/v1/constituencies/1").await.json();
+    let one = found(address, "/api/v1/constituencies/1").await.json();
     assert_eq!(one["constituency"]["candidates"].as_array().unwrap().len(), 3, "{one}");
     assert_eq!(one["stations"], json!([1, 2]));
     let counts: Vec<u64> = serde_json::from_value(one["result"]["hand"]["counts"].clone()).unwrap();
@@ -286,9 +279,9 @@ async fn the_definition_is_there(address: SocketAddr, rehearsal: &Rehearsal) {
     let whole: u64 = valid.iter().sum();
     let half_up: Vec<u64> = valid.iter().map(|votes| (20_000 * votes + whole) / (2 * whole)).collect();
     assert_eq!(one["hand_shares"]["hundredths"], json!(half_up), "{one}");
-    let station = http::found(address, "/api/v1/stations/5").await.json();
+    let station = found(address, "/api/v1/stations/5").await.json();
     assert_eq!((&station["station"]["station_kind"], &station["units"][0]["status"]), (&json!(1), &json!("closed")));
-    let of_two = http::found(address, "/api/v1/stations?constituency=2").await.json();
+    let of_two = found(address, "/api/v1/stations?constituency=2").await.json();
     let numbers: Vec<&Value> = of_two["items"].as_array().unwrap().iter().map(|item| &item["number"]).collect();
     assert_eq!(numbers, [&json!(3), &json!(4)]);
 }
@@ -297,7 +290,7 @@ async fn whole_list(address: SocketAddr, path: &str, limit: u64) -> Vec<Value> {
     let mut items = Vec::new();
     let mut from = 0;
     loop {
-        let page = http::found(address, &format!("{path}from={from}&limit={limit}")).await.json();
+        let page = found(address, &format!("{path}from={from}&limit={limit}")).await.json();
         let here = page["items"].as_array().unwrap();
         assert!(here.len() as u64 <= limit);
         items.extend(here.iter().cloned());
@@ -337,7 +330,7 @@ async fn irregularities_name_what_was_refused(address: SocketAddr, leaf: u64) {
 }
 
 async fn problem_of(address: SocketAddr, path: &str) -> (u16, String) {
-    let answer = http::get(address, path).await.unwrap();
+    let answer = get(address, path).await.unwrap();
     let instance = format!("urn:tamga:request:{}", answer.header("x-request-id").unwrap());
     assert_eq!(answer.json()["instance"], json!(instance), "a problem can be found again in the node's log");
     (answer.status, answer.problem())
@@ -362,7 +355,7 @@ async fn ranges_are_bounded(address: SocketAddr) {
     for (path, status, slug) in cases {
         assert_eq!(problem_of(address, path).await, (status, slug.to_owned()), "{path}");
     }
-    let beyond = http::found(address, "/api/v1/stations?from=18446744073709551615").await.json();
+    let beyond = found(address, "/api/v1/stations?from=18446744073709551615").await.json();
     assert_eq!((&beyond["items"], &beyond["next"]), (&json!([]), &Value::Null));
 }
 
@@ -376,7 +369,7 @@ async fn answers_are_conditional(address: SocketAddr) {
         "/api/v1/records?kind=seal",
     ];
     for path in paths {
-        let tag = http::found(address, path).await.header("etag").unwrap().to_owned();
+        let tag = found(address, path).await.header("etag").unwrap().to_owned();
         let again = http::ask(address, "GET", path, &[("If-None-Match", &format!("\"other\", {tag}"))]).await.unwrap();
         assert_eq!((again.status, again.body.len()), (304, 0), "{path}");
         assert_eq!(again.header("etag"), Some(tag.as_str()), "{path}");
@@ -389,7 +382,7 @@ async fn answers_are_conditional(address: SocketAddr) {
 
 async fn texts_are_compressed_and_tiles_are_not(address: SocketAddr) {
     let zip = [("Accept-Encoding", "gzip")];
-    let plain = http::found(address, "/api/openapi.json").await;
+    let plain = found(address, "/api/openapi.json").await;
     let packed = http::ask(address, "GET", "/api/openapi.json", &zip).await.unwrap();
     assert_eq!(packed.header("content-encoding"), Some("gzip"), "{:?}", packed.headers);
     assert!(packed.body.len() * 4 < plain.body.len(), "{} of {}", packed.body.len(), plain.body.len());
@@ -414,10 +407,10 @@ async fn other_sites_may_read(address: SocketAddr) {
 /// Requests every documented path with real parameters, and checks the required fields and basic types against its
 /// schema. Schemathesis checks more (`.ci/run`).
 async fn the_document_is_true_of_the_answers(address: SocketAddr, leaf: u64) {
-    let document = http::found(address, "/api/openapi.json").await.json();
+    let document = found(address, "/api/openapi.json").await.json();
     assert!(document["openapi"].as_str().unwrap().starts_with("3.1"));
-    let id = http::found(address, &format!("/api/v1/entries/{leaf}")).await.json()["record_id"].clone();
-    let size = http::found(address, "/api/v1/checkpoint").await.json()["size"].to_string();
+    let id = found(address, &format!("/api/v1/entries/{leaf}")).await.json()["record_id"].clone();
+    let size = found(address, "/api/v1/checkpoint").await.json()["size"].to_string();
     let real = |path: &str| {
         let leaf = leaf.to_string();
         let filled = [
@@ -453,7 +446,7 @@ async fn the_document_is_true_of_the_answers(address: SocketAddr, leaf: u64) {
             // registered equipment or a stored file.
             continue;
         }
-        let answer: Answer = http::found(address, &real(path)).await;
+        let answer: Answer = found(address, &real(path)).await;
         assert!(answer.header("x-request-id").is_some(), "{path}");
         let media = answer.header("content-type").unwrap().split(';').next().unwrap();
         let Some(schema) = described.get(media).map(|content| &content["schema"]) else {

@@ -3,20 +3,10 @@
 //!
 //! With `TAMGA_GALLERY=1`, screenshots are saved in `target/browser/`.
 
+use crate::prelude::*;
 use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use serde_json::{Map, Value, json};
-use std::path::Path;
-use tamga_ledger::court::CourtBundle;
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::public_key;
-use tamga_test_election::tools;
-use tamga_test_election::version_4::legal_act;
-use tamga_tests::program::{Program, play_in_browser, repository_path, run, tamga};
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal, Voter, day, http};
+use serde_json::Map;
+use tamga_ledger::kinds::LegalAct;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs Chromium and the npm packages"]
@@ -37,22 +27,22 @@ async fn site_can_be_read_and_verified_in_a_browser() {
     let size = checkpoint.checkpoint().size.get();
     for id in rehearsal.ids() {
         until("the lists to have come up to the checkpoint", async || {
-            let lists = http::found(rehearsal.public(id), "/api/v1/irregularities").await.json();
+            let lists = found(rehearsal.public(id), "/api/v1/irregularities").await.json();
             if lists["covered_size"] == json!(size) { Ok(()) } else { Err(lists["covered_size"].to_string()) }
         })
         .await;
     }
     let leaf = day.hand_protocols[0];
-    let receipt = http::found(rehearsal.public(1), &format!("/api/v1/receipts/{leaf}?format=cbor")).await.body;
-    let genesis = http::found(rehearsal.public(1), "/api/v1/genesis").await.body;
+    let receipt = found(rehearsal.public(1), &format!("/api/v1/receipts/{leaf}?format=cbor")).await.body;
+    let genesis = found(rehearsal.public(1), "/api/v1/genesis").await.body;
     let genesis_file = rehearsal.folder().join("genesis.entry");
     std::fs::write(&genesis_file, &genesis).unwrap();
-    let note = http::found(rehearsal.public(1), "/checkpoint").await;
-    let archive = http::found(rehearsal.public(1), "/api/v1/checkpoints").await.json();
+    let note = found(rehearsal.public(1), "/checkpoint").await;
+    let archive = found(rehearsal.public(1), "/api/v1/checkpoints").await.json();
     let sizes: Vec<u64> =
         archive["checkpoints"].as_array().unwrap().iter().filter_map(|one| one["size"].as_u64()).collect();
     let before = sizes.iter().filter(|before| **before < size).max().unwrap();
-    let older = http::found(rehearsal.public(1), &format!("/checkpoints/{before}")).await;
+    let older = found(rehearsal.public(1), &format!("/checkpoints/{before}")).await;
     let mut tags: Vec<_> = day.voters.iter().map(|(_, voter)| rehearsal.world.tag(*voter)).collect();
     tags.sort_by_key(|tag| tag.roll_leaf());
     let middle = &tags[tags.len() / 2];
@@ -60,7 +50,7 @@ async fn site_can_be_read_and_verified_in_a_browser() {
     let last = &tags[tags.len() - 1];
     let absent: Vec<String> =
         (40..46).map(|number| rehearsal.world.tag(Voter { home: 1, number }).to_string()).collect();
-    let code = http::found(rehearsal.public(1), "/api/v1/stations/1").await.json()["units"][0]["hand"]["code"].clone();
+    let code = found(rehearsal.public(1), "/api/v1/stations/1").await.json()["units"][0]["hand"]["code"].clone();
     let plan = json!({
         "code": code,
         "admitted": [first.to_string(), middle.to_string(), last.to_string()],
@@ -87,7 +77,7 @@ async fn site_can_be_read_and_verified_in_a_browser() {
         // To help with work on the pages, keep the cluster running until this file is deleted.
         std::fs::write(&held, plan.to_string()).unwrap();
         while Path::new(&held).exists() {
-            tokio::time::sleep(std::time::Duration::from_millis(500)).await;
+            tokio::time::sleep(Duration::from_millis(500)).await;
         }
         return;
     }
@@ -97,7 +87,7 @@ async fn site_can_be_read_and_verified_in_a_browser() {
     let entry = tamga_ledger::receipt::Receipt::from_bytes(&receipt).unwrap().entry;
     let correct = async {
         while !waiting.exists() {
-            tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+            tokio::time::sleep(Duration::from_millis(100)).await;
         }
         rehearsal.judged(&rehearsal.world.corrected(1, &entry)).await
     };
@@ -109,7 +99,7 @@ async fn site_can_be_read_and_verified_in_a_browser() {
         }
     }
     let mut seen = plan;
-    seen["since"] = http::found(rehearsal.public(1), "/api/v1/changes").await.json()["moments"][0]["size"].clone();
+    seen["since"] = found(rehearsal.public(1), "/api/v1/changes").await.json()["moments"][0]["size"].clone();
     annul(&rehearsal).await;
     pictures.taken("annulled", &seen).await;
 }

@@ -1,17 +1,10 @@
 //! Submits bursts of identifications on streams, where a node signs promises in batches.
 
-use futures::future::join_all;
-use tamga_client::device::{DeviceClient, DeviceOptions, SubmitOutcome};
-use tamga_ledger::codec;
-use tamga_ledger::kinds::RotationReason;
+use crate::prelude::*;
+use tamga_client::device::SubmitOutcome;
 use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise};
-use tamga_ledger::sign::{SignedMessage, public_key};
-use tamga_ledger::submission::Submission;
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_tests::rehearsal::judged;
-use tamga_tests::wait::GENEROUS;
+use tamga_ledger::sign::SignedMessage;
 use tamga_tests::world::Voter;
-use tamga_tests::{Plan, Rehearsal};
 
 /// The number of voters from each station in one burst, which is large enough to open the pool of signatures.
 const VOTERS: u32 = 100;

@@ -1,15 +1,10 @@
 //! A node that has been away for too long is killed repeatedly while it fetches entries from its peers. It resumes
 //! where it stopped each time, and ends up with the same ledger.
 
+use crate::prelude::*;
 use std::io;
-use std::path::Path;
-use std::sync::Arc;
-use tamga_node::config::Config;
 use tamga_simulations::cluster::{ClusterError, Ground};
 use tamga_tests::aftermath::nothing_is_lost;
-use tamga_tests::load::Load;
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal};
 
 const VICTIM: u32 = 4;
 /// The number of entries that the node lacks, which is more than three parts of 2,048. A whole part must remain after
@@ -50,7 +45,7 @@ async fn node_killed_repeatedly_during_catch_up_converges_with_the_others() {
 
     let loads: Vec<Load> = (0..LOADS).map(|_| Load::begin(&rehearsal)).collect();
     for _ in 0..10 {
-        futures::future::join_all(loads.iter().map(|load| load.more(LACKING / LOADS / 10))).await;
+        join_all(loads.iter().map(|load| load.more(LACKING / LOADS / 10))).await;
     }
     let mut acknowledged = Vec::new();
     for load in loads {

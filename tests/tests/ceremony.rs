@@ -3,18 +3,10 @@
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a story")]
 
-use std::collections::BTreeSet;
+use crate::prelude::*;
 use std::io::Write as _;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
-
 use tamga_ledger::kinds::Body as _;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
-use tamga_platform::port::ReservedPort;
-use tamga_tests::page::Reader;
-use tamga_tests::program::{Process, Program, ProgramOutput, run, tamga, tamga_node};
-use tamga_tests::wait::{GENEROUS, until};
-use tamga_tests::{Plan, World, http};
 use tokio::time::{Instant, sleep};
 
 const PLAN: &str = r#"
@@ -289,7 +281,7 @@ async fn the_cluster_starts(all: &[Organisation], id: &str) {
             assert!(began.elapsed() < GENEROUS, "node {} shows no checkpoint:\n{}", one.id, logged());
             if let Ok(text) = std::fs::read(&*file)
                 && let Ok(addresses) = serde_json::from_slice::<Addresses>(&text)
-                && http::get(addresses.public, "/api/v1/checkpoint").await.is_ok_and(|answer| answer.status == 200)
+                && get(addresses.public, "/api/v1/checkpoint").await.is_ok_and(|answer| answer.status == 200)
             {
                 let url = format!("http://{}", addresses.public);
                 let shown = run(tamga(), &["checkpoint", &url, "--genesis", id, "--json"]).await.ended_with(0).json();
@@ -306,8 +298,8 @@ async fn the_cluster_starts(all: &[Organisation], id: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs promtool"]
 async fn promtool_accepts_the_metrics_and_the_alert_rules() {
-    let rehearsal = tamga_tests::Rehearsal::open(Plan::with_nodes(3)).await;
-    let answer = http::get(rehearsal.node(1).admin_address(), "/metrics").await.unwrap();
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
+    let answer = get(rehearsal.node(1).admin_address(), "/metrics").await.unwrap();
     let metrics = answer.text();
     assert!(metrics.contains("tamga_published_size"), "{metrics}");
     let promtool = PathBuf::from("promtool");
@@ -322,7 +314,7 @@ async fn promtool_accepts_the_metrics_and_the_alert_rules() {
 }
 
 /// Returns the state and the message of one of the doctor's checks.
-fn check(report: &serde_json::Value, name: &str) -> (String, String) {
+fn check(report: &Value, name: &str) -> (String, String) {
     let found = report["checks"].as_array().unwrap().iter().find(|check| check["check"] == name);
     let found = found.unwrap_or_else(|| panic!("{name}: {report:#}"));
     (found["state"].as_str().unwrap().to_owned(), found.to_string())
@@ -332,7 +324,7 @@ fn check(report: &serde_json::Value, name: &str) -> (String, String) {
 async fn wait_for_all_cosigners(addresses_file: &Path) {
     let addresses: Addresses = serde_json::from_slice(&std::fs::read(addresses_file).unwrap()).unwrap();
     until("every cosignature", async || {
-        let status = http::get(addresses.admin, "/status").await.unwrap().json();
+        let status = get(addresses.admin, "/status").await.unwrap().json();
         if status["missing_cosigners"].as_array().unwrap().is_empty() { Ok(()) } else { Err(status) }
     })
     .await;

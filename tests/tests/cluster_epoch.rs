@@ -2,26 +2,14 @@
 //! form again. The organisations decide that the two survivors start a new cluster epoch from the last published size.
 //! Later records are resubmitted, new nodes join, and the published tree continues unchanged.
 
+use crate::prelude::*;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
 use tamga_client::author::{IdentificationFacts, node_add, release};
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{AttestedVoter, Governance, NodeRole};
-use tamga_ledger::promise::Judgement;
-use tamga_ledger::sign;
-use tamga_ledger::submission::Submission;
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_node::provision::{self, GeneratedNode};
-use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_platform::disk::OsDisk;
-use tamga_tests::copy::{Copy, Sha256, root};
-use tamga_tests::desk::{Desk, name_signers};
-use tamga_tests::page::Reader;
-use tamga_tests::program::{ProgramOutput, run, tamga, tamga_node};
-use tamga_tests::rehearsal::judged;
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal, Voter};
+use tamga_ledger::kinds::{AttestedVoter, NodeRole};
+use tamga_node::provision;
+use tamga_tests::copy::{Sha256, root};
+use tamga_tests::desk::name_signers;
 
 /// The nodes that survive.
 const LEFT: [u32; 2] = [1, 2];
@@ -30,7 +18,7 @@ const LOST: [u32; 3] = [3, 4, 5];
 const NEW: [u32; 3] = [6, 7, 8];
 
 /// Writes the decision to continue with `voters`, signed by four organisations, to a file.
-async fn decided(desk: &Desk<'_>, name: &str, voters: &[&str]) -> (String, serde_json::Value) {
+async fn decided(desk: &Desk<'_>, name: &str, voters: &[&str]) -> (String, Value) {
     let record = desk.path(&format!("{name}.record"));
     let signers = [1, 2, 3, 4].map(|number| desk.organisation(number));
     let by = name_signers(&signers.each_ref());
@@ -180,7 +168,7 @@ async fn cluster_that_lost_its_majority_recovers_from_the_published_ledger() {
     assert_eq!(rehearsal.checkpoint(1).await.unwrap().checkpoint().size, published.size);
     for organisation in &rehearsal.founded.organisations {
         // The programs have used sequence numbers of these keys in the meantime.
-        rehearsal.world.record_builder.resume(sign::public_key(&organisation.record).id(), 100);
+        rehearsal.world.record_builder.resume(public_key(&organisation.record).id(), 100);
     }
     for (id, lost) in NEW.into_iter().zip(LOST) {
         let node = rehearsal.successor(id, lost);
@@ -249,7 +237,7 @@ fn identification_expiring(rehearsal: &Rehearsal, voter: Voter, expires_ms: u64)
     let facts = world.facts(1, voter);
     let device = world.keys.device(1);
     let IdentificationFacts { unit, tag, home_station, method, .. } = facts;
-    let attested = AttestedVoter { unit, device: sign::public_key(&device).id(), tag, home_station, method };
+    let attested = AttestedVoter { unit, device: public_key(&device).id(), tag, home_station, method };
     let attestation = world.registry.attest(&attested, expires_ms - world.trust.election().attestation_validity_ms);
     let facts = IdentificationFacts { attestation: Some(attestation), ..facts };
     world.record_builder.identification(&device, &facts).unwrap()

@@ -1,23 +1,14 @@
 //! A commission runs its whole day with the programs against running nodes: keys, custody, phases, a void, protocols,
 //! copies and tables.
 
+use crate::prelude::*;
 use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use futures::future::join_all;
-use serde_json::{Value, json};
-use std::collections::BTreeSet;
-use tamga_ledger::codec;
 use tamga_ledger::kinds::{Body as _, KeyRegistration};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
 use tamga_node::proto::GetDocumentRequest;
 use tamga_node::proto::reading_client::ReadingClient;
-use tamga_tests::desk::{Desk, Person};
-use tamga_tests::page::Reader;
-use tamga_tests::program::ProgramOutput;
 use tamga_tests::station::Sums;
-use tamga_tests::wait::until;
 use tamga_tests::world::{CONSTITUENCIES, Voter};
-use tamga_tests::{Plan, Rehearsal, http};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: slow"]
@@ -68,14 +59,14 @@ async fn everybody_sees_the_equipment(desk: &Desk<'_>) {
     let address = desk.rehearsal.public(1);
     let history = "/api/v1/custody/%D0%90%D0%A1%D0%A3-2";
     until("the list of the piece", async || {
-        let answer = http::get(address, history).await.unwrap();
+        let answer = get(address, history).await.unwrap();
         if answer.status == 200 && answer.json()["total"] == 6 { Ok(()) } else { Err(answer.text().to_owned()) }
     })
     .await;
-    let events = http::found(address, history).await.json();
+    let events = found(address, history).await.json();
     let told: Vec<_> = events["items"].as_array().unwrap().iter().map(|one| (&one["what"], &one["verdict"])).collect();
     assert_eq!(told[3], (&json!("unseal"), &json!("accepted-with-flags")), "{events:#}");
-    let pieces = http::found(address, "/api/v1/custody?station=1").await.json();
+    let pieces = found(address, "/api/v1/custody?station=1").await.json();
     let piece = &pieces["items"][0];
     assert_eq!(
         (&piece["serial"], &piece["item"], &piece["stand"]),
@@ -86,19 +77,19 @@ async fn everybody_sees_the_equipment(desk: &Desk<'_>) {
         (&json!([]), &json!(true), &json!(1)),
         "{piece:#}"
     );
-    assert_eq!(http::found(address, "/api/v1/custody?station=2").await.json()["total"], 0);
-    let unit = http::found(address, "/api/v1/stations/1").await.json()["units"][0]["equipment"].clone();
+    assert_eq!(found(address, "/api/v1/custody?station=2").await.json()["total"], 0);
+    let unit = found(address, "/api/v1/stations/1").await.json()["units"][0]["equipment"].clone();
     assert_eq!(
         (&unit["deployed"], &unit["ready"], &unit["unused"]),
         (&json!(1), &json!(1), &json!(["АСУ-2"])),
         "{unit:#}"
     );
-    let document = http::found(address, "/api/openapi.json").await.json();
+    let document = found(address, "/api/openapi.json").await.json();
     for (schema, value) in [("Piece", piece), ("UnitEquipment", &unit)] {
         let described = document["components"]["schemas"][schema]["properties"].as_object().unwrap();
         assert!(described.keys().eq(value.as_object().unwrap().keys()), "{schema}: {value:#}");
     }
-    assert_eq!(http::get(address, "/api/v1/custody/nobody").await.unwrap().status, 404);
+    assert_eq!(get(address, "/api/v1/custody/nobody").await.unwrap().status, 404);
     let mut reading = ReadingClient::connect(format!("http://{address}")).await.unwrap();
     let request = GetDocumentRequest { address: "/api/v1/custody".to_owned() };
     let reply = reading.get_document(request).await.unwrap().into_inner();
@@ -108,8 +99,8 @@ async fn everybody_sees_the_equipment(desk: &Desk<'_>) {
         ("ru", ["АСУ-2", "в работе", "Готово"]),
         ("en", ["АСУ-2", "in use", "Ready"]),
     ] {
-        let station = http::found(address, &format!("/{lang}/stations/1")).await;
-        let own = http::found(address, &format!("/{lang}/equipment/%D0%90%D0%A1%D0%A3-2")).await;
+        let station = found(address, &format!("/{lang}/stations/1")).await;
+        let own = found(address, &format!("/{lang}/equipment/%D0%90%D0%A1%D0%A3-2")).await;
         for word in words {
             assert!(station.text().contains(word) && own.text().contains(word), "{lang}: {word}");
         }
@@ -554,11 +545,11 @@ async fn commission_runs_election_day_with_the_commands_in_the_manual() {
     }
     reader.follow(OLDER, "Protocols").await;
     let entry = until("the protocol is listed", async || {
-        let listed = http::found(rehearsal.public(1), "/api/v1/records?kind=protocol").await.json();
+        let listed = found(rehearsal.public(1), "/api/v1/records?kind=protocol").await.json();
         listed["items"][0]["entry"].as_str().map(str::to_owned).ok_or_else(|| listed.to_string())
     })
     .await;
-    let protocol = http::found(rehearsal.public(1), &entry).await.json();
+    let protocol = found(rehearsal.public(1), &entry).await.json();
     reader.substitute("RECORD", protocol["record_id"].as_str().unwrap());
     reader.substitute("cec", "org-1");
     std::fs::write(desk.join("copy.jpg"), "a photograph").unwrap();

@@ -8,20 +8,15 @@ mod python;
 mod site;
 mod tables;
 
+use crate::prelude::*;
 use clap::Parser as _;
 use figures::{Figures, Kind};
-use serde_json::Value;
-use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
-use std::time::Duration;
 use tamga_simulations::arguments::Options;
 use tamga_simulations::console::Console;
 use tamga_simulations::election_day::run_election;
 use tamga_simulations::scale::Size;
 use tamga_simulations::schedule::cumulative;
-use tamga_test_election::tools;
-use tamga_tests::program::{Program, run, tamga};
 
 const SCALE: f64 = 0.0005;
 

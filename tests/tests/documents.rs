@@ -1,29 +1,16 @@
 //! A commission files an act with its scan and an observer files a complaint. The files outlast an outage and a damaged
 //! disk, reach copies and courts, and can be taken down.
 
-use serde_json::Value;
+use crate::prelude::*;
 use std::fs;
-use std::path::PathBuf;
-use std::sync::Arc;
 use tamga_device::documents::{DocumentQueue, UploadError};
-use tamga_ledger::court::CourtBundle;
 use tamga_ledger::documents::{Document, NewPage, Secrecy};
-use tamga_ledger::ids::{Digest, RecordId};
-use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::public_key;
-use tamga_platform::disk::OsDisk;
-use tamga_test_election::version_4::legal_act;
-use tamga_tests::desk::Desk;
-use tamga_tests::http::wait_for;
-use tamga_tests::http::{ask, found, get};
-use tamga_tests::program::{ProgramOutput, tamga_node};
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal};
+use tamga_ledger::kinds::LegalAct;
+use tamga_tests::http::ask;
 
 /// Returns a JPEG image that is padded to 200 KB, so that it travels in several parts. `metadata` precedes its frame.
 pub(crate) fn photograph(metadata: &[u8], shade: u8) -> Vec<u8> {
-    let image = tamga_pictures::samples::jpeg(&shade.to_string());
+    let image = jpeg(&shade.to_string());
     [b"\xff\xd8", metadata, &image[2..image.len() - 2], &vec![shade; 200_000], b"\xff\xd9"].concat()
 }
 
@@ -297,7 +284,7 @@ async fn upload_waits_for_an_upgraded_majority_and_the_last_node_fetches_the_fil
 
     switch(&mut rehearsal, 1, &after).await;
     // Nodes store documents since version 0.3.0, so a later program already has a majority.
-    if tamga_tests::program::run(before.clone(), &["--version"]).await.out.contains(" 0.2.") {
+    if run(before.clone(), &["--version"]).await.out.contains(" 0.2.") {
         let early = upload(&rehearsal).await;
         assert!(matches!(early, Err(UploadError::Nodes(_))), "{early:?}");
     }

@@ -1,25 +1,14 @@
 //! The organisations change who must cosign, and one changes its node's keys, while stations keep submitting. Receipts
 //! from before and after verify offline from the genesis digest, and a verifier unaware of the change is not fooled.
 
-use serde_json::json;
+use crate::prelude::*;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
-use tamga_client::author::{node_rotate_keys, policy_text};
-use tamga_ledger::court::CourtBundle;
+use tamga_client::author::policy_text;
 use tamga_ledger::history::History;
-use tamga_ledger::kinds::{Governance, NodeKeys, RotationReason};
-use tamga_ledger::promise::Judgement;
 use tamga_ledger::receipt::Receipt;
-use tamga_ledger::sign::public_key;
 use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_node::provision::{GeneratedNode, generate_node};
-use tamga_platform::entropy::OsEntropy;
-use tamga_tests::load::Load;
-use tamga_tests::program::{run, tamga};
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal, Voter, http, rehearsal};
+use tamga_tests::rehearsal;
 
 const SOME: usize = 40;
 /// A roll large enough that the load, which works from both ends, does not reach the middle.
@@ -31,7 +20,7 @@ const NODE: u32 = 2;
 
 /// Returns the current trust policy and the history with which a node proves it.
 async fn fetch_trust(rehearsal: &Rehearsal, node: u32) -> (Trust, History) {
-    let bytes = http::found(rehearsal.public(node), "/history").await.body;
+    let bytes = found(rehearsal.public(node), "/history").await.body;
     let history = History::from_bytes(&bytes).unwrap();
     (rehearsal.world.trust.follow(&history).unwrap(), history)
 }
@@ -50,7 +39,7 @@ async fn proven(rehearsal: &Rehearsal, node: u32, judged: &Judgement) -> (Trust,
 async fn published_beyond(rehearsal: &Rehearsal, node: u32, leaf: u64) -> Vec<String> {
     until("a checkpoint beyond the change", async || {
         let (trust, _) = fetch_trust(rehearsal, node).await;
-        let note = http::get(rehearsal.public(node), "/checkpoint").await.map_err(|error| error.to_string())?.body;
+        let note = get(rehearsal.public(node), "/checkpoint").await.map_err(|error| error.to_string())?.body;
         let verified = trust.verify_checkpoint(&note).map_err(|error| error.to_string())?;
         if verified.checkpoint().size.get() <= leaf + 1 {
             return Err(format!("size {}", verified.checkpoint().size));
@@ -217,7 +206,7 @@ async fn browse(rehearsal: &Rehearsal, early: &TreeSize) {
     assert_eq!((&since["extends"]["size"], &since["checkpoint"]["policy_epoch"]), (&json!(early.get()), &json!(1)));
     rehearsal.tamga(&["checkpoint", &url, "--size", "999999"]).await.ended_with(2);
     // A query for its publication time returns that checkpoint, or a later one with the same timestamp.
-    let page = http::found(rehearsal.public(1), &format!("/api/v1/checkpoints?covering={size}")).await.json();
+    let page = found(rehearsal.public(1), &format!("/api/v1/checkpoints?covering={size}")).await.json();
     let at = page["published_ms"].as_u64().unwrap().to_string();
     let shown = rehearsal.tamga(&["checkpoint", &url, "--at", &at]).await.ended_with(0).json();
     assert!(shown["checkpoint"]["size"].as_u64().unwrap() >= early.get(), "{shown}");
@@ -226,17 +215,17 @@ async fn browse(rehearsal: &Rehearsal, early: &TreeSize) {
     let mut from = Some(0);
     let mut sizes = Vec::new();
     while let Some(next) = from {
-        let page = http::found(rehearsal.public(1), &format!("/api/v1/checkpoints?from={next}&limit=7")).await.json();
+        let page = found(rehearsal.public(1), &format!("/api/v1/checkpoints?from={next}&limit=7")).await.json();
         let page_sizes = page["checkpoints"].as_array().unwrap().iter().map(|one| one["size"].as_u64().unwrap());
         sizes.extend(page_sizes);
         from = page["next_from"].as_u64();
     }
     assert!(sizes.is_sorted_by(|a, b| a < b) && sizes.contains(&early.get()), "{sizes:?}");
-    let latest = http::found(rehearsal.public(1), "/api/v1/checkpoint").await.json();
+    let latest = found(rehearsal.public(1), "/api/v1/checkpoint").await.json();
     assert_eq!(sizes.last(), latest["size"].as_u64().as_ref());
     assert!(latest["confirmed"].as_str().unwrap().starts_with("confirmed to "), "{latest}");
     for bad in ["?from=x", "?limit=0", "?limit=101", "?at=noon", "?at=1&from=2"] {
-        let answer = http::get(rehearsal.public(1), &format!("/api/v1/checkpoints{bad}")).await.unwrap();
+        let answer = get(rehearsal.public(1), &format!("/api/v1/checkpoints{bad}")).await.unwrap();
         assert_eq!(answer.status, 400, "{bad}");
     }
 }

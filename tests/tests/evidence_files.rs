@@ -1,12 +1,8 @@
 //! A reader checks a downloaded receipt and an original scan, and a clerk files a signed act.
 
+use crate::prelude::*;
 use std::fs;
-use tamga_ledger::ids::RecordId;
 use tamga_ledger::summary::paper_code;
-use tamga_tests::desk::Desk;
-use tamga_tests::http::{found, get};
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal, day};
 
 /// Returns a black and white TIFF scan of one row.
 fn tiff(pixels: u8) -> Vec<u8> {

@@ -1,7 +1,6 @@
 //! Publication fails closed: it stops without a quorum of organisations, and resumes when the quorum returns.
 
-use tamga_tests::load::Load;
-use tamga_tests::{Plan, Rehearsal, Voter};
+use crate::prelude::*;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn publishing_stops_with_three_of_five_organisations_and_resumes_with_four() {
@@ -22,7 +21,7 @@ async fn publishing_stops_with_three_of_five_organisations_and_resumes_with_four
     let acknowledged = load.end().await;
     assert!(acknowledged.iter().any(|one| one.promise.judged.is_some()));
     let judged = rehearsal.judged(&rehearsal.world.identification(2, Voter { home: 1, number: 49 })).await;
-    let cut = tamga_tests::wait::until("cuts that nobody publishes", async || {
+    let cut = until("cuts that nobody publishes", async || {
         let status = rehearsal.status(left[0]).await?;
         let cut = status["cut_size"].as_u64().unwrap_or(0);
         if cut >= judged.leaf.get() { Ok(cut) } else { Err(status.to_string()) }
@@ -44,6 +43,6 @@ async fn publishing_stops_with_three_of_five_organisations_and_resumes_with_four
     assert!(!names.contains(&format!("org-{}", gone[1])), "{names:?}");
     for one in &acknowledged {
         let id = one.promise.record;
-        rehearsal.client_alone(back[0]).receipt(&id, tamga_tests::wait::GENEROUS).await.unwrap();
+        rehearsal.client_alone(back[0]).receipt(&id, GENEROUS).await.unwrap();
     }
 }

@@ -1,16 +1,8 @@
 //! Disks fill up during voting. A node with a full disk rejects new records, stays readable, never leads, and recovers
 //! by itself when there is space again. No acknowledged record is lost, even when all disks are full at once.
 
-use std::sync::Arc;
-use std::time::Duration;
-use tamga_client::device::{DeviceClient, DeviceOptions};
-use tamga_node::config::CoreTuning;
-use tamga_tests::aftermath::check_crowd;
-use tamga_tests::faults::crowd::Crowd;
-use tamga_tests::faults::ground::FaultyGround;
+use crate::prelude::*;
 use tamga_tests::faults::needs::mounts;
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal, Voter};
 
 /// The number of verdicts between two faults.
 const SOME: usize = 60;

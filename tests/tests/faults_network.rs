@@ -2,15 +2,9 @@
 //! majority keeps working, and nobody is admitted twice, even by a leader that does not yet know it was deposed. After
 //! healing, all nodes agree and no acknowledged record is missing.
 
-use std::sync::Arc;
-use tamga_node::config::CoreTuning;
-use tamga_tests::aftermath::check_crowd;
-use tamga_tests::faults::crowd::Crowd;
-use tamga_tests::faults::ground::FaultyGround;
+use crate::prelude::*;
 use tamga_tests::faults::links::{FOUL, Links};
 use tamga_tests::faults::needs::namespaces;
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal};
 
 /// The number of verdicts between two faults.
 const SOME: usize = 60;

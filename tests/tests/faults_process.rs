@@ -1,12 +1,8 @@
 //! Processes, especially leaders, are killed and paused during voting. A paused leader wakes up believing that it still
 //! leads, and its answers must not contradict what has happened in the meantime.
 
-use std::sync::Arc;
-use tamga_tests::aftermath::check_crowd;
-use tamga_tests::faults::crowd::Crowd;
-use tamga_tests::faults::ground::FaultyGround;
+use crate::prelude::*;
 use tamga_tests::faults::signals::{pause, resume};
-use tamga_tests::{Plan, Rehearsal};
 
 /// The number of verdicts between two faults.
 const SOME: usize = 60;

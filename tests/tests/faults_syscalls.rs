@@ -1,18 +1,10 @@
 //! A write, sync, rename or open fails in a running or starting node. The node exits with an error code and a reason,
 //! and retries nothing. After its next start, no acknowledged record is missing.
 
-use std::path::PathBuf;
-use std::sync::Arc;
-use std::time::Duration;
-use tamga_node::config::CoreTuning;
-use tamga_tests::aftermath::check_crowd;
-use tamga_tests::faults::crowd::Crowd;
-use tamga_tests::faults::ground::FaultyGround;
+use crate::prelude::*;
 use tamga_tests::faults::needs::strace;
 use tamga_tests::faults::syscalls::{Failure, Tracer, injected, injected_calls};
 use tamga_tests::rehearsal::shows_panic;
-use tamga_tests::wait::{GENEROUS, until};
-use tamga_tests::{Plan, Rehearsal};
 
 /// The number of verdicts between two faults.
 const SOME: usize = 40;

@@ -1,12 +1,6 @@
 //! Submits an election's definition and voter roll to running nodes with the programs.
 
-use serde_json::json;
-use tamga_tests::desk::{Desk, Person};
-use tamga_tests::http;
-use tamga_tests::page::Reader;
-use tamga_tests::program::ProgramOutput;
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal};
+use crate::prelude::*;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn definition_and_roll_reach_the_ledger_by_command() {
@@ -182,12 +176,12 @@ async fn amendments(desk: &Desk<'_>, registry: &Person, voters: &[(u32, u32)]) {
     let place = desk.rehearsal.public(1);
     // The lists are updated after the checkpoint.
     let leaf = until("amendments are listed", async || {
-        let listed = http::found(place, "/api/v1/records?kind=roll-amendment").await.json();
+        let listed = found(place, "/api/v1/records?kind=roll-amendment").await.json();
         let leaf = listed["items"][0]["leaf"].as_u64();
         leaf.filter(|_| listed["total"] == 4).ok_or_else(|| listed.to_string())
     })
     .await;
-    let entry = http::found(place, &format!("/api/v1/entries/{leaf}")).await.text().to_owned();
+    let entry = found(place, &format!("/api/v1/entries/{leaf}")).await.text().to_owned();
     assert!(entry.contains("moved") && !entry.contains(&number(0)), "{entry}");
     // An auditor derives every verdict again.
     desk.query("audit").await.ended_with(0);

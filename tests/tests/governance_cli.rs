@@ -3,19 +3,9 @@
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "test code")]
 
-use serde_json::Value;
-use std::path::{Path, PathBuf};
-use tamga_ledger::note::VerifierKey;
-use tamga_node::provision::GeneratedNode;
-use tamga_platform::disk::OsDisk;
-use tamga_platform::port::ReservedPort;
-use tamga_tests::copy::Copy;
-use tamga_tests::desk::Desk;
-use tamga_tests::load::Load;
-use tamga_tests::page::{Reader, steps};
-use tamga_tests::program::{Process, Program, ProgramOutput, WITHIN, repository_path, run, tamga, tamga_node};
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal, Voter};
+use crate::prelude::*;
+use tamga_tests::page::steps;
+use tamga_tests::program::WITHIN;
 
 const PAGE: &str = "docs/guides/operations.md";
 const REPLACE: &str = "Add or replace a node";

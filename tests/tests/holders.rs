@@ -3,8 +3,7 @@
 //! The commission's holder is absent on election night, and one station sends another holder an invalid share. A
 //! quorum of the other organisations closes a unit, and seals all later stages, without the commission.
 
-use std::sync::Arc;
-use std::time::Duration;
+use crate::prelude::*;
 use tamga_client::author::{DraftSet, RecordBuilder};
 use tamga_client::counting::{ShareRecipients, UnitSeed, hide_cells};
 use tamga_client::source::DirectorySource;
@@ -14,11 +13,6 @@ use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
 use tamga_platform::calendar::BISHKEK_OFFSET_MS;
-use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_platform::disk::OsDisk;
-use tamga_platform::entropy::OsEntropy;
-use tamga_tests::page::{Reader, Step};
-use tamga_tests::program::ProgramOutput;
 
 const HOLDERS: &str = "docs/guides/holders.md";
 const DAY: &str = "docs/guides/election-day.md";

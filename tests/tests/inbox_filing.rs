@@ -1,18 +1,11 @@
 //! An inbox files its copies on an official ledger and on a parallel count, with real nodes and without a browser.
 
-use serde_json::{Value, json};
+use crate::prelude::*;
 use std::fs;
-use std::net::SocketAddr;
-use std::sync::Arc;
 use tamga_inbox::{Inbox, Invitee, Platform, Role, Submission};
-use tamga_ledger::ids::Digest;
 use tamga_platform::calendar::parse_utc;
-use tamga_platform::clock::{Clock as _, ManualClock, SystemClock};
-use tamga_platform::port::ReservedPort;
+use tamga_platform::clock::ManualClock;
 use tamga_platform::practice::{CLOCK_VARIABLE, write_clock_offset};
-use tamga_tests::http::{found, get};
-use tamga_tests::page::Reader;
-use tamga_tests::wait::until;
 
 const ORGANISATIONS: [&str; 3] = ["cec", "university", "observers"];
 const RECORD_KEYS: &str = "{cec,university,observers}/organisation/record.key";
@@ -96,7 +89,7 @@ impl Rehearsal {
 
 /// Returns a JPEG container that is different for each station.
 fn photograph(station: u32) -> Vec<u8> {
-    tamga_pictures::samples::jpeg(&station.to_string())
+    jpeg(&station.to_string())
 }
 
 /// Returns each reason in a report, with the stations that it applies to.

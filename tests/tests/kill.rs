@@ -1,11 +1,7 @@
 //! Nodes are killed with SIGKILL while stations submit. Every acknowledged record survives, and the nodes rejoin.
 
-use tamga_ledger::verdict::{Refusal, Verdict};
+use crate::prelude::*;
 use tamga_tests::aftermath::nothing_is_lost;
-use tamga_tests::copy::Copy;
-use tamga_tests::load::Load;
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal};
 
 /// The number of records acknowledged before, between and after the kills.
 const SOME: usize = 120;
@@ -78,8 +74,7 @@ async fn extends(rehearsal: &Rehearsal, old: &Copy, new: &Copy) {
     let path = format!("/api/v1/proofs/consistency?from={}&to={}", old.size(), new.size());
     for node in rehearsal.ids() {
         let proof = until("a proof", async || {
-            let answer =
-                tamga_tests::http::get(rehearsal.public(node), &path).await.map_err(|error| error.to_string())?;
+            let answer = get(rehearsal.public(node), &path).await.map_err(|error| error.to_string())?;
             if answer.status == 200 { Ok(answer.json()) } else { Err(answer.text().to_owned()) }
         });
         let proof = proof.await;

@@ -1,13 +1,8 @@
 //! A commission records an act with the programs, an observer files a complaint, and anyone can see the results before
 //! and after.
 
-use serde_json::{Value, json};
+use crate::prelude::*;
 use tamga_client::author::time_in_words;
-use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_tests::desk::{Desk, Person};
-use tamga_tests::http::{found, get};
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal};
 
 /// Drafts, signs and submits a record, and returns the output of `submit`. `what` is the end of the draft's command
 /// line.

@@ -1,21 +1,14 @@
 //! Nodes and mirrors lie, over real processes and sockets. Honest nodes and a watcher detect it, and write evidence
 //! files that a court could verify with the program.
 
+use crate::prelude::*;
 use crate::strangers::{dial, identity, peer_address};
-use axum::Router;
 use axum::routing::get;
-use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
 use tamga_ledger::tree::Hash;
 use tamga_node::proto::OfferCosignatureRequest;
 use tamga_node::proto::peer_client::PeerClient;
 use tamga_node::tls::Pins;
-use tamga_tests::files::walk;
-use tamga_tests::page::Reader;
-use tamga_tests::program::{ProgramOutput, run, tamga};
-use tamga_tests::{Plan, Rehearsal, Voter, http};
 use tonic::transport::Channel;
 
 /// A connection to `wanted` as node `own`, with its certificate.
@@ -77,7 +70,7 @@ async fn a_cosigner_of_wrong_roots_is_named_by_every_node_and_the_program_confir
         let mut client = PeerClient::new(dial_as(&rehearsal, 2, node).await);
         client.offer_cosignature(OfferCosignatureRequest { note: note.clone() }).await.unwrap();
         let folder = rehearsal.data(node).join("evidence");
-        tamga_tests::wait::until("an evidence file", async || {
+        until("an evidence file", async || {
             if files(&folder).is_empty() { Err(format!("none in {}", folder.display())) } else { Ok(()) }
         })
         .await;

@@ -1,30 +1,17 @@
 //! The organisations replace a node while stations keep submitting. The new node learns, answers, votes and cosigns,
 //! and the old one is cut off permanently. No acknowledged record is lost.
 
+use crate::prelude::*;
 use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use serde_json::json;
-use std::sync::Arc;
 use tamga_client::author::{node_add, node_remove, node_set_role};
-use tamga_client::device::{DeviceClient, DeviceOptions, Question, TcpDial, VerifiedBytes};
+use tamga_client::device::{Question, TcpDial, VerifiedBytes};
 use tamga_ledger::ids::Nonce;
 use tamga_ledger::inquiry::{Answer, Inquiry, VoterPresence};
-use tamga_ledger::kinds::{AttestedVoter, Governance, NodeRole, RemovalReason};
+use tamga_ledger::kinds::{AttestedVoter, NodeRole, RemovalReason};
 use tamga_ledger::nodes::Nodes;
-use tamga_ledger::promise::Judgement;
-use tamga_ledger::sign;
-use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_node::provision::generate_node;
-use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_platform::entropy::OsEntropy;
 use tamga_tests::files::change_file;
-use tamga_tests::files::flip_middle;
-use tamga_tests::load::Load;
-use tamga_tests::wait::{GENEROUS, until};
 use tamga_tests::world::unit;
-use tamga_tests::{Plan, Rehearsal, Voter, http, program};
 
 const SOME: usize = 60;
 /// The node that joins.
@@ -80,7 +67,7 @@ async fn over_http(rehearsal: &Rehearsal, question: &Question, admitted: Option<
         version: 1,
         election: *world.trust.election_id(),
         node: 1,
-        key: sign::public_key(&key).id(),
+        key: public_key(&key).id(),
         at_ms: SystemClock.now_ms(),
         nonce: Nonce([7; 16]),
         home_station: question.home_station,
@@ -99,7 +86,7 @@ async fn over_http(rehearsal: &Rehearsal, question: &Question, admitted: Option<
     assert!(verified(&BASE64.decode(packed["answer"].as_str().unwrap()).unwrap()).listed);
     let mut forged = sent.clone();
     *forged.last_mut().unwrap() ^= 1;
-    let stranger = Inquiry { key: sign::public_key(&world.commission).id(), ..inquiry.clone() }.sign(&world.commission);
+    let stranger = Inquiry { key: public_key(&world.commission).id(), ..inquiry.clone() }.sign(&world.commission);
     let long = vec![0; 9_000];
     for (media, body, status) in [
         ("application/cbor", &forged[..], 403),
@@ -114,7 +101,7 @@ async fn over_http(rehearsal: &Rehearsal, question: &Question, admitted: Option<
         assert!(!refused.text().contains(&inquiry.tag.to_string()));
     }
     // An inquiry cannot be put in a URL.
-    assert_eq!(http::get(address, "/api/v1/inquiries").await.unwrap().status, 405);
+    assert_eq!(get(address, "/api/v1/inquiries").await.unwrap().status, 405);
 }
 
 /// Asks a node about a voter, as the registry and as the device at which the voter is present.
@@ -127,7 +114,7 @@ async fn admitted(rehearsal: &Rehearsal, client: &DeviceClient, voter: Voter) ->
     let device = world.keys.device(1);
     let attested = AttestedVoter {
         unit: unit(1),
-        device: sign::public_key(&device).id(),
+        device: public_key(&device).id(),
         tag: of_registry.tag,
         home_station: voter.home,
         method: 1,
@@ -285,7 +272,7 @@ async fn a_node_that_was_added_is_repaired_from_the_others() {
     let repair = async |json: bool| {
         let config = folder.join("node-5/node.toml");
         let arguments = ["repair", "--config", config.to_str().unwrap(), "--json"];
-        program::run(program::tamga_node(), &arguments[..if json { 4 } else { 3 }]).await
+        run(tamga_node(), &arguments[..if json { 4 } else { 3 }]).await
     };
     rehearsal.join(&node);
     // No decision has added the node yet, so no peer can identify it.

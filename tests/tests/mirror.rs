@@ -1,21 +1,11 @@
 //! Tests `tamga mirror` on a real cluster: it is created, updated, killed midway and lied to. A plain web server
 //! (Python's `http.server`) serves its output, and `tamga audit` accepts it.
 
-use axum::Router;
-use axum::http::{StatusCode, Uri};
-use serde_json::Value;
-use std::collections::BTreeMap;
-use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use crate::prelude::*;
+use axum::http::Uri;
 use std::sync::atomic::{AtomicU32, Ordering};
-use tamga_tests::files::{read_files, walk};
-use tamga_tests::page::Reader;
-use tamga_tests::program::{Process, Program};
-use tamga_tests::program::{ProgramOutput, tamga};
+use tamga_tests::files::read_files;
 use tamga_tests::wait::eventually;
-use tamga_tests::{Plan, Rehearsal, Voter, day, http};
-use tokio::io::AsyncBufReadExt as _;
 use tokio::sync::Notify;
 
 /// Rewrites a response, given its number (from 1), path and bytes. `None` means that the request is never answered.
@@ -41,7 +31,7 @@ impl Relay {
         let forward = async move |uri: Uri| {
             let (change, asked, stalled) = &*state;
             let path = uri.to_string();
-            let answer = http::get(node, &path).await.unwrap();
+            let answer = get(node, &path).await.unwrap();
             let number = asked.fetch_add(1, Ordering::Relaxed) + 1;
             let Some(body) = change(number, &path, answer.body) else {
                 stalled.notify_one();
@@ -217,25 +207,25 @@ async fn the_pages_are_those_of_a_node(story: &Story) {
             let address = format!("/{lang}/{section}");
             // Python's server redirects a folder's name to the folder.
             let lies = format!("{}/", address.trim_end_matches('/'));
-            let there = http::found(node, &address).await;
-            let here = http::found(server, &lies).await;
+            let there = found(node, &address).await;
+            let here = found(server, &lies).await;
             assert_eq!(alike(here.text()), alike(there.text()), "{address}");
         }
         // Programs find the list of addresses, and voters their own identification.
         for address in ["/api/openapi.json", "/api/v1/admitted", "/admitted/index", "/admitted/leaves/000.p/44"] {
-            assert!(http::found(node, address).await.body == http::found(server, address).await.body, "{address}");
+            assert!(found(node, address).await.body == found(server, address).await.body, "{address}");
         }
         for file in ["tables/candidates.csv", "chart/turnout.svg", "chart/1.svg"] {
             let address = format!("/{lang}/{file}");
-            assert!(http::found(node, &address).await.body == http::found(server, &address).await.body, "{address}");
+            assert!(found(node, &address).await.body == found(server, &address).await.body, "{address}");
         }
         let feed = format!("/{lang}/feed.xml");
-        let there = http::found(node, &feed).await;
-        let here = http::found(server, &feed).await;
+        let there = found(node, &feed).await;
+        let here = found(server, &feed).await;
         // Single records have no pages in a mirror: its browsers read them out of the tiles.
         assert_eq!(here.text(), there.text().replace("/records/", "/verify#"), "{feed}");
     }
-    let votes = http::found(node, "/en/chart/1.svg").await;
+    let votes = found(node, "/en/chart/1.svg").await;
     assert!(votes.text().contains(". Counted: "), "other sites show it alone");
     // As of the last checkpoint before a seal, and the first one after it.
     let past: Vec<PathBuf> =
@@ -247,7 +237,7 @@ async fn the_pages_are_those_of_a_node(story: &Story) {
         if query.contains('-') {
             continue;
         }
-        let there = http::get(node, &format!("/ru/results?{query}")).await.unwrap();
+        let there = get(node, &format!("/ru/results?{query}")).await.unwrap();
         if there.status == 200 {
             let here = std::fs::read_to_string(moment.join("index.html")).unwrap();
             assert_eq!(alike(&without_first_note(&here)), alike(&without_first_note(there.text())), "{query}");
@@ -267,7 +257,7 @@ async fn the_pages_are_those_of_a_node(story: &Story) {
         }
     }
     // The paths of earlier mirror versions still work, and a link shared from a mirror also works on a node.
-    assert!(http::found(server, "/en/constituencies/1.html").await.text().contains("<html lang=\"en\">"));
+    assert!(found(server, "/en/constituencies/1.html").await.text().contains("<html lang=\"en\">"));
     let moved = http::ask(node, "GET", "/ru/results/at=21-00/", &[("accept", "text/html")]).await.unwrap();
     assert_eq!((moved.status, moved.header("location")), (308, Some("/ru/results?at=21-00")));
 }

@@ -1,14 +1,10 @@
 //! The services report their health, and a central Prometheus learns of it with the configuration that the package
 //! installs (docs/guides/runbook.md).
 
+use crate::prelude::*;
 use std::fs;
-use std::net::SocketAddr;
-use std::path::Path;
 use tamga_tests::http::wait_for_text;
-
-use tamga_platform::port::ReservedPort;
-use tamga_tests::program::{Process, Program, WITHIN, tamga};
-use tamga_tests::{Plan, Rehearsal, http};
+use tamga_tests::program::WITHIN;
 
 const ENROLMENT: &str = "enrolment serve --folder enrolment";
 const CONSOLE: &str = "commission --folder console --no-browser";
@@ -38,7 +34,7 @@ async fn services_start_with_damaged_files_and_report_on_their_admin_ports() {
         let (service, admin) = serve(&rehearsal, folder, command).await;
         let log = service.err();
         assert!(log.contains(&format!("Warning: {file} is damaged")), "{log}");
-        assert_eq!(http::get(admin, "/healthz").await.unwrap().status, 200);
+        assert_eq!(get(admin, "/healthz").await.unwrap().status, 200);
         wait_for_text(admin, "/readyz", readiness).await;
         wait_for_text(admin, "/metrics", "\ntamga_service_damaged_files 1\n").await;
     }

@@ -1,25 +1,13 @@
 //! Runs the files in `packaging/nginx` in a real nginx, in front of a real node, mirror and inbox.
 
-use axum::Router;
-use axum::http::{StatusCode, Uri};
-use futures::future::join_all;
-use serde_json::{Value, json};
+use crate::prelude::*;
+use axum::http::Uri;
 use std::fs;
-use std::net::SocketAddr;
-use std::path::Path;
 use tamga_inbox::{Inbox, Invitee, Platform, Role};
-use tamga_ledger::ids::Digest;
-use tamga_pictures::samples::jpeg;
-use tamga_platform::port::ReservedPort;
-use tamga_tests::http::{Answer, ask, found, get, post, send};
-use tamga_tests::http::{serve, wait_for};
-use tamga_tests::page::Reader;
-use tamga_tests::wait::{GENEROUS, until};
+use tamga_tests::http::{ask, post, send, serve};
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::TcpStream;
-use tokio::process::{Child, Command};
-use tokio::time::timeout;
+use tokio::process::Child;
 
 /// The main configuration. nginx runs as one process, so that killing it leaves nothing behind.
 const MAIN: &str = "daemon off; master_process off; pid nginx.pid; events {}

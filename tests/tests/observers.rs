@@ -1,12 +1,8 @@
 //! A coalition follows its guide from two spreadsheets to a published site, with volunteers and typists in a browser
 //! (`tests/browser/observers.mjs`). With `TAMGA_GALLERY=1`, screenshots are saved in `target/browser/`.
 
+use crate::prelude::*;
 use std::fs;
-use std::path::{Path, PathBuf};
-use tamga_test_election::tools;
-use tamga_tests::page::{Reader, Step};
-use tamga_tests::program::{Program, repository_path};
-use tamga_tests::wait::until;
 
 const STATIONS: &str = "УИК;Область\n1001;Бишкек\n1002;Бишкек\n1003;Ош\n1004;Ош\n";
 const CANDIDATES: &str = "ФИО;Пол\nАсанов Азамат;м\nБекова Айгуль;ж\nИсаков Данияр;м\n";

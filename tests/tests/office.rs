@@ -1,8 +1,7 @@
 //! A real election and its second round through `tamga office`, from empty machines to the archive
 //! (`tests/browser/office.mjs`). With `TAMGA_GALLERY=1`, screenshots are saved in `target/browser/`.
 
-use tamga_test_election::tools;
-use tamga_tests::program::{Program, repository_path, tamga, tamga_node};
+use crate::prelude::*;
 
 #[tokio::test]
 #[ignore = ".ci/release: slow; needs Chromium and the npm packages"]

@@ -1,14 +1,7 @@
 //! Each voter is admitted only once, even when many voters try two stations through two nodes at the same time.
 
+use crate::prelude::*;
 use futures::StreamExt as _;
-use std::sync::Arc;
-use tamga_client::device::DeviceClient;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::promise::Judgement;
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_tests::copy::Copy;
-use tamga_tests::rehearsal::judged;
-use tamga_tests::{Plan, Rehearsal, Voter, World, http};
 
 /// The number of concurrent races.
 const AT_ONCE: usize = 16;
@@ -64,7 +57,7 @@ async fn a_voter_at_two_stations_through_two_nodes_at_once_is_admitted_exactly_o
     }
     // Every node's own figures say the same: as many admitted as there are voters.
     for node in rehearsal.ids() {
-        let turnout = http::found(rehearsal.public(node), "/api/v1/turnout").await.json();
+        let turnout = found(rehearsal.public(node), "/api/v1/turnout").await.json();
         let after = turnout["nation_cumulative"].as_array().unwrap().last().unwrap()["total"].as_u64();
         assert_eq!(after, Some(voters.len() as u64), "{turnout}");
     }

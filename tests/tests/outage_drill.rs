@@ -1,11 +1,9 @@
 //! Voting continues through outages, no admission is forgotten, and the winners are those of the paper ballots.
 //! See [`tamga_tests::drill`].
 
-use std::collections::BTreeSet;
+use crate::prelude::*;
 use std::io::Write as _;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Mutex;
-use tamga_tests::Voter;
 use tamga_tests::drill;
 use tamga_tests::drill::check::{Finding, Identification, LedgerReport, Outcome, Visit, check_desks, check_ledger};
 use tamga_tests::drill::paper::{PublishedResult, check_result};

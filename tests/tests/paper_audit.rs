@@ -1,13 +1,11 @@
 //! Paper audits on real nodes, played in a browser by the stories in `tests/browser/`. With `TAMGA_GALLERY=1`,
 //! screenshots are saved in `target/browser/`.
 
+use crate::prelude::*;
 use std::sync::OnceLock;
-use std::time::Duration;
 use tamga_simulations::arguments::{Arguments, ElectionKind, Options};
 use tamga_simulations::console::Console;
 use tamga_simulations::election_day::run_election;
-use tamga_test_election::tools;
-use tamga_tests::program::{Program, repository_path, tamga};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/release: slow; needs Chromium and the npm packages"]

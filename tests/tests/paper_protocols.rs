@@ -1,7 +1,6 @@
 //! Enters a table of paper protocols on real nodes, using the script of the benchmark.
 
-use tamga_platform::port::ReservedPort;
-use tamga_tests::program::{Program, repository_path, tamga, tamga_node};
+use crate::prelude::*;
 
 /// The ledger rejects a sequence number that is 256 or more below its author's highest.
 #[test]

@@ -1,14 +1,11 @@
 //! The practice election (docs/guides/practice.md): its whole course in a real browser (`tests/browser/practice*`),
 //! and what keeps it apart from real elections. With `TAMGA_GALLERY=1`, screenshots are saved in `target/browser/`.
 
+use crate::prelude::*;
 use std::net::TcpListener;
-use std::path::Path;
-use std::time::Duration;
-use tamga_test_election::tools;
 use tamga_test_support::snapshot;
-use tamga_tests::page::Reader;
-use tamga_tests::program::{Program, ProgramOutput, device_example, repository_path, tamga, tamga_node};
-use tokio::time::{sleep, timeout};
+use tamga_tests::program::device_example;
+use tokio::time::sleep;
 
 /// Runs a command in `folder`, as part of a practice election or outside it.
 fn run(folder: &Path, is_practice: bool, line: &str) -> ProgramOutput {
@@ -101,7 +98,7 @@ fn local_ledger_is_read_without_the_proxy_from_the_environment() {
 async fn wait_for_first_round(folder: &Path) -> (String, String) {
     loop {
         let saved = std::fs::read(folder.join("practice.json")).unwrap_or_default();
-        let round = &serde_json::from_slice::<serde_json::Value>(&saved).unwrap_or_default()["rounds"][0];
+        let round = &serde_json::from_slice::<Value>(&saved).unwrap_or_default()["rounds"][0];
         if let Some(digest) = round["election"].as_str() {
             return (digest.to_owned(), format!("http://127.0.0.1:{}", round["ports"][0][1]));
         }

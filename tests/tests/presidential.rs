@@ -3,18 +3,8 @@
 //! All keys are encrypted, and the nodes accept only TLS. The test supplies what the guide leaves to people: the values
 //! of its placeholders, the edited definition, the register's table and the voters.
 
-use crate::holders::DAY_MS;
-use crate::holders::choose_closing_ms;
-use serde_json::{Value, json};
-use std::collections::BTreeSet;
-use std::net::SocketAddr;
-use std::time::Duration;
-use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_platform::port::ReservedPort;
-use tamga_tests::http;
-use tamga_tests::page::{Reader, Step};
-use tamga_tests::program::ProgramOutput;
-use tamga_tests::wait::GENEROUS;
+use crate::holders::{DAY_MS, choose_closing_ms};
+use crate::prelude::*;
 
 const PAGE: &str = "tests/tests/presidential.md";
 const ORGANISATIONS: [&str; 4] = ["cec", "university", "observers", "lawyers"];
@@ -262,7 +252,7 @@ impl Device {
     /// Returns the station's answer. Like a clerk, it asks again while the station has no answer yet.
     async fn identify(&self, voter: Voter) -> Value {
         let request = json!({ "personal_number": personal_number(voter), "method": "document" });
-        tamga_tests::wait::until("the station's answer", async || {
+        until("the station's answer", async || {
             let answer: Value = serde_json::from_str(&self.post("identify", &request).await).unwrap();
             if matches!(answer["answer"].as_str(), Some("no-line" | "no-answer")) { Err(answer) } else { Ok(answer) }
         })
@@ -391,7 +381,7 @@ async fn establish_second_result(guide: &mut Guide) {
 #[ignore = ".ci/release stories: waits minutes for the polls to close"]
 async fn a_commission_runs_a_real_presidential_election_as_the_guide_says() {
     let guide = &mut Guide::default();
-    guide.reader.add_program(&tamga_tests::program::tamga_node());
+    guide.reader.add_program(&tamga_node());
     guide.reader.set("XDG_CONFIG_HOME", guide.reader.desk().join("config").to_str().unwrap());
     guide.reader.set("XDG_CACHE_HOME", guide.reader.desk().join("cache").to_str().unwrap());
     guide.reader.set("TAMGA_PASSPHRASE", "six words that nobody else knows");

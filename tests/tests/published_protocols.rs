@@ -7,9 +7,7 @@ mod real;
 mod recount;
 mod tables;
 
-use serde_json::{Value, json};
-use tamga_tests::page::Reader;
-use tamga_tests::program::{Process, Program, tamga, tamga_node};
+use crate::prelude::*;
 
 const GUIDE: &str = "docs/guides/publish-protocols.md";
 const SAMPLE: &str = include_str!("../../client/data/samples/results.csv");

@@ -1,16 +1,9 @@
 //! Publication resumes by itself and reports whose signature it is waiting for. Checkpoints verify with any one log
 //! key.
 
-use serde_json::Value;
-use std::sync::Arc;
-use std::time::Duration;
-use tamga_ledger::note::{SignedNote, VerifierKey};
-use tamga_node::config::CoreTuning;
-use tamga_tests::faults::ground::FaultyGround;
+use crate::prelude::*;
+use tamga_ledger::note::SignedNote;
 use tamga_tests::faults::signals::{pause, resume};
-use tamga_tests::program::{Process, Program, run, tamga};
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal, Voter, http};
 use tokio::time::{Instant, sleep_until};
 
 /// The maximum clock skew in this test. The default of one minute would make the test wait that long.
@@ -18,7 +11,7 @@ const LIMIT: Duration = Duration::from_secs(6);
 
 /// Fetches a path from a node's admin listener.
 async fn admin(rehearsal: &Rehearsal, node: u32, path: &str) -> Result<String, String> {
-    let answer = http::get(rehearsal.node(node).admin_address(), path).await.map_err(|error| error.to_string())?;
+    let answer = get(rehearsal.node(node).admin_address(), path).await.map_err(|error| error.to_string())?;
     Ok(answer.text().to_owned())
 }
 
@@ -85,13 +78,13 @@ async fn last_record_is_published_after_a_pause_without_further_records() {
 
 /// Returns the log keys that a node lists for third-party clients.
 async fn log_keys(rehearsal: &Rehearsal, node: u32) -> Vec<VerifierKey> {
-    let election = http::get(rehearsal.public(node), "/api/v1/election").await.unwrap().json();
+    let election = get(rehearsal.public(node), "/api/v1/election").await.unwrap().json();
     election["log_keys"].as_array().unwrap().iter().map(|key| key.as_str().unwrap().parse().unwrap()).collect()
 }
 
 /// Returns the log keys that have not signed the checkpoint at `path`.
 async fn silent(rehearsal: &Rehearsal, node: u32, path: &str, keys: &[VerifierKey]) -> Result<SignedNote, String> {
-    let shown = http::get(rehearsal.public(node), path).await.map_err(|error| error.to_string())?;
+    let shown = get(rehearsal.public(node), path).await.map_err(|error| error.to_string())?;
     let note = SignedNote::from_bytes(&shown.body).map_err(|error| format!("{error}: {shown:?}"))?;
     let signed = |key: &VerifierKey| note.signatures().iter().any(|line| key.verify(note.text(), line).is_ok());
     match keys.iter().find(|key| !signed(key)) {
@@ -117,7 +110,7 @@ async fn any_single_log_key_verifies_the_checkpoint_of_any_node() {
         for path in ["/checkpoint", &format!("/checkpoints/{size}")] {
             until("all keys of the log", async || silent(&rehearsal, node, path, &keys).await).await;
         }
-        let page = http::get(rehearsal.public(node), "/ru/how").await.unwrap();
+        let page = get(rehearsal.public(node), "/ru/how").await.unwrap();
         assert!(keys.iter().all(|key| page.text().contains(&key.to_string())));
     }
     // Write a policy for third-party tools, and run one of them.
@@ -129,8 +122,8 @@ async fn any_single_log_key_verifies_the_checkpoint_of_any_node() {
     run(tamga(), &arguments).await.ended_with(0);
     let text = std::fs::read_to_string(&policy).unwrap();
     assert!(keys.iter().all(|key| text.contains(&format!("log {key}\n"))), "{text}");
-    std::fs::write(&note, http::get(rehearsal.public(2), "/checkpoint").await.unwrap().body).unwrap();
-    let program = tamga_test_election::tools::go_checker(rehearsal.folder());
+    std::fs::write(&note, get(rehearsal.public(2), "/checkpoint").await.unwrap().body).unwrap();
+    let program = tools::go_checker(rehearsal.folder());
     let vkeys: Vec<String> = keys.iter().map(ToString::to_string).collect();
     let ran = Program::new(program).arg("checkpoint").args([&note, &policy]).args(vkeys).run().await.ended_with(0);
     assert!(ran.text().contains("4 comparisons, 0 wrong"), "{ran:?}");

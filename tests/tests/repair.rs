@@ -2,15 +2,8 @@
 //! restores it from the running nodes, with proofs. It then rejoins, agrees and cosigns.
 
 use crate::catchup_kill::PurgesEarly;
-use std::path::Path;
-use std::sync::Arc;
-use tamga_tests::files::change_file;
-use tamga_tests::files::copy_folder;
-use tamga_tests::files::flip_middle;
-use tamga_tests::page::Reader;
-use tamga_tests::program::{self, ProgramOutput};
-use tamga_tests::wait::{GENEROUS, until};
-use tamga_tests::{Plan, Rehearsal, Voter};
+use crate::prelude::*;
+use tamga_tests::files::{change_file, copy_folder};
 
 const VICTIM: u32 = 3;
 
@@ -86,7 +79,7 @@ const DAMAGES: [Damage; 7] = [
 async fn repair(rehearsal: &Rehearsal, id: u32, more: &[&str]) -> ProgramOutput {
     let config = rehearsal.config_file(id);
     let arguments = [&["repair", "--config", &config], more].concat();
-    program::run(program::tamga_node(), &arguments).await
+    run(tamga_node(), &arguments).await
 }
 
 /// Starts a damaged node, which must exit by itself, and returns its log.

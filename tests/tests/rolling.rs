@@ -6,22 +6,12 @@
 //!
 //! `.ci/upgrade` builds the nodes of earlier commits, and runs the upgrade from each.
 
-use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use crate::prelude::*;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
-use tamga_client::device::{
-    DeviceClient, DeviceError, DeviceOptions, NodeAnswer, NodeEndpoint, SubmitOutcome, SubmitStream,
-};
+use tamga_client::device::{DeviceError, NodeAnswer, NodeEndpoint, SubmitOutcome, SubmitStream};
 use tamga_ledger::promise::Promise;
-use tamga_ledger::submission::Submission;
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_tests::copy::Copy;
 use tamga_tests::load::AcknowledgedRecord;
-use tamga_tests::wait::{GENEROUS, until};
 use tamga_tests::world::{STATIONS, Voter, World};
-use tamga_tests::{Plan, Rehearsal, program};
 use tokio::task::JoinSet;
 
 /// The number of answers to wait for with every node up, and again with one down.
@@ -252,7 +242,7 @@ impl Upgrade<'_> {
         // `doctor` tells the node's operator whether the versions differ.
         let config = rehearsal.node_mut(id).data.with_file_name("node.toml");
         let arguments = ["doctor", "--json", "--config", config.to_str().unwrap()];
-        let report = program::run(self.after.to_owned(), &arguments).await.json();
+        let report = run(self.after.to_owned(), &arguments).await.json();
         let versions = report["checks"].as_array().unwrap().iter().find(|check| check["check"] == "versions").unwrap();
         let differ = expected.iter().any(|other| *other != new);
         assert_eq!(versions["state"], if differ { "to-do" } else { "well" }, "{versions:#}");
@@ -296,7 +286,7 @@ impl Upgrade<'_> {
 
 /// Returns the version and commit that a program prints.
 async fn read_version(binary: &Path) -> String {
-    let printed = program::run(binary.to_owned(), &["--version"]).await.ended_with(0).out;
+    let printed = run(binary.to_owned(), &["--version"]).await.ended_with(0).out;
     printed.split_whitespace().nth(1).unwrap().to_owned()
 }
 
@@ -304,7 +294,7 @@ async fn read_version(binary: &Path) -> String {
 #[ignore = ".ci/upgrade: needs the node of an earlier commit"]
 async fn a_rolling_upgrade_from_an_earlier_commit_fails_no_request() {
     let before = PathBuf::from(std::env::var_os("TAMGA_NODE_BEFORE").expect("TAMGA_NODE_BEFORE names the older node"));
-    let after = program::tamga_node();
+    let after = tamga_node();
     let version = read_version(&after).await;
     let older_version = read_version(&before).await;
     assert_ne!(older_version, version, "the older program is the current one");
@@ -319,17 +309,17 @@ async fn a_rolling_upgrade_from_an_earlier_commit_fails_no_request() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/release stories: slow"]
 async fn an_upgrade_can_be_rehearsed_by_announcing_another_version() {
-    let node = program::tamga_node();
+    let node = tamga_node();
     let upgraded = BTreeSet::new();
     Upgrade { before: &node, after: &node, version: "99.0.0", is_rehearsed: true, upgraded }.run(1).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_programs_the_status_and_the_doctor_report_the_same_commit() {
-    let version = read_version(&program::tamga_node()).await;
+    let version = read_version(&tamga_node()).await;
     let commit = version.strip_prefix(concat!(env!("CARGO_PKG_VERSION"), "+"));
     assert_eq!(commit.map(str::len), Some(7), "{version}");
-    assert_eq!(read_version(&program::tamga()).await, version);
+    assert_eq!(read_version(&tamga()).await, version);
     let rehearsal = Rehearsal::start(Plan::with_nodes(3)).await;
     until("every node's version", async || {
         let found = software(&rehearsal, 1).await;
@@ -337,6 +327,6 @@ async fn the_programs_the_status_and_the_doctor_report_the_same_commit() {
     })
     .await;
     let config = rehearsal.node(1).data.with_file_name("node.toml");
-    let report = program::run(program::tamga_node(), &["doctor", "--config", config.to_str().unwrap()]).await;
+    let report = run(tamga_node(), &["doctor", "--config", config.to_str().unwrap()]).await;
     assert!(report.out.contains(&version), "{report:?}");
 }

@@ -47,6 +47,7 @@ mod pages;
 mod paper_audit;
 mod paper_protocols;
 mod practice;
+mod prelude;
 mod presidential;
 mod printed_protocol;
 mod published_protocols;

@@ -1,38 +1,27 @@
 //! Sends wrong certificates, unknown keys, bad signatures and malformed bytes. Each gets its own error code and advice.
 //! None reaches the ledger, nothing is lost, and no node crashes.
 
+use crate::prelude::*;
 use bytes::{Buf as _, BufMut as _, Bytes};
 use ed25519_dalek::SigningKey;
 use hyper_util::rt::TokioIo;
-use std::collections::BTreeMap;
-use std::net::SocketAddr;
-use std::sync::Arc;
-use std::time::Duration;
 use tamga_client::author::{IdentificationFacts, RecordBuilder};
 use tamga_client::proto::SubmitRequest;
 use tamga_client::proto::submission_client::SubmissionClient;
 use tamga_client::proto::submit_reply::Answer;
 use tamga_consensus::{Dialer as _, NodeId, TcpDialer};
-use tamga_ledger::codec;
-use tamga_ledger::ids::{Digest, Maybe, Nonce, RecordId};
+use tamga_ledger::ids::{Maybe, Nonce};
 use tamga_ledger::kinds::{Identification, IdentificationSecret, TotalOpening};
 use tamga_ledger::promise::NodeRefusal;
-use tamga_ledger::record::{RECORD_BYTES_MAX, Record, Scope};
-use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission, confidential_digest};
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_node::config::Config;
+use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
+use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, confidential_digest};
 use tamga_node::proto::ForwardRequest;
 use tamga_node::proto::peer_client::PeerClient;
 use tamga_node::provision;
 use tamga_node::tls::{LivePins, Pins, ReloadableCertificate, TlsDialer, TlsIdentity};
-use tamga_platform::disk::OsDisk;
-use tamga_platform::entropy::{OsEntropy, random_bytes};
-use tamga_tests::program::{run, tamga_node};
+use tamga_platform::entropy::random_bytes;
 use tamga_tests::world::unit;
-use tamga_tests::{Plan, Rehearsal, Voter, World, http};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
-use tokio::time::timeout;
 use tonic::transport::{Channel, Endpoint};
 
 const SOON: Duration = Duration::from_secs(15);
@@ -46,7 +35,7 @@ async fn size(rehearsal: &Rehearsal) -> u64 {
 async fn unharmed(rehearsal: &Rehearsal, before: u64, number: u32) {
     assert_eq!(size(rehearsal).await, before, "something was logged");
     for node in rehearsal.ids() {
-        let ready = http::get(rehearsal.node(node).admin_address(), "/readyz").await.unwrap();
+        let ready = get(rehearsal.node(node).admin_address(), "/readyz").await.unwrap();
         assert_eq!(ready.status, 200, "node {node}: {ready:?}");
     }
     rehearsal.admit(1, Voter { home: 1, number }).await;
@@ -188,14 +177,14 @@ async fn malformed_submissions_get_specific_refusal_codes_and_are_not_logged() {
         let status = send(&channel, vec![0; 1 << 20]).await.unwrap_err();
         assert!(matches!(status.code(), tonic::Code::OutOfRange | tonic::Code::ResourceExhausted), "{status}");
     }
-    let distinct: std::collections::BTreeSet<&String> = texts.values().collect();
+    let distinct: BTreeSet<&String> = texts.values().collect();
     assert_eq!(distinct.len(), texts.len(), "{texts:#?}");
     unharmed(&rehearsal, before, 21).await;
     // Nothing is lost either: the very voter whose records were mangled is admitted with a sound one.
     rehearsal.admit(1, Voter { home: 1, number: 20 }).await;
     // The operator sees how many were refused and why; nobody's tag is in the log.
     for node in rehearsal.ids() {
-        let metrics = http::found(rehearsal.node(node).admin_address(), "/metrics").await;
+        let metrics = found(rehearsal.node(node).admin_address(), "/metrics").await;
         let metrics = metrics.text();
         assert!(metrics.contains(r#"tamga_refusals_total{code="bad-signature"}"#), "{metrics}");
         // Submissions do not pass the router, and are counted all the same.
@@ -233,7 +222,7 @@ async fn identifications_without_a_valid_attestation_are_recorded_as_refused() {
         let facts = world.facts(1, voter(2));
         let attested = tamga_ledger::kinds::AttestedVoter {
             unit: unit(1),
-            device: tamga_ledger::sign::public_key(&device).id(),
+            device: public_key(&device).id(),
             tag: facts.tag,
             home_station: 1,
             method: facts.method,
@@ -258,7 +247,7 @@ async fn identifications_without_a_valid_attestation_are_recorded_as_refused() {
         let receipt = rehearsal.receipt(&record, &judged).await;
         assert_eq!(receipt.receipt.entry().verdict, judged.verdict);
         rehearsal.published(2, judged.leaf.get() + 1).await;
-        let told = http::found(rehearsal.public(2), &format!("/api/v1/entries/{}", judged.leaf)).await.json();
+        let told = found(rehearsal.public(2), &format!("/api/v1/entries/{}", judged.leaf)).await.json();
         assert_eq!(told["refusal"]["name"].as_str(), Some(due.slug()), "{told}");
     }
     // All of these voters can still vote, once.
@@ -288,7 +277,7 @@ pub(crate) async fn dial(own: &TlsIdentity, pins: &Pins, wanted: u32, address: S
 /// Returns the address of a node's peer listener.
 pub(crate) fn peer_address(rehearsal: &Rehearsal, node: u32) -> SocketAddr {
     let text = std::fs::read_to_string(rehearsal.data(node).join("addresses.json")).unwrap();
-    let addresses: serde_json::Value = serde_json::from_str(&text).unwrap();
+    let addresses: Value = serde_json::from_str(&text).unwrap();
     addresses["peer"].as_str().unwrap().parse().unwrap()
 }
 
@@ -381,7 +370,7 @@ async fn peer_port_accepts_only_nodes_with_their_own_certificates() {
     };
     assert!(done.is_err(), "{done:?}");
     // The node logs this for its operator. A caller also detects when it has reached the wrong node.
-    tamga_tests::wait::until("a line in the log", async || {
+    until("a line in the log", async || {
         let log = rehearsal.log(1);
         if log.lines().any(|line| line.contains("WARN") && line.contains("certificate")) { Ok(()) } else { Err(log) }
     })
@@ -494,7 +483,7 @@ async fn garbage_on_every_port_does_no_harm() {
         let process = rehearsal.node(node);
         let ports = [peer_address(&rehearsal, node), process.public_address(), process.admin_address()];
         let throws = ports.iter().flat_map(|port| messages.iter().map(move |bytes| throw(*port, bytes)));
-        futures::future::join_all(throws).await;
+        join_all(throws).await;
     }
     unharmed(&rehearsal, before, 10).await;
 }

@@ -1,26 +1,17 @@
 //! Runs a small election day with every kind of record on real nodes. `tamga` then verifies everything, trusting only
 //! the genesis digest.
 
-use serde_json::{Value, json};
-use std::collections::BTreeSet;
-use std::path::Path;
-use std::sync::Arc;
+use crate::prelude::*;
 use tamga_client::author::{archive_seal, results_seal, voting_seal};
 use tamga_client::verify::{ProofFile, read_proof};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{Kind, Seal};
-use tamga_ledger::promise::Judgement;
 use tamga_ledger::receipt::Receipt;
-use tamga_ledger::submission::Submission;
 use tamga_ledger::tally::tally;
 use tamga_ledger::tree::TreeHead;
-use tamga_tests::copy::Copy;
 use tamga_tests::day::visits;
-use tamga_tests::files::walk;
-use tamga_tests::program::{run, tamga, tamga_node};
 use tamga_tests::station::{ClosingRecords, Sums};
 use tamga_tests::world::{CONSTITUENCIES, STATIONS, constituency_of};
-use tamga_tests::{Plan, Rehearsal, http};
 
 struct Story {
     rehearsal: Rehearsal,
@@ -206,9 +197,9 @@ async fn the_program_proves_offline(story: &Story) {
     let verified = story.rehearsal.tamga(&["verify", path]).await.ended_with(0).json();
     assert_eq!((&verified["outcome"], &verified["record"]), (&json!("verified"), &json!(id)), "{verified}");
     // A bare receipt as a node gives it, with entry 0 from a file.
-    let bare = http::found(story.rehearsal.public(1), &format!("/api/v1/receipts/{}?format=cbor", judged.leaf)).await;
+    let bare = found(story.rehearsal.public(1), &format!("/api/v1/receipts/{}?format=cbor", judged.leaf)).await;
     Receipt::from_bytes(&bare.body).unwrap().verify(&story.rehearsal.world.trust).unwrap();
-    let entry = http::found(story.rehearsal.public(1), "/api/v1/genesis").await.body;
+    let entry = found(story.rehearsal.public(1), "/api/v1/genesis").await.body;
     let receipt = story.rehearsal.folder().join("receipt");
     let genesis = story.rehearsal.folder().join("entry0");
     std::fs::write(&receipt, &bare.body).unwrap();
@@ -270,7 +261,7 @@ async fn a_node_that_is_asked_to_end_ends_in_order(story: &mut Story) {
     for node in story.rehearsal.ids() {
         let process = story.rehearsal.node_mut(node);
         process.ask_to_end();
-        let status = process.ended_within(tamga_tests::wait::GENEROUS).await;
+        let status = process.ended_within(GENEROUS).await;
         assert!(status.is_some_and(|status| status.success()), "node {node}: {status:?}");
         let ledger = story.rehearsal.data(node).join("ledger");
         run(tamga_node(), &["fsck", ledger.to_str().unwrap()]).await.ended_with(0);

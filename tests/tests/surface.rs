@@ -1,16 +1,12 @@
 //! Checks the public HTTP interface with third-party code: `tlog_tiles` reads the tiles, `signed_note` the checkpoint,
 //! and `ct-merkle` the proofs. Both trees are also recomputed from the entries.
 
+use crate::prelude::*;
 use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
 use sha2::digest::consts::U32;
 use sha2::digest::{FixedOutput, HashMarker, Output, OutputSizeUser, Update};
 use std::cell::RefCell;
-use std::collections::BTreeMap;
-use std::net::SocketAddr;
-use tamga_tests::copy::{BUNDLE, Copy, KeyedBlake3, Sha256, TreeHasher, root_of, tile_path};
-use tamga_tests::load::Load;
-use tamga_tests::{Plan, Rehearsal, http};
+use tamga_tests::copy::{BUNDLE, KeyedBlake3, Sha256, TreeHasher, root_of, tile_path};
 use tlog_tiles::{TileHashReader, TileReader};
 
 /// Adapts keyed BLAKE3 to `ct-merkle`, by using its leaf or node prefix to select the key.
@@ -90,7 +86,7 @@ async fn tiles_are_the_trees<H: TreeHasher>(address: SocketAddr, prefix: &str, e
     for number in 0.. {
         for (tile, index) in level.chunks(BUNDLE as usize).zip(0..) {
             let path = format!("{prefix}/tile/{number}/{}", tile_path(index, tile.len() as u64));
-            let served = http::found(address, &path).await;
+            let served = found(address, &path).await;
             assert!(served.body == tile.concat(), "{path}");
             let immutable = served.header("cache-control").unwrap().contains("immutable");
             assert_eq!(immutable, tile.len() as u64 == BUNDLE, "{path}");
@@ -103,7 +99,7 @@ async fn tiles_are_the_trees<H: TreeHasher>(address: SocketAddr, prefix: &str, e
     }
 }
 
-fn hashes(path: &serde_json::Value) -> Vec<u8> {
+fn hashes(path: &Value) -> Vec<u8> {
     path.as_array().unwrap().iter().flat_map(|hash| hex::decode(hash.as_str().unwrap()).unwrap()).collect()
 }
 
@@ -113,7 +109,7 @@ async fn proofs_are_those_of_ct_merkle(address: SocketAddr, copy: &Copy) {
     let sha256 = ct_merkle::RootHash::<sha2::Sha256>::new((*roots.sha256.as_bytes()).into(), size);
     let blake3 = ct_merkle::RootHash::<PrefixedBlake3>::new((*roots.blake3.as_bytes()).into(), size);
     for leaf in [0, 1, 255, 256, size / 2, size - 1] {
-        let proof = http::found(address, &format!("/api/v1/proofs/inclusion?leaf={leaf}&size={size}")).await.json();
+        let proof = found(address, &format!("/api/v1/proofs/inclusion?leaf={leaf}&size={size}")).await.json();
         let entry = &copy.entries[leaf as usize];
         let path = ct_merkle::InclusionProof::try_from_bytes(hashes(&proof["sha256"]["path"])).unwrap();
         sha256.verify_inclusion(entry, leaf, &path).unwrap();
@@ -122,7 +118,7 @@ async fn proofs_are_those_of_ct_merkle(address: SocketAddr, copy: &Copy) {
         blake3.verify_inclusion(entry, leaf, &path).unwrap();
     }
     for from in [1, 2, 255, 256, 257, size - 1] {
-        let proof = http::found(address, &format!("/api/v1/proofs/consistency?from={from}&to={size}")).await.json();
+        let proof = found(address, &format!("/api/v1/proofs/consistency?from={from}&to={size}")).await.json();
         let old = &copy.entries[..from as usize];
         let root = tamga_tests::copy::root::<Sha256>(old);
         let old_sha256 = ct_merkle::RootHash::<sha2::Sha256>::new(root.into(), from);
@@ -137,7 +133,7 @@ async fn proofs_are_those_of_ct_merkle(address: SocketAddr, copy: &Copy) {
 
 /// `tlog_tiles` fetches the tiles it wants, checks them against the root and proves records and older trees with them.
 async fn tlog_tiles_reads_the_log(address: SocketAddr, copy: &Copy) {
-    let note = http::found(address, "/checkpoint").await;
+    let note = found(address, "/checkpoint").await;
     let note = signed_note::Note::from_bytes(&note.body).unwrap();
     let head = tlog_tiles::Checkpoint::from_bytes(note.text()).unwrap();
     assert_eq!(head.size(), copy.size());
@@ -159,7 +155,7 @@ async fn tlog_tiles_reads_the_log(address: SocketAddr, copy: &Copy) {
                 }
             };
             for path in missing {
-                let tile = http::found(address, &path).await.body;
+                let tile = found(address, &path).await.body;
                 tiles.there.insert(path, tile);
             }
         };
@@ -169,7 +165,7 @@ async fn tlog_tiles_reads_the_log(address: SocketAddr, copy: &Copy) {
 }
 
 async fn signed_note_verifies_the_checkpoint(address: SocketAddr, rehearsal: &Rehearsal, copy: &Copy) {
-    let served = http::found(address, "/checkpoint").await;
+    let served = found(address, "/checkpoint").await;
     let note = signed_note::Note::from_bytes(&served.body).unwrap();
     assert_eq!(note.to_bytes(), served.body);
     let trust = &rehearsal.world.trust;
@@ -186,23 +182,23 @@ async fn signed_note_verifies_the_checkpoint(address: SocketAddr, rehearsal: &Re
     assert!(others.len() >= 3, "three organisations cosign: {others:?}");
     let origin = str::from_utf8(note.text()).unwrap().lines().next().unwrap();
     assert!(origin.ends_with(&trust.election_id().to_string()[..16]), "{origin}");
-    let shown = http::found(address, "/api/v1/checkpoint").await.json();
+    let shown = found(address, "/api/v1/checkpoint").await.json();
     assert_eq!(shown["size"].as_u64(), Some(copy.size()), "{shown}");
     assert_eq!(shown["organisations"].as_array().unwrap().len(), 3, "{shown}");
 }
 
 async fn entries_are_told_in_words(address: SocketAddr, copy: &Copy) {
     for leaf in [0, 3, copy.size() - 1] {
-        let told = http::found(address, &format!("/api/v1/entries/{leaf}")).await.json();
+        let told = found(address, &format!("/api/v1/entries/{leaf}")).await.json();
         let raw = BASE64.decode(told["raw"].as_str().unwrap()).unwrap();
         assert!(raw == copy.entries[leaf as usize], "{told}");
         let id = told["record_id"].as_str().unwrap();
-        let record = http::found(address, &format!("/api/v1/records/{id}")).await.json();
+        let record = found(address, &format!("/api/v1/records/{id}")).await.json();
         assert_eq!(record["leaf"].as_u64(), Some(leaf), "{record}");
     }
-    let turnout = http::found(address, "/api/v1/turnout").await.json();
+    let turnout = found(address, "/api/v1/turnout").await.json();
     assert_eq!(turnout["checkpoint"]["size"].as_u64(), Some(copy.size()), "{turnout}");
-    let results = http::found(address, "/api/v1/results").await.json();
+    let results = found(address, "/api/v1/results").await.json();
     assert_eq!(results["checkpoint"]["size"].as_u64(), Some(copy.size()), "{results}");
 }
 
@@ -222,7 +218,7 @@ async fn nothing_else_is_served(address: SocketAddr, copy: &Copy) {
         ("/api/v1/nothing".to_owned(), 404, "no-such-route"),
     ];
     for (path, status, slug) in problems {
-        let answer = http::get(address, &path).await.unwrap();
+        let answer = get(address, &path).await.unwrap();
         assert_eq!(answer.status, status, "{path}: {answer:?}");
         assert_eq!(answer.header("content-type"), Some("application/problem+json"), "{path}");
         let problem = answer.json();

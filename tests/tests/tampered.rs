@@ -1,11 +1,8 @@
 //! A node whose files were tampered with while it was stopped must not cosign again: it reports the problem and exits.
 //! The other four nodes publish without it, and it rejoins once its files are restored.
 
-use std::path::{Path, PathBuf};
+use crate::prelude::*;
 use tamga_ledger::entry::Entry;
-use tamga_tests::files::flip_middle;
-use tamga_tests::wait::GENEROUS;
-use tamga_tests::{Plan, Rehearsal, Voter};
 
 const VICTIM: u32 = 5;
 

@@ -1,19 +1,10 @@
 //! `tamga watch` as people run it: for hours, with a webhook, a command, and a view on a terminal.
 
-use axum::Router;
-use axum::http::StatusCode;
-use serde_json::json;
-use std::net::SocketAddr;
+use crate::prelude::*;
 use std::process::Stdio;
-use std::sync::{Arc, Mutex};
-use tamga_platform::port::ReservedPort;
-use tamga_tests::program::{run, tamga};
-use tamga_tests::wait::until;
-use tamga_tests::{Plan, Rehearsal, Voter, http};
 use tokio::io::AsyncWriteExt as _;
-use tokio::process::Command;
 
-type Posted = Arc<Mutex<Vec<serde_json::Value>>>;
+type Posted = Arc<Mutex<Vec<Value>>>;
 
 /// Starts a webhook that keeps the bodies posted to it.
 async fn webhook() -> (SocketAddr, Posted) {
@@ -69,7 +60,7 @@ async fn an_alarm_reaches_the_webhook_the_command_and_the_exit_code_once() {
     let posted = posted.lock().unwrap().clone();
     assert_eq!(posted.len(), 1, "{posted:?}");
     assert_eq!((&posted[0]["alarm"], &posted[0]["about"]), (&json!("unreachable"), &json!(dead)));
-    let written: serde_json::Value = serde_json::from_slice(&std::fs::read(&told).unwrap()).unwrap();
+    let written: Value = serde_json::from_slice(&std::fs::read(&told).unwrap()).unwrap();
     assert_eq!(written, posted[0]);
 
     // An unreachable webhook stops neither the command from running nor the watcher from watching.
@@ -114,7 +105,7 @@ async fn watch_screen_shows_each_source_and_quits_on_a_key_press() {
     let published = rehearsal.agreed(rehearsal.ids()).await.checkpoint().size.to_string();
     until("the new size", async || if seen().contains(&published) { Ok(()) } else { Err(seen()) }).await;
     program.stdin.as_mut().unwrap().write_all(b"q").await.unwrap();
-    let status = tokio::time::timeout(tamga_tests::wait::GENEROUS, program.wait()).await.unwrap().unwrap();
+    let status = timeout(GENEROUS, program.wait()).await.unwrap().unwrap();
     assert!(status.success(), "{status}");
     // The terminal is restored.
     assert!(seen().contains("\u{1b}[?1049l"));

@@ -7,4 +7,5 @@ mod common;
 #[path = "../../device/tests/node/mod.rs"]
 mod node;
 
+mod prelude;
 mod station;

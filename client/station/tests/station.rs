@@ -16,33 +16,26 @@ mod registry;
 mod scanner_secrecy;
 mod sealing;
 mod spare;
-mod town;
-mod version_4;
+pub(crate) mod town;
+pub(crate) mod version_4;
 mod version_5;
 
-use crate::common::pages::{Browser, serve, signatures};
-use crate::common::{EMBARGO_MS, ORGANISATIONS, genesis_plan, key, unit};
-use crate::node::NodeBehaviour;
+use crate::common::ORGANISATIONS;
+use crate::common::pages::Browser;
+use crate::prelude::*;
 use faulty_registry::admit_elsewhere;
-use std::path::Path;
-use std::sync::Arc;
-use tamga_client::author::{GenesisDraft, close_phase, open_phase, phase, replace_phase};
+use tamga_client::author::{GenesisDraft, close_phase, replace_phase};
 use tamga_client::counting::Part;
-use tamga_client::station::connection::{RegistryClient, RegistryServer, ServerError, TlsIdentity};
-use tamga_client::station::{AttestationRequest, Attestor as _, Desk, DeskAnswer, ReportOutcome, StationCard};
-use tamga_ledger::kinds::{Basis, Counters, DefinitionPart, Phase, StationPhase};
+use tamga_client::station::DeskAnswer;
+use tamga_client::station::connection::ServerError;
+use tamga_ledger::kinds::{Counters, DefinitionPart};
 use tamga_ledger::summary::paper_code;
 use tamga_ledger::trust::Trust;
-use tamga_platform::clock::ManualClock;
-use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::SeededEntropy;
 use tamga_test_support::pages::FORM;
-use tamga_test_support::pages::snapshot_element;
 use tamga_test_support::program::{Program, repository_path};
-use tamga_test_support::snapshot;
 use tamga_test_support::wait::eventually;
-use town::local_registry;
-use town::{OWN, Town, ask, report};
+use town::{OWN, Town, ask, local_registry, report};
 use version_4::{SIGNED, set_time};
 
 #[tokio::test]
@@ -152,12 +145,12 @@ fn rehearsal_registry_refuses_a_real_election() {
 
 const OPENING: &str = "phase=1&list_total=4&seals=A1+A2&equipment=&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
 
-async fn pages(desk: Desk) -> (String, tempfile::TempDir) {
+async fn pages(desk: Desk) -> (String, TempDir) {
     serve(desk, &["chair", "secretary"]).await
 }
 
 /// Serves a desk's pages, and opens them. The folder has the members' keys.
-async fn browse(desk: Desk) -> (Browser, tempfile::TempDir) {
+async fn browse(desk: Desk) -> (Browser, TempDir) {
     let (host, folder) = pages(desk).await;
     (Browser::open(&host).await, folder)
 }
@@ -240,11 +233,11 @@ async fn registry_attests_voters_only_for_the_known_device_that_asks() {
     assert_eq!(ask(&desk, "99999999999999").await, DeskAnswer::NotListed);
 
     let number = "10000000000002".parse().unwrap();
-    let other = tamga_ledger::sign::public_key(&key("device 2")).id();
+    let other = public_key(&key("device 2")).id();
     let asking = AttestationRequest { unit: unit(1), device: other, method: 4 };
     let right = line(&device, registry.spki_sha256());
     assert!(right.attest(&number, asking).await.is_err(), "a device asks for itself only");
-    let asking = AttestationRequest { device: tamga_ledger::sign::public_key(&key("device 1")).id(), ..asking };
+    let asking = AttestationRequest { device: public_key(&key("device 1")).id(), ..asking };
     assert!(right.attest(&number, asking).await.unwrap().is_some());
     assert!(line(&stranger, registry.spki_sha256()).attest(&number, asking).await.is_err());
     assert!(line(&device, stranger.spki_sha256()).attest(&number, asking).await.is_err());

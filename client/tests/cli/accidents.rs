@@ -1,18 +1,12 @@
 //! No reading command accuses an honest copy after a broken download, a power cut or a maintenance page.
 
 use super::{ORGANISATIONS, World, tamga};
-use crate::common::copy::{CheckpointArchive, MemoryCopy, files_in, governed, publish};
-use std::collections::BTreeMap;
-use std::path::Path;
-use std::sync::Arc;
+use crate::common::copy::{CheckpointArchive, MemoryCopy, governed, publish};
+use crate::prelude::*;
 use tamga_client::mirror::Mirror;
 use tamga_client::monitor::{Monitor, MonitorOptions};
-use tamga_client::source::Source;
-use tamga_client::verify::{FailureKind, VerifiedSource, audit, prove};
-use tamga_ledger::tree::LeafIndex;
-use tamga_platform::disk::MemDisk;
-use tamga_platform::entropy::{SeededEntropy, random_bytes};
-use tamga_test_election::copy::write;
+use tamga_client::verify::{FailureKind, prove};
+use tamga_platform::entropy::random_bytes;
 
 #[derive(Debug, Clone, Copy)]
 enum Accident {

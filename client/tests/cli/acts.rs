@@ -1,12 +1,6 @@
 //! An act or a complaint that is given twice.
 
-use crate::cards::{Desk, Ran};
-use crate::common::{World, key};
-use serde_json::Value;
-use tamga_client::author::Draft;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::record::UnitId;
-use tamga_test_support::snapshot;
+use crate::prelude::*;
 
 const ANNUL: &str = "act annul --station 2 --number 12/3 --date 2025-12-05 --issuer central --document act.pdf";
 const COURT: &str = "--number S-1 --date 2025-12-09 --issuer supreme --document act.pdf";

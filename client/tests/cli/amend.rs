@@ -1,11 +1,9 @@
 //! Tests that an amendment of the voter roll cannot change the wrong entries.
 
 use super::ledger;
-use crate::cards::{Desk, Ran, assert_prints};
-use crate::common::ROLL;
+use crate::prelude::*;
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
-use tamga_test_support::snapshot;
 
 const KEYS: &str = "--registry-key registry.hex --commission-key commission.hex";
 const SWAPPED: &str = "--registry-key commission.hex --commission-key registry.hex";

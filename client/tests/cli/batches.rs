@@ -1,19 +1,12 @@
 //! Drafts a unit's batches on the command line, against a node that predicts the ledger's verdicts.
 
 use super::{respond_with_file, serve};
-use crate::cards::{Desk, Ran};
-use crate::common::{Setting, World, key, unit};
+use crate::prelude::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use serde_json::{Value, json};
-use std::path::PathBuf;
-use tamga_client::author::{Draft, close_phase, phase};
-use tamga_client::counting::{BatchBuilder, CountsByConstituency, Part, UnitSeed};
-use tamga_ledger::kinds::{BallotBatch, Basis, Body as _, Counters, Phase};
-use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
-use tamga_ledger::sign::public_key;
-use tamga_ledger::state::State;
-use tamga_ledger::verdict::Verdict;
+use tamga_client::counting::BatchBuilder;
+use tamga_ledger::kinds::BallotBatch;
+use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_ledger::{codec, commitment};
 
 /// The record about which a node was asked.

@@ -1,12 +1,7 @@
 //! Counts stay on the machine until the embargo ends.
 
 use super::batches::{node, record_in};
-use crate::cards::Desk;
-use crate::common::{Setting, World, key};
-use tamga_client::author::Draft;
-use tamga_ledger::kinds::Kind;
-use tamga_ledger::sign::public_key;
-use tamga_test_support::snapshot;
+use crate::prelude::*;
 
 /// The stations open in the year 2100.
 pub(super) const BASE_MS: u64 = 4_102_444_800_000;

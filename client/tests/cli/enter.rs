@@ -1,15 +1,10 @@
 //! Tests that paper protocols are entered with the right scans, and that doubtful rows are held back.
 
-use crate::cards::{Desk, Ran, assert_prints};
-use serde_json::Value;
-use tamga_client::author::DraftSet;
-use tamga_client::counting::{AuditCode, UnitSeed};
+use crate::prelude::*;
 use tamga_client::election::import::find_other_ballots_line;
 use tamga_client::election::{FormFile, shipped_form};
 use tamga_ledger::definition::{VisitorCounts, Visitors};
-use tamga_ledger::kinds::{Body as _, Kind, Protocol};
-use tamga_test_election::version_4::Plan4;
-use tamga_test_election::{World, record_key, unit};
+use tamga_test_election::{World, unit};
 
 const HEADING: &str = "УИК;L1;L2;L9;L10;К1;К2;К3;Против всех;Недействительные";
 const FIGURES: [&str; 2] = ["90;31;1;30;15;10;4;1;1", "80;42;2;40;20;15;5;0;2"];

@@ -1,17 +1,11 @@
 //! Checks of the list of holders, and the embargo on sealed parts.
 
 use super::embargo::BASE_MS;
-use crate::cards::{Desk, Ran};
-use crate::common::{Setting, World, key, unit};
+use crate::prelude::*;
 use crate::registry_service::revoke;
-use serde_json::{Value, json};
-use tamga_client::author::Grant;
-use tamga_client::counting::{ConfirmedHolders, HolderCard, HolderError, HolderList, OpeningKey, Part};
-use tamga_ledger::kinds::{Basis, HolderClass};
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::{self, Domain, public_key};
-use tamga_platform::entropy::OsEntropy;
-use tamga_test_support::snapshot;
+use tamga_client::counting::{ConfirmedHolders, HolderCard, HolderError, HolderList, OpeningKey};
+use tamga_ledger::sign;
+use tamga_ledger::sign::Domain;
 
 const HOLDERS: [&str; 3] = ["asanov", "bekova", "samatov"];
 

@@ -1,13 +1,8 @@
 //! Tests imports of members into a running enrolment service, whose stations have a quorum of two.
 
 use super::ledger;
-use crate::cards::{Desk, Ran, assert_prints};
-use crate::common::pages::Browser;
-use serde_json::json;
-use std::net::TcpListener;
-use tamga_tables::write::{Table, workbook};
-use tamga_test_support::pages::PageClient;
-use tamga_test_support::program::Process;
+use crate::prelude::*;
+use tamga_tables::write::workbook;
 use tamga_test_support::wait::block_on;
 use tamga_words::Language;
 

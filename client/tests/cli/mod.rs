@@ -1,27 +1,9 @@
 //! Runs the `tamga` program on intact and tampered copies of a ledger.
 
-use crate::cards::Ran;
-use crate::common::copy::files_in;
-use crate::common::{self, mirror};
-use tamga_test_election::copy::write;
-use tamga_test_support::files::change_file;
-use tamga_test_support::files::flip_middle;
-
+use crate::prelude::*;
 use common::copy::walk;
-use common::{ORGANISATIONS, World, key, phase_filler};
-use mirror::StoreSource;
-use serde_json::Value;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::TcpListener;
-use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
-use tamga_client::source::download;
-use tamga_ledger::evidence::{Claim, Entries, Evidence};
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::promise::Promise;
 use tamga_ledger::tree::decode_bundle;
-use tamga_platform::disk::OsDisk;
-use tempfile::TempDir;
 
 mod accidents;
 mod acts;
@@ -66,7 +48,7 @@ fn copy() -> TempDir {
 }
 
 fn tamga(arguments: &[&str]) -> Ran {
-    crate::cards::program().args(arguments).run_blocking()
+    program().args(arguments).run_blocking()
 }
 
 /// Runs a command with the right digest, and returns the exit code and the JSON.
@@ -274,7 +256,7 @@ fn anomalies_list_every_flag_and_refusal() {
     assert_eq!(code, 0, "{found:#}");
     let mut due: Vec<u64> = Vec::new();
     for (leaf, bytes) in (0..).zip(ledger().world.leaves.iter().map(|leaf| &leaf.entry)) {
-        let verdict = tamga_ledger::entry::Entry::from_bytes(bytes).unwrap().verdict;
+        let verdict = Entry::from_bytes(bytes).unwrap().verdict;
         due.extend(std::iter::repeat_n(leaf, if verdict.is_accepted() { verdict.flags().len() } else { 1 }));
     }
     let own = ["keys-revoked", "suspended", "late-protocol"];

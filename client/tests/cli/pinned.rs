@@ -1,14 +1,8 @@
 //! Tests elections pinned under a name, and queries that resume from the last audit.
 
 use super::{ledger, respond_with_file, serve};
-use crate::cards::program;
-use serde_json::Value;
-use std::net::TcpListener;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use tamga_test_support::files::change_file;
-use tamga_test_support::files::flip_middle;
-use tempfile::TempDir;
+use crate::prelude::*;
+use std::sync::atomic::AtomicUsize;
 
 /// A folder for settings and one for caches, as each user of a machine has them.
 struct Home(TempDir);

@@ -1,13 +1,8 @@
 //! Tests tables of protocols: drafting from them, and comparing observers' copies with the ledger.
 
 use super::{ledger, tamga};
-use crate::common::{EMBARGO_MS, World, form, key, protocol, unit};
-use serde_json::Value;
-use std::path::Path;
-use tamga_client::author::Draft;
-use tamga_ledger::kinds::{Basis, Protocol};
-use tamga_ledger::sign::public_key;
-use tamga_tables::write::{Cell, Form, Table};
+use crate::prelude::*;
+use tamga_tables::write::Cell;
 use tamga_words::Language;
 
 /// Runs `tamga protocols`, and returns the exit code and the JSON.

@@ -1,17 +1,10 @@
 //! Sums the machine counts on the command line, using a copy of the ledger.
 
 use super::batches::node;
-use crate::cards::Ran;
-use crate::common::{CLOSES_MS, EMBARGO_MS, Setting, World, counted, form, key, protocol, seed, unit};
-use crate::doubts::SavedLedger;
-use tamga_client::author::{Draft, close_phase};
-use tamga_client::counting::{BatchBuilder, Part};
+use crate::common::{counted, seed};
+use crate::prelude::*;
+use tamga_client::counting::BatchBuilder;
 use tamga_ledger::commitment::Counts;
-use tamga_ledger::kinds::{ActEffect, Basis, ClosureReason, Counters, Issuer, LegalAct};
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::public_key;
-use tamga_test_election::version_4::legal_act;
-use tamga_test_support::snapshot;
 
 /// The machine of station 1 fails after its first batch, that of station 4 before it: the commission closes both units.
 fn without_two_machines() -> (World, Vec<Part>) {

@@ -1,13 +1,9 @@
 //! No act, and no cancellation of one, makes an audit confirm an outcome that the paper ballots contradict.
 
 use super::Election;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{ActEffect, AuditPlan, Basis, Issuer};
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
 use tamga_ledger::tally::{Outcome, certain_results};
-use tamga_paper_audit::{Decision, status};
 use tamga_test_election::unit;
-use tamga_test_election::version_4::{Plan4, legal_act};
 
 type Counts = [u64; 5];
 
@@ -83,7 +79,7 @@ fn audit_in_full(election: &mut Election, paper: &[Counts]) -> bool {
         return false;
     }
     election.roll_dice();
-    let frozen = std::sync::Arc::clone(&election.world.state.paper_audits()[0].frozen);
+    let frozen = Arc::clone(&election.world.state.paper_audits()[0].frozen);
     for unit in frozen.units.keys() {
         election.report(*unit, |count| count.counts = paper[unit.station as usize - 1].to_vec());
     }

@@ -2,19 +2,14 @@
 
 use super::acts::enact;
 use super::{Election, REPORTED, STATIONS};
-use crate::cards::{Desk, assert_prints};
-use serde_json::Value;
+use crate::prelude::*;
 use std::process::Command;
 use tamga_ledger::definition::Base;
-use tamga_ledger::kinds::{
-    ActEffect, AuditCount, AuditMethod, AuditPlan, BallotCondition, BettingPlan, PileCount, Protocol, ProtocolBasis,
-};
-use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::kinds::{AuditMethod, BallotCondition, BettingPlan, PileCount, ProtocolBasis};
 use tamga_paper_audit::{
-    Decision, ExpectedElection, ExpectedVotes, Finding, PendingCount, default_method, estimate_plan, pending_counts,
-    recounts_called_for, status,
+    ExpectedElection, ExpectedVotes, Finding, PendingCount, default_method, estimate_plan, pending_counts,
+    recounts_called_for,
 };
-use tamga_test_election::version_4::{Plan4, protocol_4};
 use tamga_test_election::{key, unit};
 
 const FRAUD: [u64; 5] = [3, 8, 1, 0, 0];
@@ -233,7 +228,7 @@ fn the_python_checker_agrees_on_plans_with_a_method() {
 #[test]
 #[ignore = ".ci/run: needs the Python checker's packages, and outside data"]
 fn the_python_checker_agrees_with_the_oracles() {
-    let mut python = Command::new(tamga_test_election::tools::checker_python());
+    let mut python = Command::new(tools::checker_python());
     python.args(["-B", "test_oracles.py"]).current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/checker"));
     let output = python.output().unwrap();
     assert!(output.status.success(), "{output:?}");

@@ -1,30 +1,19 @@
 //! The registry service in one process, with a clock and a signing device that the test controls.
 
 use super::{NEW_VOTER, VOTER, amend, ask, home_station, register, revoke, tag_keys};
-use crate::common::mirror::StoreSource;
-use crate::common::{OPENS_MS, ORGANISATIONS, ROLL, Setting, World, genesis_plan, key, phase_filler, unit};
-use std::collections::BTreeSet;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use tamga_client::author::{GenesisDraft, Grant, IdentificationFacts, RecordBuilder, kinds_of};
-use tamga_client::registry::{AttestationSigner, ImportedRoll, LedgerRegistry, RegistryAdapter as _, RegistryError};
+use crate::common::{OPENS_MS, genesis_plan};
+use crate::prelude::*;
+use std::sync::atomic::AtomicBool;
+use tamga_client::author::{GenesisDraft, kinds_of};
+use tamga_client::registry::{AttestationSigner, ImportedRoll, LedgerRegistry, RegistryError};
 use tamga_client::station::connection::{RegistryClient, RegistryServer, TlsIdentity};
 use tamga_client::station::is_registry_key;
-use tamga_client::verify::{VerifiedSource, VerifyError};
 use tamga_ledger::definition::{CarriedKey, CarriedKeys, ExtraParts};
-use tamga_ledger::entry::Entry;
-use tamga_ledger::ids::{Digest, PublicKey, RollLeaf, Signature};
-use tamga_ledger::kinds::{Body as _, DefinitionPart, HolderClass, Kind, RotationReason};
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::{Signer, SignerError, public_key};
-use tamga_ledger::state::State;
+use tamga_ledger::ids::{PublicKey, RollLeaf, Signature};
+use tamga_ledger::kinds::DefinitionPart;
+use tamga_ledger::sign::{Signer, SignerError};
 use tamga_ledger::submission::record_of;
-use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::Refusal;
 use tamga_platform::clock::ManualClock;
-use tamga_platform::disk::MemDisk;
-use tamga_platform::entropy::OsEntropy;
-use tamga_test_support::http;
 use tokio::net::TcpListener;
 
 /// The registry's key, in a device that can be unplugged.

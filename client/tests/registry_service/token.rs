@@ -2,15 +2,13 @@
 
 use super::installation::Installation;
 use super::{VOTER, ask, ask_admin};
-use crate::common::{ROLL, key, unit};
+use crate::prelude::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use std::path::Path;
 use tamga_keys::write_new;
 use tamga_ledger::kinds::{Attestation, AttestedVoter};
-use tamga_ledger::sign::{self, Domain, public_key};
-use tamga_platform::disk::OsDisk;
-use tamga_test_support::program::Program;
+use tamga_ledger::sign;
+use tamga_ledger::sign::Domain;
 
 const MODULES: [&str; 2] = ["/usr/lib/softhsm/libsofthsm2.so", "/usr/local/lib/softhsm/libsofthsm2.so"];
 /// The bytes that precede an Ed25519 seed in a PKCS #8 file (RFC 8410).

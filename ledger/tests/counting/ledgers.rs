@@ -1,17 +1,10 @@
 //! Counting rules on a ledger of protocols: thresholds beyond the constituency, acts, revisions and wording.
 
 use super::*;
+use crate::prelude::*;
 use tamga_labels::counting::{explain, export_cells, headline, national_headline};
-use tamga_ledger::definition::Territory;
-use tamga_ledger::kinds::{ActEffect, Issuer};
-use tamga_ledger::record::Scope;
 use tamga_ledger::tally::counting::check_rules;
-use tamga_ledger::tally::{
-    CertainResult, Outcome, Revision, certain_results, certain_results_by, flips, margins, results_digest, tally,
-};
-use tamga_test_election::World;
-use tamga_test_election::protocols::ProtocolsPlan;
-use tamga_test_election::version_4::legal_act;
+use tamga_ledger::tally::{CertainResult, Outcome, Revision, certain_results_by, margins};
 use tamga_words::Language;
 
 const HARE: &str = "closed-lists method=largest-remainder";
@@ -205,7 +198,7 @@ fn difference_in_another_constituency_makes_seats_provisional_only_under_a_natio
     for (threshold, is_final) in [("threshold", true), ("national-threshold", false)] {
         // List 3 has exactly this share nationwide, and the copy takes one of its votes.
         let mut world = publish(&format!("{HARE} {threshold}=5.4%"), 4);
-        tamga_test_election::doubts::file_copy(&mut world, 4, &[0, 250, 250, 0, 0]);
+        doubts::file_copy(&mut world, 4, &[0, 250, 250, 0, 0]);
         assert_eq!(first_result(&world).allocation().map(|seats| seats.is_final), Some(is_final));
     }
 }

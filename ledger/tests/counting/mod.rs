@@ -6,12 +6,11 @@ mod ledgers;
 mod library;
 mod real;
 
+use crate::prelude::*;
 use rand_chacha::ChaCha20Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use tamga_ledger::definition::CountingRule;
-use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::tally::counting::{Allocation, Rule, RuleCalculation, RuleError, RuleOutcome, Totals};
-use tamga_test_election::title;
 
 /// Splits `NAME PARAMETER=VALUE ...`.
 fn split_rule(text: &str) -> (&str, impl Iterator<Item = (&str, &str)>) {

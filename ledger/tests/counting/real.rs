@@ -2,13 +2,12 @@
 //! credits.
 
 use super::*;
+use crate::prelude::*;
 use itertools::Itertools as _;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use tamga_ledger::assessment::{ContestAssessment, Standing, assess};
-use tamga_ledger::kinds::Basis;
 use tamga_ledger::tally::Outcome;
-use tamga_test_election::protocols::ProtocolsPlan;
 use tamga_test_election::tools::data_path;
 
 type Row = BTreeMap<String, String>;

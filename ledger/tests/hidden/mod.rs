@@ -3,10 +3,8 @@
 mod proofs;
 mod shares;
 
-use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts};
+use crate::prelude::*;
 use tamga_ledger::hidden::{CellOpening, HiddenError, HolderSecret, HolderSet, ProvenRecord, Share, prove};
-use tamga_ledger::ids::{ElectionId, RecordId};
-use tamga_ledger::record::UnitId;
 
 const ELECTION: ElectionId = ElectionId([1; 32]);
 const HOLDERS_RECORD: RecordId = RecordId([2; 32]);

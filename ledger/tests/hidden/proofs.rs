@@ -1,18 +1,16 @@
 //! Creating and verifying cell proofs, and attempts to forge them.
 
+use super::*;
+use super::{blinding, secret};
+use crate::prelude::*;
 use rand_chacha::ChaCha20Rng;
 use rand_core::{Rng, SeedableRng};
-use tamga_ledger::codec;
-use tamga_ledger::commitment::commit;
 use tamga_ledger::hidden::HiddenError::{LinkProof, Malformed, RangeProof};
 use tamga_ledger::hidden::{
     CIPHERTEXTS_BYTES_MAX, EncryptionKey, PROOF_BYTES_MAX, ProvenCell, ProvenCells, ShareCommitments, SummedShare,
-    forge, interpolate,
+    interpolate,
 };
-use tamga_ledger::ids::Digest;
-use tamga_ledger::record::{RECORD_BYTES_MAX, SIGNERS_MAX};
-
-use super::*;
+use tamga_ledger::record::SIGNERS_MAX;
 
 #[test]
 fn a_proof_survives_encoding_and_keeps_the_protocols_commitment() {

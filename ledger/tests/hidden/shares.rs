@@ -1,20 +1,19 @@
 //! Holders' keys, shares, sums and complaints.
 
+use super::secret;
+use super::*;
+use crate::prelude::*;
 use chacha20poly1305::aead::Aead;
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit, Nonce};
 use curve25519_dalek::scalar::Scalar;
 use itertools::Itertools;
 use rand_chacha::ChaCha20Rng;
 use rand_core::{Rng, SeedableRng};
-use tamga_ledger::codec;
 use tamga_ledger::commitment::{sum, verify_opening};
 use tamga_ledger::hidden::HiddenError::{
     BadShare, CiphertextMismatch, DoesNotOpen, FalseComplaint, KeyProof, Malformed, NotAHolder,
 };
-use tamga_ledger::hidden::{Complaint, EncryptionKey, ShareCommitments, digest_ciphertext, forge, interpolate};
-use tamga_ledger::ids::PublicKey;
-
-use super::*;
+use tamga_ledger::hidden::{Complaint, EncryptionKey, ShareCommitments, digest_ciphertext, interpolate};
 
 const RECORD: RecordId = RecordId([5; 32]);
 
@@ -84,9 +83,9 @@ fn every_quorum_of_holders_opens_the_true_total_of_random_cells() {
             assert_eq!(sum.verify(holder, positions, &sharing), Ok(()));
         }
         for quorum in numbers.iter().copied().zip(&sums).combinations(threshold.into()) {
-            let (counts, blinding) = interpolate(&sharing, &quorum).unwrap();
+            let (counts, factor) = interpolate(&sharing, &quorum).unwrap();
             assert_eq!(counts, expected);
-            assert_eq!(verify_opening(&commitment, &counts, blinding), Ok(()));
+            assert_eq!(verify_opening(&commitment, &counts, factor), Ok(()));
             // One holder fewer would succeed here if the polynomials' degree were too low.
             let lower_degree = ShareCommitments(sharing.0[..sharing.0.len() - 32].to_vec());
             assert!(interpolate(&lower_degree, &quorum[1..]).is_err());

@@ -65,7 +65,7 @@ impl Table {
         let mut world = plan.found();
         let mut records = Vec::new();
         for (seed, rows) in (500_000..).zip(self.rows.chunks(250)) {
-            let key = kit::key(seed);
+            let key = key(seed);
             assert_eq!(world.by_organisations(&[1], Scope::Election, &world.daily_delegation(1, &key)), clean());
             for row in rows {
                 let station = records.len() as u32 + 1;
@@ -98,7 +98,7 @@ impl Table {
             if is_news || step.is_multiple_of(records.len().div_ceil(12)) {
                 assert_eq!(read_calls(&state), calls, "seed {seed}, before step {step}");
             }
-            state.integrate(kit::EMBARGO_MS, records[index].clone());
+            state.integrate(EMBARGO_MS, records[index].clone());
             if is_news {
                 assert_eq!(call, self.official[own], "seed {seed}, step {step}");
                 calls[own] = call;

@@ -65,7 +65,7 @@ fn inconsistent_definitions_are_refused() {
         |plan| plan.settings().took_part_lines = vec!["10".to_owned()],
         |plan| plan.settings().remote_ballots_max = vec![1, 1],
         |plan| {
-            let link = LinkedLedger::new(kit::title("other"), "javascript:alert(1)".to_owned());
+            let link = LinkedLedger::new(title("other"), "javascript:alert(1)".to_owned());
             plan.extra.presentation.as_mut().unwrap().links.push(link);
         },
     ];

@@ -1,12 +1,10 @@
 //! Under rules version 6, size alone removes no shown counts from the totals of an election with a roll.
 
 use super::*;
-use crate::rules_v4::certain::{EMPTY, counted, file, presidential};
+use crate::prelude::*;
+use crate::rules_v4::certain::counted;
 use crate::rules_v5::sizes::continue_on_paper;
-use crate::rules_v5::under;
-use kit::version_4::{Plan4, protocol_4, transcribed};
-use tamga_ledger::definition::StationLimits;
-use tamga_ledger::tally::unit_results;
+use tamga_ledger::tally::Outcome;
 
 #[test]
 fn shown_counts_above_capacity_are_counted_but_decide_nothing_until_confirmed() {

@@ -6,16 +6,10 @@ mod full_elections;
 mod powers;
 mod secrecy;
 
-use crate::rules_v4::certain::result;
-use crate::rules_v4::{check_story, clean, flagged, last_id, refused};
-use crate::rules_v5::{confirm, enact, reasons};
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::tally::{Outcome, Reason};
-use tamga_ledger::verdict::{FlagCode, FlagKind, Refusal, Verdict};
-use tamga_test_election::protocols::ProtocolsPlan;
-use tamga_test_election::{self as kit, World, unit};
+use crate::prelude::*;
+use crate::rules_v4::{clean, flagged, refused};
+use crate::rules_v5::{confirm, reasons};
+use tamga_ledger::tally::Outcome;
 
 /// A station's counts, in which candidate 1 leads by 20.
 const COUNTS: [u64; 5] = [50, 30, 10, 0, 2];

@@ -12,12 +12,12 @@ fn only_the_commission_signs_protocols_totals_and_scans() {
     let protocol = world.published_protocol(4, Basis::Machine, 92, &COUNTS);
     let total = world.state.build_remote_total(Basis::Hand, COUNTS.to_vec());
     for organisation in [1, 2] {
-        let delegation = world.daily_delegation(organisation, &kit::key(70 + organisation));
+        let delegation = world.daily_delegation(organisation, &key(70 + organisation));
         assert_eq!(world.by_organisations(&[organisation], Scope::Election, &delegation), clean());
     }
     let denied = refused(Refusal::KeyNotAuthorised);
     assert_eq!(world.by_organisations(&[2, 3, 4], scope, &transcribed(protocol.clone())), denied);
-    for (key, verdict) in [(kit::record_key(2), &denied), (kit::key(72), &denied), (kit::key(71), &clean())] {
+    for (key, verdict) in [(record_key(2), &denied), (key(72), &denied), (key(71), &clean())] {
         assert_eq!(world.record(scope, &[&key], &protocol), *verdict);
         assert_eq!(world.record(scope, &[&key], &scan), *verdict);
         assert_eq!(world.record(Scope::Constituency(1), &[&key], &total), *verdict);
@@ -28,7 +28,7 @@ fn only_the_commission_signs_protocols_totals_and_scans() {
 #[test]
 fn commission_gains_none_of_these_powers_in_a_full_election() {
     let mut world = World::defined_4(&under(6, Plan4::new()));
-    world.time_ms = kit::EMBARGO_MS;
+    world.time_ms = EMBARGO_MS;
     assert_eq!(world.publish(1, &COUNTS), refused(Refusal::KeyNotAuthorised));
     assert_eq!(world.publish_remote_total(1, Basis::Hand, &COUNTS), refused(Refusal::KeyNotAuthorised));
 }
@@ -41,11 +41,11 @@ fn every_change_must_name_the_figures_that_it_replaces_and_is_flagged() {
         let replaced = world.state.size().get() - 1;
         assert_eq!(world.publish_protocol(4, &body), flagged(&[(FlagCode::Correction, replaced)]));
     }
-    let key = kit::record_key(1);
+    let key = record_key(1);
     for named in [None, Some(world.leaves[0].id)] {
         let mut record = world.draft(Scope::Unit(unit(4)), &[&key], &body);
         record.supersedes = Maybe(named);
-        let submission = tamga_ledger::submission::Submission::public(record.sign(&[&key]).unwrap());
+        let submission = Submission::public(record.sign(&[&key]).unwrap());
         assert_eq!(world.submit(&submission), refused(Refusal::SupersedesInvalid));
     }
     let total = world.state.build_remote_total(Basis::Hand, COUNTS.to_vec());
@@ -72,7 +72,7 @@ fn commission_cannot_add_votes_that_the_election_does_not_have() {
 #[test]
 fn observers_file_copies_and_complaints_but_stations_get_no_keys() {
     let mut world = publish_all(&ProtocolsPlan::new());
-    let key = kit::key(70);
+    let key = key(70);
     for (class, verdict) in
         [(HolderClass::Member, refused(Refusal::KeyNotAuthorised)), (HolderClass::Observer, clean())]
     {

@@ -1,11 +1,8 @@
 //! Under versions 1 to 3 the certain result is advisory: it exposes what the tally overlooks, and changes nothing.
 
-use super::kit::counted::{hand_protocol, opening};
-use super::kit::*;
-use super::{check_story, clean};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::tally::{Outcome, Reason, certain_results, margins, results_digest, tally};
+use super::check_story;
+use crate::prelude::*;
+use tamga_ledger::tally::{Outcome, margins};
 
 /// Station 3 has 20 hidden votes for candidate 3 in the opened total. Its recount breaks a hard relation, and it is
 /// annulled. Without it, candidate 1 would have the men's seat.
@@ -47,7 +44,7 @@ fn margins_are_known_after_a_lot() {
     assert!(world.file_protocol(1, &tied).is_accepted());
     let margins = |world: &World| margins(world.state.definition(), &tally(&world.state).constituencies[0]);
     assert_eq!(margins(&world), None);
-    let lot = version_4::legal_act("1", Issuer::Central, ActEffect::Lot { order: vec![3, 1] });
+    let lot = legal_act("1", Issuer::Central, ActEffect::Lot { order: vec![3, 1] });
     assert_eq!(world.record(Scope::Constituency(1), &[&record_key(1)], &lot), clean());
     let margins: Vec<_> = margins(&world).unwrap().iter().map(|margin| (margin.elected, margin.votes)).collect();
     assert_eq!(margins, [(false, Some(0)), (true, Some(5)), (true, Some(0))]);

@@ -1,14 +1,7 @@
 //! Tests the per-author limits, which keep one author from using up the capacity that others need.
 
-use super::kit::*;
-use super::{check_story, clean, refused};
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_test_election::bodies::case_step;
-use tamga_test_election::bodies::countersign;
+use super::check_story;
+use crate::prelude::*;
 
 fn remark(world: &mut World, author: &SigningKey, station: u32) -> Verdict {
     let body = countersign(CountersignFinding::NotPosted);

@@ -1,14 +1,10 @@
 //! Tests that the audit lists every step back in time, and reports a finding for those that the cosignatures
 //! contradict.
 
-use super::clean;
-use super::kit::version_2::{CLOSES_MS, election_under};
-use super::kit::*;
-use tamga_ledger::audit::{Auditor, Check, NotProven};
-use tamga_ledger::kinds::*;
-use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
+use super::kit::version_2::election_under;
+use crate::prelude::*;
+use tamga_ledger::note::{Checkpoint, CosignerKey};
 use tamga_ledger::time::StepBack;
-use tamga_ledger::trust::Trust;
 
 const HOUR_MS: u64 = 3_600_000;
 const NIGHT_MS: u64 = CLOSES_MS + 3 * HOUR_MS;

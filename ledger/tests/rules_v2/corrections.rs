@@ -1,12 +1,7 @@
 //! Tests hand protocols that are corrected after their constituency's nationwide total was opened.
 
-use super::kit::counted::{hand_protocol, opening};
-use super::kit::*;
-use super::{check_story, clean, flagged, refused};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::tally::tally;
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use super::{check_story, flagged};
+use crate::prelude::*;
 
 pub(super) const NO_BATCHES: (FlagCode, u64) = (FlagCode::PapersDiffer, 0);
 

@@ -1,14 +1,9 @@
 //! Tests version 2 record formats in version 1 ledgers, which older programs must be able to judge without knowing
 //! them.
 
-use super::kit::*;
-use super::refused;
+use crate::prelude::*;
 use tamga_ledger::codec::CodecError;
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::submission::{KeyRing, KeySource, NoKeys, Rejection, Submission};
-use tamga_ledger::verdict::{FlagKind, Refusal, RefusalKind};
+use tamga_ledger::submission::{KeyRing, KeySource, NoKeys};
 
 fn statement() -> Statement {
     Statement { topic: 3, subject: Maybe(None), text: "t".to_owned() }
@@ -61,7 +56,7 @@ fn key_source_defaults_to_rules_version_1() {
 /// An older program would read a grant that includes kind 24 as a grant of different kinds.
 #[test]
 fn version_1_grants_cannot_include_version_2_kinds() {
-    for (mut world, due) in [(World::new_1(), refused(Refusal::ContentInvalid)), (World::new_2(), super::clean())] {
+    for (mut world, due) in [(World::new_1(), refused(Refusal::ContentInvalid)), (World::new_2(), clean())] {
         let scope = Scope::Unit(unit(1));
         let grants =
             vec![world.grant(&device_key(1), HolderClass::Device, scope, &[Kind::Identification, Kind::Statement])];

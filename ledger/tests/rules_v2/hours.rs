@@ -1,14 +1,8 @@
 //! Tests polling hours: a unit that opens or closes early is flagged, and an act that extends voting must name a
 //! plausible hour.
 
-use super::kit::version_2::{CLOSES_MS, election_2};
-use super::kit::*;
-use super::{check_story, clean, flagged, refused};
-use tamga_ledger::codec;
-use tamga_ledger::definition::part_digest;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
-use tamga_ledger::verdict::{FlagCode, Refusal};
+use super::{check_story, flagged};
+use crate::prelude::*;
 
 const OUTSIDE: (FlagCode, u64) = (FlagCode::OutsideHours, 0);
 

@@ -1,20 +1,10 @@
 //! Tests a seat that needs more than half of the votes of all who took part (part kind 5 of a definition).
 
+use super::flagged;
 use super::kit::audited::audited;
-use super::kit::version_2::{CLOSES_MS, election_2};
-use super::kit::*;
-use super::{clean, flagged, refused};
-use tamga_ledger::codec;
-use tamga_ledger::commitment::{Counts, commit};
-use tamga_ledger::definition::part_digest;
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::submission::Submission;
-use tamga_ledger::tally::{ConstituencyResult, tally};
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use crate::prelude::*;
+use tamga_ledger::tally::ConstituencyResult;
 use tamga_test_election::counted::blank_protocol;
-use tamga_test_election::version_4::legal_act;
 
 /// Returns the usual test definition with `seats` seats per constituency, and one majority part for each item in
 /// `rules`.

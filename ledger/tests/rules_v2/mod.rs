@@ -40,7 +40,7 @@ mod unseen;
 
 use kit::World;
 
-use crate::verdicts::{clean, flagged, refused};
+use crate::verdicts::flagged;
 
 /// Checks the invariants at the end of a scenario: an auditor, with or without confidential bodies, finds the same
 /// verdicts and roots, and a node that restarts from its saved state has exactly the same state.

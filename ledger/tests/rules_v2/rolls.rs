@@ -1,14 +1,9 @@
 //! Tests the roll: sealing it before voting, late additions, and voters who are on several stations' rolls.
 
-use super::kit::*;
-use super::{check_story, clean, flagged, refused};
-use tamga_ledger::ids::{Maybe, RollLeaf};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
-use tamga_platform::disk::{Disk as _, Open};
+use super::{check_story, flagged};
+use crate::prelude::*;
+use tamga_ledger::ids::RollLeaf;
 use tamga_platform::sim_disk::SimDisk;
-use tamga_test_election::bodies::bare_phase;
 
 fn chunk(leaves: &[RollLeaf]) -> RollChunk {
     let mut sorted = leaves.to_vec();
@@ -128,7 +123,7 @@ fn voter_on_several_rolls_can_vote_only_once() {
         assert!(world.phase(1, Phase::OfflineStart, Counters::default()).is_accepted());
         let again = world.identification_with(1, 5 - first, voter(1, 7), 0, vec![]);
         let flags = world.submit(&again).flags().to_vec();
-        assert!(flags.contains(&tamga_ledger::verdict::Flag::with(FlagCode::OfflineCollision, leaf)), "{flags:?}");
+        assert!(flags.contains(&Flag::with(FlagCode::OfflineCollision, leaf)), "{flags:?}");
         assert_eq!(world.state.admitted(), [(twice, leaf)], "once in the list of the admitted");
         check_story(&world);
     }

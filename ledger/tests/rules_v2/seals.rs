@@ -1,12 +1,7 @@
 //! Tests the Voting seal with units that never opened, and what remains possible after the Archive seal.
 
-use super::kit::version_2::CLOSES_MS;
-use super::kit::*;
-use super::{check_story, clean, flagged, refused};
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use super::{check_story, flagged};
+use crate::prelude::*;
 
 const ONE_NEVER_OPENED: (FlagCode, u64) = (FlagCode::UnitsNeverOpened, 1);
 

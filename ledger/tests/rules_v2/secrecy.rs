@@ -1,14 +1,7 @@
 //! Rejected records that would publish secret counts. Admission turns them away by their content.
 
 use super::corrections::paper;
-use super::kit::counted::{hand_protocol, opening};
-use super::kit::*;
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::Maybe;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::submission::{Submission, authenticate};
-use tamga_ledger::verdict::{Refusal, Verdict};
+use crate::prelude::*;
 
 /// Returns the rules' verdict on a record, and whether admission has to turn the record away.
 fn review(world: &World, record: &Record, keys: &[&SigningKey]) -> (Verdict, bool) {

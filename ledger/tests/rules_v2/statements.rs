@@ -1,11 +1,7 @@
 //! Tests the software releases that the organisations approve, and the statements that key holders sign.
 
-use super::kit::*;
-use super::{check_story, clean, refused};
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::{Refusal, Verdict};
+use super::check_story;
+use crate::prelude::*;
 
 const INVALID: Verdict = Verdict::Refused(Refusal::ContentInvalid);
 

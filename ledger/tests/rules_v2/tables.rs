@@ -1,11 +1,8 @@
 //! Tests what a summary table may reveal about the units that it leaves out.
 
 use super::corrections::{NO_BATCHES, paper};
-use super::kit::*;
-use super::{check_story, clean, flagged, refused};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use super::{check_story, flagged};
+use crate::prelude::*;
 
 const INCOMPLETE: (FlagCode, u64) = (FlagCode::SummaryIncomplete, 1);
 

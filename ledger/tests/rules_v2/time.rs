@@ -1,10 +1,7 @@
 //! Tests the ledger's time after a wrong clock.
 
-use super::kit::*;
-use super::{check_story, clean, refused};
-use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::*;
-use tamga_ledger::verdict::Refusal;
+use super::check_story;
+use crate::prelude::*;
 
 const DAY_MS: u64 = 86_400_000;
 

@@ -1,14 +1,8 @@
 //! Tests which counts are due after the Voting seal. Nothing waits for a unit that never opened.
 
-use super::kit::version_2::CLOSES_MS;
-use super::kit::*;
-use super::{check_story, clean, flagged, refused};
-use tamga_ledger::commitment::{Counts, commit};
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::tally::{Coverage, tally};
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use super::{check_story, flagged};
+use crate::prelude::*;
+use tamga_ledger::tally::Coverage;
 use tamga_test_election::counted::blank_protocol;
 
 /// Submits a hand protocol with only hidden cells, with the given ballots for each constituency's first candidate.

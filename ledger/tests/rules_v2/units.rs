@@ -1,13 +1,8 @@
 //! Tests units that resume after closing, units that the commission closes, and units that never opened.
 
-use super::kit::version_2::CLOSES_MS;
-use super::kit::*;
-use super::{check_story, clean, flagged, refused};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use super::{check_story, flagged};
+use crate::prelude::*;
 use tamga_ledger::state::UnitStatus;
-use tamga_ledger::verdict::{FlagCode, Refusal};
-use tamga_test_election::bodies::countersign;
 
 const OUTSIDE: (FlagCode, u64) = (FlagCode::OutsideHours, 0);
 const REOPENED: (FlagCode, u64) = (FlagCode::Reopened, 0);
@@ -49,7 +44,7 @@ fn unit_cannot_resume_once_counts_are_public() {
         assert_eq!(world.phase(1, Phase::Close, counters), flagged(&[OUTSIDE]));
         world.time_ms = EMBARGO_MS;
         if counted {
-            let blinding = tamga_ledger::ids::Digest(blinding(1, 1, 1).reveal());
+            let blinding = Digest(blinding(1, 1, 1).reveal());
             let opening = TotalOpening { basis: 0, constituency: 1, counts: vec![12, 0, 0, 0, 0], blinding };
             assert_eq!(world.by_members(1, &opening), clean());
         }

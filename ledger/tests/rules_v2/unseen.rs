@@ -1,16 +1,11 @@
 //! Tests that the audit detects false entries even when it cannot see their content.
 
 use super::corrections::paper;
+use super::flagged;
 use super::kit::audited::audited;
-use super::kit::version_2::{CLOSES_MS, election_under};
-use super::kit::*;
-use super::{clean, flagged, refused};
-use tamga_ledger::audit::Check;
-use tamga_ledger::entry::{Entry, Payload, Stub};
-use tamga_ledger::ids::{KeyId, RecordId};
-use tamga_ledger::judge::NewLeaf;
-use tamga_ledger::kinds::*;
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use super::kit::version_2::election_under;
+use crate::prelude::*;
+use tamga_ledger::entry::Stub;
 
 fn findings(world: &World, with_bodies: bool) -> Vec<(Check, Option<u64>)> {
     let report = audited(&election_under(3), world, with_bodies);

@@ -1,14 +1,6 @@
 //! The admission table is true, complete and public before the Voting seal, and secret while anyone can vote.
 
-use super::kit::version_4::{Plan4, protocol_4};
-use super::kit::{EMBARGO_MS, World, promise_key, record_key, sign_genesis, unit, voter};
-use super::{check_story, clean, refused};
-use tamga_ledger::audit::Auditor;
-use tamga_ledger::kinds::{AdmissionRow, AdmissionTable, Stage};
-use tamga_ledger::record::Scope;
-use tamga_ledger::state::State;
-use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::{Refusal, Verdict};
+use crate::prelude::*;
 
 /// Station 4 admits three voters of constituency 1 and two of constituency 2.
 fn world_with_visitors() -> World {

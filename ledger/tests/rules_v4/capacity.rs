@@ -1,18 +1,11 @@
 //! Ballots are reconciled by constituency, and a protocol above its unit's capacity is blocked.
 
-use super::kit::version_2::CLOSES_MS;
-use super::kit::version_4::{Plan4, legal_act, protocol_4};
-use super::kit::{EMBARGO_MS, World, unit};
-use super::{check_story, clean, flagged, last_id, refused};
-use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct, Protocol};
-use tamga_ledger::record::Scope;
-use tamga_ledger::state::BlockReason;
-use tamga_ledger::tally::tally;
+use super::flagged;
+use crate::prelude::*;
 use tamga_ledger::verdict::FlagCode::{
     AboveCapacity, BallotsAboveAdmitted, CellDiffers, PapersAboveIdentified, PapersDiffer, ProtocolsAboveAdmitted,
     ProtocolsAboveCapacity, UnitsNeverOpened,
 };
-use tamga_ledger::verdict::Refusal;
 
 /// Station 4 has served 25 voters of constituency 1, and its scanner says so.
 fn closed_world() -> World {
@@ -156,7 +149,7 @@ fn raising_a_capacity_does_not_excuse_a_broken_relation() {
 #[test]
 fn version_3_cannot_parse_a_capacity_act() {
     let mut world = World::open_under(3, &[]);
-    let key = super::kit::record_key(1);
+    let key = record_key(1);
     let draft = world.draft(Scope::Unit(unit(4)), &[&key], &raise(25));
     assert!(world.state.review_draft(world.time_ms, &draft.to_bytes()).is_err());
 }

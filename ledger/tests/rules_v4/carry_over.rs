@@ -1,16 +1,6 @@
 //! A second round takes over the first round's keys, and no revocation is lost on the way.
 
-use super::kit::audited::publish;
-use super::kit::version_4::{Plan4, replacement};
-use super::kit::*;
-use super::{check_story, clean, refused};
-use ed25519_dalek::SigningKey;
-use tamga_ledger::history::History;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::tree::LeafIndex;
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_test_election::bodies::case_step;
+use crate::prelude::*;
 
 fn revocation(key: &SigningKey) -> KeyRevocation {
     KeyRevocation { keys: vec![id(key)], reason: RotationReason::ALL[0] as u8 }

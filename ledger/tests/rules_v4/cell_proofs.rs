@@ -1,22 +1,12 @@
 //! Hidden cells only count with a valid proof, and shares stay out of everything public.
 
+use super::flagged;
 use super::kit::audited::audited;
-use super::kit::remote::{Hidden, holder_key, proposal};
-use super::kit::version_4::{Plan4, members, protocol_4, transcribed};
-use super::kit::{Outcome, World, member_key, record_key, unit};
-use super::{check_story, clean, flagged, last_id, refused};
-use tamga_ledger::audit::{Check, NotProven};
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::hidden::{ProvenRecord, forge};
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::judge::NewLeaf;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use super::kit::remote::Hidden;
+use crate::prelude::*;
+use tamga_ledger::hidden::ProvenRecord;
 use tamga_ledger::remote::CellStatus;
-use tamga_ledger::submission::{
-    Authentic, LARGE_SUBMISSION_BYTES_MAX, Rejection, SUBMISSION_BYTES_MAX, Submission, authenticate,
-};
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_ledger::submission::{Authentic, LARGE_SUBMISSION_BYTES_MAX, SUBMISSION_BYTES_MAX};
 
 /// The ballots of each remote station.
 pub(super) const CELLS: [Hidden; 2] = [(1, [2, 1, 1, 0, 1]), (2, [0, 2, 0, 0, 0])];
@@ -218,7 +208,7 @@ fn organisations_prove_only_a_transcribed_protocol_and_never_alone() {
     let protocol = protocol_4(4, &[], &CELLS);
     assert!(world.file_protocol(4, &protocol).is_accepted());
     let proven = world.prove(unit(4), &CELLS);
-    let submit = |world: &mut World, keys: &[ed25519_dalek::SigningKey]| {
+    let submit = |world: &mut World, keys: &[SigningKey]| {
         let submission = world.sign_proof(unit(4), keys, &proven);
         world.submit(&submission)
     };
@@ -263,7 +253,7 @@ fn altered_or_missing_shares_never_become_a_leaf() {
     }
 
     let padded = |signed, bytes| Submission { signed, confidential: vec![0; bytes] }.to_bytes();
-    let other_kind = super::kit::signed(world.leaves.last().unwrap());
+    let other_kind = signed(world.leaves.last().unwrap());
     assert!(Submission::from_bytes(&padded(good.signed.clone(), SUBMISSION_BYTES_MAX)).is_ok());
     assert!(Submission::from_bytes(&padded(good.signed, LARGE_SUBMISSION_BYTES_MAX)).is_err());
     assert!(Submission::from_bytes(&padded(other_kind, SUBMISSION_BYTES_MAX)).is_err());

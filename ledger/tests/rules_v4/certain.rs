@@ -3,22 +3,13 @@
 //! A test constituency has two seats and at most one for each sex. Candidates 1 and 3 are men, so they compete for one
 //! seat, and candidate 2 has the other as soon as she has a vote.
 
-use super::kit::version_4::{Plan4, legal_act, protocol_4};
-use super::kit::*;
-use super::{check_story, clean, flagged, refused};
-use tamga_ledger::codec;
-use tamga_ledger::definition::{
-    AgainstAllRule, Base, OneSexRule, Round, StruckVotes, Territory, TieRule, VisitorCounts, Visitors, WinningRule,
-    part_digest,
-};
-use tamga_ledger::ids::Maybe;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
+use super::flagged;
+use crate::prelude::*;
+use tamga_ledger::definition::{AgainstAllRule, OneSexRule, Round, StruckVotes, TieRule, Visitors, WinningRule};
 use tamga_ledger::tally::{
-    Cause, CertainResult, ConstituencyResult, Coverage, ElectedCandidate, Outcome, Reason, Remedy, Seats, Shares,
-    TerritoryResult, certain_results, flips, results_digest, tally, territory_results,
+    Cause, CertainResult, ConstituencyResult, Coverage, ElectedCandidate, Outcome, Remedy, Shares, TerritoryResult,
+    territory_results,
 };
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
 pub(crate) const EMPTY: [u64; 5] = [0; 5];
 

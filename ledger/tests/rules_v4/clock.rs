@@ -1,12 +1,8 @@
 //! A backdated batch cannot reopen a unit, and a quorum can confirm a real clock correction.
 
-use super::kit::version_2::CLOSES_MS;
-use super::kit::version_4::Plan4;
-use super::kit::{NOON_MS, World, unit, voter};
-use super::{check_story, clean, flagged, refused};
-use tamga_ledger::kinds::{Counters, Governance, Phase};
+use super::flagged;
+use crate::prelude::*;
 use tamga_ledger::verdict::FlagCode::{OutsideHours, TimeSteppedBack};
-use tamga_ledger::verdict::Refusal;
 
 const THREE_HOURS_LATE_MS: u64 = CLOSES_MS + 10_800_000;
 

@@ -1,17 +1,9 @@
 //! A court bundle can prove a station's proof and a holder's complaint, but never carries encrypted shares.
 
 use super::cell_proofs::{CELLS, evening};
-use super::kit::audited::publish;
-use super::kit::remote::holder_key;
-use super::kit::version_4::protocol_4;
-use super::kit::{World, sign_genesis, unit};
+use crate::prelude::*;
 use tamga_ledger::court::{CourtBundle, CourtError, CourtItem, Link, Subject};
-use tamga_ledger::history::History;
-use tamga_ledger::judge::NewLeaf;
-use tamga_ledger::kinds::Kind;
-use tamga_ledger::record::Scope;
-use tamga_ledger::tree::{ConsistencyProof, LeafIndex, MultiProof, TreeHash, TwinConsistencyProof};
-use tamga_ledger::trust::Trust;
+use tamga_ledger::tree::{ConsistencyProof, MultiProof, TwinConsistencyProof};
 use tamga_test_election::audited::subtree_roots;
 
 fn prove_leaves<H: TreeHash>(world: &World, leaves: &[LeafIndex]) -> MultiProof<H> {

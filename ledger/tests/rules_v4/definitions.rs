@@ -1,15 +1,8 @@
 //! Definition parts 6 to 9: they need version 4, must fit the other parts, and default to version 3's behaviour.
 
-use super::kit::version_4::Plan4;
-use super::kit::*;
 use super::territories::plan_with_territories;
-use super::{clean, refused};
-use tamga_ledger::codec;
+use crate::prelude::*;
 use tamga_ledger::definition::*;
-use tamga_ledger::ids::{Digest, ElectionId};
-use tamga_ledger::kinds::{Body as _, HolderClass, Kind};
-use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
-use tamga_ledger::verdict::Refusal;
 
 fn assemble(plan: &Plan4) -> Result<Definition, String> {
     let mut definition = Definition::default();

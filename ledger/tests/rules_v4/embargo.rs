@@ -1,18 +1,8 @@
 //! When counts may appear, how extensions move that time, and notices of protocols that are still waiting.
 
-use super::kit::counted::opening;
-use super::kit::version_2::CLOSES_MS;
-use super::kit::version_4::{Plan4, protocol_4};
-use super::kit::{EMBARGO_MS, World, member_key, unit};
-use super::{check_story, clean, flagged, refused};
+use super::flagged;
+use crate::prelude::*;
 use tamga_ledger::definition::EmbargoRule;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{
-    ActEffect, Basis, Counters, Countersign, CountersignFinding, NOTICES_MAX, Phase, Protocol, ProtocolNotice,
-};
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::{FlagCode, Refusal};
-use tamga_test_election::bodies::countersign;
 
 const EXTENDED_MS: u64 = EMBARGO_MS + 3_600_000;
 

@@ -1,15 +1,8 @@
 //! Evidence files name the owners of the keys that version 4 registers without a Key record.
 
 use super::carry_over::{receipt, two_rounds};
-use super::clean;
-use super::kit::remote::holder_key;
-use super::kit::version_4::replacement;
-use super::kit::*;
-use ed25519_dalek::SigningKey;
+use crate::prelude::*;
 use tamga_ledger::evidence::{Claim, Evidence, EvidenceError, KeyHolder, KeyUse};
-use tamga_ledger::kinds::Kind;
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::{self, Domain};
 
 /// Accuses `key` of signing in `domain`, with the receipts of all records of one kind. Returns the convicted key.
 pub(crate) fn accuse(world: &World, key: &SigningKey, domain: Domain, kind: Kind) -> Result<KeyHolder, EvidenceError> {

@@ -1,13 +1,7 @@
 //! Naming the holders, their key test, and who can change their keys.
 
-use super::kit::remote::{holder, holder_key, holder_secret, proposal};
-use super::kit::version_4::Plan4;
-use super::kit::{World, id, key, record_key, unit};
-use super::{check_story, clean, refused};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::submission::{Rejection, Submission};
-use tamga_ledger::verdict::{Refusal, Verdict};
+use super::kit::remote::{holder, holder_secret};
+use crate::prelude::*;
 
 fn name(world: &mut World, body: &Holders) -> Verdict {
     world.by_organisations(&[1, 2, 3], Scope::Election, body)
@@ -113,7 +107,7 @@ fn earlier_versions_reject_holder_records_and_holder_keys() {
     let body = world.holders_body(2, 3);
     let signed = world.draft(Scope::Election, &[&record_key(1)], &body).sign(&[&record_key(1)]).unwrap();
     let outcome = world.try_submit(&Submission::public(signed));
-    assert!(matches!(outcome, super::kit::Outcome::Rejected(Rejection::UnknownKind(25))), "{outcome:?}");
+    assert!(matches!(outcome, Outcome::Rejected(Rejection::UnknownKind(25))), "{outcome:?}");
 
     let grants = vec![world.grant(&key(900), HolderClass::Member, Scope::Unit(unit(1)), &[Kind::CellProof])];
     assert_eq!(

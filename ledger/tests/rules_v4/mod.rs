@@ -1,6 +1,7 @@
 //! Version 4 of the rules. Each file tests one guarantee, usually by attacking it as a single party with real keys.
 
-use tamga_test_election as kit;
+use crate::prelude::*;
+use kit::audited::audited;
 
 mod admissions;
 mod capacity;
@@ -23,11 +24,6 @@ mod stubs;
 mod territories;
 mod visitors;
 
-use kit::World;
-use kit::audited::audited;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::state_cache::{self, Mark};
-
 pub(crate) use crate::verdicts::{clean, flagged, refused};
 
 /// Returns the id of the last record.
@@ -38,7 +34,7 @@ pub(crate) fn last_id(world: &World) -> RecordId {
 /// Checks what must hold at the end of every test: an auditor gets the same verdicts and roots with or without
 /// confidential bodies, and a node that restarts from its saved state has the same state.
 pub(crate) fn check_story(world: &World) {
-    kit::disk_index::judge_again(world, 0);
+    disk_index::judge_again(world, 0);
     let election = world.state.election().unwrap();
     for with_bodies in [true, false] {
         assert_eq!(audited(election, world, with_bodies).findings, [], "with bodies: {with_bodies}");
@@ -51,7 +47,7 @@ pub(crate) fn check_story(world: &World) {
 
 /// Returns a ledger with a Voting seal, whose only station admitted ten voters and scanned their ballots.
 pub(crate) fn closed_world(rules: u32) -> World {
-    let mut world = World::open_4(&crate::rules_v5::under(rules, kit::version_4::Plan4::new()), &[1]);
+    let mut world = World::open_4(&under(rules, Plan4::new()), &[1]);
     world.admit(1, 1, 0..10);
     world.close_4(1, [10, 0]);
     assert!(world.seal_voting_4().is_accepted());

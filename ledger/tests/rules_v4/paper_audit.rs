@@ -1,16 +1,9 @@
 //! Nobody chooses the dice or the protocols after seeing the other, and an audit publishes no hidden count.
 
 use super::certain::{EMPTY, counted, evening, file, presidential, result};
-use super::kit::version_4::{Plan4, legal_act, members};
-use super::kit::*;
-use super::{check_story, clean, flagged, last_id, refused};
-use tamga_ledger::definition::Base;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::submission::{Submission, authenticate};
-use tamga_ledger::tally::{Outcome, results_digest};
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use super::flagged;
+use crate::prelude::*;
+use tamga_ledger::tally::Outcome;
 
 const QUORUM: [u32; 3] = [2, 3, 4];
 const DICE: &str = "27182818284590452353";

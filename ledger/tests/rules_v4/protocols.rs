@@ -1,13 +1,6 @@
 //! Limits on hand protocols and their cells, and the rank of a recount.
 
-use super::kit::counted::opening;
-use super::kit::version_4::{legal_act, protocol_4, transcribed};
-use super::kit::{World, record_key, unit};
-use super::{check_story, clean, last_id, refused};
-use crate::rules_v4::closed_world;
-use tamga_ledger::kinds::{ActEffect, Basis, HAND_PROTOCOLS_MAX, Issuer, Protocol, ProtocolBasis};
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::Refusal;
+use crate::prelude::*;
 
 fn hand() -> Protocol {
     protocol_4(1, &[6, 4, 0, 0, 0], &[(2, [0; 5])])

@@ -1,14 +1,10 @@
 //! Holders open exactly the approved totals, and no two totals disclose a cell.
 
 use super::cell_proofs::{CELLS, evening, voting};
-use super::kit::remote::{Hidden, holder_key, proposal};
-use super::kit::version_4::{legal_act, protocol_4, transcribed};
-use super::kit::{EMBARGO_MS, World, record_key, unit};
-use super::{check_story, clean, flagged, refused};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use super::flagged;
+use super::kit::remote::Hidden;
+use crate::prelude::*;
 use tamga_ledger::remote::ReleaseSet;
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
 /// The ballots of a remote station after a correction that moves one vote.
 const CORRECTED: [Hidden; 2] = [(1, [1, 2, 1, 0, 1]), CELLS[1]];

@@ -1,13 +1,8 @@
 //! A station survives a lost key or machine, and no single party can give itself a station's keys.
 
-use super::kit::version_4::{Plan4, member_kinds, members, replacement};
-use super::kit::*;
-use super::{check_story, clean, flagged, refused};
-use ed25519_dalek::SigningKey;
-use tamga_ledger::definition::Territory;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use super::flagged;
+use super::kit::version_4::member_kinds;
+use crate::prelude::*;
 
 const STATION: Scope = Scope::Station(1);
 

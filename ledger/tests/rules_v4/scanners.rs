@@ -1,14 +1,7 @@
 //! Units without a working scanner and unused mobile boxes get no undeserved flags and do not block the Voting seal.
 
-use super::kit::counted::opening;
-use super::kit::version_2::CLOSES_MS;
-use super::kit::version_4::{Plan4, members, protocol_4};
-use super::kit::{EMBARGO_MS, World, unit};
-use super::{check_story, clean, flagged, refused};
-use tamga_ledger::kinds::{Basis, Counters, Phase, Protocol, ProtocolBasis, Setup, Stage, UnitSetup};
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::tally::tally;
-use tamga_ledger::verdict::{FlagCode, Refusal};
+use super::flagged;
+use crate::prelude::*;
 
 const BOX: UnitId = UnitId { station: 1, unit: 2 };
 

@@ -1,16 +1,11 @@
 //! The commission never acts alone on counts, and cannot withhold a seal.
 
-use super::kit::version_2::CLOSES_MS;
-use super::kit::version_4::{Plan4, protocol_4, transcribed};
-use super::kit::{World, record_key, unit};
-use super::{check_story, clean, flagged, refused};
+use super::flagged;
+use crate::prelude::*;
 use curve25519_dalek::ristretto::CompressedRistretto;
 use curve25519_dalek::scalar::Scalar;
 use tamga_ledger::commitment::{Commitment, generator};
-use tamga_ledger::kinds::{ActEffect, Protocol, Stage, UnitClosure};
-use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::FlagCode::{ClosedByCommission, Transcribed, UnitsNeverOpened, WithoutCommission};
-use tamga_ledger::verdict::{Refusal, Verdict};
 
 const GRACE_END_MS: u64 = CLOSES_MS + 7_200_000;
 const QUORUM: [u32; 3] = [2, 3, 4];

@@ -1,15 +1,7 @@
 //! A rejected record with counts becomes a stub whatever its code, and an auditor still refutes impossible stubs.
 
 use super::kit::audited::audited;
-use super::kit::counted::opening;
-use super::kit::version_4::{Plan4, protocol_4};
-use super::kit::{EMBARGO_MS, World, member_key, unit};
-use super::{check_story, refused};
-use tamga_ledger::audit::Check;
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{Basis, Kind, Protocol, SummaryTable, TerritorialTable};
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::{Refusal, Verdict};
+use crate::prelude::*;
 
 fn last_entry(world: &World) -> Entry {
     Entry::from_bytes(&world.leaves.last().unwrap().entry).unwrap()

@@ -1,17 +1,9 @@
 //! Territorial commissions: their keys, grants, tables and cases stay within their territory.
 
-use super::kit::version_2::CLOSES_MS;
-use super::kit::version_4::{Plan4, legal_act, members, protocol_4};
-use super::kit::*;
-use super::{check_story, clean, flagged, last_id, refused};
-use ed25519_dalek::SigningKey;
-use tamga_ledger::definition::{EmbargoRule, Territory, VisitorCounts};
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use super::flagged;
+use crate::prelude::*;
+use tamga_ledger::definition::EmbargoRule;
 use tamga_ledger::summary::compute_territorial_table;
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
-use tamga_test_election::bodies::case_step;
 
 const NORTH: u32 = 1;
 const SOUTH: u32 = 2;

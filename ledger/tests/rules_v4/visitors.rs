@@ -1,10 +1,7 @@
 //! The definition decides who is served where, and whether visitors' ballots join the shown counts.
 
-use super::kit::version_4::{Plan4, protocol_4};
-use super::kit::{World, unit, voter};
-use super::{check_story, clean, refused};
-use tamga_ledger::definition::{VisitorCounts, Visitors};
-use tamga_ledger::verdict::Refusal;
+use crate::prelude::*;
+use tamga_ledger::definition::Visitors;
 
 #[test]
 fn the_definition_says_who_is_served_at_another_station() {

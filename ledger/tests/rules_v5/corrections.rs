@@ -1,16 +1,8 @@
 //! Protocols and corrections that reach the ledger out of order, because anyone can submit a printed one.
 
-use super::under;
-use crate::rules_v4::closed_world;
-use crate::rules_v4::{check_story, refused};
+use crate::prelude::*;
+use crate::rules_v4::refused;
 use itertools::Itertools as _;
-use tamga_ledger::ids::{Maybe, RecordId};
-use tamga_ledger::kinds::{ActEffect, Basis, Counters, Phase, Protocol};
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::submission::Submission;
-use tamga_ledger::verdict::Refusal;
-use tamga_test_election::version_4::{Plan4, members, protocol_4, transcribed};
-use tamga_test_election::{EMBARGO_MS, World, record_key, unit};
 
 fn hand(first: u64) -> Protocol {
     Protocol { explanation: 1, ..protocol_4(1, &[first, 10 - first, 0, 0, 0], &[(2, [0; 5])]) }

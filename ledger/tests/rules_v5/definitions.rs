@@ -1,12 +1,8 @@
 //! The stations' limits are validated, and earlier versions know nothing of what version 5 adds.
 
-use super::kit::version_4::{Plan4, legal_act};
-use super::kit::{Outcome, World, record_key, unit};
-use super::{EMPTY, counted, presidential, under};
-use tamga_ledger::definition::{Definition, SEATS_MAX, StationLimits};
-use tamga_ledger::kinds::{ActEffect, Basis, Issuer};
-use tamga_ledger::record::Scope;
-use tamga_ledger::submission::{Rejection, Submission};
+use super::{EMPTY, counted, presidential};
+use crate::prelude::*;
+use tamga_ledger::definition::{Definition, SEATS_MAX};
 
 fn is_valid(limits: &[StationLimits]) -> bool {
     let mut plan = under(5, Plan4::new());

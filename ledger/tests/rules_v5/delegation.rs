@@ -2,21 +2,10 @@
 //! of version 5 show each rejection.
 
 use super::kit::founding::organisation_name;
-use super::kit::version_4::{Plan4, legal_act};
-use super::kit::{Outcome, World, id, key, record_key, unit};
-use super::{check_story, clean, refused, under};
+use crate::prelude::*;
 use crate::rules_v4::evidence::accuse;
 use tamga_ledger::evidence::{EvidenceError, KeyUse};
-use tamga_ledger::ids::Maybe;
 use tamga_ledger::irregularities::key_notes;
-use tamga_ledger::kinds::{
-    ActEffect, COUNTERSIGNS_MAX, Countersign, CountersignFinding, DELEGATED_KEYS_MAX, DELEGATED_UNITS_MAX, Delegation,
-    GRANTS_MAX, Issuer, Kind, Stage, Statement,
-};
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::sign::Domain;
-use tamga_ledger::submission::{Rejection, Submission};
-use tamga_ledger::verdict::Refusal;
 
 fn enrolled() -> World {
     World::enrolled_4(&under(5, Plan4::new()))

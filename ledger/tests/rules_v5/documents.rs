@@ -1,13 +1,7 @@
 //! Tests which pages of a unit's paper may be published, and who can take a file down.
 
-use super::QUORUM;
-use crate::rules_v4::closed_world;
-use tamga_ledger::documents::{MediaType, Page, PageRole, Withheld, takedown_statement};
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::Protocol;
-use tamga_ledger::record::Scope;
-use tamga_test_election::World;
-use tamga_test_election::version_4::protocol_4;
+use crate::prelude::*;
+use tamga_ledger::documents::{PageRole, Withheld};
 
 /// Files a hand protocol with a scan, and returns the scan's only page.
 fn file_scan(world: &mut World, remote: u64, scan: u8) -> Page {

@@ -1,14 +1,9 @@
 //! A station with enough ballots cannot escape its observers by hiding its own counts, or by filing after them.
 
-use super::kit::{World, unit};
-use super::{EMPTY, check_story, clean, evening, file, presidential, reasons, refused, result, under};
-use tamga_ledger::definition::VisitorCounts;
-use tamga_ledger::irregularities::{UnitNote, notes_of};
-use tamga_ledger::kinds::{Countersign, CountersignFinding};
-use tamga_ledger::record::Scope;
-use tamga_ledger::tally::{Outcome, Reason, unit_results};
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
-use tamga_test_election::bodies::countersign;
+use super::{EMPTY, evening, file, presidential, reasons, result};
+use crate::prelude::*;
+use tamga_ledger::irregularities::notes_of;
+use tamga_ledger::tally::Outcome;
 
 /// The counts on the paper protocol of station 2. With them, candidate 1 has 35 of 62 votes.
 const PAPER: [u64; 5] = [20, 0, 10, 0, 0];

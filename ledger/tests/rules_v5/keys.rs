@@ -1,16 +1,10 @@
 //! Only a majority of a station's appointed seats can sign its protocol, and every other key is reported.
 
-use super::kit::version_4::{Plan4, member_kinds, members, protocol_4, replacement};
-use super::kit::{World, id, key, member_key, unit};
-use super::{EMPTY, check_story, clean, confirm, counted, presidential, reasons, refused, result, under};
-use ed25519_dalek::SigningKey;
-use tamga_ledger::definition::StationLimits;
+use super::kit::version_4::member_kinds;
+use super::{EMPTY, confirm, counted, presidential, reasons, result};
+use crate::prelude::*;
 use tamga_ledger::irregularities::{KeyIrregularity, key_notes};
-use tamga_ledger::kinds::{HolderClass, KeyRegistration, Kind, Protocol};
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::state::BlockReason;
-use tamga_ledger::tally::{Outcome, Reason};
-use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_ledger::tally::Outcome;
 
 fn register_members(world: &mut World, keys: &[SigningKey]) {
     let grant = |key| world.grant(key, HolderClass::Member, Scope::Station(1), &member_kinds());

@@ -1,17 +1,9 @@
 //! The commission alone cannot use up the room that courts and observers need.
 
-use super::kit::version_4::legal_act;
-use super::kit::{World, key, record_key, unit};
-use super::{EMPTY, QUORUM, clean, counted, enact, last_id, presidential, refused, turned_away, under};
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::Maybe;
+use super::{EMPTY, counted, enact, presidential, turned_away};
+use crate::prelude::*;
 use tamga_ledger::irregularities::SMALL_LISTS;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::Refusal;
 use tamga_platform::planted;
-use tamga_test_election::bodies::case_step;
-use tamga_test_election::bodies::countersign;
 
 fn counted_under(rules: u32) -> World {
     counted(&under(rules, presidential()), [[28, 0, 2, 0, 0], [10, 0, 20, 0, 0], EMPTY])

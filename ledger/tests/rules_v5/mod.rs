@@ -15,14 +15,9 @@ mod seals;
 mod secrecy;
 pub(crate) mod sizes;
 
-use crate::rules_v4::certain::{EMPTY, counted, evening, file, presidential, result};
-use crate::rules_v4::{check_story, clean, last_id, refused};
-use tamga_ledger::kinds::{ActEffect, Basis, Body, Issuer};
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::tally::{Cause, Reason};
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_test_election::version_4::{Plan4, legal_act};
-use tamga_test_election::{self as kit, World};
+use crate::prelude::*;
+use crate::rules_v4::certain::{counted, evening};
+use tamga_ledger::tally::Cause;
 
 pub(crate) const QUORUM: [u32; 3] = [2, 3, 4];
 
@@ -48,12 +43,7 @@ pub(crate) fn confirm(world: &mut World, organisations: &[u32], unit: UnitId) ->
 }
 
 /// Returns why a node would turn this record away although the rules accept it.
-fn turned_away<B: Body>(
-    world: &mut World,
-    scope: Scope,
-    keys: &[ed25519_dalek::SigningKey],
-    body: &B,
-) -> Option<Refusal> {
+fn turned_away<B: Body>(world: &mut World, scope: Scope, keys: &[SigningKey], body: &B) -> Option<Refusal> {
     let keys: Vec<_> = keys.iter().collect();
     let signed = world.draft(scope, &keys, body).sign(&keys).unwrap();
     world.state.draft_admission_refusal(world.time_ms, &signed.record)

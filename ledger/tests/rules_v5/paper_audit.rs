@@ -1,13 +1,8 @@
 //! The paper audit does not confirm an outcome that the boards' own counts refute.
 
-use super::kit::version_4::Plan4;
-use super::kit::{World, unit};
 use super::pile_counts::start;
-use super::{QUORUM, check_story, clean, counted, enact, last_id, presidential, refused, result, under};
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, BallotCondition};
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::{Refusal, Verdict};
+use super::{counted, enact, presidential, result};
+use crate::prelude::*;
 use tamga_paper_audit::{ConstituencyAudit, Decision, status};
 
 fn plan(world: &mut World) -> Verdict {

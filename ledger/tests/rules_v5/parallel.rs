@@ -1,24 +1,15 @@
 //! Tests parallel counts: their definition, the copies that stand in for protocols, official figures and the sample.
 
-use super::{enact, reasons, under};
-use crate::rules_v4::certain::result;
-use crate::rules_v4::{check_story, clean, flagged, refused};
-use tamga_ledger::definition::{Base, StationLimits, part_digest};
-use tamga_ledger::documents::{MediaType, Page, Withheld};
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{ActEffect, Body as _, Countersign, Election, Kind, Stage};
+use super::{enact, reasons};
+use crate::prelude::*;
+use crate::rules_v4::{clean, flagged, refused};
+use tamga_ledger::documents::Withheld;
 use tamga_ledger::parallel::{
     CopyStatus, NoEstimate, ParallelCount, SampleStatus, VERSIONS_MAX, compare_station, draw_stations,
     official_differences, reveal_sample, sample_status, withdrawn_copy,
 };
-use tamga_ledger::record::Scope;
-use tamga_ledger::state::State;
-use tamga_ledger::submission::Submission;
-use tamga_ledger::tally::{Outcome, Reason};
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
+use tamga_ledger::tally::Outcome;
 use tamga_test_election::parallel::{SEED, lines_for, plan, plan_with_sample};
-use tamga_test_election::version_4::Plan4;
-use tamga_test_election::{self as kit, EMBARGO_MS, World, unit};
 
 const TRUE: [u64; 5] = [24, 3, 1, 0, 0];
 const SWAPPED: [u64; 5] = [3, 24, 1, 0, 0];
@@ -33,7 +24,7 @@ fn evening(plan: &Plan4) -> World {
 fn define(plan: &Plan4, origin: &str, time_ms: u64) -> (World, Vec<Verdict>) {
     let parts = plan.parts().iter().map(|part| part_digest(&part.to_bytes())).collect();
     let mut world = World { state: State::empty(), time_ms, sequence: 1, leaves: Vec::new() };
-    world.submit(&kit::sign_genesis(&Election { origin_prefix: origin.to_owned(), parts, ..plan.election() }));
+    world.submit(&sign_genesis(&Election { origin_prefix: origin.to_owned(), parts, ..plan.election() }));
     let verdicts = plan.parts().iter().map(|part| world.by_organisations(&[1], Scope::Election, part)).collect();
     (world, verdicts)
 }
@@ -46,7 +37,7 @@ fn check_photograph(world: &World, is_own_sheet: bool) -> Result<(), Withheld> {
 #[test]
 fn definition_is_rejected_unless_its_origin_and_settings_fit_a_parallel_count() {
     const UNOFFICIAL: &str = "rehearsal.unofficial.example/test";
-    let last = |plan: &Plan4, origin| define(plan, origin, kit::NOON_MS).1.pop().unwrap();
+    let last = |plan: &Plan4, origin| define(plan, origin, NOON_MS).1.pop().unwrap();
     assert_eq!(last(&plan(), UNOFFICIAL), clean());
     assert_eq!(last(&plan(), "rehearsal.example/test"), refused(Refusal::ContentInvalid));
     let edits: [fn(&mut Plan4); 5] = [
@@ -115,7 +106,7 @@ fn disagreeing_copies_are_left_out_until_one_is_corrected_withdrawn_or_outvoted(
 #[test]
 fn mistyped_copy_does_not_replace_the_correction_that_overtook_it() {
     let mut world = evening(&plan());
-    let key = kit::record_key(1);
+    let key = record_key(1);
     let typo = world.state.build_copy(1, lines_for(&SWAPPED), SWAPPED.to_vec(), None);
     let typo = world.draft(Scope::Unit(unit(1)), &[&key], &typo).sign(&[&key]).unwrap();
     world.file_copy(1, 1, &TRUE, None);
@@ -159,7 +150,7 @@ fn inbox_key_files_photographs_under_the_rules_of_secrecy_on_both_types_of_ledge
     for (plan, whole_protocol) in [(plan(), Ok(())), (parliamentary, hidden), (under(5, Plan4::new()), hidden)] {
         for (counts, own_sheet, whole) in [(TRUE, Ok(()), whole_protocol), (SMALL, hidden, hidden)] {
             let mut world = evening(&plan);
-            let inbox = kit::key(77);
+            let inbox = key(77);
             let mut delegation = world.daily_delegation(2, &inbox);
             delegation.grants[0].kinds = vec![Kind::Countersign as u16];
             assert_eq!(world.by_organisations(&[2], Scope::Election, &delegation), clean());

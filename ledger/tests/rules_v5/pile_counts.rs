@@ -1,14 +1,8 @@
 //! Under a plan with a method, boards count single piles with delegated keys, and both counts of a pile are kept.
 
-use super::kit::version_4::Plan4;
-use super::kit::{World, key, unit};
-use super::{EMPTY, QUORUM, check_story, clean, confirm, counted, enact, file, last_id, refused, result, under};
+use super::{EMPTY, confirm, counted, enact, file, result};
+use crate::prelude::*;
 use crate::rules_v4::court::bundle;
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{ActEffect, AuditCount, AuditMethod, AuditPlan, AuditSeed, BettingPlan, Kind, PileCount};
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::{Refusal, Verdict};
 
 pub(crate) const METHOD: AuditMethod = AuditMethod::new(900_000, 0, 1_000_000);
 const STATION_1: [u64; 5] = [14, 6, 4, 0, 0];

@@ -1,12 +1,6 @@
 //! A device restores an admission that a cluster recovery lost, and can restore nothing else.
 
-use super::kit::version_4::Plan4;
-use super::kit::{World, attest, device_key, id, key, registry_key, tag, unit, voter};
-use super::{QUORUM, check_story, clean, refused, under};
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::Nonce;
-use tamga_ledger::kinds::{AttestedVoter, Identification};
-use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
+use crate::prelude::*;
 
 const VALIDITY_MS: u64 = 600_000;
 const HOUR_MS: u64 = 3_600_000;

@@ -1,16 +1,10 @@
 //! Courts can correct the result until the Archive seal, and nothing changes it afterwards.
 
-use super::kit::version_4::{Plan4, legal_act, protocol_4};
-use super::kit::{World, record_key};
-use super::{EMPTY, QUORUM, check_story, clean, counted, enact, presidential, refused, result, turned_away, under};
+use super::{EMPTY, counted, enact, presidential, result, turned_away};
+use crate::prelude::*;
 use std::collections::BTreeSet;
-use tamga_ledger::ids::Maybe;
 use tamga_ledger::irregularities::has_changed_since_results_seal;
-use tamga_ledger::kinds::{ActEffect, CaseState, Issuer, LegalAct, Protocol, ProtocolBasis, Stage, Statement};
-use tamga_ledger::record::Scope;
 use tamga_ledger::tally::Outcome;
-use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
-use tamga_test_election::bodies::case_step;
 
 const DAY_MS: u64 = 86_400_000;
 

@@ -1,15 +1,8 @@
 //! Neither a scanner's count nor a narrowed total reveals a few ballots.
 
-use super::kit::counted::{cells, opening};
-use super::kit::version_2::CLOSES_MS;
-use super::kit::version_4::{Plan4, members, protocol_4};
-use super::kit::{World, id, scanner_key, unit};
-use super::{check_story, clean, enact, presidential, refused, turned_away, under};
-use tamga_ledger::kinds::{
-    ActEffect, BallotBatch, Basis, KeyRevocation, Phase, Protocol, ProtocolBasis, RotationReason,
-};
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::Refusal;
+use super::kit::counted::cells;
+use super::{enact, presidential, turned_away};
+use crate::prelude::*;
 
 const SCANNED: [u64; 5] = [6, 3, 2, 0, 0];
 

@@ -1,21 +1,11 @@
 //! No outcome is named that depends on a figure which the ledger cannot corroborate, until two organisations confirm
 //! it.
 
-use super::kit::version_2::CLOSES_MS;
-use super::kit::version_4::{Plan4, members, protocol_4};
-use super::kit::{EMBARGO_MS, World, unit};
-use super::{
-    EMPTY, check_story, clean, confirm, counted, enact, evening, file, last_id, presidential, reasons, refused, result,
-    under,
-};
+use super::{EMPTY, confirm, counted, enact, evening, file, presidential, reasons, result};
+use crate::prelude::*;
 use tamga_ledger::assessment::assess;
-use tamga_ledger::definition::{Base, StationLimits};
-use tamga_ledger::irregularities::{UnitNote, notes_of};
-use tamga_ledger::kinds::{ActEffect, Counters, Phase, Setup, UnitSetup};
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::state::BlockReason;
-use tamga_ledger::tally::{Outcome, Reason};
-use tamga_ledger::verdict::Refusal;
+use tamga_ledger::irregularities::notes_of;
+use tamga_ledger::tally::Outcome;
 
 /// Two stations have 30 voters each, and the majority is measured against their signatures. Station 2 states `line`.
 fn count_with_line(rules: u32, first: [u64; 5], second: [u64; 5], line: u64) -> World {

@@ -1,15 +1,9 @@
 //! Small and unused mobile boxes, and other ways to obtain a station's first keys.
 
 use super::objection;
-use crate::rules_v4::{check_story, clean};
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Basis, Body, Setup, UnitSetup};
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::verdict::RefusalKind;
+use crate::prelude::*;
+use crate::rules_v4::clean;
 use tamga_test_election::mobile_box::{BOX, ROOM, WHOLE_STATION, box_members, opening_report, plan};
-use tamga_test_election::version_4::{members, protocol_4, replacement};
-use tamga_test_election::{World, counted, key, member_key, public, record_key, unit};
 
 const UNUSED: UnitSetup = UnitSetup { setup: Setup::Unused as u8 };
 
@@ -33,7 +27,7 @@ fn one_voter_at_home(rules: u32) -> World {
 fn counts_for_the_whole_station_stay_hidden_before_and_after_each_protocol() {
     for rules in 4..=6 {
         let mut world = one_voter_at_home(rules);
-        let opening = counted::opening(1, WHOLE_STATION, &[(1, 1)], Basis::Machine);
+        let opening = opening(1, WHOLE_STATION, &[(1, 1)], Basis::Machine);
         let copy = world.state.build_copy(1, Vec::new(), WHOLE_STATION.to_vec(), None);
         let check = |world: &mut World| {
             assert_eq!(offer(world, unit(1), &members(1), &opening), Some(RefusalKind::SmallCell));

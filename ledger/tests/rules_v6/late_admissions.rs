@@ -1,13 +1,9 @@
 //! Admissions that reach the ledger after the Voting seal, and who must vouch for them.
 
-use crate::rules_v4::{check_story, last_id, refused};
-use crate::rules_v5::enact;
-use tamga_ledger::irregularities::{UnitNote, late_admission_notes};
-use tamga_ledger::kinds::{ActEffect, Counters, Phase, Stage};
-use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::{FlagKind, Refusal, Verdict};
+use crate::prelude::*;
+use crate::rules_v4::refused;
+use tamga_ledger::irregularities::late_admission_notes;
 use tamga_test_election::late::{closing_report, plan};
-use tamga_test_election::{VOTERS_A_STATION, World, unit, voter};
 
 fn late() -> Verdict {
     Verdict::Accepted(vec![FlagKind::AfterVotingSeal.with(0)])

@@ -4,11 +4,7 @@ mod late_admissions;
 mod photographs;
 mod recounts;
 
-use ed25519_dalek::SigningKey;
-use tamga_ledger::record::Record;
-use tamga_ledger::submission::{Submission, authenticate};
-use tamga_ledger::verdict::RefusalKind;
-use tamga_test_election::World;
+use crate::prelude::*;
 
 /// Returns what stops a record: its verdict under version 6, and before that only a node.
 fn objection(world: &World, keys: &[SigningKey], record: &Record) -> Option<RefusalKind> {

@@ -1,14 +1,8 @@
 //! An organisation takes down its own photographs, and nothing else.
 
-use crate::rules_v4::{check_story, clean};
-use crate::rules_v5::QUORUM;
-use tamga_ledger::documents::{MediaType, Page, takedown_statement};
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::{Protocol, Takedown};
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
+use crate::rules_v4::clean;
 use tamga_test_election::doubts::counted;
-use tamga_test_election::version_4::protocol_4;
-use tamga_test_election::{World, key};
 
 const COUNTS: [u64; 5] = [8, 0, 4, 0, 0];
 const FILE: Digest = Digest([7; 32]);

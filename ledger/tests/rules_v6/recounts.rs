@@ -1,18 +1,11 @@
 //! Courts and confirmations have the last word on a unit's protocol.
 
 use super::objection;
-use crate::rules_v4::{check_story, clean, last_id};
-use crate::rules_v5::{QUORUM, confirm, enact};
-use tamga_ledger::ids::{Maybe, RecordId};
-use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct, Protocol, ProtocolBasis, Stage};
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::state::{BlockReason, ProtocolInForce};
-use tamga_ledger::tally::certain_results;
-use tamga_ledger::verdict::RefusalKind;
+use crate::prelude::*;
+use crate::rules_v4::clean;
+use crate::rules_v5::confirm;
+use tamga_ledger::state::ProtocolInForce;
 use tamga_test_election::doubts::counted;
-use tamga_test_election::protocols::ProtocolsPlan;
-use tamga_test_election::version_4::{legal_act, members, protocol_4, replacement, transcribed};
-use tamga_test_election::{World, key, member_key, record_key, unit};
 
 const FIRST: [u64; 5] = [8, 0, 4, 0, 0];
 const SECOND: [u64; 5] = [4, 0, 8, 0, 0];

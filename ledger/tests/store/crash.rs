@@ -1,17 +1,13 @@
 //! Tests power loss, a killed process and failed writes, at every point where the store touches the disk.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::PathBuf;
-use std::sync::Arc;
-
-use tamga_ledger::store::{LogPosition, Options, Store, StoreError};
-use tamga_platform::disk::MemDisk;
-use tamga_platform::failing_disk::FailingDisk;
-
 use super::support::{
     Batch, Meanwhile, SMALL_SEGMENTS, append, append_batch, assert_clean, batches, check_everything, copy, disk_with,
     files, folder, open, power_loss_keeping_some, roots, size,
 };
+use crate::prelude::*;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::PathBuf;
+use tamga_platform::failing_disk::FailingDisk;
 
 const BATCHES: u64 = 60;
 /// The number of batches between syncs. Each sync also archives a checkpoint.

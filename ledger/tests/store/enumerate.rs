@@ -1,14 +1,12 @@
 //! Crashes the store at every point of a short scenario: at each operation, at each byte of each write, and with each
 //! possible outcome for unsynced data.
 
-use std::sync::{Arc, Mutex};
-
-use tamga_ledger::store::{Options, Store};
-use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
-
 use super::support::{
     Batch, Meanwhile, Work, append_batch, assert_clean, batches, check_everything, folder, leaf, open, roots, size,
 };
+use crate::prelude::*;
+use std::sync::Mutex;
+use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
 
 /// Small enough for several segment rollovers.
 const SEGMENTS: Options = Options { segment_bytes: 4_096, verify_all: false };

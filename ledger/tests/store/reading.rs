@@ -1,17 +1,15 @@
 //! Tests reading entries, bundles, tiles, proofs, bodies and checkpoints from a store while it grows.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-
-use ct_merkle::mem_backed_tree::MemoryBackedTree;
-use tamga_ledger::store::{CONFIDENTIAL_BYTES_MAX, Confidential, LogPosition, NewEntry, Options, Store, StoreError};
-use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TileWidth, TreeHash};
-use tamga_platform::disk::{Disk as _, MemDisk, OsDisk};
-
 use super::support::{
     SMALL_SEGMENTS, append, assert_clean, batches, check_everything, copy, entry, files, folder, leaf, open, roots,
     size,
 };
+use crate::prelude::*;
+use ct_merkle::mem_backed_tree::MemoryBackedTree;
+use std::sync::atomic::{AtomicBool, Ordering};
+use tamga_ledger::store::CONFIDENTIAL_BYTES_MAX;
+use tamga_ledger::tree::{Sha256Tree, TileWidth};
+use tamga_platform::disk::OsDisk;
 
 fn at(index: u64) -> LogPosition {
     LogPosition { term: 1, leader: 2, index }

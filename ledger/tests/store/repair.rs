@@ -3,27 +3,23 @@
 mod ends;
 mod interrupted;
 
-use super::damage::VERIFY_ALL;
-use super::damage::find;
-use std::cell::{Cell, RefCell};
-use std::ops::Range;
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
-
-use tamga_ledger::ids::Digest;
-use tamga_ledger::store::repair::{
-    BodyClaim, Job, PeerEntry, Peers, Proofs, ProvenHead, Refusal, RepairError, RepairStep, RepairSummary, TreeName,
-    examine, repair, repair_faults,
-};
-use tamga_ledger::store::{Confidential, LogPosition, Store, StoreError, fsck};
-use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TileKind, TilePath, TreeHead, TreeSize};
-use tamga_platform::disk::{Disk, MemDisk, Open};
-use tamga_platform::failing_disk::{FailingDisk, Operation};
-
+use super::damage::{VERIFY_ALL, find};
 use super::support::{
     SMALL_SEGMENTS, append, assert_clean, body, check_everything, disk_with, entry, files, folder, leaf, open, roots,
     size,
 };
+use crate::prelude::*;
+use std::cell::{Cell, RefCell};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use tamga_ledger::store::fsck;
+use tamga_ledger::store::repair::{
+    BodyClaim, Job, PeerEntry, Peers, Proofs, ProvenHead, Refusal, RepairError, RepairStep, RepairSummary, TreeName,
+    examine, repair, repair_faults,
+};
+use tamga_ledger::tree::{Sha256Tree, TileKind, TilePath, TreeHead, TreeSize};
+use tamga_platform::disk::Disk;
+use tamga_platform::failing_disk::{FailingDisk, Operation};
 
 type Files = Vec<(PathBuf, Vec<u8>)>;
 
@@ -427,11 +423,7 @@ fn entries_forged_with_all_their_checksums_are_found_and_replaced() {
                     .collect();
                 let parts: Vec<_> = parts
                     .iter()
-                    .map(|(entry, (class, body))| tamga_ledger::store::NewEntry {
-                        entry,
-                        confidential: body,
-                        class: *class,
-                    })
+                    .map(|(entry, (class, body))| NewEntry { entry, confidential: body, class: *class })
                     .collect();
                 store.append(position, &parts).unwrap();
             }

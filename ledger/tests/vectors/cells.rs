@@ -2,17 +2,15 @@
 //!
 //! The intermediate challenges are computed here from that page, not by the code under test.
 
+use crate::prelude::*;
 use curve25519_dalek::ristretto::{CompressedRistretto, RistrettoPoint};
 use curve25519_dalek::scalar::Scalar;
-use serde_json::{Value, json};
-use tamga_ledger::codec;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts, blinding_generator};
 use tamga_ledger::hidden::{
     CellOpening, Complaint, EncryptionKey, HiddenError, HolderSecret, HolderSet, ProvenCells, ProvenRecord, Share,
     ShareCommitments, SummedShare, forge, interpolate, prove,
 };
-use tamga_ledger::ids::{ElectionId, PublicKey, RecordId};
-use tamga_ledger::record::UnitId;
+use tamga_ledger::ids::ElectionId;
 use tari_bulletproofs_plus::Transcript;
 
 const ELECTION: ElectionId = ElectionId([0xe1; 32]);

@@ -1,14 +1,12 @@
 //! Runs the independent Python checker (`tests/checker/`) on the vectors, and on honest and tampered copies of the
 //! ledger.
 
-use crate::day::Day;
 use crate::kit::audited::publish;
 use crate::kit::copy::Copy;
 use crate::notes;
+use crate::prelude::*;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use tamga_ledger::entry::Entry;
-use tamga_ledger::history::History;
 use tamga_test_election::tools::checker_python;
 
 /// Runs the checker, and returns whether it passed and what it printed.
@@ -183,7 +181,7 @@ fn an_independent_checker_verifies_evidence_against_a_copy() {
     let day = Day::whole();
     let digest = day.world.state.election_id().to_string();
     let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("vectors/json/evidence.json");
-    let vectors: serde_json::Value = serde_json::from_slice(&std::fs::read(vectors).unwrap()).unwrap();
+    let vectors: Value = serde_json::from_slice(&std::fs::read(vectors).unwrap()).unwrap();
     let what = "4: the entries are in a copy, which is not at hand";
     let case = vectors["evidence"].as_array().unwrap().iter().find(|case| case["what"] == what).unwrap();
     let folder = tempfile::tempdir().unwrap();

@@ -1,19 +1,11 @@
 //! Generates `evidence.json`: each kind of evidence, what it proves about whom, and files that prove nothing.
 
-use crate::day::Day;
-use crate::kit::*;
 use crate::notes::{Publisher, TIME_S, cosigner, joined, standby};
-use ed25519_dalek::SigningKey;
-use serde_json::{Value, json};
+use crate::prelude::*;
 use tamga_ledger::batch::{Batch, Item};
-use tamga_ledger::entry::Entry;
 use tamga_ledger::evidence::{Claim, Consequence, Entries, Evidence, KeyHolder, Link, WhichTree};
-use tamga_ledger::ids::RecordId;
 use tamga_ledger::promise::{Judgement, Promise};
 use tamga_ledger::record::SignedRecord;
-use tamga_ledger::sign::{self, Domain};
-use tamga_ledger::submission::Submission;
-use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_ledger::verdict::{Refusal, Verdict};
 
 /// A size before any decision of the organisations, where only the genesis record's policy and keys apply.
@@ -100,8 +92,7 @@ impl Maker<'_> {
         let from = TreeSize::new(old).unwrap();
         let to = TreeSize::new(EARLY).unwrap();
         let roots = self.lying.store.roots_at(from).unwrap();
-        let sha256: Vec<_> =
-            self.lying.store.consistency_proof::<tamga_ledger::tree::Sha256Tree>(from, to).unwrap().path().to_vec();
+        let sha256: Vec<_> = self.lying.store.consistency_proof::<Sha256Tree>(from, to).unwrap().path().to_vec();
         let blake3: Vec<_> =
             self.lying.store.consistency_proof::<tamga_ledger::tree::Blake3Tree>(from, to).unwrap().path().to_vec();
         let link = |tree, root, path: &[_]| Some(Link { tree, root, path: path.to_vec() });
@@ -115,8 +106,7 @@ impl Maker<'_> {
         let signed = self.honest.store.roots_at(from).unwrap().sha256;
         let fails = link(WhichTree::Sha256, signed, &sha256);
         self.say("1: the signed root does not lead there: a failing proof", notes(&before, &later, fails), false);
-        let honest: Vec<_> =
-            self.honest.store.consistency_proof::<tamga_ledger::tree::Sha256Tree>(from, to).unwrap().path().to_vec();
+        let honest: Vec<_> = self.honest.store.consistency_proof::<Sha256Tree>(from, to).unwrap().path().to_vec();
         let extends = link(WhichTree::Sha256, signed, &honest);
         self.say("1: the second extends the first", notes(&before, &first, extends), false);
     }
@@ -274,7 +264,7 @@ impl Maker<'_> {
         second.nonce.0[0] ^= 1;
         let mut next = second.clone();
         next.sequence += 1;
-        let sign_all = |record: &tamga_ledger::record::Record| record.clone().sign(&[&author]).unwrap();
+        let sign_all = |record: &Record| record.clone().sign(&[&author]).unwrap();
         let first = sign_all(&first);
         let second = sign_all(&second);
         let next = sign_all(&next);
@@ -335,7 +325,7 @@ impl Maker<'_> {
             .iter()
             .enumerate()
             .find(|(_, leaf)| {
-                leaf.kind == tamga_ledger::kinds::Kind::Governance
+                leaf.kind == Kind::Governance
                     && leaf.verdict.is_accepted()
                     && leaf.entry.windows(32).any(|window| window == own.0)
             })
@@ -372,7 +362,7 @@ impl Maker<'_> {
         other[at] = b'2';
         self.say_file("another version", &other, false);
         let grants = self.day.world.leaves.iter().position(|leaf| {
-            leaf.kind == tamga_ledger::kinds::Kind::Key
+            leaf.kind == Kind::Key
                 && leaf.verdict.is_accepted()
                 && leaf.entry.windows(32).any(|window| window == public(&scanner_key(1)).0)
         });

@@ -2,14 +2,11 @@
 //! `transparency-dev/merkle` and `/formats`, `filippo.io/torchwood`). They check our vectors and a copy of a ledger,
 //! and we check their output.
 
-use serde_json::Value;
+use crate::prelude::*;
 use std::path::Path;
 use std::process::Command;
-use tamga_ledger::note::{Checkpoint, KeyName, KeyRole, SignedNote, VerifierKey};
-use tamga_ledger::tree::{
-    ConsistencyProof, Hash, InclusionProof, LeafIndex, Sha256Tree, TileKind, TilePath, TileWidth, TreeHash as _,
-    TreeSize,
-};
+use tamga_ledger::note::{Checkpoint, SignedNote};
+use tamga_ledger::tree::{ConsistencyProof, InclusionProof, TileKind, TilePath, TileWidth, TreeHash as _};
 use tamga_test_election::tools::go_checker;
 
 #[test]
@@ -65,7 +62,7 @@ fn trees_and_notes_are_interoperable_with_go() {
 fn receipt_exported_as_tlog_proof_verifies_with_third_party_libraries() {
     use base64::Engine as _;
     let base64 = base64::engine::general_purpose::STANDARD;
-    let day = crate::day::Day::whole();
+    let day = Day::whole();
     for leaf in [0, 40, 177] {
         let receipt = crate::notes::receipt(&day, leaf);
         let proof = receipt.to_tlog_proof();
@@ -92,7 +89,7 @@ fn receipt_exported_as_tlog_proof_verifies_with_third_party_libraries() {
 fn third_party_tlog_client_reads_a_copy_of_the_ledger() {
     let folder = tempfile::tempdir().unwrap();
     let program = go_checker(folder.path());
-    let day = crate::day::Day::whole();
+    let day = Day::whole();
     let copy = folder.path().join("copy");
     let proofs = folder.path().join("proofs");
     let policy = folder.path().join("policy");
@@ -103,7 +100,7 @@ fn third_party_tlog_client_reads_a_copy_of_the_ledger() {
         std::fs::write(proofs.join(leaf.to_string()), crate::notes::receipt(&day, leaf).to_tlog_proof()).unwrap();
     }
     let origin = KeyName::new(ledger.note.lines().next().unwrap()).unwrap();
-    let log = VerifierKey::new(origin, KeyRole::Log, &crate::kit::public(&crate::kit::log_key(1)).0).unwrap();
+    let log = VerifierKey::new(origin, KeyRole::Log, &public(&log_key(1)).0).unwrap();
     let in_force = day.world.state.nodes().epochs().last().unwrap().policy.clone();
     std::fs::write(&policy, format!("log {log}\n{in_force}")).unwrap();
     let read = || {
@@ -123,7 +120,7 @@ fn third_party_tlog_client_reads_a_copy_of_the_ledger() {
     std::fs::write(&tiles, sound).unwrap();
     assert!(bundle.exists() && !read().0);
     // The genesis record's policy accepts no checkpoint from after the change.
-    std::fs::write(&policy, format!("log {log}\n{}", crate::kit::election_1().trust_policy)).unwrap();
+    std::fs::write(&policy, format!("log {log}\n{}", election_1().trust_policy)).unwrap();
     ledger.entries[90][last] ^= 1;
     ledger.write(&copy);
     assert!(!read().0);

@@ -1,6 +1,6 @@
 //! Vector commitments and their openings.
 
-use serde_json::{Value, json};
+use crate::prelude::*;
 use tamga_ledger::commitment::{
     Blinding, BlindingPurpose, Commitment, Counts, blinding_generator, commit, generator, sum, sum_openings,
     verify_opening,

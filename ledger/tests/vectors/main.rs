@@ -46,6 +46,7 @@ use tamga_test_election as kit;
 mod messages;
 mod notes;
 mod offline;
+mod prelude;
 mod seeded;
 mod trees;
 

@@ -1,20 +1,14 @@
 //! Vectors for the signed messages that nodes and authors exchange.
 
-use crate::day::Day;
-use crate::kit::*;
-use serde_json::{Value, json};
+use crate::prelude::*;
 use tamga_ledger::batch::{Batch, Item};
-use tamga_ledger::codec;
-use tamga_ledger::ids::{Digest, Nonce, Tag};
+use tamga_ledger::ids::Tag;
 use tamga_ledger::inquiry::Inquiry;
-use tamga_ledger::kinds::{Attestation, AttestedVoter, HolderClass, KeyGrant};
 use tamga_ledger::promise::{Judgement, NodeRefusal, Promise};
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::{self, Domain};
 use tamga_ledger::submission::submission_digest;
-use tamga_ledger::tree::{LeafIndex, TwinFrontier};
+use tamga_ledger::tree::TwinFrontier;
 
-fn message(what: &str, domain: Domain, signer: &ed25519_dalek::SigningKey, signed: &[u8], bytes: &[u8]) -> Value {
+fn message(what: &str, domain: Domain, signer: &SigningKey, signed: &[u8], bytes: &[u8]) -> Value {
     let line = String::from_utf8_lossy(domain.line()).trim().to_owned();
     json!({
         "what": what, "domain": line, "public_key": public(signer).to_string(), "signed": hex::encode(signed),

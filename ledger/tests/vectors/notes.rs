@@ -1,20 +1,13 @@
 //! Vectors for keys, policies, signed notes, cosignatures, receipts, histories and bundles, based on the `day` ledger.
 
-use crate::day::Day;
-use crate::kit::*;
-use ed25519_dalek::SigningKey;
+use crate::prelude::*;
 use minicbor::bytes::ByteVec;
-use serde_json::{Value, json};
 use std::sync::Arc;
-use tamga_ledger::codec;
-use tamga_ledger::history::History;
-use tamga_ledger::note::{
-    Checkpoint, CosignerKey, KeyName, KeyRole, LogKey, SignedNote, UnverifiedCheckpoint, VerifierKey,
-};
+use tamga_ledger::note::{Checkpoint, CosignerKey, LogKey, SignedNote, UnverifiedCheckpoint};
 use tamga_ledger::policy::Policy;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::store::{LogPosition, NewEntry, Options, Store};
-use tamga_ledger::tree::{Hash, LeafIndex, TreeSize, TwinInclusionProof};
+use tamga_ledger::tree::TwinInclusionProof;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::MemDisk;
 

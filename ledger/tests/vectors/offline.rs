@@ -4,20 +4,15 @@
 //! - `copies.json` has the index of a copy's archive, and the files with which anyone who knows a tag can check whether
 //!   it was admitted.
 
-use crate::day::Day;
 use crate::notes::{Publisher, cosigner, history, new_cosigners};
-use serde_json::{Value, json};
+use crate::prelude::*;
 use std::collections::BTreeSet;
 use tamga_ledger::court::{CourtBundle, CourtItem, Link, Subject, concerns};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::history::History;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Body as _, DefinitionPart, Kind};
-use tamga_ledger::record::Record;
+use tamga_ledger::entry::Payload;
+use tamga_ledger::kinds::Body as _;
 use tamga_ledger::tree::{
-    Blake3Tree, Frontier, Hash, LeafIndex, MultiProof, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TreeHash, TreeSize,
-    TwinConsistencyProof, tile_root,
+    Blake3Tree, Frontier, MultiProof, TILE_WIDTH, TileKind, TilePath, TreeHash, TwinConsistencyProof, tile_root,
 };
 
 fn record_of(day: &Day, leaf: u64) -> Option<Record> {

@@ -1,10 +1,9 @@
 //! Vectors for both trees over made-up entries: leaves, nodes, roots at sizes 0 to 300, and valid and invalid proofs.
 
-use serde_json::{Value, json};
+use crate::prelude::*;
 use std::convert::Infallible;
 use tamga_ledger::tree::{
-    Blake3Tree, ConsistencyProof, Frontier, Hash, InclusionProof, LeafIndex, Sha256Tree, TreeHash, TreeSize,
-    prove_consistency, prove_inclusion, tile_root,
+    Blake3Tree, ConsistencyProof, Frontier, InclusionProof, TreeHash, prove_consistency, prove_inclusion, tile_root,
 };
 
 const LEAVES: u64 = 300;

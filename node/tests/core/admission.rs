@@ -1,29 +1,13 @@
 //! Admission keeps forgeries, secret counts, and records whose id collides with another one, out of the log.
 
 use crate::cluster::world_secrets;
-use std::path::Path;
-use std::sync::Arc;
-use std::time::Duration;
-
-use bytes::Bytes;
-use tamga_ledger::entry::{Entry, Payload, Stub};
-use tamga_ledger::ids::Maybe;
-use tamga_ledger::kinds::{Basis, Body, Kind, Protocol};
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
+use tamga_ledger::entry::Stub;
+use tamga_ledger::kinds::{Basis, Body, Protocol};
 use tamga_ledger::store::{NewEntry, Options, Store};
-use tamga_ledger::submission::Submission;
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_node::core::Answer;
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, alone_tuning};
-use tamga_platform::blocking::Inline;
-use tamga_platform::clock::ManualClock;
-use tamga_platform::entropy::SeededEntropy;
-use tamga_platform::sim_disk::SimDisk;
 use tamga_test_election::counted::{hand_protocol, opening};
 use tamga_test_election::version_2::election_under;
-use tamga_test_election::{self as kit, World, member_key, record_key, unit};
-
-use crate::cluster::{Cluster, id_of, now_ms};
+use tamga_test_election::{member_key, record_key};
 
 const WAIT: Duration = Duration::from_secs(10);
 
@@ -176,7 +160,7 @@ async fn a_stale_total_that_another_node_has_promised_is_not_lost() {
     while alone.core.lookup(&id_of(&stale_total)).is_none() {
         assert!(since.elapsed() < Duration::from_secs(20), "that node would now accuse the leader");
         assert!(alone.core.forward(2, vec![stale_total.clone()]).await);
-        tokio::time::sleep(tuning.reforward_after).await;
+        sleep(tuning.reforward_after).await;
     }
     alone.core.shutdown().await;
 }

@@ -1,16 +1,7 @@
 //! A cosigner refuses a backdated entry, and signs again after a clock was corrected. One node, on simulated time.
 
-use std::path::Path;
-use std::sync::Arc;
-use std::time::Duration;
-
+use crate::prelude::*;
 use tamga_ledger::kinds::KeyRegistration;
-use tamga_ledger::record::Scope;
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, other_cosigners, record_key};
-use tamga_platform::blocking::Inline;
-use tamga_platform::clock::ManualClock;
-use tamga_platform::entropy::SeededEntropy;
-use tamga_platform::sim_disk::SimDisk;
 
 const START_MS: u64 = 1_760_000_000_000;
 const NIGHT_MS: u64 = START_MS + 4 * 3_600_000;

@@ -1,17 +1,12 @@
 //! Tests of first starts ("births"): a cluster's nodes can start in any order, and a node whose disk was wiped never
 //! takes part under its old id.
 
-use std::sync::Arc;
+use crate::prelude::*;
+use tamga_ledger::kinds::{Governance, NodeKeys, NodeRole, RemovalReason};
+use tamga_ledger::sign::public_key;
+use tamga_node::core::Birth;
 use tamga_node::testing::successor;
 use tamga_test_election::founding::cosigner_name;
-
-use tamga_ledger::kinds::{Governance, NodeKeys, NodeRole, RemovalReason};
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::public_key;
-use tamga_node::core::{Birth, Core, CoreError};
-use tamga_node::testing::{TestElection, record_key, secrets};
-
-use crate::cluster::{Cluster, eventually, now_ms};
 
 const STATIONS: u32 = 1;
 const VOTERS: u32 = 100;

@@ -2,33 +2,22 @@
 //! with the same number if the node has already announced one. Once the node has taken part, it no longer asks its
 //! peers.
 
-use std::collections::BTreeMap;
-use std::io;
-use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
-use tamga_node::proto::{GetHighestCosignedReply, GetHighestCosignedRequest, GetHistoryReply, GetHistoryRequest};
-
+use crate::crash_points::block_on;
+use crate::prelude::*;
 use futures::stream::BoxStream;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::service::TowerToHyperService;
-use tamga_consensus::{Dialer, Stream};
-use tamga_node::core::{Core, CoreDeps, CoreSetup, Index, Member, NodeId, Tuning};
+use std::collections::BTreeMap;
+use std::io;
+use tamga_node::core::{CoreDeps, CoreSetup, Index, Member, NodeId};
 use tamga_node::proto::peer_server::{Peer, PeerServer};
 use tamga_node::proto::{
-    AnnounceReply, AnnounceRequest, BirthReply, BirthRequest, CompareBatchesReply, CompareBatchesRequest, EntriesPart,
-    ForwardReply, ForwardRequest, GetCosignaturesReply, GetCosignaturesRequest, OfferCosignatureReply,
-    OfferCosignatureRequest, TakeEntriesRequest,
+    AnnounceReply, AnnounceRequest, BirthReply, BirthRequest, CompareBatchesReply, CompareBatchesRequest, ForwardReply,
+    ForwardRequest, GetCosignaturesReply, GetCosignaturesRequest, GetHighestCosignedReply, GetHighestCosignedRequest,
+    GetHistoryReply, GetHistoryRequest, OfferCosignatureReply, OfferCosignatureRequest, TakeEntriesRequest,
 };
-use tamga_node::testing::{TestElection, secrets};
-use tamga_platform::blocking::Inline;
-use tamga_platform::clock::ManualClock;
-use tamga_platform::entropy::SeededEntropy;
-use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
 use tonic::service::Routes;
 use tonic::{Request, Response, Status};
-
-use crate::crash_points::block_on;
 
 const START_MS: u64 = 1_760_000_000_000;
 const NODE: u32 = 1;
@@ -152,7 +141,7 @@ async fn wait(core: &Core, what: &str, holds: impl Fn(&Core) -> bool) {
         if holds(core) {
             return;
         }
-        tokio::time::sleep(Duration::from_millis(5)).await;
+        sleep(Duration::from_millis(5)).await;
     }
     panic!("never: {what}");
 }

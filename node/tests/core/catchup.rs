@@ -1,31 +1,20 @@
 //! Tests of nodes that join late. The other nodes' logs are purged, so entries come from peers' ledgers and are
 //! accepted only with proofs.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
-use tamga_ledger::tree::decode_bundle;
-use tamga_node::proto::{GetHighestCosignedReply, GetHighestCosignedRequest, GetHistoryReply, GetHistoryRequest};
-
-use axum::Router;
-use bytes::Bytes;
-use futures::StreamExt as _;
+use crate::cluster::RouterOf;
+use crate::prelude::*;
 use futures::stream::BoxStream;
-use tamga_consensus::PeerIdentity;
-use tamga_ledger::store::Confidential;
-use tamga_ledger::tree::{LeafIndex, TreeSize};
-use tamga_node::core::{Birth, Core};
+use std::sync::atomic::AtomicUsize;
+use tamga_ledger::tree::decode_bundle;
+use tamga_node::core::Birth;
 use tamga_node::proto::peer_server::{Peer, PeerServer};
 use tamga_node::proto::{
-    AnnounceReply, AnnounceRequest, BirthReply, BirthRequest, CompareBatchesReply, CompareBatchesRequest, EntriesPart,
-    ForwardReply, ForwardRequest, GetCosignaturesReply, GetCosignaturesRequest, OfferCosignatureReply,
-    OfferCosignatureRequest, TakeEntriesRequest,
+    AnnounceReply, AnnounceRequest, BirthReply, BirthRequest, CompareBatchesReply, CompareBatchesRequest, ForwardReply,
+    ForwardRequest, GetCosignaturesReply, GetCosignaturesRequest, GetHighestCosignedReply, GetHighestCosignedRequest,
+    GetHistoryReply, GetHistoryRequest, OfferCosignatureReply, OfferCosignatureRequest, TakeEntriesRequest,
 };
-use tamga_node::testing::TestElection;
 use tonic::service::Routes;
 use tonic::{Request, Response, Status};
-
-use crate::cluster::{Cluster, RouterOf, eventually, now_ms};
 
 const STATIONS: u32 = 2;
 const VOTERS: u32 = 200;

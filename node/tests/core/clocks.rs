@@ -1,16 +1,9 @@
 //! Tests of wrong clocks: the affected node stops leading and reports the problem, and the election continues.
 
-use std::sync::atomic::Ordering;
-use std::time::Duration;
-
-use tamga_ledger::ids::Maybe;
+use crate::prelude::*;
 use tamga_ledger::kinds::Countersign;
 use tamga_ledger::promise::Judgement;
-use tamga_ledger::record::Scope;
-use tamga_node::core::{Answer, NodeStatus};
-use tamga_node::testing::{TestElection, record_key};
-
-use crate::cluster::{Cluster, eventually, id_of, now_ms};
+use tamga_node::core::NodeStatus;
 
 const DAY_MS: i64 = 86_400_000;
 const MINUTE_MS: u64 = 60_000;
@@ -106,7 +99,7 @@ async fn node_with_a_wrong_clock_uses_cluster_time_for_refusals_and_promises() {
     eventually("it knows that its clock is fast", || is_off(&cluster.core(wrong).status(), DAY_MS)).await;
     let counts =
         Countersign { target: Maybe(None), finding: 2, lines: Vec::new(), counts: vec![2; 5], photo: Maybe(None) };
-    let early = cluster.election.record(Scope::Unit(tamga_test_election::unit(1)), &[&record_key(1)], &counts);
+    let early = cluster.election.record(Scope::Unit(unit(1)), &[&record_key(1)], &counts);
     let answer = cluster.core(wrong).submit(early, None).await;
     assert!(matches!(&answer, Answer::Refusal { code, .. } if code == "embargo"), "{answer:?}");
 

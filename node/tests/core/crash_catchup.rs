@@ -10,33 +10,19 @@
 //!      │◄───────────── requests for entries, a few at a time ───────────────┘
 //! ```
 
-use std::collections::BTreeMap;
-use std::io;
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
-
-use axum::{Extension, Router};
-use bytes::Bytes;
-use hyper_util::rt::{TokioExecutor, TokioIo};
-use hyper_util::service::TowerToHyperService;
-use tamga_consensus::{Dialer, Member, NodeId, PeerIdentity, Stream};
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::note::UnverifiedCheckpoint;
-use tamga_ledger::promise::Promise;
-use tamga_ledger::tree::{LeafIndex, TreeSize};
-use tamga_node::core::{Answer, Core, CoreDeps, CoreError, CoreSetup, Tuning};
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, alone_tuning, other_cosigners, secrets};
-use tamga_platform::blocking::Inline;
-use tamga_platform::clock::ManualClock;
-use tamga_platform::disk::Disk as _;
-use tamga_platform::entropy::SeededEntropy;
-use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
-use tokio::io::DuplexStream;
-use tokio::task::JoinSet;
-
 use crate::catchup::shaped;
 use crate::crash_points::block_on;
+use crate::prelude::*;
+use axum::Extension;
+use hyper_util::rt::{TokioExecutor, TokioIo};
+use hyper_util::service::TowerToHyperService;
+use std::collections::BTreeMap;
+use std::io;
+use tamga_consensus::{Member, NodeId};
+use tamga_ledger::note::UnverifiedCheckpoint;
+use tamga_node::core::{CoreDeps, CoreSetup};
+use tokio::io::DuplexStream;
+use tokio::task::JoinSet;
 
 const START_MS: u64 = 1_760_000_000_000;
 /// A time step longer than the checkpoint interval.
@@ -197,7 +183,7 @@ async fn eventually(what: &str, core: &Core, holds: impl Fn(&Core) -> bool) -> R
         if holds(core) {
             return Ok(());
         }
-        tokio::time::sleep(Duration::from_millis(5)).await;
+        sleep(Duration::from_millis(5)).await;
     }
     Err(format!("never: {what}: {:?}", core.status()))
 }

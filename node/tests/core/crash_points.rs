@@ -5,25 +5,12 @@
 //! Each component has its own byte-by-byte crash tests: the log in `consensus`, the ledger's store in `ledger`, and the
 //! outbox and the last-signed state in this crate's unit tests.
 
-use std::path::Path;
-use std::sync::Arc;
-use std::time::Duration;
-
-use bytes::Bytes;
+use crate::prelude::*;
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Stage, UnitClosure};
+use tamga_ledger::kinds::UnitClosure;
 use tamga_ledger::note::UnverifiedCheckpoint;
-use tamga_ledger::promise::Promise;
-use tamga_ledger::record::Scope;
-use tamga_ledger::store::Confidential;
-use tamga_ledger::submission::Submission;
-use tamga_node::testing::{
-    Alone, AloneSetup, TestElection, alone_deps, other_cosigners, read_file, record_key, store_file,
-};
-use tamga_platform::blocking::Inline;
-use tamga_platform::clock::{Clock as _, ManualClock};
-use tamga_platform::entropy::SeededEntropy;
-use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
+use tamga_node::testing::{read_file, store_file};
+use tamga_platform::clock::Clock as _;
 
 const START_MS: u64 = 1_760_000_000_000;
 /// A time step longer than the checkpoint interval.
@@ -156,7 +143,7 @@ async fn evening() -> Story {
     story.disk.record();
     let alone = story.start().await;
     story.file_paperwork(&alone).await;
-    let place = Scope::Unit(tamga_test_election::unit(1));
+    let place = Scope::Unit(unit(1));
     let closure = story.election.record(place, &[&record_key(1)], &UnitClosure { reason: 1 });
     assert!(story.submit(&alone, closure, VERDICT).await);
     for stage in [Stage::Voting, Stage::Results, Stage::Archive] {

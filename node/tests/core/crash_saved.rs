@@ -1,22 +1,11 @@
 //! Crashes a node at every point around the files of its saved judging state. A restart must load the state correctly
 //! or not at all. It must also use what was saved, and judge only the later entries again.
 
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::time::Duration;
-
-use tamga_ledger::disk_index::StateFolder;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::state_cache::{self, HEAD_BYTES_MAX};
-use tamga_node::core::Tuning;
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, alone_tuning, other_cosigners};
-use tamga_platform::blocking::Inline;
-use tamga_platform::clock::ManualClock;
-use tamga_platform::disk::Disk as _;
-use tamga_platform::entropy::SeededEntropy;
-use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
-
 use crate::crash_points::block_on;
+use crate::prelude::*;
+use tamga_ledger::disk_index::StateFolder;
+use tamga_ledger::state_cache;
+use tamga_ledger::state_cache::HEAD_BYTES_MAX;
 
 const START_MS: u64 = 1_760_000_000_000;
 /// A time step longer than the checkpoint interval.

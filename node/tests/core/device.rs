@@ -1,21 +1,14 @@
 //! Tests keys held in hardware devices. Signing blocks, so it must never run on the async runtime, and a failed device
 //! must not stop anything else.
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
-use std::thread::ThreadId;
-
+use super::cluster::now_ms;
+use crate::prelude::*;
 use ed25519_dalek::SigningKey;
+use std::sync::atomic::AtomicU64;
+use std::thread::ThreadId;
 use tamga_ledger::ids::{PublicKey, Signature};
 use tamga_ledger::sign::{Signer, SignerError};
-use tamga_node::core::{Answer, NodeSigners, OtherKeys};
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, secrets};
-use tamga_platform::blocking::ThreadPool;
-use tamga_platform::clock::SystemClock;
-use tamga_platform::disk::OsDisk;
-use tamga_platform::entropy::OsEntropy;
-
-use super::cluster::now_ms;
+use tamga_node::core::{NodeSigners, OtherKeys};
 
 /// A key that records the threads on which it was used, and can be unplugged.
 #[derive(Debug)]

@@ -1,12 +1,7 @@
 //! Tests of full disks: a node refuses records that it could not store, keeps serving reads, and recovers by itself.
 
-use std::time::Duration;
-
-use tamga_node::core::Answer;
-use tamga_node::testing::TestElection;
-use tokio::time::{sleep, timeout};
-
 use super::cluster::{Cluster, eventually, id_of, now_ms};
+use crate::prelude::*;
 
 const MIB: u64 = 1 << 20;
 

@@ -1,30 +1,15 @@
 //! Tests of failing components: a node must either be healthy or report that it is not.
 
-use std::io;
-use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::RecvTimeoutError;
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
-use tamga_test_support::files::flip_bit;
-
-use axum::body::{Body, to_bytes};
+use crate::prelude::*;
 use axum::http::{Request, StatusCode};
+use std::io;
+use std::sync::mpsc::RecvTimeoutError;
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::note::SignedNote;
-use tamga_ledger::tree::TreeSize;
 use tamga_node::admin::Admin;
-use tamga_node::core::{Answer, Core, Index, Stall};
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, other_cosigners};
-use tamga_platform::blocking::ThreadPool;
-use tamga_platform::clock::SystemClock;
-use tamga_platform::disk::{Disk, OsDisk};
-use tamga_platform::entropy::OsEntropy;
+use tamga_node::core::{Index, Stall};
+use tamga_platform::disk::Disk;
 use tamga_platform::failing_disk::{FailingDisk, Operation};
-use tokio::time::timeout;
-use tower::ServiceExt as _;
-
-use crate::cluster::{Cluster, eventually, id_of, now_ms};
+use tamga_test_support::files::flip_bit;
 
 /// A fault that affects files whose path has the given name as a component.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -194,7 +179,7 @@ async fn node_that_reads_a_damaged_byte_neither_leads_nor_cosigns_and_the_others
     flip_a_byte_of_the_first_entry(&file);
     let core = Arc::clone(cluster.core(hurt));
     assert_eq!(core.status().damaged, None);
-    core.store().entry(tamga_ledger::tree::LeafIndex::ZERO).unwrap_err();
+    core.store().entry(LeafIndex::ZERO).unwrap_err();
 
     let status = core.status();
     let damage = status.damaged.clone().expect("known at once");
@@ -292,7 +277,7 @@ async fn a_batch_that_is_committed_but_not_applied_is_not_proposed_again() {
     let before = log_end();
     alone.core.submit(records[1].clone(), Some(Duration::ZERO)).await;
     // The proposal times out ten seconds after it was made, and six of them have passed.
-    tokio::time::sleep(Duration::from_secs(5)).await;
+    sleep(Duration::from_secs(5)).await;
     assert_eq!(log_end(), before);
 
     // No other node can lead, so this one still does.
@@ -356,7 +341,7 @@ async fn retrying_peer_gets_no_cosignature_before_the_last_signed_state_is_writt
     let line = other_cosigners(&election)[0].cosign(&shown, now_ms() / 1_000).unwrap();
     shown.add(line).unwrap();
     let shown = shown.to_string();
-    tokio::time::sleep(Duration::from_millis(500)).await;
+    sleep(Duration::from_millis(500)).await;
     disk.has(Some(Fault::Slow("cosigning")));
     let first = timeout(Duration::from_millis(500), alone.core.offer_cosignature(2, &shown)).await;
     let second = timeout(Duration::from_secs(1), alone.core.offer_cosignature(2, &shown)).await;

@@ -23,6 +23,7 @@ mod malicious;
 mod node;
 mod patience;
 mod pipelining;
+mod prelude;
 mod restart;
 mod shares;
 mod story;

@@ -1,24 +1,14 @@
 //! Tests when a leader is replaced. It stays through a lost quorum and a burst of records, and is replaced when the
 //! other nodes cannot call it.
 
-use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, OnceLock};
-use std::time::Duration;
-
-use axum::extract::Request;
+use crate::prelude::*;
 use axum::http::StatusCode;
-use axum::middleware::{Next, from_fn};
 use axum::response::IntoResponse as _;
 use futures::future::join_all;
-use tamga_consensus::PeerIdentity;
-use tamga_node::core::{Answer, Core};
-use tamga_node::peer;
+use std::sync::OnceLock;
+use std::sync::atomic::AtomicU32;
 use tamga_node::proto::relay_server::{Relay, RelayServer};
 use tamga_node::proto::{RelayReply, RelayRequest};
-use tamga_node::testing::TestElection;
-use tower::ServiceExt as _;
-
-use crate::cluster::{Cluster, eventually, id_of, now_ms};
 
 /// The longest time that a record may wait without a reason in these tests.
 const PATIENCE: Duration = Duration::from_secs(3);
@@ -34,7 +24,7 @@ fn watch(cores: Vec<Arc<Core>>) -> tokio::task::JoinHandle<()> {
                 let status = core.status();
                 assert_eq!(status.shunned, None, "node {} shuns a leader that does what it can", status.node);
             }
-            tokio::time::sleep(Duration::from_millis(50)).await;
+            sleep(Duration::from_millis(50)).await;
         }
     })
 }
@@ -56,7 +46,7 @@ async fn leader_is_not_deposed_by_a_temporary_quorum_loss_or_a_burst() {
     let record = cluster.election.identification(1, 1, 0, now_ms());
     let answer = cluster.core(others[0]).submit(record.clone(), Some(Duration::from_millis(50))).await;
     assert!(matches!(answer, Answer::Promise(_)), "{answer:?}");
-    tokio::time::sleep(WITHOUT_QUORUM).await;
+    sleep(WITHOUT_QUORUM).await;
     cluster.start_node(others[1]).await;
     cluster.start_node(others[2]).await;
     for node in 1..=4 {

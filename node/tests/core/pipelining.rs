@@ -1,21 +1,8 @@
 //! Tests that identifications do not wait for earlier calls and batches, and that all other records do.
 
-use crate::health::RepairOnDrop;
-use std::sync::Arc;
-use std::time::Duration;
-
-use axum::extract::Request;
-use axum::middleware::{Next, from_fn};
-use bytes::Bytes;
-use tamga_ledger::kinds::Phase;
-use tamga_node::core::{Answer, Core};
-use tamga_node::peer;
-use tamga_node::testing::TestElection;
+use crate::health::{Fault, FaultyDisk, RepairOnDrop};
+use crate::prelude::*;
 use tokio::sync::RwLock;
-use tokio::time::sleep;
-
-use crate::cluster::{Cluster, eventually, id_of, now_ms};
-use crate::health::{Fault, FaultyDisk};
 
 /// How long a record that must wait is watched. A record that did not wait would move within milliseconds.
 const WATCH_FOR: Duration = Duration::from_millis(200);

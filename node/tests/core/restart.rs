@@ -1,13 +1,7 @@
 //! Tests of restarts. The saved state only saves work, and is ignored if anything about it is wrong.
 
-use std::path::{Path, PathBuf};
-use std::time::Duration;
+use crate::prelude::*;
 use tamga_test_support::files::change_file;
-
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_node::testing::TestElection;
-
-use crate::cluster::{Cluster, eventually, now_ms};
 
 const STATIONS: u32 = 2;
 const VOTERS: u32 = 100;

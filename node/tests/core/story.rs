@@ -1,23 +1,14 @@
 //! Scenarios that follow records through a cluster.
 
-use std::sync::Arc;
-use std::time::Duration;
-use tamga_test_support::files::walk;
-
-use tamga_ledger::entry::{Entry, Payload};
+use crate::cluster::eventually_or;
+use crate::prelude::*;
 use tamga_ledger::evidence::{Evidence, VerifiedEvidence};
-use tamga_ledger::kinds::{Body as _, Kind, RefusalSummary};
-use tamga_ledger::note::{CosignerKey, KeyName, SignedNote};
-use tamga_ledger::tree::{Hash, LeafIndex, TreeSize};
+use tamga_ledger::kinds::RefusalSummary;
+use tamga_ledger::tree::Hash;
 use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_node::core::{Answer, CoreError};
-use tamga_node::testing::{TestElection, secrets};
 use tamga_node::view::{SledViews, ViewStore as _};
-use tamga_platform::disk::OsDisk;
 use tamga_site::view::Supplement;
-
-use crate::cluster::{Cluster, eventually, eventually_or, id_of, now_ms};
+use tamga_test_support::files::walk;
 
 const STATIONS: u32 = 2;
 const VOTERS: u32 = 40;
@@ -146,7 +137,7 @@ async fn refusals_at_admission_are_counted_in_the_ledger() {
     assert_eq!((count("too-long"), count("not-canonical")), (1, 2), "{rows:?}");
     // The node writes no further summaries while it refuses nothing.
     let said = summaries(node).len();
-    tokio::time::sleep(Duration::from_millis(1_500)).await;
+    sleep(Duration::from_millis(1_500)).await;
     assert_eq!(summaries(node).len(), said);
     cluster.stop().await;
 }
@@ -231,7 +222,7 @@ async fn publishing_stops_without_a_quorum_and_resumes_when_it_returns() {
     let node = *cluster.running.keys().next().unwrap();
     let submission = cluster.election.identification(1, 1, 3, now_ms());
     let judged = cluster.submit(node, submission).await.judged.expect("two nodes sequence");
-    tokio::time::sleep(Duration::from_secs(2)).await;
+    sleep(Duration::from_secs(2)).await;
     let covered = |cluster: &Cluster, node: u32| {
         let published = cluster.core(node).published().borrow().clone();
         published.is_some_and(|published| judged.leaf.within(published.checkpoint.size).is_ok())
@@ -291,8 +282,8 @@ async fn node_that_diverges_from_a_quorum_halts_and_keeps_the_evidence() {
 }
 
 /// Reads a folder's evidence files in order, and verifies them as a third party would.
-fn evidence(folder: &std::path::Path, trust: &Trust) -> Vec<VerifiedEvidence> {
-    let verify = |path: &std::path::PathBuf| {
+fn evidence(folder: &Path, trust: &Trust) -> Vec<VerifiedEvidence> {
+    let verify = |path: &PathBuf| {
         let file = Evidence::from_bytes(&std::fs::read(path).unwrap()).unwrap();
         file.verify(&file.trust(trust.election_id()).unwrap()).unwrap()
     };

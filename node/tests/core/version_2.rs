@@ -1,27 +1,13 @@
 //! Tests what a node does on its own initiative in a ledger under rules version 2.
 
-use std::path::Path;
-use std::sync::Arc;
-use std::time::Duration;
-
-use axum::body::{Body, to_bytes};
+use crate::prelude::*;
 use http::Request;
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::{Body as _, Kind, Stage, Statement, Topic};
-use tamga_ledger::tree::{LeafIndex, TreeHead, TreeSize};
+use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::{Statement, Topic};
+use tamga_ledger::tree::TreeHead;
 use tamga_node::admin::Admin;
-use tamga_node::config::Limits;
-use tamga_node::listeners::Stopper;
-use tamga_node::public::{self, Site};
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps};
-use tamga_platform::blocking::ThreadPool;
-use tamga_platform::clock::SystemClock;
-use tamga_platform::disk::OsDisk;
-use tamga_platform::entropy::OsEntropy;
-use tower::ServiceExt as _;
-
-use crate::cluster::now_ms;
+use tamga_node::public;
+use tamga_node::public::Site;
 
 const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -62,7 +48,7 @@ async fn a_node_states_which_program_it_runs_once_for_each_executable() {
             let alone = setup.start().await.unwrap();
             assert!(alone.eventually(|alone| statements(alone).len() >= due.len()).await);
             // Let the node's loop run more than once, then submit a record that follows anything that it wrote.
-            tokio::time::sleep(Duration::from_millis(1_500)).await;
+            sleep(Duration::from_millis(1_500)).await;
             alone.submit(records.next().unwrap(), PATIENCE).await.unwrap();
             let stated = statements(&alone);
             let subjects: Vec<_> = stated.iter().map(|one| (one.topic, one.subject)).collect();
@@ -80,7 +66,7 @@ async fn a_ledger_of_version_1_gets_no_statement() {
     let mut setup = setup(&election, folder.path()).await;
     setup.tuning.executable_sha256 = Some(Digest([1; 32]));
     let alone = setup.start().await.unwrap();
-    tokio::time::sleep(Duration::from_millis(1_500)).await;
+    sleep(Duration::from_millis(1_500)).await;
     alone.submit(election.preparation()[0].clone(), PATIENCE).await.unwrap();
     assert_eq!(alone.core.store().size().get(), 2);
     alone.core.shutdown().await;

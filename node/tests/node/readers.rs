@@ -1,25 +1,21 @@
 //! Tests the limits on anonymous readers, and that readers cannot crowd out others.
 
-use std::path::Path;
-
-use axum::{Extension, Router};
+use super::*;
+use super::{Answer, Cluster};
+use crate::prelude::*;
+use axum::Extension;
 use http::Request;
 use http_body_util::BodyExt as _;
 use tamga_ledger::tree::TilePath;
 use tamga_node::api::{Site, router};
-use tamga_node::config::Limits;
-use tamga_node::listeners::{Caller, Stopper};
+use tamga_node::listeners::Caller;
 use tamga_node::proto::{GetCheckpointRequest, GetDocumentRequest};
-use tamga_node::testing::{Alone, TestElection};
 use tamga_platform::clock::Clock as _;
 use tonic::Code;
 use tonic_reflection::pb::v1::ServerReflectionRequest;
 use tonic_reflection::pb::v1::server_reflection_client::ServerReflectionClient;
 use tonic_reflection::pb::v1::server_reflection_request::MessageRequest;
 use tonic_reflection::pb::v1::server_reflection_response::MessageResponse;
-use tower::ServiceExt as _;
-
-use super::*;
 
 /// A single node whose voter roll is large enough to be streamed. Requests go straight to its router, so a response
 /// that the test holds without reading it behaves like a reader on a stalled connection.

@@ -6,17 +6,9 @@
 
 mod team;
 
-use serde_json::{Value, json};
+use crate::prelude::*;
 use std::fs;
-use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
-use tamga_pictures::samples::jpeg;
-use tamga_platform::port::ReservedPort;
 use tamga_test_election::tools::data_path;
-use tamga_tests::http::found;
-use tamga_tests::http::{Answer, wait_for};
-use tamga_tests::page::Reader;
-use tamga_tests::wait::until;
 use team::{CHECKER, COORDINATOR, TYPIST, Team, find_value};
 
 const STATIONS: usize = 3_694;

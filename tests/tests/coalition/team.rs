@@ -1,15 +1,9 @@
 //! One organisation's running inbox, with its volunteers and staff. They use HTTP only, as their browsers would.
 
 use super::Protocol;
-use serde_json::{Value, json};
-use std::collections::BTreeMap;
-use std::path::PathBuf;
-use tamga_pictures::samples::jpeg;
-use tamga_platform::port::ReservedPort;
-use tamga_test_support::pages::{FORM, PageClient};
-use tamga_tests::http::{Answer, get, send};
-use tamga_tests::program::{Process, Program, tamga};
-use tamga_tests::wait::{GENEROUS, until};
+use crate::prelude::*;
+use tamga_test_support::pages::FORM;
+use tamga_tests::http::send;
 
 pub(super) const COORDINATOR: usize = 0;
 pub(super) const TYPIST: usize = 1;

@@ -1,7 +1,6 @@
 //! An election's figures in one form, whichever reader gave them.
 
-use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use crate::prelude::*;
 
 /// The subject of a list of figures. Votes are listed by ballot position, and end with the invalid ballots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

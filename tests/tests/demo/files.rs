@@ -3,9 +3,7 @@
 use super::figures::{Figures, Kind, items, numbers, unit_place};
 use super::tables::{Row, read_file, read_page};
 use super::{Demo, read_json};
-use serde_json::Value;
-use std::collections::BTreeSet;
-use tamga_tests::program::{run, tamga};
+use crate::prelude::*;
 
 /// Reads everything that `tamga export` writes, with and without `--spreadsheet`.
 pub(super) async fn read_exports(demo: &Demo) -> [Figures; 4] {

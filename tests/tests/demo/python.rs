@@ -2,9 +2,8 @@
 
 use super::Demo;
 use super::figures::{Figures, Kind, items, unit_place};
-use std::collections::BTreeMap;
+use crate::prelude::*;
 use tamga_test_election::tools::checker_python;
-use tamga_tests::program::run;
 
 const SCRIPT: &str = "
 import json, sys

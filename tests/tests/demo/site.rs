@@ -3,9 +3,8 @@
 use super::Demo;
 use super::figures::{Figures, Kind, items, numbers, unit_place};
 use super::tables::{Row, read_file, read_page};
-use serde_json::Value;
+use crate::prelude::*;
 use std::ops::RangeInclusive;
-use tamga_tests::http::found;
 
 impl Demo {
     pub(super) async fn api(&self, path: &str) -> Value {

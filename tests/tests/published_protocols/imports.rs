@@ -1,9 +1,8 @@
 //! Repeated, damaged and interrupted imports.
 
 use super::{Computer, KEY, SAMPLE, add_up, pluck};
+use crate::prelude::*;
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::json;
-use tamga_tests::wait::until;
 
 const HEADING: &str = "constituency,station,voters,invalid,n1,n4,n9\n";
 

@@ -1,12 +1,8 @@
 //! Real elections go from their unedited tables to their official outcomes, and pass both auditors.
 
 use super::{Computer, pluck};
-use serde_json::{Value, json};
-use std::collections::BTreeMap;
-use std::path::PathBuf;
-use tamga_test_election::tools::checker_python;
-use tamga_test_election::tools::data_path;
-use tamga_tests::program::{Program, repository_path};
+use crate::prelude::*;
+use tamga_test_election::tools::{checker_python, data_path};
 
 struct RealElection {
     computer: Computer,

@@ -2,11 +2,7 @@
 
 use super::console::ImportPage;
 use super::{Computer, KEY};
-use serde_json::{Value, json};
-use std::net::SocketAddr;
-use tamga_test_support::pages::PageClient;
-use tamga_tests::http;
-use tamga_tests::wait::until;
+use crate::prelude::*;
 
 const SECOND_KEY: &str = "demo/rehearsal/university/organisation/record.key";
 const ACT: &str = "--date 2027-01-26 --issuer court --document act.pdf --yes";
@@ -23,7 +19,7 @@ struct PublicSite(SocketAddr);
 
 impl PublicSite {
     async fn read(&self, path: &str) -> Value {
-        http::get(self.0, &format!("/api/v1/{path}")).await.unwrap().json()
+        get(self.0, &format!("/api/v1/{path}")).await.unwrap().json()
     }
 
     async fn wait_for_page(&self, path: &str, text: &str) {

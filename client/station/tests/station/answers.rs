@@ -1,16 +1,12 @@
 //! Several tabs and a device share one desk: what each says about a ballot applies to its own voter.
 
-use super::Browser;
-use super::browse;
-use super::town::Town;
-use crate::common::pages::field_value;
-use tamga_test_support::pages::snapshot_element;
-use tamga_test_support::snapshot;
+use super::{Browser, browse};
+use crate::prelude::*;
 
 const FIRST: &str = "10000000000001";
 const SECOND: &str = "10000000000002";
 
-async fn open_station() -> (Town, Browser, tempfile::TempDir) {
+async fn open_station() -> (Town, Browser, TempDir) {
     let town = Town::new().await;
     let desk = town.open_desk().await;
     let (browser, folder) = browse(desk).await;

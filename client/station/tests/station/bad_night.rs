@@ -1,24 +1,13 @@
 //! A restored folder, a full disk, and an evening whose results do not all arrive.
 
-use super::browse;
 use super::evening::{SWITCH_OFF, TYPED, close, wait_for};
 use super::printed::closed_station;
-use super::town::{OWN, Town, ask, report};
-use super::version_4::{SIGNED, set_time, state, vote, world};
 use super::version_5::seal_voting;
-use super::{Browser, FIGURES, pages};
-use crate::common::pages::serve_shared;
-use crate::common::{EMBARGO_MS, key, unit};
-use std::sync::Arc;
-use tamga_client::author::{close_phase, phase};
-use tamga_ledger::courier::CourierFile;
-use tamga_ledger::definition::LegalChoices;
-use tamga_ledger::kinds::{Counters, Phase, UnitClosure};
-use tamga_ledger::record::Scope;
-use tamga_ledger::submission::Submission;
-use tamga_station::{Desk, DeskAnswer};
-use tamga_test_support::pages::snapshot_element;
-use tamga_test_support::snapshot;
+use super::{Browser, FIGURES, browse, pages};
+use crate::prelude::*;
+use tamga_client::author::close_phase;
+use tamga_ledger::kinds::{Counters, UnitClosure};
+use tamga_station::Desk;
 
 const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003", "10000000000004"];
 

@@ -1,26 +1,11 @@
 //! A typed number admits nobody until it is confirmed, and a voter can dispute an admission.
 
-use super::Browser;
-use super::browse;
-use super::town::{Town, ask, report, tag_keys};
-use crate::common::pages::field_value;
-use crate::common::{ROLL, key, unit};
-use std::sync::Arc;
-use tamga_client::author::{open_phase, phase};
-use tamga_client::registry::{FileRegistry, Registry, RegistryError};
-use tamga_client::station::connection::{RegistryClient, RegistryServer, TlsIdentity};
-use tamga_client::station::{
-    AttestationRequest, Attestor as _, LocalRegistry, OfflineVoterList, StationCard, SurnameCheck, VoterDirectory,
-    VoterListFile,
-};
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{Body as _, Case, Phase};
-use tamga_ledger::sign::public_key;
-use tamga_platform::clock::ManualClock;
-use tamga_platform::disk::OsDisk;
-use tamga_platform::entropy::OsEntropy;
-use tamga_test_support::pages::snapshot_element;
-use tamga_test_support::snapshot;
+use super::town::tag_keys;
+use super::{Browser, browse};
+use crate::prelude::*;
+use tamga_client::station::{LocalRegistry, OfflineVoterList, SurnameCheck, VoterDirectory, VoterListFile};
+use tamga_ledger::entry::Payload;
+use tamga_ledger::kinds::{Body as _, Case};
 
 const OWN: &str = "10000000000001";
 const VISITOR: &str = "20000000000001";
@@ -51,7 +36,7 @@ async fn start_registry(town: &Town, names: Option<&str>) -> (Arc<RegistryClient
     (Arc::new(client), card)
 }
 
-async fn open_station(town: &Town, names: Option<&str>) -> (Browser, tempfile::TempDir) {
+async fn open_station(town: &Town, names: Option<&str>) -> (Browser, TempDir) {
     let desk = town.desk_with(start_registry(town, names).await.0);
     report(&desk, &open_phase(4)).await;
     browse(desk).await
@@ -139,7 +124,7 @@ async fn scanned_card_skips_confirmation_only_if_enabled_and_its_slip_identifies
     let expired = browser.post("/en", &CARD.replace("3204153KGZ<<<<<<<<<<<4", "1504158KGZ<<<<<<<<<<<8")).await;
     snapshot_element(&expired, "role=alert");
     assert!(town.admitted() == 0, "{expired}");
-    town.clock.set(crate::common::OPENS_MS);
+    town.clock.set(OPENS_MS);
     let page = browser.post("/en", CARD).await;
     let slip = page.split(r#"id="voter-slip" data-automatic"#).nth(1).unwrap().split("</article>").next().unwrap();
     let numbers: Vec<&str> = slip.split(|one: char| !one.is_ascii_digit()).filter(|one| !one.is_empty()).collect();

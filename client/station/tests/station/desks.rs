@@ -1,20 +1,8 @@
 //! Two desks serve one polling room, and end the day with one closing report and one protocol.
 
-use super::browse;
 use super::evening::{SWITCH_OFF, wait_for};
-use super::town::{Town, ask, report};
-use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, world};
-use super::{Browser, FIGURES, pages};
-use crate::common::pages::serve;
-use crate::common::{CLOSES_MS, EMBARGO_MS, ROLL, unit};
-use std::time::Duration;
-use tamga_client::author::open_phase;
-use tamga_ledger::definition::{LegalChoices, StationLimits};
-use tamga_ledger::verdict::FlagCode;
-use tamga_station::DeskAnswer;
-use tamga_test_support::pages::snapshot_element;
-use tamga_test_support::snapshot;
-use tempfile::TempDir;
+use super::{Browser, FIGURES, browse, pages};
+use crate::prelude::*;
 
 /// Station 1's voters. With five desks, desk 1 has the last digits 0 and 1, and desk 2 has 2 and 3.
 const AT_FIRST: &str = "10000000000001";
@@ -158,8 +146,8 @@ async fn offline_admissions_at_an_extra_desk_wait_for_the_first_desks_offline_re
     let (host, _keys) = pages(town.desk()).await;
     let first = Browser::open(&host).await;
     first.post("/en/day", &format!("phase=1&list_total=4&desks=5{SIGNED}")).await;
-    let second = std::sync::Arc::new(town.another_desk().with_number(2).unwrap());
-    let (host, _no_keys) = crate::common::pages::serve_shared(std::sync::Arc::clone(&second), &[]).await;
+    let second = Arc::new(town.another_desk().with_number(2).unwrap());
+    let (host, _no_keys) = serve_shared(Arc::clone(&second), &[]).await;
     let clerk = Browser::open(&host).await;
     clerk.post("/en/day", &format!("step=start&code={}", start_code(&first.get("/en/desks").await, 2))).await;
     clerk.post("/en/day", "step=offline").await;

@@ -1,18 +1,9 @@
 //! The evening of a unit: the scanner's counts, the checks on remote ballots, dissent and the closing checklist.
 
 use super::answers::device;
-use super::browse;
-use super::town::{Town, ask, report};
-use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, town, vote};
-use super::{Browser, FIGURES, PROTOCOL, closed, pages};
-use crate::common::pages::{field_value, signatures};
-use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, unit};
-use tamga_client::author::phase;
-use tamga_ledger::definition::LegalChoices;
-use tamga_ledger::kinds::{Basis, Phase};
-use tamga_test_support::pages::snapshot_element;
-use tamga_test_support::snapshot;
-use tempfile::TempDir;
+use super::version_4::town;
+use super::{Browser, FIGURES, PROTOCOL, browse, closed, pages};
+use crate::prelude::*;
 
 pub(crate) const SCANNER: &str = "/en/scanner";
 pub(crate) const SWITCH_OFF: &str = "You may switch off";

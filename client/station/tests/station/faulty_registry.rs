@@ -1,30 +1,20 @@
 //! One registry instance answers wrongly. Voters still get their ballots, and nobody gets a second one.
 
-use super::browse;
-use super::town::{OWN, Town, ask, report, tag_keys};
-use super::{Browser, pages};
-use crate::common::pages::field_value;
-use crate::common::{OPENS_MS, ROLL, World, key, unit};
-use crate::node::NodeBehaviour;
-use crate::station::town::local_registry;
+use super::town::tag_keys;
+use super::{Browser, browse, pages};
+use crate::prelude::*;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::num::NonZeroU32;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use tamga_client::author::{open_phase, phase};
-use tamga_client::registry::{FileRegistry, PersonalNumber, Registry, RegistryAdapter as _, RegistryError};
+use std::sync::atomic::AtomicUsize;
+use tamga_client::registry::{PersonalNumber, RegistryAdapter as _};
 use tamga_client::source::HttpSource;
-use tamga_ledger::kinds::{AttestedVoter, Phase};
-use tamga_ledger::sign::public_key;
+use tamga_ledger::kinds::AttestedVoter;
 use tamga_platform::disk::MemDisk;
-use tamga_platform::entropy::OsEntropy;
 use tamga_registry::{
     AttestationFuture, AttestationRequest, AttestationResponse, Attestor, ClockCheck, RegistryClient, RegistryFailover,
     RegistryServer, StationCard, SurnameCheck, SurnameFuture, TlsIdentity,
 };
-use tamga_station::{Desk, DeskAnswer, OfflineVoterList};
-use tamga_test_support::pages::snapshot_element;
-use tamga_test_support::snapshot;
+use tamga_station::{Desk, OfflineVoterList};
 
 const FIRST: &str = "10000000000001";
 const SECOND: &str = "10000000000002";

@@ -1,13 +1,7 @@
 //! The connection and the power fail during an identification. The ledger must record the voter exactly once.
 
-use super::town::{OWN, Town, ask, report};
-use crate::common::unit;
-use crate::node::NodeBehaviour;
-use tamga_client::author::phase;
-use tamga_client::station::{Desk, DeskAnswer, ReportOutcome};
-use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::Phase;
-use tamga_ledger::verdict::Verdict;
+use crate::prelude::*;
+use tamga_client::station::DeskAnswer;
 
 #[tokio::test]
 async fn offline_voter_is_identified_once_after_a_power_cut_at_any_step() {

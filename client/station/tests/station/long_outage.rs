@@ -1,17 +1,9 @@
 //! An outage outlasts the offline allowance, or affects only the registry.
 
 use super::browse;
-use super::town::{OWN, Town, ask, report};
-use super::version_4::SIGNED;
-use crate::common::{ROLL, Setting, World, genesis_plan, unit};
-use std::sync::atomic::Ordering;
-use tamga_client::author::phase;
-use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::Phase;
-use tamga_ledger::verdict::{Flag, FlagCode, Verdict};
-use tamga_station::DeskAnswer;
-use tamga_test_support::pages::snapshot_element;
-use tamga_test_support::snapshot;
+use crate::common::Setting;
+use crate::prelude::*;
+use tamga_ledger::verdict::Flag;
 
 #[tokio::test]
 async fn members_sign_to_continue_beyond_the_allowance_and_the_ledger_flags_those_voters() {

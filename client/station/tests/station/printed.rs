@@ -1,23 +1,11 @@
 //! Corrections of unsent protocols, scans and courier files.
 
 use super::evening::{SWITCH_OFF, wait_for};
-use super::town::Town;
-use super::version_4::{COUNTERS, SIGNED, set_time, state, vote, world};
 use super::{Browser, FIGURES, PROTOCOL};
-use crate::common::pages::{field_value, serve_shared, signatures};
-use crate::common::{EMBARGO_MS, key, unit};
-use std::sync::Arc;
-use tamga_client::author::Grant;
-use tamga_client::station::Desk;
-use tamga_ledger::courier::CourierFile;
-use tamga_ledger::definition::LegalChoices;
-use tamga_ledger::kinds::{Basis, HolderClass, Kind};
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::submission::Submission;
-use tamga_test_support::pages::snapshot_element;
+use crate::prelude::*;
+use tamga_ledger::kinds::Kind;
+use tamga_ledger::record::Record;
 use tamga_test_support::program::Program;
-use tamga_test_support::snapshot;
-use tempfile::TempDir;
 
 const SCAN: &str = "/en/finish/scan";
 

@@ -1,11 +1,9 @@
 //! A cluster recovery loses identifications whose voters already have their ballots.
 
 use super::faulty_registry::admit_elsewhere;
-use super::town::{Town, ask};
-use crate::common::{World, unit};
-use crate::node::{MockNode, NodeBehaviour};
-use tamga_client::author::open_phase;
-use tamga_station::{Desk, DeskAnswer};
+use crate::node::MockNode;
+use crate::prelude::*;
+use tamga_station::Desk;
 
 const VOTERS: [&str; 3] = ["10000000000001", "10000000000002", "20000000000001"];
 

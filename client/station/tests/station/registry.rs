@@ -1,25 +1,19 @@
 //! The registry's defences against a stolen station machine: signatures, revocation and the rate limit.
 
+use crate::common::ORGANISATIONS;
 use crate::common::mirror::StoreSource;
-use crate::common::{OPENS_MS, ORGANISATIONS, World, key, unit};
-use crate::station::town::local_registry;
+use crate::prelude::*;
 use std::num::NonZeroU32;
-use std::sync::Arc;
-use tamga_client::registry::{FileRegistry, RegistryError};
-use tamga_client::station::connection::{RegistryClient, RegistryServer, TlsIdentity};
-use tamga_client::station::{AttestationRequest, Attestor as _, RevokedKeys, StationCard};
+use tamga_client::station::RevokedKeys;
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::kinds::RotationReason;
-use tamga_ledger::sign::public_key;
-use tamga_platform::clock::ManualClock;
-use tamga_platform::disk::OsDisk;
 
 /// A running registry that knows the devices of stations 1 and 2.
 struct Fixture {
     world: World,
     clock: Arc<ManualClock>,
     address: String,
-    folder: tempfile::TempDir,
+    folder: TempDir,
 }
 
 impl Fixture {

@@ -1,17 +1,11 @@
 //! A station keeps its scanner's counts to itself while they may lack a few ballots. The mock node applies only the
 //! rules, so under version 4 it would accept any counts that the station sent.
 
-use super::browse;
 use super::evening::{SCANNER, SWITCH_OFF, TYPED, wait_for};
-use super::town::Town;
-use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, world};
 use super::version_5::seal_voting;
-use super::{Browser, FIGURES};
-use crate::common::pages::field_value;
-use crate::common::{EMBARGO_MS, unit};
-use tamga_ledger::definition::LegalChoices;
-use tamga_ledger::verdict::{Refusal, Verdict};
-use tempfile::TempDir;
+use super::{Browser, FIGURES, browse};
+use crate::prelude::*;
+use tamga_ledger::verdict::Refusal;
 
 const WAITS: &str = "wait until the protocol is in the ledger";
 const WITHHELD: &str = "counts are not published";

@@ -1,17 +1,8 @@
 //! A station that encrypts its part for the holders.
 
-use super::browse;
-use super::town::Town;
-use super::{FIGURES, PROTOCOL, closed};
-use crate::common::{EMBARGO_MS, key};
-use std::path::Path;
-use std::time::Duration;
-use tamga_client::author::Grant;
+use super::{FIGURES, PROTOCOL, browse, closed};
+use crate::prelude::*;
 use tamga_client::counting::{ConfirmedHolders, HolderCard, HolderList, OpeningKey, Part, SealedPart};
-use tamga_ledger::kinds::HolderClass;
-use tamga_ledger::record::Scope;
-use tamga_platform::disk::Disk as _;
-use tamga_platform::entropy::OsEntropy;
 
 const HOLDERS: [&str; 3] = ["asanov", "bekova", "samatov"];
 

@@ -3,25 +3,11 @@
 use super::answers::device;
 use super::desks::{answer, start_code, upload};
 use super::evening::{SWITCH_OFF, wait_for};
-use super::town::{OWN, Town, ask, report};
-use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, world};
 use super::{Browser, FIGURES, PROTOCOL};
-use crate::common::pages::{serve_shared, signatures};
-use crate::common::{CLOSES_MS, EMBARGO_MS, key, unit};
-use std::path::Path;
-use std::sync::Arc;
-use tamga_client::author::{Grant, open_phase, phase, replace_phase};
-use tamga_ledger::courier::CourierFile;
-use tamga_ledger::definition::{LegalChoices, StationLimits};
-use tamga_ledger::kinds::{HolderClass, Kind, MemberRole, Phase, RotationReason, StationPhase};
-use tamga_ledger::record::Scope;
-use tamga_ledger::sign::public_key;
-use tamga_ledger::submission::Submission;
-use tamga_platform::disk::Disk as _;
+use crate::prelude::*;
+use tamga_client::author::replace_phase;
+use tamga_ledger::kinds::{Kind, MemberRole, RotationReason};
 use tamga_station::Desk;
-use tamga_test_support::pages::snapshot_element;
-use tamga_test_support::snapshot;
-use tempfile::TempDir;
 
 const SPARE: &str = "/en/spare";
 const DAY: &str = "/en/day";

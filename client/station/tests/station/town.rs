@@ -1,29 +1,17 @@
 //! A station in a town, for the tests of its desk.
 
-use crate::common::{OPENS_MS, ROLL, World, key, unit};
-use crate::node::{MockNode, NodeBehaviour};
-use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
-use tamga_client::author::Grant;
-use tamga_client::author::open_phase;
-use tamga_client::registry::{
-    CommissionKey, FileRegistry, PersonalNumber, Registry, RegistryError, RegistryKey, TagKeys,
-};
-use tamga_client::station::{
-    AttestationFuture, AttestationRequest, Attestor, Desk, DeskAnswer, DeskPlan, LocalRegistry, OfflineVoterList,
-    ReportOutcome, StationCard,
-};
+use crate::node::MockNode;
+use crate::prelude::*;
+use std::sync::Mutex;
+use std::sync::atomic::AtomicBool;
+use tamga_client::registry::{CommissionKey, PersonalNumber, RegistryKey, TagKeys};
+use tamga_client::station::{AttestationFuture, Attestor, DeskAnswer, DeskPlan, LocalRegistry, OfflineVoterList};
 use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, KeyId};
-use tamga_ledger::kinds::{HolderClass, StationPhase};
-use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
-use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::MemDisk;
-use tamga_platform::entropy::{OsEntropy, SeededEntropy};
+use tamga_platform::entropy::SeededEntropy;
 use tamga_registry::RegistryFuture;
 
 const OPTIONS: DeviceOptions = DeviceOptions {
@@ -174,7 +162,7 @@ impl Town {
     pub(crate) async fn desk_after_voting(&self) -> Desk {
         let desk = self.desk();
         desk.catch_up().await.unwrap();
-        super::version_4::vote(self, &desk).await;
+        vote(self, &desk).await;
         desk
     }
 

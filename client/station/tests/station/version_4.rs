@@ -1,22 +1,13 @@
 //! A station that follows its pages under rules version 4.
 
-use super::browse;
-use super::town::{Town, ask, report};
-use super::{FIGURES, PROTOCOL, signatures};
-use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, ROLL, Setting, World, definition, genesis_plan, unit};
-use std::path::Path;
-use tamga_client::author::open_phase;
-use tamga_client::station::{Desk, DeskAnswer, Field, Figures, ProofStatus};
-use tamga_ledger::definition::{EmbargoRule, ExtraParts, LegalChoices, StationLimits, VisitorCounts, Visitors};
-use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::Basis;
+use super::{FIGURES, PROTOCOL, browse, signatures};
+use crate::common::{Setting, definition};
+use crate::prelude::*;
+use tamga_client::station::{DeskAnswer, Field, Figures, ProofStatus};
+use tamga_ledger::definition::{EmbargoRule, ExtraParts, VisitorCounts, Visitors};
 use tamga_ledger::record::UnitId;
-use tamga_ledger::sign::{Signer, public_key};
+use tamga_ledger::sign::Signer;
 use tamga_ledger::state::State;
-use tamga_ledger::verdict::{FlagCode, Verdict};
-use tamga_platform::disk::Disk as _;
-use tamga_test_support::pages::snapshot_element;
-use tamga_test_support::snapshot;
 
 const BOX: UnitId = UnitId { station: 1, unit: 2 };
 pub(crate) const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";

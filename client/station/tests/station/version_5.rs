@@ -1,21 +1,13 @@
 //! A station that follows its pages under rules version 5.
 
 use super::evening::{SWITCH_OFF, wait_for};
-use super::town::Town;
-use super::version_4::{COUNTERS, SIGNED, irregular, set_time, state, world};
 use super::{Browser, FIGURES, PROTOCOL};
-use crate::common::pages::{serve, signatures};
-use crate::common::{EMBARGO_MS, World, key, unit};
-use tamga_client::author::{Grant, results_seal, voting_seal_of_units};
-use tamga_ledger::definition::{LegalChoices, StationLimits};
+use crate::prelude::*;
+use tamga_client::author::{results_seal, voting_seal_of_units};
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{ActEffect, Basis, HolderClass, Issuer, LegalAct};
-use tamga_ledger::record::Scope;
+use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
 use tamga_ledger::tally::results_digest;
 use tamga_test_election::version_4::legal_act;
-use tamga_test_support::pages::snapshot_element;
-use tamga_test_support::snapshot;
-use tempfile::TempDir;
 
 const THIRD: &str = "&signs2=yes&passphrase2=";
 
@@ -88,7 +80,7 @@ fn seal_results_and_order_recount(world: &mut World) {
     let head = world.cut_head();
     let seal = results_seal(&head, results_digest(&world.state, world.time_ms));
     let signers = [&commission, &university];
-    let draft = world.scribe.draft(Scope::Election, &signers.map(tamga_ledger::sign::public_key), &seal).unwrap();
+    let draft = world.scribe.draft(Scope::Election, &signers.map(public_key), &seal).unwrap();
     let sealed = world.submit(draft.with_claim(&world.state, world.time_ms).unwrap().sign(&signers).unwrap());
     assert!(sealed.is_accepted(), "{sealed}");
     let order = LegalAct {

@@ -1,12 +1,7 @@
 //! Legal acts and cases. They come after the results, so that no earlier vector depends on acts.
 
 use super::founding::commission;
-use super::{Day, clean, flagged, refused};
-use crate::kit::*;
-use tamga_ledger::ids::{Digest, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_test_election::bodies::case_step;
+use crate::prelude::*;
 
 pub fn run(day: &mut Day) {
     seats(day);

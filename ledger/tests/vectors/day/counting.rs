@@ -2,13 +2,9 @@
 
 use super::founding::{commission, seal};
 use super::voting::phase_body;
-use super::{Day, clean, flagged, refused};
 use crate::kit::counted::protocol;
 pub use crate::kit::counted::{cells, hand_protocol, opening};
-use crate::kit::*;
-use tamga_ledger::ids::{Digest, Maybe, Nonce, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
 
 pub fn run(day: &mut Day) {
     batches(day);
@@ -20,7 +16,7 @@ pub fn run(day: &mut Day) {
     seals(day);
 }
 
-fn batch(day: &mut Day, what: &str, station: u32, body: &BallotBatch, due: &super::Due) {
+fn batch(day: &mut Day, what: &str, station: u32, body: &BallotBatch, due: &Due) {
     day.record(what, Scope::Unit(unit(station)), &[&scanner_key(station)], body, due);
 }
 
@@ -119,7 +115,7 @@ fn machine(day: &mut Day) {
     correct(day, "the machine protocol, corrected without a reason", 1, &silent, id, &flagged(&[20, 37]));
 }
 
-pub fn correct(day: &mut Day, what: &str, station: u32, body: &Protocol, target: RecordId, due: &super::Due) {
+pub fn correct(day: &mut Day, what: &str, station: u32, body: &Protocol, target: RecordId, due: &Due) {
     let keys = [member_key(station, 1), member_key(station, 2)];
     let scope = Scope::Unit(unit(station));
     day.altered(what, scope, &[&keys[0], &keys[1]], body, |record| record.supersedes = Maybe(Some(target)), due);

@@ -1,12 +1,8 @@
 //! Vectors for equipment: the inventory, the chain of custody, breaks in that chain, and a loss.
 
 use super::founding::commission;
-use super::{Day, Due, clean, flagged, refused};
-use crate::kit::*;
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::{KeyId, Maybe};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
+use tamga_ledger::ids::KeyId;
 
 fn piece(item: EquipmentKind, serial: &str, event: CustodyEvent) -> Custody {
     Custody {

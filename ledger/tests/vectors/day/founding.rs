@@ -1,11 +1,7 @@
 //! Vectors for the definition, the keys and the roll.
 
-use super::{Day, clean, refused};
-use crate::kit::*;
-use tamga_ledger::ids::{Maybe, PublicKey, RecordId, RollLeaf};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::submission::Submission;
+use crate::prelude::*;
+use tamga_ledger::ids::RollLeaf;
 
 pub fn run(day: &mut Day) {
     define(day);
@@ -24,8 +20,8 @@ fn define(day: &mut Day) {
     let seal = Seal {
         stage: 1,
         size: 1,
-        sha256_root: tamga_ledger::ids::Digest([0; 32]),
-        blake3_root: tamga_ledger::ids::Digest([0; 32]),
+        sha256_root: Digest([0; 32]),
+        blake3_root: Digest([0; 32]),
         admitted_root: Maybe(None),
         tally: Maybe(None),
     };
@@ -178,7 +174,7 @@ fn amendment(removed: &[RollLeaf], added: &[RollLeaf], total: u32) -> RollAmendm
     let bytes = |leaves: &[RollLeaf]| leaves.iter().flat_map(|leaf| leaf.0).collect();
     let removed = bytes(removed);
     let added = bytes(added);
-    let document = Maybe(Some(tamga_ledger::ids::Digest([7; 32])));
+    let document = Maybe(Some(Digest([7; 32])));
     RollAmendment { list_version: 1, basis: 1, document, removed, added, total }
 }
 
@@ -193,7 +189,7 @@ fn amendments(day: &mut Day) {
         pair.sort();
         pair
     };
-    let mut record = |what: &str, station: u32, body: &RollAmendment, due: &super::Due| {
+    let mut record = |what: &str, station: u32, body: &RollAmendment, due: &Due| {
         day.record(what, Scope::Station(station), &[&registry], body, due);
     };
     record("added to a second roll", 2, &amendment(&[], &[mover], 31), &refused(131));
@@ -242,13 +238,13 @@ fn premature(day: &mut Day) {
 }
 
 /// Submits a seal for the current head. The seal's own time turns that head into a checkpoint boundary.
-pub fn seal(day: &mut Day, what: &str, stage: Stage, due: &super::Due) {
+pub fn seal(day: &mut Day, what: &str, stage: Stage, due: &Due) {
     let body = day.world.seal_of(stage);
     day.record(what, Scope::Election, &[&commission(day)], &body, due);
 }
 
 /// Returns the commission's current record key.
-pub fn commission(day: &Day) -> ed25519_dalek::SigningKey {
+pub fn commission(day: &Day) -> SigningKey {
     let now = day.world.state.nodes().organisation("org1").unwrap().record_key;
     [record_key(1), super::governing::new_record_key()].into_iter().find(|key| public(key) == now).unwrap()
 }

@@ -1,14 +1,7 @@
 //! Vectors for the organisations' decisions about nodes, keys and the trust policy.
 
-use super::{Day, Due, clean, refused};
-use crate::kit::*;
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::Maybe;
-use tamga_ledger::kinds::*;
-use tamga_ledger::note::{KeyName, KeyRole, VerifierKey};
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
 use tamga_test_election::bodies::cluster_epoch;
-use tamga_test_election::bodies::organisation_keys;
 
 /// Returns the commission's record key after its rotation.
 pub fn new_record_key() -> SigningKey {
@@ -33,7 +26,7 @@ pub fn next_policy() -> String {
     })
 }
 
-fn policy(k: usize, more: impl Fn(u32) -> Vec<(String, tamga_ledger::ids::PublicKey)>) -> String {
+fn policy(k: usize, more: impl Fn(u32) -> Vec<(String, PublicKey)>) -> String {
     let mut text = String::new();
     let mut names = String::new();
     for organisation in 1..=3 {
@@ -94,7 +87,7 @@ fn nodes(day: &mut Day, all: &[u32]) {
     let mut twice = [0xff; 32];
     (twice[0], twice[31]) = (0xf0, 0x7f);
     let mut not_canonical = node_keys(4);
-    not_canonical.promise_key = tamga_ledger::ids::PublicKey(twice);
+    not_canonical.promise_key = PublicKey(twice);
     decide(day, "a node with a key that is not canonical", all, &add(3, not_canonical), &refused(122));
     decide(day, "a node joins", all, &add(3, node_keys(4)), &clean());
     let role = |node, role: NodeRole| Governance::NodeSetRole { node, role: role as u8 };

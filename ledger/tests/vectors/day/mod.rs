@@ -33,15 +33,11 @@ mod version5;
 mod version6;
 mod voting;
 
-use crate::kit::{self, Outcome, World};
-use ed25519_dalek::SigningKey;
-use serde_json::{Value, json};
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{Body, Election};
-use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::submission::{Rejection, Submission, authenticate};
+use crate::prelude::*;
+use tamga_ledger::entry::Payload;
+use tamga_ledger::submission::{Rejection, authenticate};
 use tamga_ledger::tally::counting::RuleCalculation;
-use tamga_ledger::tally::{certain_results, results_digest, tally};
+use tamga_ledger::tally::{certain_results, tally};
 use tamga_ledger::tree::{LeafHashes, TreeHead};
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;
@@ -81,11 +77,11 @@ impl Day {
 
     /// Creates a ledger that contains only a genesis record with this many organisations.
     fn begun(organisations: u32) -> Self {
-        Self::founded(kit::election_1_of(organisations))
+        Self::founded(election_1_of(organisations))
     }
 
     fn founded(election: Election) -> Self {
-        let genesis = kit::sign_genesis(&election);
+        let genesis = sign_genesis(&election);
         let mut world = World::empty();
         assert_eq!(world.submit(&genesis), Verdict::Accepted(vec![]));
         let heads = vec![world.state.head()];
@@ -94,7 +90,7 @@ impl Day {
             founded: election,
             what: vec!["the genesis record".into()],
             submissions: vec![genesis],
-            times: vec![kit::NOON_MS],
+            times: vec![NOON_MS],
             heads,
             not_leaves: Vec::new(),
             surprises: Vec::new(),
@@ -156,8 +152,8 @@ impl Day {
     }
 
     pub fn members<B: Body>(&mut self, what: &str, station: u32, body: &B, due: &Due) -> u64 {
-        let keys = [kit::member_key(station, 1), kit::member_key(station, 2)];
-        self.record(what, Scope::Unit(kit::unit(station)), &[&keys[0], &keys[1]], body, due)
+        let keys = [member_key(station, 1), member_key(station, 2)];
+        self.record(what, Scope::Unit(unit(station)), &[&keys[0], &keys[1]], body, due)
     }
 
     /// Asserts that these bytes never become a leaf, and records them with the reason.
@@ -188,7 +184,7 @@ impl Day {
             "election_id": state.election_id().to_string(),
             "part_digests": digests,
             "admitted_root": state.admitted_root().to_string(),
-            "tally": hex::encode(tamga_ledger::codec::encode(&rows)), "tally_digest": results.digest().to_string(),
+            "tally": hex::encode(codec::encode(&rows)), "tally_digest": results.digest().to_string(),
             "entries": entries,
             "not_leaves": self.not_leaves,
         });

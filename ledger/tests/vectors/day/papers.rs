@@ -2,12 +2,7 @@
 
 use super::counting::{correct, hand_protocol};
 use super::founding::commission;
-use super::{Day, clean, flagged, refused};
-use crate::kit::*;
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_test_election::bodies::countersign;
+use crate::prelude::*;
 
 pub fn run(day: &mut Day) {
     bases(day);
@@ -30,7 +25,7 @@ fn bases(day: &mut Day) {
     correct(day, "a recount that nobody ordered", 2, &recount, first, &flagged(&[20, 36]));
     let second = in_force(day, 2);
     let typed = Protocol { basis: 3, explanation: 5, ..same };
-    let supersedes = |id| move |record: &mut tamga_ledger::record::Record| record.supersedes = Maybe(Some(id));
+    let supersedes = |id| move |record: &mut Record| record.supersedes = Maybe(Some(id));
     let place = Scope::Unit(unit(2));
     day.altered("typed in without a scan", place, &[&commission], &typed, supersedes(second), &refused(107));
     let typed = Protocol { scan: Maybe(Some(Digest([5; 32]))), ..typed };
@@ -67,7 +62,7 @@ fn copies(day: &mut Day) {
     };
     let place = Scope::Unit(unit(1));
     let own = in_force(day, 1);
-    let mut say = |what: &str, body: &Countersign, due: &super::Due| day.record(what, place, &[&observer], body, due);
+    let mut say = |what: &str, body: &Countersign, due: &Due| day.record(what, place, &[&observer], body, due);
     say("assent to nothing", &copy(None, CountersignFinding::Assent, &[], &[]), &refused(107));
     say("assent", &copy(Some(own), CountersignFinding::Assent, &[], &[]), &clean());
     say(
@@ -116,7 +111,7 @@ fn tables(day: &mut Day) {
     let wrong = table(&[first, second, third], [61, 13, 0, 12], &[8, 2, 1, 1, 0]);
     let leaf = day.record("a table with a wrong line and a foreign protocol", one, &keys, &wrong, &flagged(&[38, 39]));
     let right = table(&[first, second], [60, 13, 0, 12], &[8, 2, 1, 1, 0]);
-    let replaces = |id| move |record: &mut tamga_ledger::record::Record| record.supersedes = Maybe(Some(id));
+    let replaces = |id| move |record: &mut Record| record.supersedes = Maybe(Some(id));
     let id = day.world.leaves[leaf as usize].id;
     day.altered("a correction of another district's table", two, &keys, &right, replaces(id), &refused(109));
     let leaf = day.altered("the table, corrected", one, &keys, &right, replaces(id), &flagged(&[20]));

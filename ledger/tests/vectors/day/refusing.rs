@@ -1,13 +1,9 @@
 //! Vectors for submissions that never become a leaf, because of their bytes or of the keys known at that size.
 
-use super::Day;
-use crate::kit::*;
-use tamga_ledger::codec;
-use tamga_ledger::ids::{ElectionId, KeyId, Maybe, Nonce, Signature};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{Record, Scope, SignedRecord};
-use tamga_ledger::sign::{self, Domain};
-use tamga_ledger::submission::{Submission, confidential_digest};
+use crate::prelude::*;
+use tamga_ledger::ids::{ElectionId, KeyId, Signature};
+use tamga_ledger::record::SignedRecord;
+use tamga_ledger::submission::confidential_digest;
 
 pub fn run(day: &mut Day) {
     let commission = super::founding::commission(day);

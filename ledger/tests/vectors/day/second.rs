@@ -6,14 +6,7 @@
 use super::counting::{cells, opening};
 use super::founding::{commission, register_all, seal};
 use super::voting::phase_body;
-use super::{Day, clean, flagged, refused};
-use crate::kit::*;
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_test_election::bodies::case_step;
-use tamga_test_election::bodies::organisation_keys;
+use crate::prelude::*;
 
 /// The numbers of local and remote voters at each station, which match its ballots.
 const VOTERS: [(u32, u32); 4] = [(9, 0), (1, 0), (0, 1), (0, 12)];
@@ -51,8 +44,7 @@ fn found(day: &mut Day) {
 fn govern(day: &mut Day) {
     let keys: Vec<SigningKey> = (1..=4).map(record_key).collect();
     let keys: Vec<&SigningKey> = keys.iter().collect();
-    let mut decide =
-        |what: &str, change: &Governance, due: &super::Due| day.record(what, Scope::Election, &keys, change, due);
+    let mut decide = |what: &str, change: &Governance, due: &Due| day.record(what, Scope::Election, &keys, change, due);
     let add = node_add(5, NodeRole::Learner, node_keys(9));
     decide("a node is given to an organisation that has not signed", &add, &refused(202));
     let rotate = |node: u32, change: u32| {
@@ -71,8 +63,7 @@ fn govern(day: &mut Day) {
         let record_key = record_key(3);
         organisation_keys(&election, 3, &record_key, public(&key(30_000 + change)), RotationReason::Routine)
     };
-    let mut decide =
-        |what: &str, change: &Governance, due: &super::Due| day.record(what, Scope::Election, &keys, change, due);
+    let mut decide = |what: &str, change: &Governance, due: &Due| day.record(what, Scope::Election, &keys, change, due);
     for change in 1..=64 {
         decide(&format!("change {change} of organisation 3"), &standby(change), &clean());
     }
@@ -80,7 +71,7 @@ fn govern(day: &mut Day) {
 }
 
 fn vote(day: &mut Day) {
-    let identify = |day: &mut Day, what: &str, station, home, number, due: &super::Due| {
+    let identify = |day: &mut Day, what: &str, station, home, number, due: &Due| {
         let submission = day.world.identification(station, home, voter(home, number));
         day.expect(what, submission, due);
     };
@@ -166,7 +157,7 @@ fn contest(day: &mut Day) {
 
 /// Countersigns one unit 256 times.
 fn countersign(day: &mut Day) {
-    let say = |day: &mut Day, what: &str, station: u32, due: &super::Due| {
+    let say = |day: &mut Day, what: &str, station: u32, due: &Due| {
         let body = bodies::countersign(CountersignFinding::NotPosted);
         day.record(what, Scope::Unit(unit(station)), &[&record_key(2)], &body, due);
     };

@@ -7,15 +7,8 @@
 mod parallel;
 mod whole;
 
-use super::{Day, Due, clean, refused, with_details};
 use crate::kit::founding::organisation_name;
-use crate::kit::version_4::{Plan4, legal_act, protocol_4};
-use crate::kit::*;
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_test_election::bodies::case_step;
-use tamga_test_election::bodies::organisation_keys;
+use crate::prelude::*;
 
 pub(super) const QUORUM: [u32; 3] = [1, 3, 4];
 pub(super) const STATION_1: [u64; 5] = [6, 3, 1, 0, 0];

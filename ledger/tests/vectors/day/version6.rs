@@ -8,14 +8,9 @@ mod recounts;
 mod sums;
 
 use super::version5::{FIRST_BOARD, METHOD, QUORUM, STATION_1, delegation, found, vote};
-use super::{Day, Due, clean, flagged, refused};
 use crate::kit::audited::audited;
-use crate::kit::version_4::{legal_act, protocol_4};
-use crate::kit::{EMBARGO_MS, World, id, key, parallel, record_key, unit};
-use tamga_ledger::definition::{CountingRule, StationLabel};
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{Record, Scope};
+use crate::prelude::*;
+use tamga_ledger::definition::StationLabel;
 
 const FIRST: Scope = Scope::Constituency(1);
 const FILE: Digest = Digest([7; 32]);

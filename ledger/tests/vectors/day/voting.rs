@@ -1,11 +1,6 @@
 //! Vectors for phases and identifications.
 
-use super::{Day, Due, clean, flagged, refused};
-use crate::kit::*;
-use tamga_ledger::ids::Maybe;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::submission::Submission;
+use crate::prelude::*;
 
 pub fn phase_body(station: u32, phase: Phase, counters: Counters) -> StationPhase {
     let list_total = if STATIONS[station as usize - 1].1 == 0 { VOTERS_A_STATION } else { 0 };
@@ -133,7 +128,7 @@ fn attestations(day: &mut Day) {
     let none = day.world.identification_with(1, 1, voter(1, 24), 1, vec![]);
     day.expect("without attestation", none, &refused(151));
     let good = day.world.identification(1, 1, voter(1, 24));
-    let secret: IdentificationSecret = tamga_ledger::codec::decode(&good.confidential, 16_384).unwrap();
+    let secret: IdentificationSecret = codec::decode(&good.confidential, 16_384).unwrap();
     let stolen = day.world.identification_with(1, 1, voter(1, 26), 1, secret.attestation.clone());
     day.expect("with another voter's attestation", stolen, &refused(152));
     day.expect("with its own, after a later number of the device", good, &flagged(&[12]));

@@ -1,19 +1,12 @@
 //! A node verifies a proof before it promises it, and identifications do not wait for that.
 
-use std::path::Path;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
-
-use tamga_ledger::submission::LARGE_SUBMISSION_BYTES_MAX;
-use tamga_node::core::Answer;
-use tamga_platform::blocking::{BlockingExecutor, BoxFuture, Inline};
-use tamga_platform::disk::Disk as _;
-use tamga_platform::sim_disk::SimDisk;
-use tokio::sync::Notify;
-use tokio::time::sleep;
-
 use super::evening::{EVENING, start_lone};
 use super::*;
+use crate::prelude::*;
+use std::sync::atomic::AtomicI64;
+use tamga_ledger::submission::LARGE_SUBMISSION_BYTES_MAX;
+use tamga_platform::blocking::BoxFuture;
+use tokio::sync::Notify;
 
 /// Returns the code of a refusal, or of an answer that asks the caller to return.
 async fn submit_for_code(alone: &Alone, record: &Bytes) -> String {
@@ -137,7 +130,7 @@ async fn an_invalid_proof_does_not_harm_a_valid_one_in_the_same_batch() {
 async fn a_station_that_disconnects_during_verification_still_has_to_wait_after_an_invalid_proof() {
     let (alone, blocking) = start_with_slow_verification().await;
     let submitting = alone.core.submit(EVENING.invalid_proof.clone(), None);
-    assert!(tokio::time::timeout(Duration::from_secs(1), submitting).await.is_err());
+    assert!(timeout(Duration::from_secs(1), submitting).await.is_err());
     blocking.released.notify_one();
     sleep(Duration::from_secs(1)).await;
     assert_eq!(submit_for_code(&alone, &EVENING.proofs[0]).await, "busy");

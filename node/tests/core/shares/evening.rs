@@ -1,38 +1,24 @@
 //! A version 4 election whose stations 1 and 2 have filed protocols, with proofs that exceed the ordinary size limit.
 
-use std::path::Path;
-use std::sync::{Arc, LazyLock};
-
-use bytes::Bytes;
-use tamga_ledger::codec;
-use tamga_ledger::commitment::{self, Blinding, BlindingPurpose, Counts, commit};
-use tamga_ledger::definition::part_digest;
-use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::hidden::{self, CellOpening, ProvenRecord};
-use tamga_ledger::judge::NewLeaf;
-use tamga_ledger::kinds::{
-    Body as _, Candidate, Cell, Constituency, Counters, DefinitionPart, Election, HolderClass, KeyRegistration, Kind,
-    Phase, Protocol, Setup, Stage, UnitSetup,
-};
-use tamga_ledger::note::{CosignerKey, KeyName};
-use tamga_ledger::record::Scope;
-use tamga_ledger::state::State;
-use tamga_ledger::store::Confidential;
-use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
-use tamga_ledger::tree::LeafIndex;
-use tamga_node::testing::{Alone, AloneSetup, alone_deps, alone_tuning};
-use tamga_platform::blocking::{BlockingExecutor, Inline};
-use tamga_platform::clock::ManualClock;
-use tamga_platform::entropy::SeededEntropy;
-use tamga_platform::sim_disk::SimDisk;
-use tamga_test_election::founding::cosigner_name;
-use tamga_test_election::remote::{holder_key, proposal};
-use tamga_test_election::version_2::CLOSES_MS;
-use tamga_test_election::version_4::{Plan4, members};
-use tamga_test_election::{self as kit, World, counted, unit};
-
 use super::submit_accepted;
 use crate::cluster::world_secrets;
+use crate::prelude::*;
+use std::sync::LazyLock;
+use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts, commit};
+use tamga_ledger::definition::part_digest;
+use tamga_ledger::hidden::{CellOpening, ProvenRecord};
+use tamga_ledger::judge::NewLeaf;
+use tamga_ledger::kinds::{
+    Candidate, Cell, Constituency, Counters, DefinitionPart, Election, HolderClass, KeyRegistration, Protocol, Setup,
+    UnitSetup,
+};
+use tamga_ledger::state::State;
+use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
+use tamga_ledger::{codec, commitment, hidden};
+use tamga_test_election::counted;
+use tamga_test_election::founding::cosigner_name;
+use tamga_test_election::remote::{holder_key, proposal};
+use tamga_test_election::version_4::{Plan4, members};
 
 /// The constituencies of each station's remote ballots. With 64 positions each, they fill one CellProof.
 const REMOTE: std::ops::RangeInclusive<u32> = 2..=13;

@@ -6,16 +6,8 @@ mod serving;
 mod storage;
 mod turned_away;
 
-use std::time::Duration;
-
-use bytes::Bytes;
+use crate::prelude::*;
 use tamga_ledger::kinds::ConfidentialClass;
-use tamga_ledger::store::Confidential;
-use tamga_ledger::submission::Submission;
-use tamga_node::core::Core;
-use tamga_node::testing::Alone;
-
-use crate::cluster::id_of;
 
 const WAIT: Duration = Duration::from_secs(30);
 

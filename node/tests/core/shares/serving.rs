@@ -1,34 +1,23 @@
 //! Only its holder can read a ciphertext from a node.
 
-use std::sync::Arc;
-
-use axum::Router;
-use axum::body::{Body, to_bytes};
+use super::evening::{EVENING, publish, start_lone, start_lone_sealed};
+use super::*;
+use crate::prelude::*;
 use ed25519_dalek::SigningKey;
 use http::Request;
 use tamga_ledger::codec;
-use tamga_ledger::ids::{ElectionId, RecordId};
-use tamga_ledger::kinds::Stage;
+use tamga_ledger::ids::ElectionId;
 use tamga_ledger::share_request::sign_share_request;
 use tamga_ledger::sign::{Domain, SignedMessage};
-use tamga_node::config::Limits;
-use tamga_node::listeners::Stopper;
 use tamga_node::proto::reading_client::ReadingClient;
 use tamga_node::proto::shares_client::SharesClient;
 use tamga_node::proto::submission_client::SubmissionClient;
 use tamga_node::proto::{GetSharesRequest, StreamEntriesRequest, SubmitRequest, submit_reply};
-use tamga_node::public::{self, Site};
-use tamga_platform::blocking::Inline;
-use tamga_platform::clock::ManualClock;
-use tamga_platform::sim_disk::SimDisk;
+use tamga_node::public;
+use tamga_node::public::Site;
 use tamga_test_election::remote::holder_key;
-use tamga_test_election::version_2::CLOSES_MS;
 use tamga_test_election::{member_key, record_key};
 use tonic::Code;
-use tower::ServiceExt as _;
-
-use super::evening::{EVENING, publish, start_lone, start_lone_sealed};
-use super::*;
 
 fn serve(alone: &Alone) -> (Router, Stopper) {
     let (stopper, stop) = Stopper::new();

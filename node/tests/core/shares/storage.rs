@@ -1,27 +1,14 @@
 //! Shares survive crashes, reach every node, and can be erased.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-
-use tamga_ledger::kinds::{Phase, Stage};
-use tamga_ledger::store::fsck;
-use tamga_ledger::store::repair::Proofs as _;
-use tamga_node::core::Answer;
-use tamga_node::erase::{EraseError, erase, erase_shares};
-use tamga_node::proto::EntriesPart;
-use tamga_node::testing::TestElection;
-use tamga_platform::blocking::Inline;
-use tamga_platform::clock::ManualClock;
-use tamga_platform::disk::OsDisk;
-use tamga_platform::sim_disk::{Plan, SimDisk};
-use tamga_test_election::version_2::CLOSES_MS;
-use tamga_test_election::{EMBARGO_MS, NOON_MS, unit};
-
 use super::evening::{EVENING, history, last_record, lone_setup, mirror, start_lone, start_lone_sealed};
 use super::*;
 use crate::catchup::{Shape, shaped};
-use crate::cluster::{Cluster, eventually};
 use crate::crash_points::block_on;
+use crate::prelude::*;
+use tamga_ledger::store::fsck;
+use tamga_ledger::store::repair::Proofs as _;
+use tamga_node::erase::{EraseError, erase, erase_shares};
+use tamga_test_election::{EMBARGO_MS, NOON_MS};
 
 #[test]
 fn a_promised_proof_keeps_its_shares_through_any_crash() {
@@ -104,7 +91,7 @@ async fn submit_until_accepted(cluster: &Cluster, node: u32, record: &Bytes) {
         {
             return assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
         }
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        sleep(Duration::from_millis(100)).await;
     }
     panic!("no verdict");
 }

@@ -1,22 +1,11 @@
 //! A node keeps out records that rules version 4 would accept, but that would harm the election.
 
-use super::evening::close_last_station;
-use std::sync::Arc;
-
-use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct, Stage};
-use tamga_ledger::record::Scope;
-use tamga_node::core::Answer;
-use tamga_node::testing::AloneSetup;
-use tamga_platform::blocking::Inline;
-use tamga_platform::clock::ManualClock;
-use tamga_platform::sim_disk::SimDisk;
+use super::evening::{EVENING, close_last_station, last_record, lone_setup, start_on_clock};
+use super::*;
+use crate::prelude::*;
+use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct};
 use tamga_test_election::counted::opening;
 use tamga_test_election::version_4::{Plan4, legal_act};
-use tamga_test_election::{self as kit, World, unit};
-
-use super::evening::{EVENING, last_record, lone_setup, start_on_clock};
-use super::*;
 
 /// Submits the last record of `world`, which the rules accepted there, and returns the code that turns it away.
 async fn submit_turned_away(alone: &Alone, world: &World) -> String {

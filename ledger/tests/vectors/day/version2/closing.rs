@@ -3,12 +3,7 @@
 use super::voting::identify;
 use super::{CLOSES_MS, act, counters, report};
 use crate::day::counting::{cells, hand_protocol, opening};
-use crate::day::{Day, Due, clean, refused, with_details};
-use crate::kit::*;
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{Scope, UnitId};
+use crate::prelude::*;
 
 /// The extended closing time of stations 2 and 3. Station 4 closes last, at `LAST_MS`.
 const LONGER_MS: u64 = CLOSES_MS + 50_000;

@@ -3,12 +3,7 @@
 use super::{act, statement};
 use crate::day::counting::{correct, hand_protocol, opening};
 use crate::day::founding::seal;
-use crate::day::{Day, Due, clean, flagged, refused, with_details};
-use crate::kit::*;
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
 use tamga_test_election::bodies::custody_event;
 
 const NONE: [u64; 5] = [0; 5];

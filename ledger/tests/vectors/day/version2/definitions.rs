@@ -1,15 +1,8 @@
 //! Small ledgers that end with a definition part, and a version 1 ledger that does not know the new record formats.
 
 use super::{CLOSES_MS, statement};
-use crate::day::{Day, Due, clean, refused};
-use crate::kit::*;
-use serde_json::{Value, json};
-use tamga_ledger::codec;
+use crate::prelude::*;
 use tamga_ledger::definition::part_digest;
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::submission::Submission;
 
 pub fn ledgers() -> Value {
     let one_seat = constituencies(1);

@@ -1,12 +1,7 @@
 //! Vectors for the definition, keys, statements and releases.
 
 use super::{PLACES, statement};
-use crate::day::{Day, Due, clean, refused};
-use crate::kit::*;
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
 
 pub fn run(day: &mut Day, parts: &[DefinitionPart]) {
     let commission = record_key(1);

@@ -2,12 +2,8 @@
 
 use super::{PLACES, election_2, parts_with};
 use crate::day::founding::seal;
-use crate::day::{Day, clean, refused, with_details};
-use crate::kit::*;
-use ed25519_dalek::SigningKey;
-use tamga_ledger::ids::{Digest, Maybe, RollLeaf};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
+use tamga_ledger::ids::RollLeaf;
 
 /// The maximum number of voters who may be on the rolls of two or more stations.
 const SEVERAL: u32 = 65_536;

@@ -6,12 +6,7 @@
 use super::{CLOSES_MS, OPENS_MS, act, election_2, parts_with, report};
 use crate::day::counting::{hand_protocol, opening};
 use crate::day::founding::seal;
-use crate::day::{Day, Due, clean, flagged, refused, with_details};
-use crate::kit::*;
-use tamga_ledger::codec;
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
 
 /// The counts (candidates, "against all", invalid) at each constituency's station and at the remote station.
 const COUNTS: [([u64; 5], [u64; 5]); 9] = [

@@ -25,11 +25,8 @@ mod voting;
 
 pub use definitions::ledgers;
 
-use super::Day;
-use crate::kit::*;
+use crate::prelude::*;
 use tamga_ledger::definition::part_digest;
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::*;
 use tamga_test_election::bodies::balanced_counters as counters;
 
 pub const OPENS_MS: u64 = NOON_MS + 100_000;
@@ -77,7 +74,7 @@ impl Day {
 
     /// Checks that a leaf has the expected time.
     fn is_at(&mut self, leaf: u64, due_ms: u64) {
-        let time_ms = tamga_ledger::entry::Entry::from_bytes(&self.world.leaves[leaf as usize].entry).unwrap().time_ms;
+        let time_ms = Entry::from_bytes(&self.world.leaves[leaf as usize].entry).unwrap().time_ms;
         if time_ms != due_ms {
             self.surprises.push(format!("leaf {leaf} is at {time_ms}, and not at {due_ms}"));
         }

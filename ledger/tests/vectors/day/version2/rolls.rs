@@ -2,11 +2,7 @@
 
 use super::report;
 use crate::day::founding::seal;
-use crate::day::{Day, Due, clean, refused, with_details};
-use crate::kit::*;
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
 
 /// The number of voters on each roll, not counting those who also belong to other stations.
 pub const VOTERS: u32 = 8;

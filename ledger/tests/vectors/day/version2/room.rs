@@ -1,13 +1,7 @@
 //! Per-author limits, which take too many records to keep in a file. This ledger is generated in each run.
 
 use super::{PLACES, election_with, parts_with};
-use crate::day::{Day, clean, refused};
-use crate::kit::*;
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_test_election::bodies::case_step;
-use tamga_test_election::bodies::countersign;
+use crate::prelude::*;
 
 pub fn run(rules: u32) -> Day {
     let parts = parts_with(&PLACES);

@@ -3,11 +3,7 @@
 use super::rolls::VOTERS;
 use super::{OPENS_MS, report, statement};
 use crate::day::counting::cells;
-use crate::day::{Day, Due, clean, flagged, refused, with_details};
-use crate::kit::*;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_test_election::bodies::countersign;
+use crate::prelude::*;
 
 pub fn run(day: &mut Day) {
     open(day);
@@ -72,7 +68,7 @@ fn several(day: &mut Day) {
 /// Returns the last counter that this station's device reported.
 fn last_counter(day: &Day, station: u32) -> u64 {
     let records = day.world.leaves.iter().rev().filter(|leaf| leaf.kind == Kind::Identification);
-    let by_device = |record: &tamga_ledger::record::Record| record.signers == [id(&device_key(station))];
+    let by_device = |record: &Record| record.signers == [id(&device_key(station))];
     let last = records.map(|leaf| signed(leaf).parse().unwrap()).find(by_device).unwrap();
     Identification::from_bytes(&last.body).unwrap().device_counter
 }

@@ -1,12 +1,8 @@
 //! The paper audit, and the replacement of a station's keys.
 
-use super::super::{Day, clean, refused, with_details};
 use super::QUORUM;
-use crate::kit::version_4::{members, replacement};
-use crate::kit::*;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::kit::version_4::replacement;
+use crate::prelude::*;
 
 const HOUR_MS: u64 = 3_600_000;
 

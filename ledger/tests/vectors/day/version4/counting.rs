@@ -1,16 +1,10 @@
 //! Protocols, capacities, cell proofs and complaints about shares.
 
-use super::super::{Day, Due, clean, flagged, refused, with_details};
 use super::CELLS;
 use super::founding::territorial_key;
-use crate::kit::remote::{Hidden, holder_key};
-use crate::kit::version_4::{legal_act, members, protocol_4, transcribed};
-use crate::kit::*;
+use crate::kit::version_4::transcribed;
+use crate::prelude::*;
 use tamga_ledger::hidden::{ProvenRecord, forge};
-use tamga_ledger::ids::{Maybe, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_ledger::submission::Submission;
 use tamga_ledger::summary::compute_territorial_table;
 
 impl Day {

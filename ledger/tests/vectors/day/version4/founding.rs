@@ -1,16 +1,9 @@
 //! From the genesis record to the Roll seal.
 
-use super::super::{Day, clean, refused};
 use crate::kit::audited::publish;
-use crate::kit::remote::{holder, holder_key, proposal};
-use crate::kit::version_4::Plan4;
-use crate::kit::*;
-use ed25519_dalek::SigningKey;
-use tamga_ledger::definition::{CarriedKey, CarriedKeys, Territory};
-use tamga_ledger::history::History;
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::kit::remote::holder;
+use crate::prelude::*;
+use tamga_ledger::definition::{CarriedKey, CarriedKeys};
 
 pub(super) const DAY_MS: u64 = 86_400_000;
 

@@ -17,16 +17,8 @@ pub(super) mod founding;
 mod releasing;
 mod voting;
 
-use super::{Day, Due};
-use crate::kit::remote::{Hidden, holder_key};
-use crate::kit::{World, record_key, signed};
-use ed25519_dalek::SigningKey;
+use crate::prelude::*;
 use std::ops::RangeInclusive;
-use tamga_ledger::ids::Maybe;
-use tamga_ledger::kinds::{Body, Stage, VotingSeal};
-use tamga_ledger::record::Scope;
-use tamga_ledger::submission::Submission;
-use tamga_ledger::tally::results_digest;
 use tamga_ledger::tree::TwinFrontier;
 
 /// The remote stations that open.
@@ -56,7 +48,7 @@ impl Day {
             if index >= self.what.len() {
                 self.what.push(what.to_owned());
                 self.submissions.push(Submission { signed: signed(leaf), confidential: leaf.confidential.clone() });
-                self.times.push(tamga_ledger::entry::Entry::from_bytes(&leaf.entry).unwrap().time_ms);
+                self.times.push(Entry::from_bytes(&leaf.entry).unwrap().time_ms);
                 self.heads.push(frontier.head());
             }
         }

@@ -1,16 +1,9 @@
 //! Both releases of a total, and the last two seals.
 
-use super::super::{Day, clean, flagged, refused, with_details};
 use super::founding::{DAY_MS, replace_holder_key};
 use super::{CELLS, auditing};
-use crate::kit::remote::{holder_key, proposal};
 use crate::kit::version_2::CLOSES_MS;
-use crate::kit::version_4::{legal_act, protocol_4};
-use crate::kit::*;
-use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
-use tamga_test_election::bodies::case_step;
+use crate::prelude::*;
 
 pub(super) fn run(day: &mut Day) {
     first_release(day);

@@ -1,13 +1,8 @@
 //! From the opening of the units to the Voting seal.
 
-use super::super::{Day, clean, flagged, refused, with_details};
 use super::{CELLS, QUORUM, REMOTE_STATIONS};
 use crate::kit::version_2::CLOSES_MS;
-use crate::kit::version_4::{members, protocol_4};
-use crate::kit::*;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{Scope, UnitId};
+use crate::prelude::*;
 
 const GRACE_END_MS: u64 = CLOSES_MS + 7_200_000;
 

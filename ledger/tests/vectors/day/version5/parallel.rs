@@ -1,14 +1,9 @@
 //! A parallel count of four stations, each of which may have 30 ballots.
 
-use super::super::{Day, Due, clean, refused, with_details};
 use super::QUORUM;
 use crate::kit::parallel::{SEED, lines_for, plan_with_sample};
-use crate::kit::version_4::legal_act;
-use crate::kit::*;
-use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{ActEffect, Body, Countersign, Issuer, Kind};
+use crate::prelude::*;
 use tamga_ledger::parallel::{reveal_sample, withdrawn_copy};
-use tamga_ledger::record::Scope;
 
 const TRUE: [u64; 5] = [24, 3, 1, 0, 0];
 const SWAPPED: [u64; 5] = [3, 24, 1, 0, 0];

@@ -4,19 +4,13 @@
 //! 8 are remote, and the commission has to close the last of them.
 
 use super::super::version4::founding::{first_round, territorial_key};
-use super::super::{Day, clean, flagged, refused, with_details};
 use super::QUORUM;
-use crate::kit::remote::{Hidden, holder_key};
-use crate::kit::version_4::{Plan4, legal_act, members, protocol_4, replacement};
-use crate::kit::*;
+use crate::kit::version_4::replacement;
+use crate::prelude::*;
 use std::ops::RangeInclusive;
-use tamga_ledger::definition::{StationLimits, Territory};
-use tamga_ledger::ids::{Digest, Maybe, Nonce, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use tamga_ledger::definition::StationLimits;
 use tamga_ledger::summary::compute_territorial_table;
-use tamga_test_election::bodies::cluster_epoch;
-use tamga_test_election::bodies::custody_event;
+use tamga_test_election::bodies::{cluster_epoch, custody_event};
 
 const ALL: Scope = Scope::Election;
 const HOUR_MS: u64 = 3_600_000;

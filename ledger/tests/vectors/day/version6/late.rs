@@ -1,11 +1,7 @@
 //! Admissions that reach the ledger after the Voting seal.
 
-use super::super::{Day, Due, clean, flagged, refused};
 use crate::kit::late::{closing_report, plan};
-use crate::kit::version_4::{legal_act, protocol_4};
-use crate::kit::{VOTERS_A_STATION, World, member_key, unit, voter};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
 
 impl Day {
     /// Builds the ledger of late admissions.

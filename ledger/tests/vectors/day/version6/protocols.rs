@@ -1,15 +1,10 @@
 //! A ledger of protocols. Constituency 1 has stations 1 and 2 and remote votes, and gives five seats to lists.
 //! Constituency 2 has stations 3 to 5, and one seat. Each station has 100 voters, except station 5, which has 20.
 
-use super::super::{Day, Due, clean, flagged, refused, with_details};
 use super::{FILE, FIRST, elect};
 use crate::kit::protocols::ProtocolsPlan;
-use crate::kit::version_4::legal_act;
-use crate::kit::{EMBARGO_MS, NOON_MS, key, record_key, title, unit};
-use tamga_ledger::definition::{BallotNumbers, CountingRule, LinkedLedger};
-use tamga_ledger::ids::{Maybe, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{Record, Scope};
+use crate::prelude::*;
+use tamga_ledger::definition::{BallotNumbers, LinkedLedger};
 
 const COUNTS: [u64; 5] = [50, 30, 4, 0, 2];
 const SECOND: Scope = Scope::Constituency(2);

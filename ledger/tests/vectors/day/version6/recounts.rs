@@ -1,12 +1,8 @@
 //! Ordered recounts and a mobile box. Station 1 has 20 voters in its room and one at home, and station 2 has 30.
 
-use super::super::{Day, Due, clean, flagged, refused};
-use crate::kit::mobile_box::{self, BOX, box_members, opening_report};
-use crate::kit::version_4::{legal_act, members, protocol_4, transcribed};
-use crate::kit::{World, counted, record_key, unit};
-use tamga_ledger::ids::{Maybe, RecordId};
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::{Record, Scope};
+use crate::kit::mobile_box::{BOX, box_members, opening_report};
+use crate::kit::version_4::transcribed;
+use crate::prelude::*;
 
 const FIRST: [u64; 5] = [20, 0, 10, 0, 0];
 const RECOUNTED: [u64; 5] = [10, 0, 20, 0, 0];

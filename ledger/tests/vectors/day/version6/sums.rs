@@ -1,13 +1,7 @@
 //! Further sums of constituency 1's hidden cells, and a summary table with its remote total.
 
 use super::super::version5::QUORUM;
-use super::super::{Day, Due, clean, flagged, refused};
-use crate::kit::remote::{Hidden, holder_key, proposal};
-use crate::kit::version_4::{Plan4, legal_act, protocol_4};
-use crate::kit::{EMBARGO_MS, World, unit};
-use tamga_ledger::ids::Maybe;
-use tamga_ledger::kinds::*;
-use tamga_ledger::record::Scope;
+use crate::prelude::*;
 
 const FIRST: Scope = Scope::Constituency(1);
 /// Each station, with the home station and the numbers of the voters that it serves.

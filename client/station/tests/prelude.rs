@@ -1,0 +1,30 @@
+//! The fixtures and types that many of the station's tests use.
+
+pub(crate) use crate::common::pages::{field_value, serve, serve_shared, signatures};
+pub(crate) use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, ROLL, World, genesis_plan, key, unit};
+pub(crate) use crate::node::NodeBehaviour;
+pub(crate) use crate::station::town::{OWN, Town, ask, local_registry, report};
+pub(crate) use crate::station::version_4::{COUNTERS, SIGNED, irregular, set_time, state, vote, world};
+pub(crate) use std::path::Path;
+pub(crate) use std::sync::Arc;
+pub(crate) use std::sync::atomic::Ordering;
+pub(crate) use std::time::Duration;
+pub(crate) use tamga_client::author::{Grant, open_phase, phase};
+pub(crate) use tamga_client::registry::{FileRegistry, Registry, RegistryError};
+pub(crate) use tamga_client::station::connection::{RegistryClient, RegistryServer, TlsIdentity};
+pub(crate) use tamga_client::station::{AttestationRequest, Attestor as _, Desk, ReportOutcome, StationCard};
+pub(crate) use tamga_ledger::courier::CourierFile;
+pub(crate) use tamga_ledger::definition::{LegalChoices, StationLimits};
+pub(crate) use tamga_ledger::entry::Entry;
+pub(crate) use tamga_ledger::kinds::{Basis, HolderClass, Phase, StationPhase};
+pub(crate) use tamga_ledger::record::Scope;
+pub(crate) use tamga_ledger::sign::public_key;
+pub(crate) use tamga_ledger::submission::Submission;
+pub(crate) use tamga_ledger::verdict::{FlagCode, Verdict};
+pub(crate) use tamga_platform::clock::ManualClock;
+pub(crate) use tamga_platform::disk::{Disk as _, OsDisk};
+pub(crate) use tamga_platform::entropy::OsEntropy;
+pub(crate) use tamga_station::DeskAnswer;
+pub(crate) use tamga_test_support::pages::snapshot_element;
+pub(crate) use tamga_test_support::snapshot;
+pub(crate) use tempfile::TempDir;

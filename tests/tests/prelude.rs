@@ -1,0 +1,52 @@
+//! The fixtures and types that many of the stories use.
+
+pub(crate) use axum::Router;
+pub(crate) use axum::http::StatusCode;
+pub(crate) use base64::engine::general_purpose::STANDARD as BASE64;
+pub(crate) use futures::future::join_all;
+pub(crate) use serde_json::{Value, json};
+pub(crate) use std::collections::{BTreeMap, BTreeSet};
+pub(crate) use std::net::SocketAddr;
+pub(crate) use std::path::{Path, PathBuf};
+pub(crate) use std::sync::{Arc, Mutex};
+pub(crate) use std::time::Duration;
+pub(crate) use tamga_client::author::node_rotate_keys;
+pub(crate) use tamga_client::device::{DeviceClient, DeviceOptions};
+pub(crate) use tamga_ledger::codec;
+pub(crate) use tamga_ledger::court::CourtBundle;
+pub(crate) use tamga_ledger::ids::{Digest, RecordId};
+pub(crate) use tamga_ledger::kinds::{ActEffect, Governance, Issuer, NodeKeys, RotationReason};
+pub(crate) use tamga_ledger::note::VerifierKey;
+pub(crate) use tamga_ledger::promise::Judgement;
+pub(crate) use tamga_ledger::record::Scope;
+pub(crate) use tamga_ledger::sign::public_key;
+pub(crate) use tamga_ledger::submission::Submission;
+pub(crate) use tamga_ledger::verdict::{Refusal, Verdict};
+pub(crate) use tamga_node::config::{Config, CoreTuning};
+pub(crate) use tamga_node::provision::{GeneratedNode, generate_node};
+pub(crate) use tamga_pictures::samples::jpeg;
+pub(crate) use tamga_platform::clock::{Clock as _, SystemClock};
+pub(crate) use tamga_platform::disk::OsDisk;
+pub(crate) use tamga_platform::entropy::OsEntropy;
+pub(crate) use tamga_platform::port::ReservedPort;
+pub(crate) use tamga_test_election::tools;
+pub(crate) use tamga_test_election::version_4::legal_act;
+pub(crate) use tamga_test_support::pages::PageClient;
+pub(crate) use tamga_tests::aftermath::check_crowd;
+pub(crate) use tamga_tests::copy::Copy;
+pub(crate) use tamga_tests::desk::{Desk, Person};
+pub(crate) use tamga_tests::faults::crowd::Crowd;
+pub(crate) use tamga_tests::faults::ground::FaultyGround;
+pub(crate) use tamga_tests::files::{flip_middle, walk};
+pub(crate) use tamga_tests::http::{Answer, found, get, wait_for};
+pub(crate) use tamga_tests::load::Load;
+pub(crate) use tamga_tests::page::{Reader, Step};
+pub(crate) use tamga_tests::program::{
+    Process, Program, ProgramOutput, play_in_browser, repository_path, run, tamga, tamga_node,
+};
+pub(crate) use tamga_tests::rehearsal::judged;
+pub(crate) use tamga_tests::wait::{GENEROUS, until};
+pub(crate) use tamga_tests::{Plan, Rehearsal, Voter, World, day, http};
+pub(crate) use tokio::net::TcpStream;
+pub(crate) use tokio::process::Command;
+pub(crate) use tokio::time::timeout;
