@@ -3,6 +3,7 @@
 //! It submits identifications with two signatures each over loopback TCP. The first run is an open loop at 200 per
 //! second, with latency measured from the call. The second is a closed loop at full speed.
 
+#![recursion_limit = "256"]
 #![allow(clippy::unwrap_used, unreachable_pub, dead_code, reason = "a measurement that shares the tests' cluster")]
 
 #[path = "../tests/core/cluster.rs"]

@@ -10,6 +10,7 @@
 //! Memory is measured in a separate process, because this one has also held the builder's state and the allocator keeps
 //! much of what was freed. The last start uses the state that was saved before the node was used, as after a crash.
 
+#![recursion_limit = "256"]
 #![allow(clippy::unwrap_used, unreachable_pub, dead_code, reason = "a measurement that shares the tests' cluster")]
 
 #[path = "../tests/core/cluster.rs"]

@@ -125,7 +125,7 @@ async fn each_kind_of_corruption_is_repaired_from_the_running_nodes() {
         let what = damage.what;
         rehearsal.agreed(rehearsal.ids()).await;
         rehearsal.node_mut(VICTIM).kill().await;
-        change_file(&rehearsal.data(VICTIM).join(damage.file), damage.harm);
+        change_file(rehearsal.data(VICTIM).join(damage.file), damage.harm);
         if damage.refused {
             let log = refuses_to_start(&mut rehearsal, VICTIM).await;
             assert!(log.contains(damage.says) && log.contains("tamga-node repair --config"), "{what}: {log}");
@@ -235,8 +235,8 @@ async fn repair_and_run_agree_on_folders_that_need_a_new_id() {
     copy_folder(&data, &intact);
     type Loss = (&'static str, fn(&Path));
     let losses: [Loss; 5] = [
-        ("birth is damaged", |data| change_file(&data.join("birth"), |bytes| flip_middle(bytes))),
-        ("cosigning is damaged", |data| change_file(&data.join("cosigning"), |bytes| bytes.fill(1))),
+        ("birth is damaged", |data| change_file(data.join("birth"), |bytes| flip_middle(bytes))),
+        ("cosigning is damaged", |data| change_file(data.join("cosigning"), |bytes| bytes.fill(1))),
         ("catchup is damaged", |data| std::fs::write(data.join("catchup"), "torn").unwrap()),
         ("ledger has lost entries", |data| std::fs::remove_dir_all(data.join("ledger")).unwrap()),
         ("Raft log is gone", |data| std::fs::remove_dir_all(data.join("raft")).unwrap()),

@@ -14,7 +14,6 @@ use tamga_ledger::entry::{Entry, Payload, Stub};
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{Scope, SignedRecord};
-use tamga_ledger::state::State;
 use tamga_ledger::submission::{Submission, authenticate};
 use tamga_ledger::tally::{results_digest, tally};
 use tamga_ledger::trust::Trust;
@@ -23,7 +22,7 @@ use tamga_ledger::{codec, definition::part_digest, ids::Digest, ids::Maybe};
 use tamga_test_election::counted::{cells, hand_protocol, opening};
 use tamga_test_election::version_4::legal_act;
 use tamga_test_election::version_4::protocol_4;
-use tamga_test_election::{self as kit, EMBARGO_MS, NOON_MS, World, record_key, unit, version_2::CLOSES_MS};
+use tamga_test_election::{self as kit, EMBARGO_MS, World, record_key, unit, version_2::CLOSES_MS};
 
 /// A way in which one record can be falsified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
