@@ -240,9 +240,7 @@ fn exports_name_no_winner_during_a_recount() {
     let genesis = world.scribe.election().to_string();
     let asked = ["results", copy, "--genesis", &genesis, "--constituency", "1"];
     let printed = program().args(asked).run_blocking().out;
-    assert!(
-        printed.contains("a recount is under way in 1/1, so no winners can be named yet") && !printed.contains("* "),
-        "{printed}"
-    );
+    assert!(printed.contains("No winner can be named while a recount is under way"), "{printed}");
+    assert!(printed.contains("Awaiting a recount: 1/1") && !printed.contains("* "), "{printed}");
     assert!(printed.contains("shares are of the valid votes counted by hand, including against all: 6"), "{printed}");
 }

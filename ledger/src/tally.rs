@@ -8,7 +8,7 @@
 //! | `groups` | groups of stations, which keep their parts of every sum |
 //! | `filings` | the counts of each basis, and the numbers of protocols |
 //! | `revision` | [`Revision`]: the numbered revisions of the method, and the digest of an outcome |
-//! | `sealed` | which result of each constituency the Results seal covers |
+//! | `sealed` | which result of each constituency the Results seal or a declaration covers |
 //! | `seats` | [`seats`]: who is elected, applying the gender quota and the drawing of lots |
 //! | `majority` | [`MajorityContest`]: who wins an absolute majority or advances to a second round |
 //! | `standing` | the effect of the acts in force on a constituency's result |

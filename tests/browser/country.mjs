@@ -397,10 +397,10 @@ await signWithHttp(university, "/cases/new", { category: "2", place: "5001", tex
 await signAct("elect", { candidate0: "1-1" }, CANDIDATES[0]);
 await signAct("lot", { candidate0: "1-3", candidate1: "1-2" }, `${CANDIDATES[2]}, ${CANDIDATES[1]}`, { isFlagged: true });
 await signAct("succeed", { candidate0: "1-1", candidate1: "1-2" }, `${CANDIDATES[0]} → ${CANDIDATES[1]}`, { isFlagged: true });
-await signAct("raise-capacity", { place: "5002-1", constituency: "1", ballots: "500", with: "university" }, "500 (Кыргызская Республика)", { cosigner: university });
+await signAct("raise-capacity", { place: "5002-1", constituency: "1", ballots: "500", with: "university" }, " 500</strong>", { cosigner: university });
 await signAct("extend", { place: "5003", until: `${tomorrow} 20:45` }, `${tomorrow} 20:45`);
 await signAct("recount", { place: "5002" }, "5002. Нура, клуб");
-await signAct("withdraw", { candidate0: "1-2" }, `: ${CANDIDATES[1]}</strong>`);
+await signAct("withdraw", { candidate0: "1-2" }, `(${CANDIDATES[1]})</strong>`);
 await signAct("strike", { candidate0: "1-1" }, "После акта");
 await fillAct(central, "suspend", "С-1", { "#act": "strike" });
 await review(central);

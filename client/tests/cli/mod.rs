@@ -297,7 +297,7 @@ fn commands_print_human_readable_output_by_default() {
     let genesis = ledger().world.scribe.election().to_string();
     let folder = ledger().folder.path().display().to_string();
     for (command, words) in [
-        ("results", "seats filled"),
+        ("results", "Elected: "),
         ("audit", "not the paper ballots"),
         ("checkpoint", "3 of 3"),
         ("anomalies", "This list accuses nobody"),

@@ -323,12 +323,7 @@ pub const fn class_word(class: Option<HolderClass>, language: Language) -> &'sta
 /// Returns the display name of a case's category.
 #[must_use]
 pub const fn case_category_word(category: u8, language: Language) -> &'static str {
-    match category {
-        1 => language.say("complaint"),
-        2 => language.say("incident"),
-        3 => language.say("disputed identification"),
-        _ => language.say("unknown category"),
-    }
+    tamga_labels::case_category(category, language)
 }
 
 /// Returns the display name of a case's state.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_labels::ballot::is_single_contest;
 use tamga_labels::causes;
-use tamga_labels::names::candidate_name;
+use tamga_labels::outcome::Winners;
 use tamga_labels::status::{ContestStatus, describe_contests};
 use tamga_ledger::assessment::ContestAssessment;
 use tamga_ledger::definition::Definition;
@@ -149,13 +149,7 @@ impl OpenContest<'_> {
             }
             _ => format!("{}.", causes::outcome(definition, self.status.outcome, language)),
         };
-        let contenders = constituency.candidates.iter().filter(|one| self.result.contenders.contains(&one.position));
-        let names = contenders.map(|one| candidate_name(one, language)).collect::<Vec<_>>().join(", ");
-        if !names.is_empty() {
-            let contenders = match self.status.outcome {
-                Outcome::Tied => say!(language, "Drawing lots: {names}", names),
-                _ => say!(language, "Still in contention: {names}", names),
-            };
+        if let Some(contenders) = Winners::from_certain(self.result).describe_contenders(constituency, language) {
             text = format!("{text} {contenders}.");
         }
         prefix_with_contest(definition, constituency.number, &text, language)

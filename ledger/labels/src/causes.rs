@@ -3,8 +3,12 @@
 //! The general sentences in `tamga_words::results` assume admitted voters, and stations that sign for themselves.
 
 use tamga_ledger::definition::Definition;
+use tamga_ledger::state::BlockReason;
 use tamga_ledger::tally::{CertainResult, Outcome, Reason, Remedy, Revision};
-use tamga_words::{Language, results};
+use tamga_words::{Language, results, say};
+
+use crate::ballot::is_single_contest;
+use crate::number;
 
 /// Describes an outcome.
 #[must_use]
@@ -41,6 +45,36 @@ pub fn remedy(definition: &Definition, remedy: Remedy, language: Language) -> &'
             language.say("The commission publishes a correction, or two organisations check the paper and confirm it.")
         }
         _ => results::remedy(remedy.slug(), language),
+    }
+}
+
+/// Says why a blocked hand protocol is not counted.
+#[must_use]
+pub fn block(definition: &Definition, reason: BlockReason, language: Language) -> String {
+    match reason {
+        BlockReason::AboveCapacity { constituency, ballots, capacity } => {
+            let text = say!(
+                language,
+                "This protocol is not counted: it has more ballots ({ballots}) than the voters admitted here allow \
+                 ({capacity}).",
+                ballots = number(ballots, language),
+                capacity = number(capacity, language)
+            );
+            match is_single_contest(definition) {
+                true => text,
+                false => format!("{text} {}: {constituency}.", language.say("Constituency")),
+            }
+        }
+        BlockReason::AboveCeiling { voters, ceiling } => say!(
+            language,
+            "This protocol is not counted: more voters were admitted here ({voters}) than the ceiling ({ceiling}).",
+            voters = number(voters, language),
+            ceiling = number(ceiling, language)
+        ),
+        BlockReason::ImposedKeys => language
+            .say("This protocol is not counted: its majority depends on keys that organisations gave the station.")
+            .to_owned(),
+        _ => language.say("This protocol is not counted: a hard control relation does not hold.").to_owned(),
     }
 }
 

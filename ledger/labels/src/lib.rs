@@ -4,11 +4,13 @@
 //! compile until it has a label. Only Tamga's own crates use this one: it is not part of the API.
 #![doc(hidden)]
 
+pub mod acts;
 pub mod assessment;
 pub mod ballot;
 pub mod causes;
 pub mod counting;
 pub mod names;
+pub mod outcome;
 pub mod paper;
 pub mod parallel;
 pub mod places;
@@ -227,6 +229,17 @@ pub const fn correction_reason(explanation: u32, language: Language) -> &'static
     }
 }
 
+/// Names the category of a case.
+#[must_use]
+pub const fn case_category(category: u8, language: Language) -> &'static str {
+    match category {
+        1 => language.say("complaint"),
+        2 => language.say("incident"),
+        3 => language.say("disputed identification"),
+        _ => language.say("unknown category"),
+    }
+}
+
 /// Names the state of a complaint or an incident.
 #[must_use]
 pub fn case_state(state: CaseState, language: Language) -> &'static str {
@@ -265,6 +278,22 @@ pub fn number(number: u64, language: Language) -> String {
         text.push(digit);
     }
     text
+}
+
+/// Joins the first `max` items. If there are more, appends their total number.
+pub fn abbreviate(items: impl IntoIterator<Item = impl ToString>, max: usize, separator: &str) -> String {
+    let mut items = items.into_iter();
+    let shown = items.by_ref().take(max).map(|item| item.to_string()).collect::<Vec<_>>().join(separator);
+    match items.count() {
+        0 => shown,
+        more => format!("{shown}{separator}… ({})", max + more),
+    }
+}
+
+/// Lists the first ten items. If there are more, appends their total number.
+#[must_use]
+pub fn abbreviate_list<T: ToString>(items: &[T]) -> String {
+    abbreviate(items.iter().map(T::to_string), 10, ", ")
 }
 
 /// Says that an election is not real. The practice election's site uses the same words as its other pages.

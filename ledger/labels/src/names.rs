@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Candidate, Station};
+use tamga_ledger::kinds::{Candidate, Constituency, Station};
 use tamga_ledger::record::UnitId;
 use tamga_words::Language;
 
@@ -16,6 +16,26 @@ use crate::places;
 #[must_use]
 pub fn candidate_name(candidate: &Candidate, language: Language) -> Cow<'_, str> {
     select_name(&candidate.name_ky, &candidate.name_ru, language)
+}
+
+/// Joins the names of the candidates at these ballot positions.
+#[must_use]
+pub fn join_candidates(known: &Constituency, positions: impl IntoIterator<Item = u32>, language: Language) -> String {
+    let name = |position| find_name(&known.candidates, position, language);
+    positions.into_iter().map(name).collect::<Vec<_>>().join(", ")
+}
+
+/// Names the candidate at a ballot position, or else the position: a draft or a rejected record can have any.
+#[must_use]
+pub fn name_position(definition: &Definition, constituency: u32, position: u32, language: Language) -> String {
+    find_name(definition.constituency(constituency).map_or(&[], |known| &known.candidates), position, language)
+}
+
+fn find_name(candidates: &[Candidate], position: u32, language: Language) -> String {
+    match candidates.iter().find(|one| one.position == position) {
+        Some(one) => candidate_name(one, language).into_owned(),
+        None => format!("{} {position}", language.say("position")),
+    }
 }
 
 /// Like [`candidate_name`], for a caller that has only the Kyrgyz and Russian spellings.

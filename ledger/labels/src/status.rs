@@ -3,6 +3,8 @@
 //! The site, the console, the printed sheet, the commands and the court's report render it, and judge nothing
 //! themselves. A result is only called sealed or declared if that very result was.
 
+use std::ops::Not;
+
 use serde::{Deserialize, Serialize};
 use tamga_ledger::assessment::{ContestAssessment, Standing};
 use tamga_ledger::definition::Definition;
@@ -95,6 +97,12 @@ pub struct ContestStatus {
     pub declaration: Option<ResultRecord>,
     /// The effect of the gender quota, if it decided a seat.
     pub quota: Option<QuotaEffect>,
+    /// Whether the declaration names the lists that have seats, but a seat has moved between them since.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub have_seats_changed: bool,
+    /// Whether the outcome rests on totals or bounds that rules versions 1 to 3 do not prove.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub is_unproven: bool,
 }
 
 /// Describes every contest. `contests` must have been assessed from `state` and `legal`.
@@ -105,10 +113,13 @@ pub fn describe_contests(state: &State, legal: &Legal, contests: &[ContestAssess
         let result = &contest.result;
         let number = constituency.number;
         let seal = state.seal(Stage::Results).map(|leaf| ResultRecord { leaf, is_current: sealed.contains(&number) });
-        let declaration = legal.declared.get(&number).map(|(leaf, positions)| ResultRecord {
-            leaf: *leaf,
-            is_current: result.winners().as_ref() == Some(positions),
-        });
+        let declared = legal.declared.get(&number);
+        let has_same_winners = declared.is_some_and(|(_, positions)| result.winners().as_ref() == Some(positions));
+        let have_seats_changed =
+            has_same_winners && declared.is_some_and(|(leaf, _)| state.have_seats_changed(*leaf, result));
+        let is_current = has_same_winners && !have_seats_changed;
+        let declaration = declared.map(|(leaf, _)| ResultRecord { leaf: *leaf, is_current });
+        let has_hidden_votes = result.remote_counts.iter().any(|votes| *votes > 0);
         let stage = match (seal, declaration) {
             _ if state.seal(Stage::Archive).is_some() => ContestStage::Archived,
             (_, Some(ResultRecord { is_current: true, .. })) => ContestStage::Declared,
@@ -126,6 +137,8 @@ pub fn describe_contests(state: &State, legal: &Legal, contests: &[ContestAssess
             seal,
             declaration,
             quota: find_quota_effect(state.definition(), legal, constituency, result),
+            have_seats_changed,
+            is_unproven: result.advisory && (has_hidden_votes || !result.bound.causes.is_empty()),
         }
     };
     state.definition().constituencies().iter().zip(contests).map(describe).collect()
@@ -135,6 +148,17 @@ pub fn describe_contests(state: &State, legal: &Legal, contests: &[ContestAssess
 #[must_use]
 pub fn earliest_stage(statuses: &[ContestStatus]) -> ContestStage {
     statuses.iter().map(|status| status.stage).min().unwrap_or(ContestStage::Counting)
+}
+
+/// Returns the heading of an election's result, with its stage. It only says "final" if every contest is final.
+#[must_use]
+pub fn result_heading(statuses: &[ContestStatus], language: Language) -> String {
+    if statuses.is_empty() {
+        return language.say("Result").to_owned();
+    }
+    let is_final = statuses.iter().all(ContestStatus::is_final);
+    let title = if is_final { language.say("Final result") } else { language.say("Result") };
+    format!("{title} ({})", earliest_stage(statuses).label(language))
 }
 
 /// Explains the stage of a whole election, like [`ContestStatus::describe_stage`]. Returns `None` without contests.
@@ -251,11 +275,11 @@ impl QuotaEffect {
 }
 
 impl ContestStatus {
-    /// Returns whether the outcome is decided, is not disputed, and was itself sealed or declared.
+    /// Returns whether the outcome is decided, proven and not disputed, and was itself sealed or declared.
     #[must_use]
     pub fn is_final(&self) -> bool {
         let is_stated = self.declaration.or(self.seal).is_some_and(|record| record.is_current);
-        is_stated && self.open_seats == 0 && self.standing == Standing::Settled
+        is_stated && self.open_seats == 0 && !self.is_unproven && self.standing == Standing::Settled
     }
 
     /// Explains the stage in full sentences, and cites the entries behind it.
@@ -269,6 +293,9 @@ impl ContestStatus {
             Some(ResultRecord { leaf, is_current: true }) => {
                 say!(language, "It was officially declared in entry {leaf}.", leaf)
             }
+            Some(ResultRecord { leaf, .. }) if self.have_seats_changed => {
+                say!(language, "The seats have changed since the official declaration in entry {leaf}.", leaf)
+            }
             Some(ResultRecord { leaf, is_current: false }) => {
                 say!(language, "The official declaration in entry {leaf} does not follow from these figures.", leaf)
             }
@@ -278,6 +305,15 @@ impl ContestStatus {
         let archive = (self.stage == ContestStage::Archived)
             .then(|| language.say("The ledger is archived, so the result can no longer change.").to_owned());
         [seal, Some(declaration), archive].into_iter().flatten().collect::<Vec<_>>().join(" ")
+    }
+
+    /// Explains the effect of the gender rule, and the stage. Among several contests, a preliminary stage is left to
+    /// the [`result_heading`].
+    #[must_use]
+    pub fn describe(&self, definition: &Definition, language: Language) -> Vec<String> {
+        let has_record = self.seal.or(self.declaration).is_some();
+        let stage = (has_record || definition.constituencies().len() == 1).then(|| self.describe_stage(language));
+        self.describe_reason(definition, language).into_iter().chain(stage).collect()
     }
 
     /// Explains why a candidate is elected ahead of one with more votes. A counting rule explains itself, in

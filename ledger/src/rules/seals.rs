@@ -120,7 +120,7 @@ impl VotingSeal {
     }
 }
 
-/// The facts that the last two stage seals fixed. A state that version 0.2 saved has none of them.
+/// The facts that the last two stage seals and the declarations fixed. A state that version 0.2 saved has none of them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct SealedFacts {
@@ -133,6 +133,9 @@ pub(crate) struct SealedFacts {
     /// A digest of each constituency's result at the Results seal. Version 0.4 did not keep them.
     #[n(2)]
     pub(crate) contests: Option<Vec<Digest>>,
+    /// The seats of the lists at each declaration under a counting rule, by the declaration's leaf.
+    #[n(3)]
+    pub(crate) declared_seats: Option<std::collections::BTreeMap<u64, Vec<u32>>>,
 }
 
 /// The maximum number of voters who may appear on more than one roll. Above this limit the Roll seal is rejected,

@@ -121,6 +121,9 @@ fn read(payload: &[u8], election: &ElectionId) -> Result<(Stamp, State), SavedEr
     if raw.state.lacks_archive_time() {
         return Err(SavedError::Head("from a version that did not keep the time of the Archive seal"));
     }
+    if raw.state.lacks_declared_seats() {
+        return Err(SavedError::Head("from a version that did not keep the seats of declared lists"));
+    }
     if raw.state.lacks_document_register() {
         return Err(SavedError::Head("from a version that did not keep the documents that records name"));
     }

@@ -1,12 +1,15 @@
-//! Remembers which result of each constituency the Results seal covers. No verdict depends on this.
+//! Remembers which result of each constituency the Results seal or a declaration covers. No verdict depends on this.
 //!
 //! The seal states one digest for the whole election. A recount in one constituency must not unseal the others, so
-//! the state keeps a digest of each result as it was at the seal.
+//! the state keeps a digest of each result as it was at the seal. A declaration of lists does not state their seats, so
+//! the state keeps those too.
 
-use super::{CertainResult, Revision, certain_results_by, outcome_digest, results_digest};
+use super::{CertainResult, Revision, certain_result_by, certain_results_by, outcome_digest, results_digest};
 use crate::codec;
 use crate::ids::Digest;
-use crate::state::State;
+use crate::kinds::{ActEffect, Constituency, Stage};
+use crate::record::Scope;
+use crate::state::{RecordedAct, State, in_force};
 use std::collections::BTreeSet;
 
 impl State {
@@ -40,9 +43,59 @@ impl State {
         // Rules versions 1 to 3, and a state that an earlier release saved, only have the digest of the whole.
         let is_unchanged =
             sealed.contests.is_none() && sealed.results.and_then(|stated| self.find_sealed_revision(stated)).is_some();
+        let redecided = if is_unchanged { self.find_redecided() } else { BTreeSet::new() };
         let digests: BTreeSet<&Digest> = sealed.contests.iter().flatten().collect();
-        let is_sealed = |result: &&CertainResult| is_unchanged || digests.contains(&digest_result(result));
+        let is_sealed = |result: &&CertainResult| {
+            (is_unchanged && !redecided.contains(&result.constituency)) || digests.contains(&digest_result(result))
+        };
         results.filter(is_sealed).map(|result| result.constituency).collect()
+    }
+
+    /// Returns the constituencies in which an act since the Results seal gives the same counts another meaning. Before
+    /// rules version 6, the seal's digest does not show that.
+    fn find_redecided(&self) -> BTreeSet<u32> {
+        let earlier = self.acts().partition_point(|act| Some(act.leaf) < self.seal(Stage::Results));
+        let then = self.legal_from(in_force(&self.acts()[..earlier], self.legal_time_ms(self.time_ms())));
+        let now = self.legal();
+        let differs = |number: &u32| {
+            then.without_seat(*number) != now.without_seat(*number)
+                || then.lots.get(number) != now.lots.get(number)
+                || then.annulled_constituencies.contains_key(number) != now.annulled_constituencies.contains_key(number)
+        };
+        self.definition().constituencies().iter().map(|one| one.number).filter(differs).collect()
+    }
+
+    /// Keeps the seats of the lists, if the entry that is being applied is an accepted declaration.
+    pub(crate) fn keep_declared_seats(&mut self) {
+        let leaf = self.size().get();
+        let act = self.acts().last().filter(|act| act.leaf == leaf);
+        let Some(constituency) = act.and_then(|act| self.find_declared_by_rule(act)) else { return };
+        let (.., seats) = certain_result_by(self, constituency, &self.legal(), Revision::for_ledger(self)).list_named();
+        self.sealed.get_or_insert_default().declared_seats.get_or_insert_default().insert(leaf, seats);
+    }
+
+    /// Returns the constituency whose winners `act` declares, if it has a counting rule.
+    fn find_declared_by_rule(&self, act: &RecordedAct) -> Option<&Constituency> {
+        let (ActEffect::Elect { .. }, Scope::Constituency(number)) = (&act.act.effect, act.scope) else { return None };
+        self.definition().counting_rule(number).and(self.definition().constituency(number))
+    }
+
+    fn declared_seats(&self, leaf: u64) -> Option<&Vec<u32>> {
+        self.sealed.as_ref()?.declared_seats.as_ref()?.get(&leaf)
+    }
+
+    /// Returns whether this saved state must be rebuilt, because it lacks the seats at a declaration.
+    pub(crate) fn lacks_declared_seats(&self) -> bool {
+        let mut declarations = self.acts().iter().filter(|act| self.find_declared_by_rule(act).is_some());
+        declarations.any(|act| self.declared_seats(act.leaf).is_none())
+    }
+
+    /// Returns whether `result` gives the lists other seats than they had at the declaration in entry `leaf`. That is
+    /// never so for a declaration that has only been proposed.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn have_seats_changed(&self, leaf: u64, result: &CertainResult) -> bool {
+        self.declared_seats(leaf).is_some_and(|seats| *seats != result.list_named().2)
     }
 }
 

@@ -15,7 +15,7 @@ use tamga_words::say;
 use super::frame::{PageContent, not_found};
 use super::race::{self, Race};
 use super::vote_table::{self, VoteColumn, VoteTable, add};
-use super::{Response, Scene, tables, territories, words};
+use super::{Response, Scene, tables, territories};
 use crate::view::UnitView;
 
 /// The number of stations on one page.
@@ -138,7 +138,7 @@ fn select_counts<'a>(scene: &Scene, unit: &'a UnitView) -> Result<&'a [u64], &'s
     let results = &scene.view().results;
     let is_unused = || scene.supplement.unit(unit.unit).is_some_and(|details| details.unused);
     match &unit.hand {
-        _ if results.annulled.binary_search(&unit.unit).is_ok() => Err(scene.t(words::ANNULLED)),
+        _ if results.annulled.binary_search(&unit.unit).is_ok() => Err(scene.say("the vote is annulled")),
         None if is_unused() => Ok(&[]),
         None => Err(scene.say("not counted yet")),
         Some(hand) if hand.blocked => Err(scene.say("the hand count is not included in the totals")),
@@ -231,7 +231,7 @@ pub(super) fn section(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery
     };
     Some(html! {
         section aria-labelledby="stations" {
-            h2 #stations { (scene.t(words::STATIONS)) }
+            h2 #stations { (scene.say("Polling stations")) }
             @if !has_hand_count(&table.race.row.hand) { p { (scene.say("No hand count has been published yet.")) } }
             @else {
                 div.wide tabindex="0" role="region" aria-label=(scene.say("Results by station")) {
@@ -259,7 +259,7 @@ fn sortable_head(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>)
         thead {
             tr {
                 th scope="col" aria-sort=[query.sort.is_none().then_some("ascending")] {
-                    a href=(link(None)) { (scene.t(words::STATION)) }
+                    a href=(link(None)) { (scene.say("Polling station")) }
                 }
                 @for column in table.columns.iter().copied() {
                     th.n scope="col" aria-sort=[(query.sort == Some(column)).then_some("descending")] {

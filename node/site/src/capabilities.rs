@@ -2,8 +2,7 @@
 
 use tamga_labels::ballot::BallotKind;
 
-use super::lang::Phrase;
-use super::{Scene, words};
+use super::Scene;
 
 impl Scene {
     /// Returns whether the ledger identifies voters itself. Only then are there holders, station reports and members.
@@ -37,22 +36,26 @@ impl Scene {
     }
 
     /// Returns the heading for the number of people who may vote.
-    pub(super) fn electorate_word(&self) -> Phrase {
-        if self.has_roll() { words::ON_ROLL } else { words::ELECTORATE }
+    pub(super) fn electorate_word(&self) -> &'static str {
+        if self.has_roll() { self.say("Voters on the roll") } else { self.say("Registered voters") }
     }
 
     /// Returns the label of a protocol's short code. Only a station that runs Tamga prints it on the paper.
-    pub(super) fn code_word(&self) -> Phrase {
-        if self.has_roll() { words::PAPER_CODE } else { words::SHORT_CODE }
+    pub(super) fn code_word(&self) -> &'static str {
+        if self.has_roll() { self.say("Code on the paper protocol") } else { self.say("Code") }
     }
 
     /// Returns the heading for the number of people who voted.
-    pub(super) fn voters_word(&self) -> Phrase {
-        if self.has_roll() { words::IDENTIFIED } else { words::TOOK_PART }
+    pub(super) fn voters_word(&self) -> &'static str {
+        if self.has_roll() { self.say("Identified") } else { self.say("Voters who took part") }
     }
 
     /// Returns the heading for a share of the people who may vote.
-    pub(super) fn turnout_word(&self) -> Phrase {
-        if self.has_roll() { words::SHARE_OF_ROLL } else { words::SHARE_OF_ELECTORATE }
+    pub(super) fn turnout_word(&self) -> &'static str {
+        if self.has_roll() {
+            self.say("Share of the voters on the roll")
+        } else {
+            self.say("Share of the registered voters")
+        }
     }
 }

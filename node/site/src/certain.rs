@@ -1,9 +1,10 @@
 //! Renders a certain result: the outcome, the ballots that cannot be counted, and what would resolve them.
 //!
-//! The sentences are shared with the command line (`tamga_labels::causes`).
+//! The sentences are shared with the command line (`tamga_labels::outcome` and `causes`).
 
 use maud::{Markup, html};
 use tamga_labels::causes as sentences;
+use tamga_labels::outcome::{self, OpenReason, only_needs_confirmation};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{Cause, CertainResult, Effect, Outcome, Reason, Remedy};
 use tamga_words::say;
@@ -15,28 +16,17 @@ use super::{Scene, spares};
 /// constituency's own page lists all that are available.
 const CARD_UNITS_MAX: usize = 5;
 
-/// Returns whether a confirmation would resolve everything that is uncertain about a result.
-fn only_needs_confirmation(result: &CertainResult) -> bool {
-    let causes = &result.bound.causes;
-    !causes.is_empty() && causes.iter().all(|cause| cause.remedy == Remedy::Confirmation)
+/// Returns whether nothing but unused spares keeps an outcome undecided.
+fn awaits_spares(scene: &Scene, race: &Race<'_>) -> bool {
+    race.certain.is_some_and(|result| result.outcome == Outcome::Undecided && spares::are_only_cause(scene, result))
 }
 
 /// Returns a sentence that states a constituency's outcome.
-pub(super) fn describe_outcome(scene: &Scene, result: &CertainResult) -> &'static str {
-    if result.outcome == Outcome::Undecided && spares::are_only_cause(scene, result) {
-        return spares::explain_open_result(scene);
+pub(super) fn describe_outcome(scene: &Scene, race: &Race<'_>) -> String {
+    match awaits_spares(scene, race) {
+        true => spares::explain_open_result(scene).to_owned(),
+        false => race.winners.state(&scene.definition, scene.lang.language()),
     }
-    if result.outcome == Outcome::Undecided && only_needs_confirmation(result) {
-        return scene.say("Not decided: unconfirmed figures could change the outcome");
-    }
-    if result.outcome == Outcome::Undecided && !result.elected.is_empty() {
-        return scene.say("Not all seats are decided: uncounted ballots could change who wins the rest");
-    }
-    let names_nobody = result.elected.is_empty() && result.advancing.is_empty();
-    if matches!(result.outcome, Outcome::Elected | Outcome::SecondRound) && names_nobody {
-        return scene.say("Nobody is elected: no candidate who can win has any votes");
-    }
-    sentences::outcome(&scene.definition, result.outcome, scene.lang.language())
 }
 
 /// Returns a label with the maximum number of uncounted ballots, unless the figures only need a confirmation.
@@ -49,27 +39,14 @@ pub(super) fn describe_bound(scene: &Scene, result: &CertainResult) -> String {
 
 /// Explains why a constituency's result is still undecided, as a list of lines. The list is empty if the result is
 /// decided.
-pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>, result: &CertainResult) -> Vec<String> {
-    if result.is_decided() {
+pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>) -> Vec<String> {
+    // The number of counted protocols, or the status of a single office, already says so.
+    let is_obvious = race.winners.open_reason == Some(OpenReason::MissingCounts)
+        || (scene.is_single_office() && awaits_spares(scene, race));
+    if race.winners.is_decided() || is_obvious {
         return Vec::new();
     }
-    // The status of a single office already says so.
-    if scene.is_single_office() && spares::are_only_cause(scene, result) && result.outcome == Outcome::Undecided {
-        return Vec::new();
-    }
-    let mut lines = vec![describe_outcome(scene, result).to_owned()];
-    if result.second_round {
-        lines.push(scene.say("Nobody can reach a majority, so there will be a second round").to_owned());
-    }
-    // Early in the count everybody is a contender, and a list of all candidates says nothing.
-    let is_everybody = result.contenders.len() == race.constituency.candidates.len();
-    let names = race.names(scene, result.contenders.iter().copied());
-    if result.outcome == Outcome::Tied {
-        lines.push(say!(scene, "Drawing lots: {names}", names));
-    } else if !result.contenders.is_empty() && !is_everybody {
-        lines.push(say!(scene, "Still in contention: {names}", names));
-    }
-    lines
+    [vec![describe_outcome(scene, race)], race.winners.describe_rest(race.constituency, scene.lang.language())].concat()
 }
 
 /// Renders a collapsed list of the reasons why a seat is still undecided, for a constituency's summary card.
@@ -108,30 +85,14 @@ pub(super) fn advisory_section(scene: &Scene, race: &Race<'_>) -> Markup {
     let Some(result) = result.filter(|result| result.advisory && result.outcome != Outcome::Voting) else {
         return html! {};
     };
-    let named = if result.second_round { &result.advancing } else { &result.elected };
-    let names = race.names(scene, named.iter().map(|one| one.position));
+    let language = scene.lang.language();
+    let lines = outcome::describe_winners(&scene.definition, race.constituency, result, language);
     html! {
         section.advisory aria-labelledby="advisory" {
             h2 #advisory { (scene.say("Advisory result")) }
-            p.aside {
-                (scene.say(
-                    "Advisory only: this ledger's rules neither prove hidden counts nor limit a unit's ballots"
-                )) "."
-            }
-            @if result.remote_unproven {
-                p.flag {
-                    (scene.say("UNPROVEN: these counts include a total of hidden ballots that no proof covers")) "."
-                }
-            }
-            @if result.is_decided() {
-                p { (describe_outcome(scene, result)) @if !named.is_empty() { ": " (names) } }
-            } @else {
-                @for line in explain_open_outcome(scene, race, result) { p { (line) } }
-                @if !named.is_empty() {
-                    @if result.second_round { p { (say!(scene, "Certain to be in the second round: {names}", names)) } }
-                    @else { p { (say!(scene, "Certain to be elected: {names}", names)) } }
-                }
-            }
+            p.aside { (outcome::advisory_note(language)) "." }
+            @if let Some(warning) = outcome::describe_unproven(result, language) { p.flag { (warning) "." } }
+            @for line in lines { p { (line) } }
             @if !result.bound.causes.is_empty() { (bound(scene, result)) }
         }
     }
@@ -158,10 +119,7 @@ fn bound(scene: &Scene, result: &CertainResult) -> Markup {
                 div { dt { (label) } dd { strong { (scene.lang.number(ballots)) } } }
             }
         }
-        @if result.is_decided() && result.doubts.is_empty() && result.outcome != Outcome::TotalsOnly {
-            @if only_needs_confirmation(result) { p { (scene.say("Unconfirmed figures cannot change this outcome:")) } }
-            @else { p { (scene.say("Uncounted ballots cannot change this outcome:")) } }
-        }
+        @if let Some(text) = outcome::introduce_harmless_causes(result, scene.lang.language()) { p { (text) } }
         (causes(scene, result, !result.is_decided(), usize::MAX))
         p.aside {
             (scene.say("For a unit without a usable protocol, the figure is the largest number of ballots it could have."))

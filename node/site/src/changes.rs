@@ -9,7 +9,7 @@ use tamga_words::say;
 
 use super::frame::PageContent;
 use super::race::{self, Race};
-use super::{CheckpointInfo, Response, Scene, decisions, find, lists, words};
+use super::{CheckpointInfo, Response, Scene, decisions, find, lists};
 use crate::moments::Changes;
 use crate::view::{DecisionSubject, Supplement};
 
@@ -41,14 +41,14 @@ pub(super) fn page(scene: Scene) -> Response {
         }
         (past_result_links(&scene, &moments, &labels))
         @match &then {
-            None => p.note { (scene.t(words::NOT_KEPT_TEXT)) },
+            None => p.note { (super::frame::explain_snapshots(scene.lang)) },
             Some(then) => {
                 @let changes = Changes::between(then, &scene.published, &scene.site.record_index.now());
                 @let time = scene.clock_text(then.sequenced_ms);
                 h2 { (say!(scene, "Since {time}", time)) }
                 (protocols(&scene, then))
                 section aria-labelledby="legal" {
-                    h2 #legal { (scene.t(words::ACTS_LEGAL)) }
+                    h2 #legal { (scene.say("Legal acts")) }
                     (decisions::acts(&scene, changes.acts.iter().copied()))
                 }
                 section aria-labelledby="corrections" {
@@ -57,11 +57,11 @@ pub(super) fn page(scene: Scene) -> Response {
                 }
                 section aria-labelledby="moved" {
                     h2 #moved {
-                        @if scene.is_single_office() { (scene.t(words::RESULTS)) }
+                        @if scene.is_single_office() { (scene.say("Results")) }
                         @else { (scene.say("Constituencies whose figures changed")) }
                     }
                     @let earlier = scene.site.supplement(then);
-                    @if changes.moved.is_empty() { p { (scene.t(words::NONE)) } }
+                    @if changes.moved.is_empty() { p { (scene.say("None.")) } }
                     ol.races {
                         @for (before, after) in &changes.moved { (changed_race(&scene, &changes, &earlier, *before, after)) }
                     }
@@ -71,7 +71,7 @@ pub(super) fn page(scene: Scene) -> Response {
     };
     let since = then.map_or_else(String::new, |then| format!("?since={}", then.checkpoint.size));
     let json = format!("/api/v1/changes{since}");
-    PageContent::new("changes", scene.t(words::CHANGES), main).json(&json).answer(&scene)
+    PageContent::new("changes", scene.say("What has changed"), main).json(&json).answer(&scene)
 }
 
 /// Returns a label for each snapshot, to be shown after its time. The label names the legal act or stage seal that was
@@ -87,7 +87,7 @@ fn label_moments(scene: &Scene, moments: &[CheckpointInfo]) -> Vec<String> {
         .collect();
     for line in lists::up_to(scene, scene.site.record_index.now().kind(Kind::Seal as u16)) {
         let Some(stage) = Stage::from_number(line.detail).filter(|_| line.verdict < 2) else { continue };
-        let stage = scene.t(words::stage(stage));
+        let stage = lists::name_stage(stage, scene.lang);
         let before = say!(scene, "before the “{stage}” stage was sealed", stage);
         events.push((line.leaf, before, say!(scene, "after the “{stage}” stage was sealed", stage)));
     }

@@ -12,7 +12,7 @@ use super::answer::{Response, respond, tag_of, with_etag};
 use super::frame::not_found;
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
-use super::{Scene, certain, constituency, overview, with_security_headers, words};
+use super::{Scene, certain, constituency, overview, with_security_headers};
 use crate::view::Hour;
 
 /// The width of a chart. It is narrow, so that its text stays readable on a 360-pixel phone.
@@ -72,7 +72,7 @@ pub(super) fn turnout(scene: &Scene, points: &[Point], roll: u64, id: &str) -> M
 /// open, and "total" once they have all closed.
 pub(super) fn label<'a>(scene: &Scene, point: &'a Point) -> &'a str {
     let closed = overview::have_all_closed(scene);
-    point.hour.as_deref().unwrap_or_else(|| scene.t(if closed { words::IN_ALL } else { words::SO_FAR }))
+    point.hour.as_deref().unwrap_or_else(|| if closed { scene.say("total") } else { scene.say("now") })
 }
 
 /// Returns the turnout at a point on the chart, in hundredths of a per cent of the roll, or `None` if it cannot be
@@ -95,9 +95,9 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
     let text = format!("{id}-text");
     html! {
         svg.chart viewBox=(format!("0 0 {WIDTH} {HEIGHT}")) role="img" aria-labelledby=(format!("{title} {text}")) {
-            title id=(title) { (scene.t(words::TURNOUT_CHART)) }
+            title id=(title) { (scene.say("Turnout at the official reporting times")) }
             desc id=(text) {
-                (scene.t(scene.turnout_word())) ". "
+                (scene.turnout_word()) ". "
                 @for point in points { (label(scene, point)) ": " (lang.share(point.total(), roll)) "; " }
             }
             @for line in [0, top / 2, top] {
@@ -136,7 +136,7 @@ fn standalone_svg(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup
             svg y="26" width=(width) height=(height) viewBox=(format!("0 0 {width} {height}")) { (drawing) }
             text.small x="8" y=(height + 42) { (name) }
             text.small x="8" y=(height + 56) {
-                (scene.t(words::UPDATED)) " " (scene.quoted_time(scene.published.sequenced_ms))
+                (scene.say("Updated")) " " (scene.quoted_time(scene.published.sequenced_ms))
                 @if let Some(note) = note { ". " (note) }
             }
         }
@@ -154,9 +154,9 @@ pub(super) fn picture(scene: Scene) -> Response {
         Some(standalone_svg(
             &scene,
             (WIDTH, HEIGHT),
-            scene.t(words::TURNOUT_CHART),
+            scene.say("Turnout at the official reporting times"),
             &drawing,
-            Some(scene.t(scene.turnout_word())),
+            Some(scene.turnout_word()),
         ))
     } else {
         let races = race::all(&scene);
@@ -171,7 +171,7 @@ pub(super) fn picture(scene: Scene) -> Response {
                 return standalone_svg(&scene, (WIDTH, 34), &place, &status_line, warning);
             }
             let (size, drawing) = bars(&scene, race);
-            let basis = scene.t(if race.by_hand { words::COUNTED_HAND } else { words::COUNTED_MACHINE });
+            let basis = if race.by_hand { scene.say("counted by hand") } else { scene.say("counted by machine") };
             standalone_svg(
                 &scene,
                 size,
@@ -205,7 +205,7 @@ fn bar_notes(scene: &Scene, race: &Race<'_>, shares: &ShareColumn) -> Vec<String
         notes.push(format!("{}: {}", race.names(scene, race.by_rule.iter().copied()), race::quota_label(scene, race)));
     }
     if let Some(result) = race.certain {
-        notes.extend((!result.is_decided()).then(|| certain::describe_outcome(scene, result).to_owned()));
+        notes.extend((!result.is_decided()).then(|| certain::describe_outcome(scene, race)));
         if result.bound.total() > 0 {
             notes.push(certain::describe_bound(scene, result));
         }
@@ -270,15 +270,15 @@ fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Markup) {
 fn table(scene: &Scene, points: &[Point], roll: u64) -> Markup {
     let lang = scene.lang;
     html! {
-        div.wide tabindex="0" role="region" aria-label=(scene.t(words::TURNOUT_CHART)) {
+        div.wide tabindex="0" role="region" aria-label=(scene.say("Turnout at the official reporting times")) {
             table {
-                caption { (scene.t(words::TURNOUT_CHART)) }
+                caption { (scene.say("Turnout at the official reporting times")) }
                 thead {
                     tr {
-                        th scope="col" { (scene.t(words::HOUR)) }
-                        th.n scope="col" { (scene.column(scene.voters_word())) }
-                        th.n scope="col" { (scene.column(words::REMOTELY)) }
-                        th.n scope="col" { (scene.column(scene.turnout_word())) }
+                        th scope="col" { (scene.say("Hour")) }
+                        th.n scope="col" { (scene.hyphenate(scene.voters_word())) }
+                        th.n scope="col" { (scene.say_column("remotely")) }
+                        th.n scope="col" { (scene.hyphenate(scene.turnout_word())) }
                     }
                 }
                 tbody {

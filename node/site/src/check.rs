@@ -62,9 +62,9 @@ pub(super) fn embed_script_messages(scene: &Scene, units: &[Arc<UnitAssessment>]
 fn script_messages(lang: Lang) -> Value {
     let kinds: BTreeMap<String, &str> = (1..=u16::from(u8::MAX))
         .filter(|number| RecordKind::from_number(*number).is_some())
-        .map(|number| (number.to_string(), lang.phrase(lists::kind_word(number))))
+        .map(|number| (number.to_string(), lists::kind_word(lang, number)))
         .collect();
-    let mut messages: Value = words::SCRIPT.iter().map(|(name, word)| (*name, lang.phrase(*word))).collect();
+    let mut messages: Value = words::translate_messages(lang).into_iter().collect();
     messages["kinds"] = json!(kinds);
     messages["fallback"] =
         json!({ "file": assets::FALLBACK.relative_address(), "integrity": assets::FALLBACK.integrity() });
@@ -94,9 +94,9 @@ pub(super) fn how(scene: Scene) -> Response {
             li { (scene.say("Compare the genesis digest below with the one that the commission or observers have \
                  published on paper. All other checks rely on it.")) br; code { (id) } }
             li { (scene.say("In the browser: open your receipt or a court bundle on the “Verify” page, or press the button next \
-                 to any record. The script checks the proof and the organisations' signatures itself.")) " " a href=(scene.link("verify")) { (scene.t(words::VERIFY)) } }
+                 to any record. The script checks the proof and the organisations' signatures itself.")) " " a href=(scene.link("verify")) { (scene.say("Verify")) } }
             li { (scene.say("If you do not trust this server, save the verification page and open it offline on another \
-                 computer. The script is short enough to read.")) " " a href=(scene.link("verify.html")) { (scene.t(words::VERIFY_SAVE)) } }
+                 computer. The script is short enough to read.")) " " a href=(scene.link("verify.html")) { (scene.say("Save this verification page (works offline)")) } }
             li {
                 (scene.say("With a program: tamga downloads the whole ledger and rechecks every signature and every verdict."))
                 pre tabindex="0" { "tamga audit " (own_address(&scene)) " --genesis " (id) }
@@ -112,7 +112,7 @@ pub(super) fn how(scene: Scene) -> Response {
         // A mirror has no information about nodes.
         @if !scene.site.core.nodes().is_empty() { (nodes(&scene)) }
     };
-    PageContent::new("how", scene.t(words::HOW), main).answer(&scene)
+    PageContent::new("how", scene.say("How to check this yourself"), main).answer(&scene)
 }
 
 fn nodes(scene: &Scene) -> Markup {
@@ -128,8 +128,8 @@ fn nodes(scene: &Scene) -> Markup {
                         tr {
                             th scope="col" { (scene.say("Server")) }
                             th scope="col" { (scene.say("Organisation")) }
-                            th.n scope="col" { (scene.column(words::ENTRIES)) }
-                            th.n scope="col" { (scene.column(words::HEARD)) }
+                            th.n scope="col" { (scene.hyphenate(scene.lang.say_as("number", "Entries"))) }
+                            th.n scope="col" { (scene.say_column("Last contact")) }
                         }
                     }
                     tbody {
@@ -168,14 +168,14 @@ pub(super) fn verify(scene: Scene) -> Response {
         (forms(scene.lang, false, scene.has_roll()))
         details.more {
             summary { (scene.say("Verify without this site")) }
-            p { a href=(scene.link("verify.html")) download="tamga-verify.html" { (scene.t(words::VERIFY_SAVE)) } }
+            p { a href=(scene.link("verify.html")) download="tamga-verify.html" { (scene.say("Save this verification page (works offline)")) } }
             p {
                 (scene.say("Read the script")) ": "
                 @for script in SCRIPTS.iter().chain([&assets::FALLBACK]) { a href=(format!("/site/{}", script.name)) { (script.name) } " " }
             }
         }
     };
-    PageContent::new("verify", scene.t(words::VERIFY), main).scripts(&SCRIPTS).answer(&scene)
+    PageContent::new("verify", scene.say("Verify"), main).scripts(&SCRIPTS).answer(&scene)
 }
 
 /// Renders a form for entering the short code on a paper protocol. It opens the page that compares the paper with the
@@ -184,7 +184,7 @@ fn code_field(scene: &Scene) -> Markup {
     html! {
         form #code-form .find.panel.main method="get" action=(scene.link("find")) {
             p { (scene.say("Do the results on this site match the protocol that was posted at your polling station?")) }
-            label for="code" { (scene.t(words::PAPER_CODE)) }
+            label for="code" { (scene.say("Code on the paper protocol")) }
             div {
                 input #code type="search" name="q" maxlength="200" required autocomplete="off" spellcheck="false"
                     aria-describedby="code-hint";
@@ -195,41 +195,48 @@ fn code_field(scene: &Scene) -> Markup {
     }
 }
 
+const fn explain_missing_forms(lang: Lang) -> &'static str {
+    lang.say(
+        "If no form appears here, this page's scripts are not running: they are disabled, they failed to load, or the \
+         browser is too old. Reload the page, or try a newer browser or another device. The tamga program runs the \
+         same checks without a browser.",
+    )
+}
+
 /// Renders the verification forms, each folded, with a notice that they need JavaScript. The page that `is_saved` for
 /// offline use exists to check files, so there the form for files and the settings are unfolded.
 fn forms(lang: Lang, is_saved: bool, has_roll: bool) -> Markup {
-    let t = |word| lang.phrase(word);
     let say = |english: &'static str| lang.language().say(english);
     html! {
         p.aside { (say("Verification happens in this browser. The server sees only the addresses of the files it needs.")) }
         // The script hides this notice when it shows the form. `noscript` would not cover a script that fails to load.
-        p.note.preliminary.without-script { (t(words::VERIFY_NOSCRIPT)) }
+        p.note.preliminary.without-script { (explain_missing_forms(lang)) }
         form #verify-form .script-only data-kept hidden {
             details.more open[is_saved] {
                 summary { (say("Receipt or court bundle (file or text)")) }
                 p { label for="receipt-file" { (say("Open a file")) } input #receipt-file type="file"; }
                 p { label for="receipt" { (say("or paste its text here")) } textarea #receipt rows="4" spellcheck="false" {} }
-                p { button #verify-receipt type="submit" { (t(words::VERIFY)) } }
+                p { button #verify-receipt type="submit" { (say("Verify")) } }
             }
             (super::scans::render_check(lang.language()))
             details.more #own hidden[!has_roll] {
-                summary { (t(words::OWN)) }
+                summary { (say("My identification")) }
                 p { (say("Once voting is sealed, you can use the code that the registry gives you to find your own \
                      identification, or proof that there is none. The code is not sent to the server: your browser \
                      downloads a whole section of the list and searches it.")) }
                 p { label for="tag" { (say("Code from the registry (64 characters)")) } input #tag type="text" autocomplete="off" spellcheck="false"; }
-                p { button #verify-tag type="button" { (t(words::FIND)) } }
+                p { button #verify-tag type="button" { (say("Find")) } }
             }
             details.more {
                 summary { (say("An entry, by its number")) }
                 p { label for="leaf" { (say("Entry number")) } input #leaf type="number" min="0" inputmode="numeric"; }
-                p { button #verify-leaf type="button" { (t(words::VERIFY)) } }
+                p { button #verify-leaf type="button" { (say("Verify")) } }
             }
             details.more {
                 summary { (say("Compare servers")) }
                 p { (say("Enter server addresses, one per line. The browser asks each server for the state of its ledger \
                      and checks that the ledgers are consistent.")) }
-                p { label for="nodes-list" { (t(words::VERIFY_NODE)) } textarea #nodes-list rows="3" spellcheck="false" {} }
+                p { label for="nodes-list" { (say("Server address")) } textarea #nodes-list rows="3" spellcheck="false" {} }
                 p { button #compare type="button" { (say("Compare")) } }
             }
             details.more open[is_saved] {
@@ -240,7 +247,7 @@ fn forms(lang: Lang, is_saved: bool, has_roll: bool) -> Markup {
                     small #election-hint { (say("If you leave this empty, the id supplied by the server is used, and the check cannot tell \
                          whether that id is false.")) }
                 }
-                p { label for="node" { (t(words::VERIFY_NODE)) } input #node type="url" autocomplete="off" spellcheck="false"; }
+                p { label for="node" { (say("Server address")) } input #node type="url" autocomplete="off" spellcheck="false"; }
                 p {
                     label for="genesis-file" { (say("Genesis record file (needed to check a receipt offline; a bundle already includes it)")) }
                     input #genesis-file type="file" aria-describedby="genesis-hint";
@@ -268,7 +275,7 @@ pub(super) fn offline_page(scene: Scene) -> Response {
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
-                title { (parallel::label(&scene.site, lang, lang.phrase(words::VERIFY))) " · Tamga" }
+                title { (parallel::label(&scene.site, lang, lang.say("Verify"))) " · Tamga" }
                 style { (constant(assets::STYLE.text)) }
             }
             body data-site=(host) {
@@ -278,7 +285,7 @@ pub(super) fn offline_page(scene: Scene) -> Response {
                     }
                     (parallel::banner(&scene.site, lang))
                     (super::publication::banner(&scene.site, lang))
-                    h1 { (lang.phrase(words::VERIFY)) }
+                    h1 { (lang.say("Verify")) }
                     (embed_script_messages(&scene, &scene.supplement.assessed))
                     (forms(lang, true, scene.has_roll()))
                 }
@@ -343,7 +350,7 @@ pub(super) fn api(scene: Scene) -> Response {
         h2 { (scene.say("All addresses")) }
         (api_reference(&scene, &document))
     };
-    PageContent::new("api", scene.t(words::API), main).json("/api/openapi.json").answer(&scene)
+    PageContent::new("api", scene.say("For developers (API)"), main).json("/api/openapi.json").answer(&scene)
 }
 
 /// Renders `text`, showing the parts between backticks as code, as Markdown does.
@@ -419,7 +426,7 @@ mod tests {
         for lang in Lang::ALL {
             let forms = forms(lang, false, true).into_string();
             let (seen, _) = forms.split_once("<form").unwrap();
-            assert!(seen.contains(lang.phrase(words::VERIFY_NOSCRIPT)), "{seen}");
+            assert!(seen.contains(explain_missing_forms(lang)), "{seen}");
             assert!(!seen.contains("<noscript") && !seen.contains("hidden"), "{seen}");
         }
     }
@@ -432,7 +439,7 @@ mod tests {
 
     #[test]
     fn browser_script_is_translated_into_all_three_languages() {
-        for (name, _) in words::SCRIPT {
+        for (name, _) in words::translate_messages(Lang::En) {
             let used = SCRIPTS.iter().any(|script| script.text.contains(&format!("\"{name}\"")));
             assert!(used, "nobody says {name}");
         }
@@ -440,9 +447,9 @@ mod tests {
         {
             let messages = script_messages(lang);
             assert!(!messages.to_string().contains("</"), "it stands inside a script element");
-            assert_eq!(messages["kinds"]["20"], lang.phrase(lists::kind_word(20)));
+            assert_eq!(messages["kinds"]["20"], lists::kind_word(lang, 20));
             let unnamed =
-                messages["kinds"].as_object().unwrap().values().filter(|name| *name == lang.phrase(words::KIND_OTHER));
+                messages["kinds"].as_object().unwrap().values().filter(|name| *name == lang.say("Another record"));
             assert_eq!(unnamed.count(), 0, "every kind has a name of its own");
             assert_eq!(messages["working"], working);
         }

@@ -2,6 +2,8 @@
 //! stations.
 
 use maud::{Markup, html};
+use tamga_labels::names::capitalise;
+use tamga_labels::outcome::describe_majority;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::tally::margins;
 use tamga_words::say;
@@ -11,7 +13,7 @@ use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::{
     Response, Scene, by_station, candidate, certain, decisions, evidence, find, is_single_office, ranking, results,
-    status, tables, turnout, words,
+    status, tables, turnout,
 };
 
 /// The maximum number of candidates listed in the note about an annulment. It also limits the note's list of annulled
@@ -28,7 +30,7 @@ pub(super) fn list(scene: Scene) -> Response {
     if scene.is_single_office() {
         return results::page(scene);
     }
-    let title = scene.t(words::CONSTITUENCIES);
+    let title = scene.say("Constituencies");
     let main = html! {
         (status::render_election(&scene))
         (table(&scene))
@@ -42,15 +44,15 @@ fn table(scene: &Scene) -> Markup {
     let lang = scene.lang;
     html! {
         table.stack {
-            caption.unseen { (scene.t(words::CONSTITUENCIES)) }
+            caption.unseen { (scene.say("Constituencies")) }
             thead {
                 tr {
-                    th scope="col" { (scene.t(words::CONSTITUENCY)) }
-                    th.n scope="col" { (scene.column(scene.electorate_word())) }
-                    th.n scope="col" { (scene.column(scene.voters_word())) }
-                    th.n scope="col" { (scene.column(scene.turnout_word())) }
-                    @if scene.has_machine_counts() { th.n scope="col" { (scene.column(words::MACHINE)) } }
-                    th.n scope="col" { (scene.column(words::HAND)) }
+                    th scope="col" { (scene.say("Constituency")) }
+                    th.n scope="col" { (scene.hyphenate(scene.electorate_word())) }
+                    th.n scope="col" { (scene.hyphenate(scene.voters_word())) }
+                    th.n scope="col" { (scene.hyphenate(scene.turnout_word())) }
+                    @if scene.has_machine_counts() { th.n scope="col" { (scene.hyphenate(scene.lang.say_as("site", "Machine"))) } }
+                    th.n scope="col" { (scene.say_column("By hand")) }
                 }
             }
             tbody {
@@ -62,13 +64,13 @@ fn table(scene: &Scene) -> Markup {
                                 (scene.constituency_name(constituency))
                             }
                         }
-                        td.n data-of=(scene.t(scene.electorate_word())) { (lang.number(roll)) }
-                        td.n data-of=(scene.t(scene.voters_word())) { (lang.number(came)) }
-                        td.n data-of=(scene.t(scene.turnout_word())) { (lang.share(came, roll)) }
+                        td.n data-of=(scene.electorate_word()) { (lang.number(roll)) }
+                        td.n data-of=(scene.voters_word()) { (lang.number(came)) }
+                        td.n data-of=(scene.turnout_word()) { (lang.share(came, roll)) }
                         @if scene.has_machine_counts() {
-                            td.n data-of=(scene.t(words::MACHINE)) { (lang.coverage(row.machine.coverage)) }
+                            td.n data-of=(scene.lang.say_as("site", "Machine")) { (lang.coverage(row.machine.coverage)) }
                         }
-                        td.n data-of=(scene.t(words::HAND)) { (lang.coverage(row.hand.coverage)) }
+                        td.n data-of=(scene.say("By hand")) { (lang.coverage(row.hand.coverage)) }
                     }
                 }
             }
@@ -108,7 +110,8 @@ pub(super) fn page(scene: Scene) -> Response {
 
 /// Renders a constituency's whole result: the outcome, the ranking, and the ballots that are not counted.
 pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
-    let row = race.row;
+    let needs_note = race.certain.is_none() && scene.definition.needs_majority() && race.row.recounts().is_empty();
+    let majority = describe_majority(race.constituency, race.row, scene.lang.language()).filter(|_| needs_note);
     html! {
         // Where the ranking does not show the outcome, the calculation comes first.
         @if race.outlook == Outlook::ByRule { (race::calculation(scene, race)) }
@@ -118,13 +121,13 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
                 (candidate::ballot(scene, race.constituency))
                 p.why { (race::heading(scene, race)) }
             } @else {
-                h2.unseen #votes { (scene.t(words::RESULTS)) }
+                h2.unseen #votes { (scene.say("Results")) }
                 // The page of a single office shows the outcome at its top.
                 @if !scene.is_single_office() { div.outcome { (race::leaders(scene, race)) } }
             }
             (evidence::render_below_status(scene, race.constituency.number, false))
             (race::explain_quota(scene, race))
-            @if race.certain.is_none() && row.recounts().is_empty() { (results::majority_note(scene, row)) }
+            @if let Some(majority) = majority { p { (capitalise(&majority)) } }
             @for line in race::open_questions(scene, race) { p.why { (line) } }
             (annulment_section(scene, race))
             @if race.outlook != Outlook::Nothing {
@@ -138,7 +141,7 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
         (certain::uncounted_section(scene, race))
         (certain::advisory_section(scene, race))
         @if race.certain.is_some() && scene.has_roll() {
-            p { a href=(scene.link("totals")) { (scene.t(words::TOTALS)) " →" } }
+            p { a href=(scene.link("totals")) { (scene.say("How hidden ballots are counted")) " →" } }
         }
     }
 }
@@ -154,7 +157,7 @@ fn compare_counts(scene: &Scene, race: &Race<'_>) -> Markup {
                     (scene.say("Machine and hand counts compared, with margins"))
                 } @else { (scene.say("Machine and hand counts, and the margin by which each seat was won or missed")) }
             }
-            div.wide tabindex="0" role="region" aria-label=(scene.t(words::VOTES)) { (counts(scene, race)) }
+            div.wide tabindex="0" role="region" aria-label=(scene.say("Votes")) { (counts(scene, race)) }
             @if race.calculation().is_none() { p.aside { (explain_counts(scene, race)) } }
         }
     }
@@ -211,7 +214,7 @@ fn annulment_section(scene: &Scene, race: &Race<'_>) -> Markup {
                 @for unit in elsewhere {
                     p {
                         a href=(scene.link(&format!("stations/{}", unit.station))) { (find::station(scene, unit.station)) }
-                        ": " (scene.t(words::ANNULLED)) ". " (decisions::annulment_citations(scene, *unit))
+                        ": " (scene.say("the vote is annulled")) ". " (decisions::annulment_citations(scene, *unit))
                     }
                 }
                 @for unit in own {
@@ -256,23 +259,20 @@ fn counts(scene: &Scene, race: &Race<'_>) -> Markup {
     let votes = |basis, place| race::votes_at(basis, place).map_or_else(|| "–".to_owned(), |votes| lang.number(votes));
     html! {
         table {
-            caption { (scene.t(words::VOTES)) }
+            caption { (scene.say("Votes")) }
             thead {
                 tr {
                     th scope="col" { (scene.choice_column()) }
-                    th.n scope="col" { (scene.column(words::HAND)) }
+                    th.n scope="col" { (scene.say_column("By hand")) }
                     th.n scope="col" { (scene.hyphenate(shares.heading(scene))) }
-                    th.n scope="col" { (scene.column(words::MACHINE)) }
-                    @if !margins.is_empty() { th.n scope="col" { (scene.column(words::MARGIN)) } }
+                    th.n scope="col" { (scene.hyphenate(scene.lang.say_as("site", "Machine"))) }
+                    @if !margins.is_empty() { th.n scope="col" { (scene.say_column("Margin (votes)")) } }
                 }
             }
             tbody {
                 @for (place, (position, name)) in scene.count_rows(constituency) {
                     @let margin = margins.get(place);
-                    @let is_elected = match race.certain {
-                        Some(_) => position.and_then(|position| race.is_elected(position)) == Some(true),
-                        None => margin.is_some_and(|margin| margin.elected),
-                    };
+                    @let is_elected = position.and_then(|position| race.is_elected(position)) == Some(true);
                     tr.elected[is_elected] {
                         th scope="row" {
                             @if let Some(position) = position {
@@ -308,7 +308,7 @@ fn stations(scene: &Scene, number: u32) -> Markup {
     html! {
         p {
             a href=(scene.link(&format!("stations?constituency={number}"))) {
-                (scene.t(words::STATIONS)) " (" (scene.lang.number(here)) ") →"
+                (scene.say("Polling stations")) " (" (scene.lang.number(here)) ") →"
             }
         }
     }

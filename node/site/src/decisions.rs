@@ -1,14 +1,15 @@
 //! Renders legal acts, cases and summary tables, both for the whole election and for a single place.
 
 use maud::{Markup, html};
-use tamga_ledger::kinds::{Issuer, Stage};
+use tamga_labels::acts::name_issuer;
+use tamga_labels::names::{capitalise, name_position};
+use tamga_ledger::kinds::Stage;
 use tamga_ledger::record::UnitId;
 use tamga_words::say;
 
 use super::frame::PageContent;
-use super::lang::Phrase;
 use super::shown_state::is_late;
-use super::{Response, Scene, find, lists, tables, territories, words};
+use super::{Response, Scene, find, lists, tables, territories};
 use crate::view::{ActView, CaseView, DecisionSubject, TableView};
 
 /// The maximum number of legal acts, and separately of cases, that a page lists. The newest come first. The API returns
@@ -18,33 +19,33 @@ const PAGE: usize = 200;
 /// Serves `GET /{lang}/acts`, which lists legal acts, complaints, stage seals and the organisations' decisions.
 pub(super) fn page(scene: Scene) -> Response {
     let decisions = &scene.view().decisions;
-    let title = scene.t(words::ACTS);
+    let title = scene.say("Decisions");
     let main = html! {
         p { (scene.say("Stage seals, decisions of the organisations and legal acts, in chronological order. Nothing is erased: \
              a new decision is added after the old one.")) }
         section aria-labelledby="legal" {
-            h2 #legal { (scene.t(words::ACTS_LEGAL)) }
+            h2 #legal { (scene.say("Legal acts")) }
             (acts(&scene, decisions.acts.iter().rev().take(PAGE)))
             (tables::links(&scene, "acts"))
-            p.aside { a href="/api/v1/acts" { (scene.t(words::AS_JSON)) } }
+            p.aside { a href="/api/v1/acts" { (scene.say("The same data as JSON")) } }
         }
         section aria-labelledby="cases" {
-            h2 #cases { (scene.t(words::ACTS_CASES)) }
+            h2 #cases { (scene.say("Complaints and incidents")) }
             (cases(&scene, decisions.cases.iter().rev().take(PAGE)))
-            p.aside { a href="/api/v1/cases" { (scene.t(words::AS_JSON)) } }
+            p.aside { a href="/api/v1/cases" { (scene.say("The same data as JSON")) } }
         }
         @if scene.has_roll() {
             section aria-labelledby="tables" {
-                h2 #tables { (scene.t(words::ACTS_TABLES)) }
+                h2 #tables { (scene.say("Summary tables")) }
                 p.aside { (scene.say("Every figure in a table is compared with the current sum of the protocols that the table lists.")) }
                 (all_summaries(&scene))
-                p.aside { a href="/api/v1/tables" { (scene.t(words::AS_JSON)) } }
+                p.aside { a href="/api/v1/tables" { (scene.say("The same data as JSON")) } }
             }
         }
         section aria-labelledby="seals" {
-            h2 #seals { (scene.t(words::ACTS_SEALS)) }
+            h2 #seals { (scene.say("Stage seals and decisions of the organisations")) }
             (lists::seals(&scene))
-            p.aside { a href="/api/v1/records?kind=seal" { (scene.t(words::AS_JSON)) } }
+            p.aside { a href="/api/v1/records?kind=seal" { (scene.say("The same data as JSON")) } }
         }
     };
     PageContent::new("acts", title, main).answer(&scene)
@@ -67,7 +68,7 @@ pub(super) fn for_constituency(scene: &Scene, number: u32) -> Markup {
         (for_subject(scene, |about| about.constituency == Some(number) || about.station.is_some_and(within)))
         @if tables_here.clone().next().is_some() {
             section aria-labelledby="tables" {
-                h2 #tables { (scene.t(words::ACTS_TABLES)) }
+                h2 #tables { (scene.say("Summary tables")) }
                 (summaries(scene, tables_here))
             }
         }
@@ -81,7 +82,7 @@ pub(super) fn territorial_tables(scene: &Scene, territory: u32) -> Markup {
     html! {
         @if !tables.is_empty() {
             section aria-labelledby="tables" {
-                h2 #tables { (scene.t(words::ACTS_TABLES)) }
+                h2 #tables { (scene.say("Summary tables")) }
                 @for table in tables { (one_table(scene, table, !scene.is_single_office())) }
             }
         }
@@ -98,13 +99,13 @@ fn for_subject(scene: &Scene, of: impl Fn(&DecisionSubject) -> bool) -> Markup {
     html! {
         @if !here.is_empty() {
             section aria-labelledby="legal" {
-                h2 #legal { (scene.t(words::ACTS_LEGAL)) }
+                h2 #legal { (scene.say("Legal acts")) }
                 (acts(scene, here.into_iter().chain(aside)))
             }
         }
         @if !cases_here.is_empty() {
             section aria-labelledby="cases" {
-                h2 #cases { (scene.t(words::ACTS_CASES)) }
+                h2 #cases { (scene.say("Complaints and incidents")) }
                 (cases(scene, cases_here.into_iter()))
             }
         }
@@ -130,14 +131,14 @@ pub(super) fn citation(scene: &Scene, act: &ActView) -> Markup {
     let date = scene.lang.date(&act.date);
     html! {
         a href=(scene.link(&format!("records/{}", act.leaf))) { (say!(scene, "Decision No. {number} of {date}", number, date)) }
-        " (" (scene.t(issuer_word(act.issuer))) @if act.issuer_number > 0 { " " (act.issuer_number) } ")"
+        " (" (name_issuer(act.issuer, act.issuer_number, scene.lang.language())) ")"
     }
 }
 
 /// Renders a legal act's effect for the page that shows its record. Empty for other kinds of record.
 pub(super) fn record_effect(scene: &Scene, leaf: u64) -> Markup {
     let act = scene.view().decisions.acts.iter().find(|act| act.leaf == leaf);
-    html! { @if act.is_some() { h2 { (scene.t(words::DECIDES)) } (acts(scene, act.into_iter())) } }
+    html! { @if act.is_some() { h2 { (scene.say("Effect of the act")) } (acts(scene, act.into_iter())) } }
 }
 
 fn record(scene: &Scene, leaf: u64) -> Markup {
@@ -158,7 +159,7 @@ fn about(scene: &Scene, about: DecisionSubject) -> Markup {
                     (found.map_or_else(|| number.to_string(), |found| scene.constituency_name(found)))
                 }
             },
-            DecisionSubject { .. } => (scene.t(words::ABOUT_ELECTION)),
+            DecisionSubject { .. } => (scene.lang.say_as("site", "the election")),
         }
     }
 }
@@ -166,17 +167,17 @@ fn about(scene: &Scene, about: DecisionSubject) -> Markup {
 pub(super) fn acts<'a>(scene: &Scene, acts: impl Iterator<Item = &'a ActView>) -> Markup {
     let mut acts = acts.peekable();
     html! {
-        @if acts.peek().is_none() { p { (scene.t(words::NONE)) } }
+        @if acts.peek().is_none() { p { (scene.say("None.")) } }
         @else {
             table.stack {
-                caption.unseen { (scene.t(words::ACTS_LEGAL)) }
+                caption.unseen { (scene.say("Legal acts")) }
                 thead {
                     tr {
                         th scope="col" { (scene.say("Legal act")) }
-                        th scope="col" { (scene.t(words::DECIDES)) }
-                        th scope="col" { (scene.t(words::ABOUT)) }
-                        th scope="col" { (scene.t(words::STATUS)) }
-                        th scope="col" { (scene.t(words::TIME)) }
+                        th scope="col" { (scene.say("Effect of the act")) }
+                        th scope="col" { (scene.lang.say_as("site", "Subject")) }
+                        th scope="col" { (scene.say("Status")) }
+                        th scope="col" { (scene.lang.say_as("site", "Time")) }
                     }
                 }
                 tbody { @for act in acts { (act_row(scene, act)) } }
@@ -191,33 +192,32 @@ fn act_row(scene: &Scene, act: &ActView) -> Markup {
     html! {
         tr {
             th scope="row" { (citation(scene, act)) }
-            td data-of=(scene.t(words::DECIDES)) {
+            td data-of=(scene.say("Effect of the act")) {
                 (effect(scene, &act.effect))
                 @if let Some(other) = other { ": № " (other.number) ", " (record(scene, other.leaf)) }
                 @if let Some(until) = act.until_ms { " " (scene.say("until")) " " (scene.time(until)) }
                 @if !act.positions.is_empty() { ": " (names(scene, act)) }
             }
-            td data-of=(scene.t(words::ABOUT)) { (about(scene, act.about)) }
-            td data-of=(scene.t(words::STATUS)) {
-                (scene.t(if act.in_force { words::IN_FORCE } else { words::NOT_IN_FORCE }))
+            td data-of=(scene.lang.say_as("site", "Subject")) { (about(scene, act.about)) }
+            td data-of=(scene.say("Status")) {
+                (if act.in_force { scene.say("in force") } else { scene.say("not in force") })
                 @if act.final_act { ", " (scene.say("final")) }
                 // An act that was still pending at the Archive seal never takes effect.
                 @if act.effective_ms > act.recorded_ms && (act.in_force || !lists::is_sealed(scene, Stage::Archive)) {
                     ", " (scene.say("effective from")) " " (scene.time(act.effective_ms))
                 }
             }
-            td data-of=(scene.t(words::TIME)) { (scene.time(act.recorded_ms)) }
+            td data-of=(scene.lang.say_as("site", "Time")) { (scene.time(act.recorded_ms)) }
         }
     }
 }
 
 /// Joins the names of the candidates that a legal act affects, in the order in which it lists them.
 fn names(scene: &Scene, act: &ActView) -> String {
-    let constituency = act.about.constituency.and_then(|number| scene.definition.constituency(number));
+    let constituency = act.about.constituency.unwrap_or(0);
     let name = |position: &u32| {
-        let found = constituency.and_then(|one| one.candidates.iter().find(|one| one.position == *position));
-        let name = found.map_or_else(|| "?".into(), |candidate| scene.lang.candidate(candidate));
-        format!("{}. {name}", scene.definition.ballot_number(act.about.constituency.unwrap_or(0), *position))
+        let name = name_position(&scene.definition, constituency, *position, scene.lang.language());
+        format!("{}. {name}", scene.definition.ballot_number(constituency, *position))
     };
     act.positions.iter().map(name).collect::<Vec<_>>().join(if act.effect == "succeed" { " → " } else { "; " })
 }
@@ -225,32 +225,33 @@ fn names(scene: &Scene, act: &ActView) -> String {
 fn cases<'a>(scene: &Scene, cases: impl Iterator<Item = &'a CaseView>) -> Markup {
     let mut cases = cases.peekable();
     html! {
-        @if cases.peek().is_none() { p { (scene.t(words::NONE)) } }
+        @if cases.peek().is_none() { p { (scene.say("None.")) } }
         @else {
             table.stack {
-                caption.unseen { (scene.t(words::ACTS_CASES)) }
+                caption.unseen { (scene.say("Complaints and incidents")) }
                 thead {
                     tr {
-                        th scope="col" { (scene.t(words::KIND)) }
-                        th scope="col" { (scene.t(words::ABOUT)) }
-                        th scope="col" { (scene.t(words::STATUS)) }
-                        th scope="col" { (scene.t(words::DEADLINE)) }
-                        th scope="col" { (scene.t(words::NEWEST_STEP)) }
+                        th scope="col" { (scene.say("Kind")) }
+                        th scope="col" { (scene.lang.say_as("site", "Subject")) }
+                        th scope="col" { (scene.say("Status")) }
+                        th scope="col" { (scene.say("Deadline")) }
+                        th scope="col" { (scene.say("Latest step")) }
                     }
                 }
                 tbody {
                     @for case in cases {
+                        @let category = capitalise(tamga_labels::case_category(case.category, scene.lang.language()));
                         @let late = is_late(case, &scene.published);
                         tr {
-                            th scope="row" { (category(scene, case.category)) ", " (record(scene, case.leaf)) }
-                            td data-of=(scene.t(words::ABOUT)) { (about(scene, case.about)) }
-                            td data-of=(scene.t(words::STATUS)) {
-                                (scene.t(case.state.map_or(words::KIND_OTHER, words::case_state)))
+                            th scope="row" { (category) ", " (record(scene, case.leaf)) }
+                            td data-of=(scene.lang.say_as("site", "Subject")) { (about(scene, case.about)) }
+                            td data-of=(scene.say("Status")) {
+                                (case.state.map_or("–", |state| tamga_labels::case_state(state, scene.lang.language())))
                             }
-                            td.flag[late] data-of=(scene.t(words::DEADLINE)) {
+                            td.flag[late] data-of=(scene.say("Deadline")) {
                                 @if case.deadline_ms > 0 { (scene.time(case.deadline_ms)) } @else { "–" }
                             }
-                            td data-of=(scene.t(words::NEWEST_STEP)) { (record(scene, case.last_leaf)) }
+                            td data-of=(scene.say("Latest step")) { (record(scene, case.last_leaf)) }
                         }
                     }
                 }
@@ -277,7 +278,7 @@ fn all_summaries(scene: &Scene) -> Markup {
 fn summaries<'a>(scene: &Scene, tables: impl Iterator<Item = &'a TableView>) -> Markup {
     let mut tables = tables.peekable();
     html! {
-        @if tables.peek().is_none() { p { (scene.t(words::NONE)) } }
+        @if tables.peek().is_none() { p { (scene.say("None.")) } }
         @for table in tables { (one_table(scene, table, true)) }
     }
 }
@@ -288,26 +289,26 @@ fn one_table(scene: &Scene, table: &TableView, names_subject: bool) -> Markup {
     let differing = || table.lines.iter().chain(&table.counts);
     html! {
         p {
-            @if names_subject { (about(scene, of)) ", " } @else { (scene.t(words::ENTRY)) " " }
+            @if names_subject { (about(scene, of)) ", " } @else { (scene.say("Entry")) " " }
             (record(scene, table.leaf)) ": "
             @if table.holds { (scene.say("All figures match")) "." }
-            @else { strong.flag { (scene.t(words::HOLDS_NOT)) "." } }
+            @else { strong.flag { (scene.say("Mismatch")) "." } }
         }
         @if differing().next().is_some() {
-            div.wide tabindex="0" role="region" aria-label=(scene.t(words::HOLDS_NOT)) {
+            div.wide tabindex="0" role="region" aria-label=(scene.say("Mismatch")) {
                 table {
                     thead {
                         tr {
-                            th scope="col" { (scene.t(words::LINE)) }
-                            th.n scope="col" { (scene.column(words::STATED)) }
-                            th.n scope="col" { (scene.column(words::DUE)) }
-                            th.n scope="col" { (scene.column(words::DIFFERENCE)) }
+                            th scope="col" { (scene.say("Line")) }
+                            th.n scope="col" { (scene.say_column("In the table")) }
+                            th.n scope="col" { (scene.say_column("Sum of its sources")) }
+                            th.n scope="col" { (scene.say_column("Difference")) }
                         }
                     }
                     tbody {
                         @for one in &table.lines { (unequal_row(scene, &one.what, one.stated, one.due)) }
                         @for one in &table.counts {
-                            (unequal_row(scene, &format!("{} {}", scene.t(words::VOTES), one.what), one.stated, one.due))
+                            (unequal_row(scene, &format!("{} {}", scene.say("Votes"), one.what), one.stated, one.due))
                         }
                     }
                 }
@@ -340,35 +341,6 @@ fn unequal_row(scene: &Scene, what: &str, stated: u64, due: u64) -> Markup {
     }
 }
 
-pub(super) fn effect(scene: &Scene, effect: &str) -> &'static str {
-    match effect {
-        "annul" => scene.say("Vote annulled"),
-        "cancel" => scene.say("Act cancelled"),
-        "suspend" => scene.say("Act suspended"),
-        "strike" => scene.say("Candidate struck off"),
-        "withdraw" => scene.say("Candidate withdrew"),
-        "recount" => scene.say("Recount ordered"),
-        "lot" => scene.say("Lots drawn"),
-        "extend" => scene.say("Voting extended"),
-        "elect" => scene.say("Declared elected"),
-        "succeed" => scene.say("Seat reassigned"),
-        "raise-capacity" => scene.say("Limit on ballots raised"),
-        "confirm" => scene.say("Protocol confirmed"),
-        "open-sum" => scene.say("Further sum ordered"),
-        "confirm-admissions" => scene.say("Late admissions confirmed"),
-        _ => scene.t(words::KIND_OTHER),
-    }
-}
-
-pub(super) fn issuer_word(issuer: Option<Issuer>) -> Phrase {
-    issuer.map_or(words::KIND_OTHER, words::issuer)
-}
-
-fn category(scene: &Scene, category: u8) -> &'static str {
-    match category {
-        1 => scene.say("Complaint"),
-        2 => scene.say("Incident"),
-        3 => scene.say("Disputed identification"),
-        _ => scene.t(words::KIND_OTHER),
-    }
+pub(super) fn effect(scene: &Scene, effect: &str) -> String {
+    capitalise(tamga_labels::acts::effect(effect, scene.lang.language()))
 }

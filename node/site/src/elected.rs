@@ -11,7 +11,7 @@ use tamga_ledger::kinds::Candidate;
 use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
-use super::{Response, Scene, candidate, evidence, overview, results, status, tables, words};
+use super::{Response, Scene, candidate, evidence, overview, results, status, tables};
 
 /// The smallest and the largest number of seats that the chart draws. A few dots do not look like a chamber.
 const CHART_SEATS_MIN: u32 = 10;
@@ -70,8 +70,8 @@ fn table(scene: &Scene, races: &[Race<'_>]) -> Markup {
             caption.unseen { (scene.say("Elected candidates")) }
             thead {
                 tr {
-                    th scope="col" { (scene.t(words::CANDIDATE)) }
-                    th.n scope="col" { (scene.t(words::VOTES)) }
+                    th scope="col" { (scene.say("Candidate")) }
+                    th.n scope="col" { (scene.say("Votes")) }
                     th.n scope="col" { (scene.hyphenate(heading)) }
                 }
             }

@@ -6,7 +6,7 @@ use tamga_ledger::record::UnitId;
 use tamga_words::say;
 
 use super::frame::PageContent;
-use super::{Response, Scene, find, words};
+use super::{Response, Scene, find};
 use crate::view::{NoticeView, Supplement};
 
 /// Returns the time at which the embargo has ended for every unit, in Unix milliseconds. The totals of hidden cells are
@@ -85,7 +85,7 @@ pub(super) fn pending_notices(scene: &Scene, unit: UnitId) -> Markup {
         @for notice in notices.iter().filter(is_pending) {
             p {
                 (scene.say("Signed, but not published yet:")) " "
-                a href=(scene.link(&format!("p/{}", notice.code))) { (scene.t(words::PROTOCOL)) " " (notice.code) }
+                a href=(scene.link(&format!("p/{}", notice.code))) { (scene.say("Protocol")) " " (notice.code) }
             }
         }
     }
@@ -118,8 +118,8 @@ pub(super) fn notice_page(scene: &Scene, unit: UnitId, notice: &NoticeView) -> R
                 ))
             }
         }
-        p { a href=(scene.link(&format!("records/{}", notice.leaf))) { (scene.t(words::VERIFY_RECORD)) } }
+        p { a href=(scene.link(&format!("records/{}", notice.leaf))) { (scene.say("Verify this record in the browser")) } }
     };
-    let title = format!("{} {}", scene.t(words::PROTOCOL), notice.code);
+    let title = format!("{} {}", scene.say("Protocol"), notice.code);
     PageContent::new(&format!("p/{}", notice.code), &title, main).answer(scene)
 }

@@ -5,8 +5,7 @@ use tamga_ledger::kinds::CHECKS;
 use tamga_ledger::state::CustodyStatus;
 
 use super::frame::{PageContent, not_found};
-use super::lang::Phrase;
-use super::{Response, Scene, encoded, find, lists, words};
+use super::{Response, Scene, encoded, find, lists};
 use crate::record_index;
 use crate::view::{PieceView, UnitView};
 
@@ -26,16 +25,16 @@ pub(super) fn page(scene: Scene) -> Response {
     }
     let json = format!("/api/v1/custody/{}", encoded(&serial));
     let piece = scene.view().equipment.iter().find(|piece| piece.serial == serial);
-    let title = format!("{}: {serial}", scene.t(words::EQUIPMENT));
+    let title = format!("{}: {serial}", scene.say("Equipment"));
     let main = html! {
         @match piece {
             Some(piece) => (card(&scene, piece)),
             None if scene.view().equipment.is_empty() => p { (scene.say("This election keeps no inventory.")) },
             None => p.flag { (scene.say("A station reported this number, but it is not in the inventory.")) },
         }
-        h2 { (scene.t(words::RECORDS)) }
+        h2 { (scene.say("Records")) }
         (lists::table(&scene, &lines, &title))
-        @if let Some(next) = more { p { a href=(format!("{json}?from={next}")) { (scene.t(words::NEXT)) " (JSON)" } } }
+        @if let Some(next) = more { p { a href=(format!("{json}?from={next}")) { (scene.say("Next")) " (JSON)" } } }
     };
     let path = format!("equipment/{}", encoded(&serial));
     PageContent::new(&path, &title, main).json(&json).answer(&scene)
@@ -51,7 +50,7 @@ pub(super) fn for_station<'a>(scene: &Scene, station: u32, units: impl Iterator<
     html! {
         @if !here.is_empty() || !units.is_empty() {
             section aria-labelledby="equipment" {
-                h2 #equipment { (scene.t(words::EQUIPMENT)) }
+                h2 #equipment { (scene.say("Equipment")) }
                 p.aside { (scene.say("This is the inventory as recorded in the ledger; at least two people sign each event. It is \
                      compared with the serial numbers that the station reported when it opened.")) }
                 @for unit in units { (readiness(scene, unit)) }
@@ -65,10 +64,10 @@ pub(super) fn for_station<'a>(scene: &Scene, station: u32, units: impl Iterator<
 
 fn readiness(scene: &Scene, unit: &UnitView) -> Markup {
     let found = &unit.equipment;
-    let named = |word: Phrase, serials: &[String]| {
+    let named = |word: &str, serials: &[String]| {
         html! {
             @if !serials.is_empty() {
-                li.flag { (scene.t(word)) " " @for (place, serial) in serials.iter().enumerate() {
+                li.flag { (word) " " @for (place, serial) in serials.iter().enumerate() {
                     @if place > 0 { ", " }
                     a href=(scene.link(&format!("equipment/{}", encoded(serial)))) { (serial) }
                 } }
@@ -82,9 +81,9 @@ fn readiness(scene: &Scene, unit: &UnitView) -> Markup {
             (scene.say("ready")) " " (scene.lang.number(found.ready.into())) "."
         }
         ul {
-            (named(words::NOT_READY, &found.unready))
-            (named(words::NOT_NAMED, &found.unused))
-            (named(words::NAMED_ELSEWHERE, &found.elsewhere))
+            (named(scene.say("Not ready:"), &found.unready))
+            (named(scene.say("Listed here in the inventory, but not reported by the station:"), &found.unused))
+            (named(scene.say("Reported by the station, but listed in the inventory as elsewhere or not in use:"), &found.elsewhere))
             @if found.unknown > 0 {
                 li.flag { (scene.say("Numbers reported by the station that are not in the inventory:")) " " (scene.lang.number(found.unknown.into())) }
             }
@@ -96,25 +95,25 @@ fn readiness(scene: &Scene, unit: &UnitView) -> Markup {
 fn card(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
         dl {
-            dt { (scene.column(words::SERIAL)) } dd { code { (piece.serial) } }
-            dt { (scene.column(words::ITEM)) } dd { (scene.t(words::item(piece.item))) }
-            dt { (scene.column(words::STATUS)) } dd { (custody_status(scene, piece)) }
-            dt { (scene.column(words::PLACE)) }
+            dt { (scene.say_column("Serial number")) } dd { code { (piece.serial) } }
+            dt { (scene.say_column("Kind of equipment")) } dd { (tamga_labels::equipment(piece.item, scene.lang.language())) }
+            dt { (scene.say_column("Status")) } dd { (custody_status(scene, piece)) }
+            dt { (scene.say_column("Place")) }
             dd {
                 @match piece.about.station {
                     Some(station) => a href=(scene.link(&format!("stations/{station}"))) { (place(scene, piece)) },
                     None => (place(scene, piece)),
                 }
             }
-            dt { (scene.column(words::SEALED)) } dd { (scene.t(if piece.sealed { words::YES } else { words::NO })) }
-            dt { (scene.column(words::READY)) } dd { (ready(scene, piece)) (failed_checks(scene, piece)) }
+            dt { (scene.say_column("Sealed")) } dd { (if piece.sealed { scene.say("yes") } else { scene.say("no") }) }
+            dt { (scene.say_column("Ready")) } dd { (ready(scene, piece)) (failed_checks(scene, piece)) }
         }
     }
 }
 
 fn custody_status(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
-        (scene.t(words::stand(piece.stand)))
+        (tamga_labels::custody_status(piece.stand, scene.lang.language()))
         @if piece.key_valid == Some(false) { ", " (scene.say("its key is revoked")) }
     }
 }
@@ -151,12 +150,12 @@ fn table(scene: &Scene, pieces: &[&PieceView]) -> Markup {
         table {
             thead {
                 tr {
-                    th scope="col" { (scene.t(words::SERIAL)) }
-                    th scope="col" { (scene.t(words::ITEM)) }
-                    th scope="col" { (scene.t(words::STATUS)) }
-                    th scope="col" { (scene.t(words::PLACE)) }
-                    th scope="col" { (scene.t(words::SEALED)) }
-                    th scope="col" { (scene.t(words::READY)) }
+                    th scope="col" { (scene.say("Serial number")) }
+                    th scope="col" { (scene.say("Kind of equipment")) }
+                    th scope="col" { (scene.say("Status")) }
+                    th scope="col" { (scene.say("Place")) }
+                    th scope="col" { (scene.say("Sealed")) }
+                    th scope="col" { (scene.say("Ready")) }
                 }
             }
             tbody {
@@ -165,10 +164,10 @@ fn table(scene: &Scene, pieces: &[&PieceView]) -> Markup {
                         th scope="row" {
                             a href=(scene.link(&format!("equipment/{}", encoded(&piece.serial)))) { (piece.serial) }
                         }
-                        td { (scene.t(words::item(piece.item))) }
+                        td { (tamga_labels::equipment(piece.item, scene.lang.language())) }
                         td { (custody_status(scene, piece)) }
                         td { (place(scene, piece)) }
-                        td { (scene.t(if piece.sealed { words::YES } else { words::NO })) }
+                        td { (if piece.sealed { scene.say("yes") } else { scene.say("no") }) }
                         td { (ready(scene, piece)) }
                     }
                 }
@@ -182,10 +181,10 @@ fn table(scene: &Scene, pieces: &[&PieceView]) -> Markup {
 fn ready(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
         @if matches!(piece.stand, CustodyStatus::Lost | CustodyStatus::Retired) { "–" }
-        @else if piece.ready { (scene.t(words::YES)) }
-        @else if is_unchecked(piece) { (scene.t(words::NO)) ", " (scene.say("not checked")) }
+        @else if piece.ready { (scene.say("yes")) }
+        @else if is_unchecked(piece) { (scene.say("no")) ", " (scene.say("not checked")) }
         @else {
-            (scene.t(words::NO))
+            (scene.say("no"))
             @if !piece.missing.is_empty() { " (" (scene.lang.number(piece.missing.len() as u64)) ")" }
         }
     }

@@ -231,11 +231,13 @@ fn figures(latest: &PublishedState, supplement: &Supplement) -> String {
     // The table of stations also includes protocols that are not part of any result.
     let leaf = |protocol: &Option<ProtocolView>| protocol.as_ref().map(|protocol| protocol.leaf);
     let protocols: Vec<_> = view.units.iter().map(|unit| [&unit.machine, &unit.hand].map(leaf)).collect();
+    let assessed: Vec<_> =
+        supplement.assessed.iter().map(|one| (one.status, one.needs_attention, one.accounts.len())).collect();
     let values = [
         serde_json::to_vec(&view.results),
         serde_json::to_vec(&view.decisions),
         serde_json::to_vec(&view.turnout),
-        serde_json::to_vec(&protocols),
+        serde_json::to_vec(&(protocols, assessed)),
         serde_json::to_vec(&supplement.parallel),
         serde_json::to_vec(&supplement.contests),
         serde_json::to_vec(&(&supplement.certain, &supplement.territories, &supplement.home_turnout)),

@@ -16,7 +16,7 @@ use super::frame::{PageContent, still_indexing};
 use super::lang::Lang;
 use super::{
     PublishedState, Scene, Site, candidate, constituency, is_single_office, is_unused_spare, paper, parallel,
-    territories, words,
+    territories,
 };
 
 /// Search queries are truncated to this many characters.
@@ -33,12 +33,12 @@ pub(super) fn field(scene: &Scene, asked: &str) -> Markup {
                 @if !scene.is_single_office() { (scene.say("My polling station or constituency")) }
                 @else if scene.ballot_kind() == BallotKind::Candidates {
                     (scene.say("My polling station or candidate"))
-                } @else { (scene.t(words::MY_STATION)) }
+                } @else { (scene.say("My station")) }
             }
             div {
                 input #q type="search" name="q" value=(asked) maxlength=(LETTERS_MAX) required autocomplete="off"
                     aria-describedby="q-hint";
-                button type="submit" { (scene.t(words::FIND)) }
+                button type="submit" { (scene.say("Find")) }
             }
             small #q-hint {
                 @if !scene.has_roll() { (scene.say("Station number or location, or a name")) }
@@ -94,7 +94,7 @@ pub(super) fn page(scene: Scene) -> Response {
             // A mirror searches in the browser, so these lists are the fallback without JavaScript. Nodes serve the
             // same page.
             (browse(&scene))
-            p { a href=(scene.link("stations")) { (scene.t(words::STATIONS)) " →" } }
+            p { a href=(scene.link("stations")) { (scene.say("Polling stations")) " →" } }
         }
         @else if is_nothing {
             // Surnames can look like a code, but have no digit or hyphen.
@@ -104,7 +104,7 @@ pub(super) fn page(scene: Scene) -> Response {
             (browse(&scene))
         } @else { (render_results(&scene, &found)) }
     };
-    PageContent::new("find", scene.t(words::FIND), main).answer(&scene)
+    PageContent::new("find", scene.say("Find"), main).answer(&scene)
 }
 
 fn redirect(place: &str) -> Response {
@@ -117,10 +117,10 @@ fn redirect(place: &str) -> Response {
 fn browse(scene: &Scene) -> Markup {
     html! {
         @if !scene.is_single_office() {
-            p { a href=(scene.link("constituencies")) { (scene.t(words::CONSTITUENCIES)) " →" } }
+            p { a href=(scene.link("constituencies")) { (scene.say("Constituencies")) " →" } }
         }
         @if !scene.definition.territories().is_empty() {
-            p { a href=(scene.link("territories")) { (scene.t(words::TERRITORIES)) " →" } }
+            p { a href=(scene.link("territories")) { (scene.say("Territories")) " →" } }
         }
     }
 }
@@ -260,7 +260,7 @@ fn identify_station(definition: &Definition, number: u32) -> String {
 
 /// Returns the translations of "polling station" in all supported languages, joined by spaces.
 fn station_terms() -> String {
-    Lang::ALL.map(|lang| lang.phrase(words::STATION)).join(" ")
+    Lang::ALL.map(|lang| lang.say("Polling station")).join(" ")
 }
 
 /// Returns whether any of `names` contains the search query as typed, ignoring case.
@@ -276,15 +276,18 @@ fn render_results(scene: &Scene, found: &SearchResults<'_>) -> Markup {
     };
     html! {
         @if !found.territories.is_empty() {
-            h2 { (scene.t(words::TERRITORIES)) }
+            h2 { (scene.say("Territories")) }
             ul.plain { @for one in found.territories.iter().take(SHOWN_MAX) { li { (territories::link(scene, one)) } } }
             (more(found.territories.len()))
         }
         @if !found.stations.is_empty() {
-            h2 { (scene.t(words::STATIONS)) }
+            h2 { (scene.say("Polling stations")) }
             ul.plain {
                 @for one in found.stations.iter().take(SHOWN_MAX) {
-                    li { a href=(scene.link(&format!("stations/{}", one.number))) { (scene.station_name(one)) } }
+                    li {
+                        a href=(scene.link(&format!("stations/{}", one.number))) { (scene.station_name(one)) }
+                        (super::evidence::render_flag(scene, scene.supplement.assessed_station(one.number)))
+                    }
                 }
             }
             (more(found.stations.len()))
@@ -302,7 +305,7 @@ fn render_results(scene: &Scene, found: &SearchResults<'_>) -> Markup {
             (more(found.candidates.len()))
         }
         @if !found.constituencies.is_empty() {
-            h2 { (scene.t(words::CONSTITUENCIES)) }
+            h2 { (scene.say("Constituencies")) }
             ul.plain { @for one in &found.constituencies { li { a href=(constituency(one)) { (scene.constituency_name(one)) } } } }
         }
     }

@@ -11,10 +11,9 @@ use tamga_labels::zone::Zone;
 
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
-use super::lang::{Lang, Phrase};
+use super::lang::Lang;
 use super::{
     Scene, Site, encoded, has_rules_4, is_single_office, parallel, publication, rounds, sharing, with_security_headers,
-    words,
 };
 
 /// The Content Security Policy. Only this node's own files may be loaded, and the page may not be framed.
@@ -25,25 +24,6 @@ const VERIFIER_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 
                              form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 /// At a given checkpoint, pages are the same for everyone, so a shared cache may serve them for two seconds.
 const CACHE: &str = "public, max-age=2";
-
-/// The site sections that the footer always links to, regardless of the election.
-const MORE: [(&str, Phrase); 6] = [
-    ("changes", words::CHANGES),
-    ("acts", words::ACTS),
-    ("how", words::HOW),
-    ("tables", words::TABLES),
-    ("api", words::API),
-    ("feed.xml", words::FEED),
-];
-
-/// The sections in the footer of a parallel count.
-const PARALLEL_MORE: [(&str, Phrase); 5] = [
-    ("irregularities", words::IRREGULARITIES),
-    ("how", words::HOW),
-    ("tables", words::ONLY_TABLES),
-    ("api", words::API),
-    ("feed.xml", words::FEED),
-];
 
 /// A page's own content, without the shared layout.
 pub(super) struct PageContent<'a> {
@@ -116,7 +96,7 @@ impl<'a> PageContent<'a> {
             @if self.about.is_some() || self.json.is_some() {
                 div.tools {
                     @if let Some(about) = &self.about { (sharing::section(scene, self.path, self.title, about)) }
-                    @if let Some(json) = self.json { p.aside { a href=(json) { (scene.t(words::AS_JSON)) } } }
+                    @if let Some(json) = self.json { p.aside { a href=(json) { (scene.say("The same data as JSON")) } } }
                 }
             }
             (checkpoint(scene))
@@ -143,10 +123,10 @@ fn html_response(lang: Lang, whole: impl Into<Vec<u8>>) -> Response {
 }
 
 /// Renders an error page. Unlike other pages, it shows no checkpoint.
-fn error_page(site: &Arc<Site>, lang: Lang, status: StatusCode, title: Phrase, text: Phrase) -> Response {
+fn error_page(site: &Arc<Site>, lang: Lang, status: StatusCode, title: &str, text: &str) -> Response {
     let main = html! {
-        h1 { (lang.phrase(title)) }
-        p { (lang.phrase(text)) }
+        h1 { (title) }
+        p { (text) }
         @if status == StatusCode::NOT_FOUND {
             ul.plain {
                 @for (section, name) in main_sections(site, lang) {
@@ -155,7 +135,7 @@ fn error_page(site: &Arc<Site>, lang: Lang, status: StatusCode, title: Phrase, t
             }
         }
     };
-    let frame = PageLayout { path: "", title: lang.phrase(title), about: None, time_ms: None };
+    let frame = PageLayout { path: "", title, about: None, time_ms: None };
     let whole = document(site, lang, &frame, &main, &[]).into_string();
     let mut response = html_response(lang, whole);
     *response.status_mut() = status;
@@ -165,7 +145,8 @@ fn error_page(site: &Arc<Site>, lang: Lang, status: StatusCode, title: Phrase, t
 
 /// Returns the page shown before the first checkpoint is published.
 pub fn nothing_yet(site: &Arc<Site>, lang: Lang) -> Response {
-    error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NOTHING_YET, words::NOTHING_YET_TEXT)
+    let text = lang.say("The organisations have not signed anything yet. Please check again soon.");
+    error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, lang.say("Nothing has been published yet"), text)
 }
 
 /// Returns a 404 page, or a 503 page if this node is still indexing its ledger.
@@ -173,33 +154,48 @@ pub(super) fn not_found(scene: &Scene) -> Response {
     if !scene.has_read {
         return still_indexing(&scene.site, scene.lang);
     }
-    error_page(&scene.site, scene.lang, StatusCode::NOT_FOUND, words::NOT_FOUND, words::NOT_FOUND_TEXT)
+    lost(&scene.site, scene.lang)
 }
 
 /// Returns the page shown when a node is still indexing its ledger after startup and cannot yet tell whether the
 /// requested item exists.
 pub(super) fn still_indexing(site: &Arc<Site>, lang: Lang) -> Response {
-    error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NOT_READ, words::NOT_READ_TEXT)
+    let text = lang.say(
+        "The server has only just started and cannot tell yet whether the ledger has what you asked for. Reload the \
+         page in a minute, or try another server.",
+    );
+    error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, lang.say("This server is still reading its ledger"), text)
 }
 
 /// Returns the 404 page for an unknown URL.
 pub fn lost(site: &Arc<Site>, lang: Lang) -> Response {
-    error_page(site, lang, StatusCode::NOT_FOUND, words::NOT_FOUND, words::NOT_FOUND_TEXT)
+    let text = lang.say("The address is wrong, or this record has not been published yet.");
+    error_page(site, lang, StatusCode::NOT_FOUND, lang.say("Page not found"), text)
+}
+
+/// Says for which times there are snapshots.
+pub(super) const fn explain_snapshots(lang: Lang) -> &'static str {
+    lang.say(
+        "Snapshots of the pages are saved every hour on the hour, and before and after each decision. Another server \
+         or a mirror may have this one.",
+    )
 }
 
 /// Returns the 404 page shown when no snapshot of the results exists for the requested time.
 pub fn not_kept(site: &Arc<Site>, lang: Lang) -> Response {
-    error_page(site, lang, StatusCode::NOT_FOUND, words::NOT_KEPT, words::NOT_KEPT_TEXT)
+    error_page(site, lang, StatusCode::NOT_FOUND, lang.say("No snapshot for this time"), explain_snapshots(lang))
 }
 
 pub(super) fn server_error(scene: &Scene) -> Response {
-    let status = StatusCode::INTERNAL_SERVER_ERROR;
-    error_page(&scene.site, scene.lang, status, words::NODE_TROUBLE, words::NODE_TROUBLE_TEXT)
+    let mut response = damaged(&scene.site, scene.lang);
+    *response.status_mut() = StatusCode::INTERNAL_SERVER_ERROR;
+    response
 }
 
 /// Returns the page shown while this node's data is damaged.
 pub fn damaged(site: &Arc<Site>, lang: Lang) -> Response {
-    error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NODE_TROUBLE, words::NODE_TROUBLE_TEXT)
+    let text = lang.say("All servers hold the same ledger, so try another one.");
+    error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, lang.say("This server cannot read its ledger now"), text)
 }
 
 /// Renders a mirror's home page. It asks the reader to choose a language, because a static server cannot negotiate one.
@@ -243,7 +239,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                 meta property="og:site_name" content=(name);
                 meta property="og:description" content=(about.unwrap_or(name));
                 (assets::stylesheet())
-                link rel="alternate" type="application/atom+xml" href={ "/" (lang.code()) "/feed.xml" } title=(lang.phrase(words::FEED));
+                link rel="alternate" type="application/atom+xml" href={ "/" (lang.code()) "/feed.xml" } title=(lang.say("News feed (Atom)"));
                 link rel="icon" href="/site/icon.svg" type="image/svg+xml";
                 (assets::script(&assets::LIVE))
                 @for script in scripts { (assets::script(script)) }
@@ -257,12 +253,12 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                 (publication::banner(site, lang))
                 p.news {
                     span #updated {
-                        @if let Some(time_ms) = time_ms { (lang.phrase(words::UPDATED)) " " (lang.time(zone, *time_ms)) }
+                        @if let Some(time_ms) = time_ms { (lang.say("Updated")) " " (lang.time(zone, *time_ms)) }
                     }
                     // A script fills this with updates that arrive while the page is open.
-                    " " span #news data-protocol=(lang.phrase(words::PROTOCOL)) data-station=(lang.phrase(words::STATION))
-                        data-machine=(lang.phrase(words::MACHINE)) data-hand=(lang.phrase(words::HAND))
-                        data-recount=(lang.phrase(words::RECOUNT)) data-transcribed=(lang.phrase(words::TRANSCRIBED))
+                    " " span #news data-protocol=(lang.say("Protocol")) data-station=(lang.say("Polling station"))
+                        data-machine=(lang.say_as("site", "Machine")) data-hand=(lang.say("By hand"))
+                        data-recount=(lang.say("Recount")) data-transcribed=(lang.say("Typed in from paper"))
                         data-coded[has_codes(&definition)]
                         data-lost=(say("No connection: the figures are as of the time shown.")) {}
                 }
@@ -270,7 +266,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                 p.unseen #spoken role="status" data-text=(say("New protocols: {0}")) {}
                 main #main tabindex="-1" { (main) }
                 footer {
-                    nav aria-label=(lang.phrase(words::MORE)) {
+                    nav aria-label=(lang.say("More pages")) {
                         ul {
                             @for (section, name) in footer_sections(site, lang) {
                                 li { a href={ "/" (lang.code()) "/" (section) } { (name) } }
@@ -319,7 +315,7 @@ fn masthead(site: &Site, lang: Lang, path: &str) -> Markup {
                     }
                 }
             }
-            nav.sections aria-label=(lang.phrase(words::SECTIONS)) {
+            nav.sections aria-label=(lang.say("Sections")) {
                 ul {
                     @for (section, name) in main_sections(site, lang) {
                         li { a href={ "/" (lang.code()) "/" (section) } aria-current=[current(section)] { (name) } }
@@ -338,38 +334,43 @@ fn main_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)> {
         return vec![
             ("", language.say("Home")),
             ("differences", language.say("Differences")),
-            ("stations", lang.phrase(words::MY_STATION)),
-            ("verify", lang.phrase(words::VERIFY)),
+            ("stations", lang.say("My station")),
+            ("verify", lang.say("Verify")),
         ];
     }
     let sections = [
         Some(("", language.say("Home"))),
-        Some(("results", lang.phrase(words::RESULTS))),
+        Some(("results", lang.say("Results"))),
         (!is_single_office(&definition) && BallotKind::for_election(&definition) == BallotKind::Candidates)
             .then_some(("elected", language.say_as("outcome", "Elected"))),
-        (!definition.territories().is_empty()).then_some(("territories", lang.phrase(words::TERRITORIES))),
-        Some(("stations", lang.phrase(words::MY_STATION))),
-        Some(("irregularities", lang.phrase(words::IRREGULARITIES))),
-        Some(("verify", lang.phrase(words::VERIFY))),
+        (!definition.territories().is_empty()).then_some(("territories", lang.say("Territories"))),
+        Some(("stations", lang.say("My station"))),
+        Some(("irregularities", lang.say("Irregularities"))),
+        Some(("verify", lang.say("Verify"))),
     ];
     sections.into_iter().flatten().collect()
 }
 
 /// Returns the paths and names of the sections in the footer, leaving out those that this election lacks.
 fn footer_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)> {
+    let how = ("how", lang.say("How to check this yourself"));
+    let api = ("api", lang.say("For developers (API)"));
+    let feed = ("feed.xml", lang.say("News feed (Atom)"));
     if parallel::is_parallel(site) {
-        return PARALLEL_MORE.map(|(section, name)| (section, lang.phrase(name))).into();
+        return vec![("irregularities", lang.say("Irregularities")), how, ("tables", lang.say("Tables")), api, feed];
     }
     let definition = site.definition();
     let has_seats = !is_single_office(&definition);
     let optional = [
-        has_seats.then_some(("constituencies", lang.phrase(words::CONSTITUENCIES))),
+        has_seats.then_some(("constituencies", lang.say("Constituencies"))),
         (has_seats && !definition.needs_majority() && definition.counting_rules().is_empty())
             .then_some(("closest", lang.language().say("Closest races"))),
         (has_rules_4(site) && definition.has_roll()).then_some(("paper-audit", lang.language().say("Paper audit"))),
-        (has_rules_4(site) && definition.has_roll()).then_some(("totals", lang.phrase(words::TOTALS))),
+        (has_rules_4(site) && definition.has_roll()).then_some(("totals", lang.say("How hidden ballots are counted"))),
     ];
-    optional.into_iter().flatten().chain(MORE.map(|(section, name)| (section, lang.phrase(name)))).collect()
+    let changes = ("changes", lang.say("What has changed"));
+    let always = [changes, ("acts", lang.say("Decisions")), how, ("tables", lang.say("Tables and charts")), api, feed];
+    optional.into_iter().flatten().chain(always).collect()
 }
 
 /// Returns an organisation's display name.
@@ -397,23 +398,23 @@ fn checkpoint(scene: &Scene) -> Markup {
                      an earlier one. Entries covered:")) " " (lang.number(size.get())) } },
             }
             p.signers {
-                (scene.t(words::SIGNED_BY)) " " (lang.number(signed)) " / " (lang.number(of)) ": " (names.join(", "))
+                (scene.say("Signed by organisations")) " " (lang.number(signed)) " / " (lang.number(of)) ": " (names.join(", "))
             }
             details {
                 summary { (scene.say("Technical details")) }
                 dl {
-                    dt { (scene.column(words::ENTRIES)) }
+                    dt { (scene.hyphenate(scene.lang.say_as("number", "Entries"))) }
                     dd { (lang.number(published.checkpoint.size.get())) }
-                    dt { (scene.column(words::LAST_ENTRY)) }
+                    dt { (scene.say_column("Last entry")) }
                     dd { (scene.time(published.sequenced_ms)) }
-                    dt { (scene.column(words::ROOT)) }
+                    dt { (scene.say_column("SHA-256 root")) }
                     dd { code { (published.checkpoint.roots.sha256) } }
                 }
                 @let revision = scene.supplement.certain.first().and_then(|one| describe_revision(one, lang.language()));
                 @if let Some(revision) = revision { p { (revision) } }
                 p { a href="/checkpoint" { (scene.say("Signed text")) } }
             }
-            p { a.button href=(scene.link("verify")) { (scene.t(words::VERIFY)) } }
+            p { a.button href=(scene.link("verify")) { (scene.say("Verify")) } }
         }
     }
 }

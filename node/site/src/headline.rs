@@ -45,7 +45,7 @@ fn describe_single_office(scene: &Scene, race: &Race<'_>) -> Option<String> {
     Some(match race.outlook {
         Outlook::Nothing => return None,
         Outlook::ByRule => return race::rule_headline(scene, race),
-        Outlook::Annulled => race::heading(scene, race).to_owned(),
+        Outlook::Annulled => race::heading(scene, race),
         Outlook::Ahead if is_tied(race, &leaders) => scene.say("Tied for first place").to_owned(),
         Outlook::Elected if race.is_disputed() => say!(scene, "{name} wins according to the protocols", name),
         Outlook::Elected => say!(scene, "{name} wins the election", name),

@@ -20,29 +20,6 @@ pub enum Lang {
     En,
 }
 
-/// A phrase in all three languages.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Phrase([&'static str; 3]);
-
-impl Phrase {
-    /// Creates a phrase by translating an English text into all three languages. `text` is either `[english]` or
-    /// `[context, english]`.
-    pub(super) const fn new(text: &[&'static str]) -> Self {
-        let (context, english) = match text {
-            [context, english] => (*context, *english),
-            [english] => ("", *english),
-            _ => panic!("a text, or what it is about and a text"),
-        };
-        let [ky, ru, en] = Language::ALL;
-        Self([ky.say_as(context, english), ru.say_as(context, english), en.say_as(context, english)])
-    }
-
-    /// Creates a phrase from a function that returns its text in each language.
-    pub(super) fn from_fn(text: impl Fn(Language) -> &'static str) -> Self {
-        Self(Language::ALL.map(text))
-    }
-}
-
 impl Lang {
     /// All supported languages.
     pub const ALL: [Self; 3] = [Self::Ky, Self::Ru, Self::En];
@@ -88,14 +65,14 @@ impl Lang {
         best.0
     }
 
-    /// Returns a phrase in this language.
-    pub(super) const fn phrase(self, word: Phrase) -> &'static str {
-        let Phrase([ky, ru, en]) = word;
-        match self {
-            Self::Ky => ky,
-            Self::Ru => ru,
-            Self::En => en,
-        }
+    /// Translates an English text into this language.
+    pub(super) const fn say(self, english: &str) -> &str {
+        self.language().say(english)
+    }
+
+    /// Like [`say`](Self::say), for an English text that has several meanings.
+    pub(super) const fn say_as<'a>(self, context: &str, english: &'a str) -> &'a str {
+        self.language().say_as(context, english)
     }
 
     /// Converts to the `Language` type that all Tamga programs share.

@@ -28,7 +28,7 @@
 //! | `shown_state` | finds the stations that have changed since their pages were rendered |
 //! | `stale_pages` | tracks which of a mirror's files need not be regenerated |
 //! | `answer`, [`body`] | a page as a response or a file; a record's body as JSON |
-//! | `lang`, `words`, `codes` | number formats, phrases, and explanations of flags and refusals, in three languages |
+//! | `lang`, `words`, `codes` | number formats, the script's messages, and explanations of flags and refusals |
 //! | `frame` | the common layout: head, navigation, rehearsal banner, checkpoint |
 //! | `sharing` | the text and links for sharing a page |
 //! | `chart`, `map` | SVG charts; tile maps of regions and constituencies |
@@ -187,7 +187,6 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::calendar::iso_utc;
 
 use self::frame::still_indexing;
-use self::lang::Phrase;
 use self::moments::Moments;
 use self::record_index::RecordIndex;
 use self::view::{Supplement, View};
@@ -523,10 +522,6 @@ impl Scene {
         })
     }
 
-    fn t(&self, word: Phrase) -> &'static str {
-        self.lang.phrase(word)
-    }
-
     /// Translates and formats a message in the page's language, so that `say!` accepts a `Scene` in place of a
     /// language.
     fn format(&self, context: &str, english: &str, values: &[(&str, &dyn std::fmt::Display)]) -> String {
@@ -539,8 +534,8 @@ impl Scene {
     }
 
     /// Translates a column heading or label. It adds soft hyphens so that long words can wrap in a narrow column.
-    fn column(&self, word: Phrase) -> String {
-        self.hyphenate(self.t(word))
+    fn say_column(&self, english: &str) -> String {
+        self.hyphenate(self.say(english))
     }
 
     /// Adds soft hyphens to a translated heading or label.

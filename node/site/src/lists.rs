@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
+use tamga_labels::custody_event;
 use tamga_labels::names::capitalise;
 use tamga_ledger::kinds::{CustodyEvent, Kind, Phase, ProtocolBasis, RecordKind, Stage};
 use tamga_ledger::record::UnitId;
@@ -10,8 +11,8 @@ use tamga_ledger::verdict::{FlagCode, Refusal};
 use tamga_words::say;
 
 use super::frame::PageContent;
-use super::lang::{Lang, Phrase};
-use super::{Response, Scene, codes, evidence, find, publication, station_notes, words};
+use super::lang::Lang;
+use super::{Response, Scene, codes, evidence, find, publication, station_notes};
 use crate::record_index::{self, Line, Lists};
 
 /// The number of records per page.
@@ -47,7 +48,7 @@ fn remarks(scene: &Scene, lists: &Lists) -> BTreeMap<(u16, u16), u64> {
 pub(super) fn irregularities(scene: Scene) -> Response {
     let from = scene.number_parameter("from").unwrap_or(0);
     let only = scene.number_parameter("what").and_then(|code| u16::try_from(code).ok());
-    let title = scene.t(words::IRREGULARITIES);
+    let title = scene.say("Irregularities");
     let (lines, next, covered) = {
         let lists = scene.site.record_index.now();
         let (here, next) = match only {
@@ -80,9 +81,9 @@ pub(super) fn irregularities(scene: Scene) -> Response {
         (table(&scene, &lines, title))
         (lag_notice(&scene, covered))
         p.pages {
-            @if from > 0 { a href=(scene.link(&format!("irregularities?{same}"))) { (scene.t(words::FIRST)) } " " }
+            @if from > 0 { a href=(scene.link(&format!("irregularities?{same}"))) { (scene.say("Back to the start")) } " " }
             @if let Some(next) = next {
-                a href=(scene.link(&format!("irregularities?{same}from={next}"))) { (scene.t(words::NEXT)) " →" }
+                a href=(scene.link(&format!("irregularities?{same}from={next}"))) { (scene.say("Next")) " →" }
             }
         }
     };
@@ -113,7 +114,7 @@ fn differences(scene: &Scene) -> Markup {
                 caption { (scene.say("Stations where the machine and hand counts differ")) }
                 thead {
                     tr {
-                        th scope="col" { (scene.t(words::STATION)) }
+                        th scope="col" { (scene.say("Polling station")) }
                         th.n scope="col" { (scene.hyphenate(scene.say("Ballots counted differently"))) }
                     }
                 }
@@ -170,7 +171,7 @@ fn kinds(scene: &Scene) -> Markup {
                         tr {
                             th scope="row" {
                                 a href=(scene.link(&format!("irregularities?what={code}"))) { (remark(scene.lang, code)) }
-                                " " small { (scene.t(kind_word(kind))) }
+                                " " small { (kind_word(scene.lang, kind)) }
                             }
                             td.n { (scene.lang.number(count)) }
                         }
@@ -205,7 +206,7 @@ pub(super) fn seals(scene: &Scene) -> Markup {
     };
     lines.sort_by_key(|line| line.leaf);
     html! {
-        (records(scene, &lines, scene.t(words::ACTS_SEALS), false))
+        (records(scene, &lines, scene.say("Stage seals and decisions of the organisations"), false))
         (lag_notice(scene, covered))
     }
 }
@@ -223,9 +224,9 @@ pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
         @if scene.has_roll() {
             p.aside { (scene.say("Identifications are not listed on this page. The time and polling station of each one are public in the ledger, without the voter's name.")) }
         }
-        (records(scene, &lines, scene.t(words::RECORDS), has_parts))
+        (records(scene, &lines, scene.say("Records"), has_parts))
         @if let Some(next) = more {
-            p { a href=(format!("/api/v1/stations/{station}/records?from={next}")) { (scene.t(words::NEXT)) " (JSON)" } }
+            p { a href=(format!("/api/v1/stations/{station}/records?from={next}")) { (scene.say("Next")) " (JSON)" } }
         }
     }
 }
@@ -247,26 +248,26 @@ pub(super) fn table(scene: &Scene, lines: &[Line], name: &str) -> Markup {
 /// Renders a table of records. `placed` adds a column for the station.
 fn records(scene: &Scene, lines: &[Line], name: &str, placed: bool) -> Markup {
     html! {
-        @if lines.is_empty() { p { (scene.t(words::NONE)) } }
+        @if lines.is_empty() { p { (scene.say("None.")) } }
         @else {
             table.stack aria-label=(name) {
                 thead {
                     tr {
-                        th scope="col" { (scene.t(words::ENTRY)) }
-                        th scope="col" { (scene.t(words::TIME)) }
-                        th scope="col" { (scene.t(words::KIND)) }
-                        @if placed { th scope="col" { (scene.t(words::STATION)) } }
-                        th scope="col" { (scene.t(words::VERDICT)) }
+                        th scope="col" { (scene.say("Entry")) }
+                        th scope="col" { (scene.lang.say_as("site", "Time")) }
+                        th scope="col" { (scene.say("Kind")) }
+                        @if placed { th scope="col" { (scene.say("Polling station")) } }
+                        th scope="col" { (scene.lang.say_as("site", "Verdict")) }
                     }
                 }
                 tbody {
                     @for line in lines {
                         tr {
                             th scope="row" { a href=(scene.link(&format!("records/{}", line.leaf))) { (line.leaf) } }
-                            td data-of=(scene.t(words::TIME)) { (scene.time(line.time_ms)) }
-                            td data-of=(scene.t(words::KIND)) { (kind(scene, line)) }
+                            td data-of=(scene.lang.say_as("site", "Time")) { (scene.time(line.time_ms)) }
+                            td data-of=(scene.say("Kind")) { (kind(scene, line)) }
                             @if placed {
-                                td.empty[line.station == 0] data-of=(scene.t(words::STATION)) {
+                                td.empty[line.station == 0] data-of=(scene.say("Polling station")) {
                                     @if line.station > 0 {
                                         a href=(scene.link(&format!("stations/{}", line.station))) {
                                             (scene.definition.station_code(line.station))
@@ -289,8 +290,8 @@ fn verdict_cell(scene: &Scene, line: &Line) -> Markup {
     let codes = scene.site.record_index.remarks_of(line).into_iter();
     let remarks: Vec<_> = codes.map(|code| (remark(scene.lang, code), resolve(scene, line, code))).collect();
     html! {
-        td.flag[remarks.iter().any(|(_, resolution)| resolution.is_none())] data-of=(scene.t(words::VERDICT)) {
-            (scene.t(verdict_word(line.verdict)))
+        td.flag[remarks.iter().any(|(_, resolution)| resolution.is_none())] data-of=(scene.lang.say_as("site", "Verdict")) {
+            (verdict_word(scene.lang, line.verdict))
             @for (text, resolution) in &remarks {
                 br; small { (text) @if let Some(resolution) = resolution { " " strong { "(" (resolution) ")" } } }
             }
@@ -302,11 +303,11 @@ fn resolve(scene: &Scene, line: &Line, code: u16) -> Option<String> {
     scene.resolve_flag(UnitId { station: line.station, unit: line.unit }, code)
 }
 
-pub(super) const fn verdict_word(number: u8) -> Phrase {
+pub(super) const fn verdict_word(lang: Lang, number: u8) -> &'static str {
     match number {
-        0 => words::ACCEPTED,
-        1 => words::FLAGGED,
-        _ => words::REFUSED,
+        0 => lang.say_as("site", "accepted"),
+        1 => lang.say_as("site", "accepted with flags"),
+        _ => lang.say_as("site", "rejected"),
     }
 }
 
@@ -314,31 +315,41 @@ pub(super) fn kind(scene: &Scene, line: &Line) -> String {
     if line.kind == Kind::Countersign as u16 && line.detail == record_index::OFFICIAL_FIGURES {
         return scene.say("Official figures").to_owned();
     }
+    let language = scene.lang.language();
     let basis = line.detail.checked_sub(1).and_then(ProtocolBasis::from_number);
     if let Some(basis) = basis.filter(|_| line.kind == Kind::Protocol as u16) {
-        return capitalise(scene.t(words::protocol(basis)));
+        return capitalise(tamga_labels::protocol(basis, language));
     }
     let detail = match Kind::from_number(line.kind) {
-        Some(Kind::StationPhase) => Phase::from_number(line.detail).map(words::phase),
-        Some(Kind::Seal) => Stage::from_number(line.detail).map(words::stage),
-        Some(Kind::Custody) => CustodyEvent::from_number(line.detail).map(words::event),
+        Some(Kind::StationPhase) => Phase::from_number(line.detail).map(|one| tamga_labels::phase(one, language)),
+        Some(Kind::Seal) => Stage::from_number(line.detail).map(|one| name_stage(one, scene.lang)),
+        Some(Kind::Custody) => CustodyEvent::from_number(line.detail).map(|one| custody_event(one, language)),
         _ => None,
     };
-    let name = capitalise(scene.t(kind_word(line.kind)));
-    detail.map_or_else(|| name.clone(), |detail| format!("{name}: {}", scene.t(detail)))
+    let name = capitalise(kind_word(scene.lang, line.kind));
+    detail.map_or_else(|| name.clone(), |detail| format!("{name}: {detail}"))
+}
+
+pub(super) const fn name_stage(stage: Stage, lang: Lang) -> &'static str {
+    match stage {
+        Stage::Roll => lang.say("roll"),
+        Stage::Voting => lang.say_as("site", "voting"),
+        Stage::Results => lang.say("results"),
+        Stage::Archive => lang.say("archive"),
+    }
 }
 
 /// Returns the name of a record kind. An unknown kind from a later version is shown as "another record".
-pub(super) fn kind_word(number: u16) -> Phrase {
-    RecordKind::from_number(number).map_or(words::KIND_OTHER, words::kind)
+pub(super) fn kind_word(lang: Lang, number: u16) -> &'static str {
+    RecordKind::from_number(number).map_or(lang.say("Another record"), |kind| tamga_labels::kind(kind, lang.language()))
 }
 
 /// Returns a mid-sentence phrase for how a protocol's figures were obtained, such as "counted by hand".
-pub(super) const fn counted_word(basis: ProtocolBasis) -> Phrase {
+pub(super) const fn counted_word(lang: Lang, basis: ProtocolBasis) -> &'static str {
     match basis {
-        ProtocolBasis::Machine => words::COUNTED_MACHINE,
-        ProtocolBasis::Hand => words::COUNTED_HAND,
-        ProtocolBasis::Recount => words::COUNTED_AGAIN,
-        ProtocolBasis::Transcribed => words::COUNTED_PAPER,
+        ProtocolBasis::Machine => lang.say("counted by machine"),
+        ProtocolBasis::Hand => lang.say("counted by hand"),
+        ProtocolBasis::Recount => lang.say("recounted by hand"),
+        ProtocolBasis::Transcribed => lang.say_as("site", "typed in from paper"),
     }
 }

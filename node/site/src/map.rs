@@ -77,7 +77,7 @@ pub(super) fn territory_tiles(scene: &Scene, territories: &[&Territory]) -> Mark
                 (ShareColumn::new(shown.base, &shown.shares).heading(scene)) "."
             } @else {
                 (territories::voters_caption(scene)) "."
-                @if !territories::counts_visitors(scene) { " " (scene.t(scene.turnout_word())) "." }
+                @if !territories::counts_visitors(scene) { " " (scene.turnout_word()) "." }
                 (territories::explain_visitors(scene, results().flatten()))
             }
         }
@@ -132,7 +132,7 @@ pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'st
         Outlook::ByRule if race.certain.is_some_and(CertainResult::is_decided) => ("done", scene.say("decided")),
         Outlook::Elected if race.has_all_winners() => ("done", scene.say("decided")),
         Outlook::Elected => ("part", scene.say("partly decided")),
-        Outlook::SecondRound => ("part", scene.lang.language().say_as("rounds", "Second round")),
+        Outlook::SecondRound => ("part", scene.lang.say_as("rounds", "Second round")),
         Outlook::Annulled if race.certain.is_some() => ("void", scene.say("nobody is elected")),
         Outlook::Annulled => ("void", scene.say("annulled")),
         _ if race.row.hand.coverage.n > 0 && race.row.hand.coverage.is_complete() => {

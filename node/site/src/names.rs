@@ -9,8 +9,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency, Station};
 use tamga_ledger::record::UnitId;
 
+use super::Scene;
 use super::lang::Lang;
-use super::{Scene, words};
 
 impl Scene {
     /// Returns a station's display name.
@@ -42,7 +42,9 @@ impl Lang {
         let own = |word: &&str| {
             let word = word.trim_matches(|sign: char| !sign.is_alphanumeric() && sign != '№');
             let small = word.to_lowercase();
-            word != number && word != "№" && !self.phrase(words::TITLE_WORDS).split(' ').any(|common| common == small)
+            word != number
+                && word != "№"
+                && !self.say_as("site", "constituency electoral district no").split(' ').any(|common| common == small)
         };
         let name = title.split_whitespace().filter(own).collect::<Vec<_>>().join(" ");
         if name.is_empty() { format!("{number} {title}") } else { format!("{number} {name}") }
@@ -70,7 +72,7 @@ impl Lang {
     /// all" and invalid ballots.
     pub(super) fn count_labels(self, candidates: &[Candidate]) -> impl Iterator<Item = (Option<u32>, String)> {
         let names = candidates.iter().map(move |one| (Some(one.position), self.candidate(one).into_owned()));
-        names.chain([words::AGAINST_ALL, words::INVALID].map(|word| (None, self.phrase(word).to_owned())))
+        names.chain([self.say("Against all"), self.say("Invalid")].map(|word| (None, word.to_owned())))
     }
 
     /// Names a unit within its station, in lower case: the polling room or one of the mobile boxes.

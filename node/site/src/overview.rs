@@ -12,7 +12,7 @@ use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
 use super::{
     Response, Scene, candidate, certain, closest, counting, elected, embargo, evidence, find, headline, lists, map,
-    paper_audit, publication, ranking, status, territories, turnout, words,
+    paper_audit, publication, ranking, status, territories, turnout,
 };
 
 /// The number of recent protocols listed on the home page.
@@ -102,7 +102,7 @@ fn single_result(scene: &Scene, race: &Race<'_>) -> Markup {
                 h2 #votes { (scene.choices_heading()) }
                 (candidate::ballot(scene, race.constituency))
             } @else {
-                h2.unseen #votes { (scene.t(words::RESULTS)) }
+                h2.unseen #votes { (scene.say("Results")) }
                 @if race.outlook != Outlook::Ahead && !scene.is_single_office() {
                     div.outcome { (race::leaders(scene, race)) }
                     (race::explain_quota(scene, race))
@@ -126,7 +126,7 @@ fn constituency_links(scene: &Scene, races: &[Race<'_>]) -> Markup {
             section.panel aria-labelledby="country" {
                 @let title = match scene.ballot_kind() {
                     BallotKind::Candidates => scene.say("Candidates by constituency"),
-                    _ => scene.t(words::CONSTITUENCIES),
+                    _ => scene.say("Constituencies"),
                 };
                 h2 #country { a href=(scene.link("results")) { (title) } }
                 ol.names { @for race in races { li { (race::link(scene, race)) } } }
@@ -208,7 +208,7 @@ pub(super) fn summary_line(scene: &Scene, races: &[Race<'_>]) -> String {
             [only] => race::summary_line(scene, only),
             _ => format!("{}.", headline::describe_outcome(scene, races).unwrap_or_else(|| heading(scene))),
         };
-        if has_turnout(scene) { format!("{outcome} {}: {share}.", scene.t(words::TURNOUT)) } else { outcome }
+        if has_turnout(scene) { format!("{outcome} {}: {share}.", scene.say("Turnout")) } else { outcome }
     } else if let [only] = races
         && scene.is_single_office()
         && is_counting(scene)
@@ -249,7 +249,7 @@ fn key_figures(scene: &Scene) -> Markup {
         (has_machine && scene.has_machine_counts()).then_some((scene.say("Machine counts"), machine)),
     ];
     let voters = turnout::identified(&view.turnout.nation);
-    let title = if scene.has_roll() { scene.say("Turnout, as a share of the roll") } else { scene.t(words::TURNOUT) };
+    let title = if scene.has_roll() { scene.say("Turnout, as a share of the roll") } else { scene.say("Turnout") };
     html! {
         dl.figures {
             @for (what, coverage) in rows.into_iter().flatten() {
@@ -341,7 +341,7 @@ fn newest(scene: &Scene) -> Markup {
                             (scene.clock(line.time_ms)) " "
                             a href=(scene.link(&format!("stations/{}", line.station))) { (find::station(scene, line.station)) }
                             @if let Some(basis) = line.detail.checked_sub(1).and_then(ProtocolBasis::from_number) {
-                                ", " (scene.t(lists::counted_word(basis)))
+                                ", " (lists::counted_word(scene.lang, basis))
                             }
                             (evidence::render_flag(scene, scene.supplement.assessed_station(line.station)))
                         }

@@ -15,8 +15,7 @@ use tamga_words::say;
 use super::answer::{Response, respond};
 use super::frame::{PageContent, still_indexing};
 use super::{
-    Scene, check, decisions, embargo, evidence, find, lists, printed, scans, station, unit_notes,
-    with_security_headers, words,
+    Scene, check, decisions, embargo, evidence, find, lists, printed, scans, station, unit_notes, with_security_headers,
 };
 use crate::record_index::check_leaf;
 
@@ -130,7 +129,7 @@ pub(super) fn page(scene: Scene) -> Response {
             table.compare {
                 thead {
                     tr {
-                        th scope="col" { (scene.t(words::LINE)) }
+                        th scope="col" { (scene.say("Line")) }
                         th.n scope="col" { (scene.say("In the ledger")) }
                         th.n scope="col" { (scene.say("On the paper")) }
                     }
@@ -155,13 +154,13 @@ pub(super) fn page(scene: Scene) -> Response {
             // On a mirror, the comparison script reveals this button.
             p { button type="submit" hidden[scene.site.is_mirror] { (scene.say("Compare")) } }
         }
-        p { a href=(scene.link(&format!("records/{}", found.leaf))) { (scene.t(words::VERIFY_RECORD)) } }
+        p { a href=(scene.link(&format!("records/{}", found.leaf))) { (scene.say("Verify this record in the browser")) } }
     };
     let main = match scans::render_version(&scene, found.unit, &found.id) {
         Some(scans) => html! { div.columns.even { div { (comparison) } (scans) } },
         None => comparison,
     };
-    let title = format!("{} {code}", scene.t(words::PROTOCOL));
+    let title = format!("{} {code}", scene.say("Protocol"));
     PageContent::new(&format!("p/{code}"), &title, main).answer(&scene)
 }
 
@@ -174,7 +173,7 @@ fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool)
     html! {
         p {
             a href=(scene.link(&format!("stations/{}", found.unit.station))) { (find::station(scene, found.unit.station)) }
-            @if let Some(basis) = basis { ", " (scene.t(lists::counted_word(basis))) }
+            @if let Some(basis) = basis { ", " (lists::counted_word(scene.lang, basis)) }
         }
         @let void = scene.view().unit(found.unit).and_then(|unit| station::annulment_reason(scene, unit));
         @if let Some(why) = void {
@@ -293,7 +292,7 @@ pub(super) fn copy(scene: Scene) -> Response {
     let found = code_in(&asked).and_then(|code| read(&scene, &code).map(|found| (code, found)));
     let Some((code, found)) = found else { return unknown_code_page(&scene, &asked) };
     let rows = rows(&scene, &found);
-    let mut text = format!("{} {code}\n{}\n\n", scene.t(words::PROTOCOL), find::station(&scene, found.unit.station));
+    let mut text = format!("{} {code}\n{}\n\n", scene.say("Protocol"), find::station(&scene, found.unit.station));
     let mut arguments = String::new();
     for row in &rows {
         let Some(typed) = row.typed else { continue };

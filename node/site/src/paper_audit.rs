@@ -8,7 +8,7 @@ use tamga_paper_audit::{
 };
 
 use super::frame::{PageContent, not_found, organisation};
-use super::{Lang, Response, Scene, by_station, check, evidence, find, race, words};
+use super::{Lang, Response, Scene, by_station, check, evidence, find, race};
 
 /// The number of sampled units on one page.
 const PAGE_ROWS: usize = 100;
@@ -133,7 +133,7 @@ fn key_figures(scene: &Scene, status: &AuditStatus) -> Markup {
 /// audit's conclusion for each.
 fn plans(scene: &Scene, status: &AuditStatus) -> Markup {
     let record = |leaf: u64| {
-        html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::ENTRY)) " " (leaf) } }
+        html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.say("Entry")) " " (leaf) } }
     };
     html! {
         h2 { (scene.say("Audit plan")) }
@@ -189,7 +189,7 @@ fn sample_section(scene: &Scene, rows: &[(u32, &SampledUnit)]) -> Markup {
         table.stack aria-labelledby="sample" {
             thead {
                 tr {
-                    th scope="col" { (scene.t(words::STATION)) }
+                    th scope="col" { (scene.say("Polling station")) }
                     th.n scope="col" { (draws) }
                     th.n scope="col" { (ballots) }
                     th scope="col" { (finding) }

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tamga_labels::publication::{self as labels, BalanceGroup, StationTurnout};
 use tamga_words::say;
 
-use super::{Lang, Scene, Site, overview, station, tables, words};
+use super::{Lang, Scene, Site, overview, station, tables};
 use crate::view::UnitView;
 
 /// The maximum number of stations that the Irregularities page lists for one kind of difference. The download has all.
@@ -13,7 +13,7 @@ const STATIONS_MAX: usize = 500;
 /// Renders the sentence that says what a ledger of protocols proves, or nothing for another ledger.
 pub(super) fn banner(site: &Site, lang: Lang) -> Markup {
     let notice = labels::notice(&site.definition(), lang.language());
-    html! { @if let Some(notice) = notice { section.assurance aria-label=(lang.phrase(words::HOW)) { (notice) } } }
+    html! { @if let Some(notice) = notice { section.assurance aria-label=(lang.say("How to check this yourself")) { (notice) } } }
 }
 
 /// Renders the turnout of the election or of one constituency.
@@ -22,11 +22,11 @@ pub(super) fn turnout_section(scene: &Scene, voters: u64, electorate: u64) -> Ma
     html! {
         @if voters > 0 {
             section.panel aria-labelledby="turnout" {
-                h2 #turnout { (scene.t(words::TURNOUT)) }
+                h2 #turnout { (scene.say("Turnout")) }
                 @if electorate > 0 { p.big { strong { (lang.share(voters, electorate)) } } }
                 p {
-                    (scene.t(words::TOOK_PART)) ": " (lang.number(voters)) "."
-                    @if electorate > 0 { " " (scene.t(words::ELECTORATE)) ": " (lang.number(electorate)) "." }
+                    (scene.say("Voters who took part")) ": " (lang.number(voters)) "."
+                    @if electorate > 0 { " " (scene.say("Registered voters")) ": " (lang.number(electorate)) "." }
                 }
                 p.aside { (super::turnout::describe_base(scene)) }
             }
@@ -51,14 +51,14 @@ pub(super) fn station_figures(scene: &Scene, unit: &UnitView) -> Markup {
             @if let Some(voters) = voters {
                 @if electorate > 0 {
                     div {
-                        dt { (scene.t(words::TURNOUT)) }
+                        dt { (scene.say("Turnout")) }
                         dd { strong { (lang.share(voters, electorate)) } (overview::meter(voters, electorate)) }
                     }
                 }
-                div { dt { (scene.t(words::TOOK_PART)) } dd { strong { (lang.number(voters)) } } }
+                div { dt { (scene.say("Voters who took part")) } dd { strong { (lang.number(voters)) } } }
             }
             @if electorate > 0 {
-                div { dt { (scene.t(words::ELECTORATE)) } dd { strong { (lang.number(electorate)) } } }
+                div { dt { (scene.say("Registered voters")) } dd { strong { (lang.number(electorate)) } } }
             }
         }
     }

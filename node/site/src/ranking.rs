@@ -11,7 +11,7 @@ use super::race::{self, Outlook, Race};
 use super::rounds::colour_class;
 use super::shares::ShareColumn;
 use super::vote_table::{are_visitors_joined, awaits_remote, explain_remote, remote_label, total};
-use super::{Scene, candidate, constituency, words};
+use super::{Scene, candidate, constituency};
 
 /// The number of candidates that the home page ranks, besides those who have a seat.
 const LEADERS_MAX: usize = 6;
@@ -74,8 +74,8 @@ impl<'a> RankingTable<'a> {
         let has_half_line = self.race.is_some() && scene.definition.needs_majority();
         // Marking the two leaders would suggest a second round that may never be held.
         let marked = self.race.filter(|race| !has_half_line || race.outlook != Outlook::Ahead);
-        let against_all = scene.definition.offers_against_all().then_some((words::AGAINST_ALL, candidates.len()));
-        let rest = against_all.into_iter().chain([(words::INVALID, candidates.len() + 1)]);
+        let against_all = scene.definition.offers_against_all().then_some((scene.say("Against all"), candidates.len()));
+        let rest = against_all.into_iter().chain([(scene.say("Invalid"), candidates.len() + 1)]);
         let has_numbers = has_own_numbers(&scene.definition, self.constituency);
         let number = |one: &Candidate| scene.definition.ballot_number(self.constituency.number, one.position);
         let has_colours = scene.definition.constituencies().len() == 1;
@@ -85,7 +85,7 @@ impl<'a> RankingTable<'a> {
                 thead {
                     tr {
                         th scope="col" { (scene.choice_column()) }
-                        th.n scope="col" { (scene.t(words::VOTES)) }
+                        th.n scope="col" { (scene.say("Votes")) }
                         th.n scope="col" { (scene.hyphenate(self.shares.heading(scene))) }
                     }
                 }
@@ -112,7 +112,7 @@ impl<'a> RankingTable<'a> {
                     }
                     @for (word, place) in rest {
                         tr.rest {
-                            th scope="row" { (scene.t(word)) (self.origin(scene, place)) } (self.figures(scene, place))
+                            th scope="row" { (word) (self.origin(scene, place)) } (self.figures(scene, place))
                         }
                     }
                 }

@@ -14,7 +14,7 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::Verdict;
 
 use super::frame::{PageContent, not_found, server_error};
-use super::{Response, Scene, assets, check, codes, decisions, find, lists, local_time, station, words};
+use super::{Response, Scene, assets, check, codes, decisions, find, lists, local_time, station};
 use crate::body;
 use crate::record_index::check_leaf;
 
@@ -29,7 +29,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let record = record_of(&entry);
     let named = || Some(scene.site.core.lookup(&record.as_ref()?.supersedes.0?)?.get());
     let earlier = entry.verdict.replaced_leaf().or_else(named).and_then(|leaf| earlier(&scene, leaf));
-    let title = format!("{} {leaf}", scene.t(words::ENTRY));
+    let title = format!("{} {leaf}", scene.say("Entry"));
     let protocol_unit = record.as_ref().and_then(|record| find_unit_in_force(&scene, record, leaf));
     let main = html! {
         @if let Some(unit) = protocol_unit { (super::evidence::render_elsewhere(&scene, unit)) }
@@ -77,24 +77,24 @@ fn about(scene: &Scene, entry: &Entry, record: Option<&Record>) -> Markup {
     });
     let is_official_figures =
         kind == Kind::Countersign as u16 && record.is_some_and(|one| one.kind_version == OfficialFigures::VERSION);
-    let name = if is_official_figures { scene.say("Official figures") } else { scene.t(lists::kind_word(kind)) };
+    let name = if is_official_figures { scene.say("Official figures") } else { lists::kind_word(scene.lang, kind) };
     let signers = record.map_or(&[][..], |record| &record.signers);
     html! {
         dl {
-            dt { (scene.column(words::KIND)) } dd { (name) }
-            dt { (scene.column(words::TIME)) } dd { (scene.time(entry.time_ms)) }
+            dt { (scene.say_column("Kind")) } dd { (name) }
+            dt { (scene.hyphenate(scene.lang.say_as("site", "Time"))) } dd { (scene.time(entry.time_ms)) }
             @if let Some((number, unit)) = unit {
-                dt { (scene.column(words::STATION)) }
+                dt { (scene.say_column("Polling station")) }
                 dd {
                     @let parts = scene.definition.station(number).map_or(0, |station| station.units.len());
                     a href=(scene.link(&format!("stations/{number}"))) { (find::station(scene, number)) }
                     @if unit > 0 && parts > 1 { ", " (scene.lang.unit(unit)) }
                 }
             }
-            dt { (scene.column(words::VERDICT)) } dd { (scene.t(lists::verdict_word(entry.verdict.number()))) }
-            dt { (scene.column(words::RECORD_ID)) } dd { code { (entry.record_id()) } }
+            dt { (scene.hyphenate(scene.lang.say_as("site", "Verdict"))) } dd { (lists::verdict_word(scene.lang, entry.verdict.number())) }
+            dt { (scene.say_column("Record id")) } dd { code { (entry.record_id()) } }
             @if !signers.is_empty() {
-                dt { (scene.column(words::SIGNERS)) }
+                dt { (scene.say_column("Signing keys")) }
                 dd { @for signer in signers { code { (signer) } " " } }
             }
         }
@@ -110,7 +110,7 @@ fn on_paper(scene: &Scene, entry: &Entry, record: &Record) -> Markup {
     let address = format!("{}/p/{code}", check::own_address(scene));
     html! {
         p {
-            (scene.t(scene.code_word())) ": " code { (code) } " "
+            (scene.code_word()) ": " code { (code) } " "
             a href=(scene.link(&format!("p/{code}"))) { (scene.say("compare with the paper")) }
         }
         // Safe to embed unescaped: the SVG contains only the QR crate's own markup, without the XML declaration.
@@ -164,7 +164,7 @@ fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> 
     let home = home.and_then(|number| scene.definition.constituency(number)).filter(|_| has_codes(&scene.definition));
     let mut names = home.into_iter().flat_map(|one| scene.lang.count_labels(&one.candidates));
     for (position, (old, new)) in (1..).zip(before.counts.iter().zip(&after.counts)) {
-        let name = names.next().map_or_else(|| format!("{} {position}", scene.t(words::VOTES)), |(_, name)| name);
+        let name = names.next().map_or_else(|| format!("{} {position}", scene.say("Votes")), |(_, name)| name);
         rows.push((name, *old, *new));
     }
     rows.retain(|(_, old, new)| old != new);
@@ -174,16 +174,16 @@ fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> 
             h2 #corrects {
                 (scene.say("This record corrects an earlier one")) ": " a href=(scene.link(&format!("records/{place}"))) { (place) }
             }
-            p { (scene.t(words::REASON)) ": " (station::reason(scene, after.explanation)) }
+            p { (scene.say("Reason")) ": " (station::reason(scene, after.explanation)) }
             @if rows.is_empty() { p { (scene.say("No figure has changed.")) } }
             @else {
                 table {
                     thead {
                         tr {
-                            th scope="col" { (scene.t(words::LINE)) }
-                            th.n scope="col" { (scene.column(words::BEFORE)) }
-                            th.n scope="col" { (scene.column(words::AFTER)) }
-                            th.n scope="col" { (scene.column(words::DIFFERENCE)) }
+                            th scope="col" { (scene.say("Line")) }
+                            th.n scope="col" { (scene.say_column("Before")) }
+                            th.n scope="col" { (scene.say_column("After")) }
+                            th.n scope="col" { (scene.say_column("Difference")) }
                         }
                     }
                     tbody {
@@ -206,9 +206,9 @@ fn verification(scene: &Scene, leaf: LeafIndex, protocol_unit: Option<UnitId>) -
     let assessed = protocol_unit.map_or(&[][..], |unit| scene.supplement.assessed_station(unit.station));
     html! {
         section.verify aria-labelledby="verify" data-leaf=(leaf) {
-            h2 #verify { (scene.t(words::VERIFY)) }
+            h2 #verify { (scene.say("Verify")) }
             (check::embed_script_messages(scene, assessed))
-            p.script-only hidden { button #verify-record type="button" { (scene.t(words::VERIFY_RECORD)) } }
+            p.script-only hidden { button #verify-record type="button" { (scene.say("Verify this record in the browser")) } }
             div #verify-result data-kept role="status" aria-live="polite" {}
             p {
                 (scene.say("Without JavaScript, run this command")) ": "

@@ -2,11 +2,9 @@
 
 use maud::{Markup, html};
 use tamga_labels::ballot::BallotKind;
-use tamga_ledger::tally::{ConstituencyResult, Seats, SecondRound};
 
 use super::frame::PageContent;
-use super::lang::Phrase;
-use super::{Response, Scene, candidate, constituency, decisions, headline, map, overview, race, tables, words};
+use super::{Response, Scene, candidate, constituency, decisions, headline, map, overview, race, tables};
 
 /// Serves `GET /{lang}/results`, the results page.
 pub(super) fn page(scene: Scene) -> Response {
@@ -19,7 +17,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let main = html! {
         (overview::lead(&scene, &races))
         section aria-labelledby="seats" {
-            h2 #seats { (scene.t(words::CONSTITUENCIES)) }
+            h2 #seats { (scene.say("Constituencies")) }
             @if overview::is_counting(&scene) {
                 ol.races { @for race in &races { (race::card(&scene, race)) } }
                 (tables::links(&scene, "candidates"))
@@ -50,25 +48,6 @@ fn single_office(scene: &Scene, race: &race::Race<'_>) -> Response {
 
 fn answer(scene: &Scene, races: &[race::Race<'_>], main: Markup) -> Response {
     let outcome = headline::describe_outcome(scene, races);
-    let page = PageContent::new("results", scene.t(words::RESULTS), main).headline(outcome.as_deref());
+    let page = PageContent::new("results", scene.say("Results"), main).headline(outcome.as_deref());
     page.about(overview::summary_line(scene, races)).json("/api/v1/results").answer(scene)
-}
-
-/// Renders a note that says whether a candidate won the required majority. The note is empty if the seat does not
-/// require a majority.
-pub(super) fn majority_note(scene: &Scene, row: &ConstituencyResult) -> Markup {
-    match (&row.standing.second_round, &row.seats) {
-        (Some(SecondRound { took_part, .. }), _) => explain_majority(scene, words::NO_MAJORITY, *took_part),
-        (None, Seats::Filled { .. }) if scene.definition.needs_majority() => {
-            explain_majority(scene, words::MAJORITY, row.took_part())
-        }
-        _ => html! {},
-    }
-}
-
-/// Explains why a seat that requires a majority was or was not awarded.
-fn explain_majority(scene: &Scene, word: Phrase, took_part: u64) -> Markup {
-    html! {
-        p { (scene.t(word)) " (" (scene.say("took part")) ": " (scene.lang.number(took_part)) ")" }
-    }
 }

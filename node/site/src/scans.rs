@@ -134,7 +134,7 @@ fn render_document(scene: &Scene, document: &ListedDocument, title: &str, is_ope
             }
             p.aside {
                 (say!(scene, "Filed with key {key}.", key = key.get(..8).unwrap_or_default())) " "
-                a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(super::words::ENTRY)) " " (leaf) } " · "
+                a href=(scene.link(&format!("records/{leaf}"))) { (scene.say("Entry")) " " (leaf) } " · "
                 a href=(format!("{}#file-{leaf}", scene.link("verify"))) { (scene.say("Check a file")) }
             }
         }

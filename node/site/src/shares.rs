@@ -4,9 +4,9 @@ use maud::{Markup, html};
 use tamga_ledger::tally::{BaseKind, ConstituencyResult, ShareBase, Shares, WHOLE, shares_of};
 use tamga_words::say;
 
+use super::Scene;
 use super::race::Race;
 use super::vote_table::total;
-use super::{Scene, words};
 
 /// A table column with each candidate's percentage of the vote.
 #[derive(Debug, Clone)]
@@ -101,10 +101,10 @@ impl ShareColumn {
     /// Returns the column's heading, which names the denominator of the percentages.
     pub(super) fn heading(&self, scene: &Scene) -> &'static str {
         match self.kind {
-            BaseKind::ValidBallots => scene.t(words::SHARE_OF_VALID),
-            BaseKind::Roll => scene.t(scene.turnout_word()),
+            BaseKind::ValidBallots => scene.say("Share of the valid votes"),
+            BaseKind::Roll => scene.turnout_word(),
             BaseKind::AllBallots if scene.has_rules_4() => scene.say("Share of all ballots"),
-            BaseKind::AllBallots => scene.t(words::SHARE_OF_VOTERS),
+            BaseKind::AllBallots => scene.say("Share of all ballots (decides the majority)"),
             _ => scene.say("Share of the voters who took part"),
         }
     }

@@ -14,7 +14,7 @@ use super::shares::ShareColumn;
 use super::voter_counts::{VoterCount, split_at_gaps};
 use super::{
     Response, Scene, StationContent, by_station, constituency, decisions, embargo, equipment, evidence, find, lists,
-    local_time, publication, race, station_accounts, station_notes, tables, territories, unit_notes, words,
+    local_time, publication, race, station_accounts, station_notes, tables, territories, unit_notes,
 };
 use crate::view::{ActView, UnitView};
 
@@ -58,15 +58,15 @@ pub(super) fn list(scene: Scene) -> Response {
         @if here.is_empty() { p.note { (scene.say("There is no station with this number or a higher one.")) } }
         @else { (table(&scene, &here)) (tables::links(&scene, "stations")) }
         p.pages {
-            @if from > 0 { a href=(scene.link(&format!("stations?{of_same}"))) { (scene.t(words::FIRST)) } " " }
+            @if from > 0 { a href=(scene.link(&format!("stations?{of_same}"))) { (scene.say("Back to the start")) } " " }
             @if let Some(next) = next {
-                a href=(scene.link(&format!("stations?{of_same}from={next}"))) { (scene.t(words::NEXT)) " →" }
+                a href=(scene.link(&format!("stations?{of_same}from={next}"))) { (scene.say("Next")) " →" }
             }
         }
     };
     let place = territory.map(|only| scene.lang.title(&only.title).to_owned());
     let place = place.or_else(|| constituency.map(|only| scene.constituency_name(only)));
-    let stations = scene.t(words::STATIONS);
+    let stations = scene.say("Polling stations");
     let title = place.map_or_else(|| stations.to_owned(), |place| format!("{stations}: {place}"));
     let path = format!("stations?{of_same}").trim_end_matches(['&', '?']).to_owned();
     PageContent::new(&path, &title, main).json("/api/v1/stations").answer(&scene)
@@ -111,12 +111,12 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
     let lang = scene.lang;
     html! {
         table.stack {
-            caption.unseen { (scene.t(words::STATIONS)) }
+            caption.unseen { (scene.say("Polling stations")) }
             thead {
                 tr {
-                    th scope="col" { (scene.t(words::STATION)) }
-                    th scope="col" { (scene.t(words::STATUS)) }
-                    th.n scope="col" { (scene.column(scene.voters_word())) }
+                    th scope="col" { (scene.say("Polling station")) }
+                    th scope="col" { (scene.say("Status")) }
+                    th.n scope="col" { (scene.hyphenate(scene.voters_word())) }
                     th scope="col" { (scene.say("Counted")) }
                 }
             }
@@ -129,10 +129,10 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
                                 a href=(scene.link(&format!("stations/{}", station.number))) { (scene.station_name(station)) }
                                 @if unit.unit.is_mobile() { ", " (lang.unit(unit.unit.unit)) }
                             }
-                            td.flag[annulled] data-of=(scene.t(words::STATUS)) {
-                                @if annulled { (scene.t(words::ANNULLED)) } @else { (status(scene, unit)) }
+                            td.flag[annulled] data-of=(scene.say("Status")) {
+                                @if annulled { (scene.say("the vote is annulled")) } @else { (status(scene, unit)) }
                             }
-                            td.n data-of=(scene.t(scene.voters_word())) {
+                            td.n data-of=(scene.voters_word()) {
                                 (count_voters(scene, unit).map_or_else(|| "–".to_owned(), |voters| lang.number(voters)))
                             }
                             td data-of=(scene.say("Counted")) {
@@ -233,7 +233,7 @@ fn render_sections(scene: &Scene, station: &Station) -> Markup {
     html! {
         @if let Some(home) = home.filter(|_| !scene.is_single_office()) {
             p.crumbs {
-                (scene.t(words::RESULTS)) ": "
+                (scene.say("Results")) ": "
                 a href=(scene.constituency_link(home.number)) { (scene.constituency_name(home)) }
             }
         }
@@ -273,7 +273,7 @@ fn summary_line(scene: &Scene, station: &Station, unit: &UnitView) -> String {
         return why.to_owned();
     }
     let Some((by_hand, order)) = by_votes(scene, station, unit) else {
-        return format!("{}: {}.", scene.t(words::STATUS), status(scene, unit));
+        return format!("{}: {}.", scene.say("Status"), status(scene, unit));
     };
     let names = order.into_iter().take(MOST);
     let names = names.map(|(one, votes)| format!("{} {}", scene.lang.candidate(one), scene.lang.number(votes)));
@@ -304,7 +304,7 @@ fn about(scene: &Scene, station: &Station) -> Markup {
     let (closes_ms, longer) = closing(scene, station);
     html! {
         dl {
-            @if scene.has_roll() { dt { (scene.column(words::KIND)) } dd { (kind) } }
+            @if scene.has_roll() { dt { (scene.say_column("Kind")) } dd { (kind) } }
             @if let Some(territory) = scene.definition.territory_of(station.number) {
                 dt { (scene.hyphenate(scene.say("Territory"))) }
                 dd {
@@ -316,14 +316,14 @@ fn about(scene: &Scene, station: &Station) -> Markup {
             }
             @let home = scene.definition.constituency(station.constituency);
             @if let Some(constituency) = home.filter(|_| !scene.is_single_office()) {
-                dt { (scene.column(words::CONSTITUENCY)) }
+                dt { (scene.say_column("Constituency")) }
                 dd {
                     a href=(scene.link(&format!("constituencies/{}", constituency.number))) {
                         (scene.constituency_name(constituency))
                     }
                 }
             }
-            dt { (scene.column(words::HOURS)) }
+            dt { (scene.say_column("Opening hours")) }
             dd {
                 (scene.clock_text(station.opens_ms)) " – " (scene.clock_text(closes_ms)) " (" (scene.zone()) ")"
                 @for act in longer { ". " (decisions::effect(scene, &act.effect)) ": " (decisions::citation(scene, act)) }
@@ -347,10 +347,10 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
         section.panel aria-labelledby=(id) {
             h2 id=(id) {
                 @if scene.has_roll() { (capitalise(&scene.lang.unit(unit.unit.unit))) }
-                @else { (scene.t(words::RESULTS)) }
+                @else { (scene.say("Results")) }
             }
             p.state {
-                (scene.t(words::STATUS)) ": " (status(scene, unit))
+                (scene.say("Status")) ": " (status(scene, unit))
                 @if unit.box_out { ", " (scene.say("the mobile box is out")) }
             }
             (embargo::pending_notices(scene, unit.unit))
@@ -454,19 +454,19 @@ pub(super) const fn reason(scene: &Scene, explanation: u32) -> &'static str {
 fn countersignatures(scene: &Scene, unit: &UnitView) -> Markup {
     let statements = &unit.countersigned;
     let rows = [
-        (words::ASSENTS, statements.assents),
-        (words::COPIES_SAME, statements.copies_same),
-        (words::COPIES_DIFFER, statements.copies_differing),
-        (words::COPIES_UNCOMPARED, statements.copies_uncompared),
-        (words::COPIES_REFUSED, statements.copies_refused),
-        (words::NOT_POSTED, statements.not_posted),
+        (scene.say("Confirmed the figures"), statements.assents),
+        (scene.say("Copy matches"), statements.copies_same),
+        (scene.say("Copy differs"), statements.copies_differing),
+        (scene.say("Copy not compared"), statements.copies_uncompared),
+        (scene.say("Copy refused"), statements.copies_refused),
+        (scene.say("Not posted"), statements.not_posted),
     ];
     html! {
         @if rows.iter().any(|(_, many)| *many > 0) {
             h3 { (scene.say("Observers and others")) }
             ul {
                 @for (word, many) in rows.into_iter().filter(|(_, many)| *many > 0) {
-                    li { (scene.t(word)) ": " (scene.lang.number(many.into())) }
+                    li { (word) ": " (scene.lang.number(many.into())) }
                 }
             }
         }

@@ -3,11 +3,12 @@
 use maud::{Markup, html};
 use tamga_labels::ballot::omits_against_all;
 use tamga_labels::names::capitalise;
+use tamga_ledger::balance::BalanceCheck;
 use tamga_ledger::kinds::{Counters, Station};
 
-use super::lang::{Lang, Phrase};
+use super::lang::Lang;
 use super::voter_counts::VoterCount;
-use super::{Scene, constituency, hyphens, race, station, words};
+use super::{Scene, constituency, hyphens, race, station};
 use crate::view::{ProtocolView, Scanner, UnitView};
 
 /// Renders a unit's machine and hand counts and its protocols' details.
@@ -17,7 +18,7 @@ pub(super) fn folded_protocols(scene: &Scene, station: &Station, unit: &UnitView
         details.more {
             summary id=(id) {
                 @if has_machine_column(scene, unit) { (scene.say("The protocol, and the machine count beside it")) }
-                @else { (scene.t(words::PROTOCOL)) }
+                @else { (scene.say("Protocol")) }
             }
             div.wide tabindex="0" role="region" aria-labelledby=(id) { (protocols(scene, station, unit)) }
             @for protocol in [&unit.hand, &unit.machine].into_iter().flatten() { (paper(scene, protocol)) }
@@ -39,36 +40,37 @@ pub(super) fn folded_balance(scene: &Scene, unit: &UnitView) -> Markup {
 
 fn balance(scene: &Scene, unit: &UnitView) -> Markup {
     let report = |of: fn(&Counters) -> u32| unit.reported.as_ref().map(of);
-    let row = |word, ledger, report| balance_row(scene.lang, unit, word, ledger, report);
+    let lang = scene.lang;
+    let row = |word, ledger, report| balance_row(lang, unit, word, ledger, report);
     let has_scanner = scene.supplement.unit(unit.unit).is_none_or(|details| details.scanner != Scanner::Absent);
     let is_single_office = scene.is_single_office();
     let [printed_own, printed_other] = if is_single_office {
-        [words::PRINTED_HOME, words::PRINTED_VISITORS]
+        [lang.say("Ballots printed, this station's voters"), lang.say("Ballots printed, voters from other stations")]
     } else {
-        [words::PRINTED_OWN, words::PRINTED_OTHER]
+        [lang.say("Ballots printed, own constituency"), lang.say("Ballots printed, other constituencies")]
     };
     html! {
         table {
-            caption.unseen { (scene.t(words::BALANCE)) }
+            caption.unseen { (scene.say("Balance")) }
             thead {
                 tr {
                     td {}
-                    th.n scope="col" { (scene.column(words::IN_LEDGER)) }
-                    th.n scope="col" { (scene.column(words::BY_REPORT)) }
+                    th.n scope="col" { (scene.say_column("According to the ledger")) }
+                    th.n scope="col" { (scene.say_column("According to the last report")) }
                 }
             }
             tbody {
-                (row(words::ON_ROLL, Some(unit.roll), None))
+                (row(lang.say("Voters on the roll"), Some(unit.roll), None))
                 (VoterCount::BalanceRows { unit: unit.unit, is_single_office }.render_or_mark(scene))
-                (row(words::WITHOUT_BALLOT, Some(unit.without_ballot.into()), None))
-                @if has_scanner { (row(words::PAPERS, Some(unit.papers), report(|c| c.scanned))) }
-                (row(words::SLIPS, None, report(|c| c.slips)))
-                (row(words::SIGNATURES, None, report(|c| c.signatures)))
+                (row(lang.say("Without a ballot"), Some(unit.without_ballot.into()), None))
+                @if has_scanner { (row(lang.say("Ballots (in batches)"), Some(unit.papers), report(|c| c.scanned))) }
+                (row(lang.say("Slips kept"), None, report(|c| c.slips)))
+                (row(lang.say("Signatures on the list"), None, report(|c| c.signatures)))
                 (row(printed_own, None, report(|c| c.printed_own)))
                 (row(printed_other, None, report(|c| c.printed_other)))
-                (row(words::SPOILED, None, report(|c| c.spoiled)))
-                (row(words::REFUSED_IDENTIFICATIONS, Some(unit.refused.into()), None))
-                (row(words::CONFLICTS, Some(unit.conflicts.into()), None))
+                (row(lang.say("Spoiled and replaced"), None, report(|c| c.spoiled)))
+                (row(lang.say("Identifications rejected"), Some(unit.refused.into()), None))
+                (row(lang.say("Duplicate offline identifications"), Some(unit.conflicts.into()), None))
             }
         }
     }
@@ -78,9 +80,9 @@ fn balance(scene: &Scene, unit: &UnitView) -> Markup {
 pub(super) fn voter_rows(lang: Lang, unit: &UnitView, is_single_office: bool) -> Markup {
     let report = unit.reported.as_ref();
     let [local, remote] = if is_single_office {
-        [words::IDENTIFIED_HOME, words::IDENTIFIED_VISITORS]
+        [lang.say("Identified, from this station's roll"), lang.say("Identified, from other stations")]
     } else {
-        [words::IDENTIFIED_LOCAL, words::IDENTIFIED_REMOTE]
+        [lang.say("Identified, own constituency"), lang.say("Identified, other constituency")]
     };
     html! {
         (balance_row(lang, unit, local, Some(unit.identified_local.into()), report.map(|c| c.identified_local)))
@@ -89,14 +91,14 @@ pub(super) fn voter_rows(lang: Lang, unit: &UnitView, is_single_office: bool) ->
 }
 
 /// Renders one row of the balance. A row that only comes from a report is omitted until the first report arrives.
-fn balance_row(lang: Lang, unit: &UnitView, word: Phrase, ledger: Option<u64>, report: Option<u32>) -> Markup {
+fn balance_row(lang: Lang, unit: &UnitView, word: &str, ledger: Option<u64>, report: Option<u32>) -> Markup {
     let report = report.map(u64::from);
     // While polls are open, the report and the ledger describe different moments, so differences are expected.
     let differs = unit.closing.is_some() && ledger.zip(report).is_some_and(|(ledger, report)| ledger != report);
     html! {
         @if ledger.is_some() || report.is_some() {
             tr.differs[differs] {
-                th scope="row" { (lang.phrase(word)) }
+                th scope="row" { (word) }
                 @for figure in [ledger, report] {
                     td.n { @if let Some(figure) = figure { (lang.number(figure)) } @else { "–" } }
                 }
@@ -112,25 +114,25 @@ fn paper(scene: &Scene, protocol: &ProtocolView) -> Markup {
     let figure = |figure: u32| lang.number(figure.into());
     html! {
         dl {
-            dt { (scene.column(words::PROTOCOL)) }
+            dt { (scene.say_column("Protocol")) }
             dd {
-                (capitalise(scene.t(words::protocol(protocol.basis)))) ": "
-                a href=(scene.link(&format!("records/{}", protocol.leaf))) { (scene.t(words::VERIFY)) }
+                (capitalise(tamga_labels::protocol(protocol.basis, lang.language()))) ": "
+                a href=(scene.link(&format!("records/{}", protocol.leaf))) { (scene.say("Verify")) }
             }
-            dt { (scene.column(scene.code_word())) }
+            dt { (scene.hyphenate(scene.code_word())) }
             dd {
                 code { (protocol.code) } ": "
                 a href=(scene.link(&format!("p/{}", protocol.code))) { (scene.say("compare with the paper")) }
             }
             @if protocol.explanation > 0 {
-                dt { (scene.column(words::REASON)) } dd { (station::reason(scene, protocol.explanation)) }
+                dt { (scene.say_column("Reason")) } dd { (station::reason(scene, protocol.explanation)) }
             }
             @if scene.has_roll() {
-                dt { (scene.column(words::SIGNED_BY_MEMBERS)) }
+                dt { (scene.hyphenate(scene.lang.say_as("site", "Signed by"))) }
                 dd { (figure(protocol.signers)) " (" (scene.say("registered members")) ": " (figure(protocol.members)) ")" }
             }
-            @if protocol.dissenting > 0 { dt { (scene.column(words::DISSENTING)) } dd { (figure(protocol.dissenting)) } }
-            @if protocol.absent > 0 { dt { (scene.column(words::ABSENT)) } dd { (figure(protocol.absent)) } }
+            @if protocol.dissenting > 0 { dt { (scene.say_column("Dissenting")) } dd { (figure(protocol.dissenting)) } }
+            @if protocol.absent > 0 { dt { (scene.say_column("Absent")) } dd { (figure(protocol.absent)) } }
         }
     }
 }
@@ -148,7 +150,7 @@ pub(super) fn discrepancies(scene: &Scene, unit: &UnitView) -> Markup {
                 @for one in &unit.discrepancies {
                     @let explained = unit.explained.get(&one.term);
                     li.flag[explained.is_none()] {
-                        (scene.t(words::term(one.term))) ": " (lang.number(one.reported)) " / " (lang.number(one.due))
+                        (describe_check(one.term, lang)) ": " (lang.number(one.reported)) " / " (lang.number(one.due))
                         @for (place, leaf) in explained.into_iter().flatten().enumerate() {
                             @if place == 0 { "; " (scene.say("explained by a voter who was also identified at another station, record")) " " } @else { ", " }
                             (record(*leaf))
@@ -168,6 +170,21 @@ pub(super) fn discrepancies(scene: &Scene, unit: &UnitView) -> Markup {
                 }
             }
         }
+    }
+}
+
+const fn describe_check(check: BalanceCheck, lang: Lang) -> &'static str {
+    match check {
+        BalanceCheck::Ballots => {
+            lang.say("Ballots issued (printed minus spoiled) must equal the number of voters who received a ballot")
+        }
+        BalanceCheck::Slips => lang.say("Slips kept must match the number of voters identified"),
+        BalanceCheck::Papers => lang.say("Ballots scanned must not exceed the number of voters who received a ballot"),
+        BalanceCheck::IdentifiedLocal | BalanceCheck::IdentifiedRemote => {
+            lang.say("The number of voters identified must match the ledger")
+        }
+        BalanceCheck::Scanned => lang.say("Ballots scanned must match the batches"),
+        BalanceCheck::Fell => lang.say("Counters must not decrease"),
     }
 }
 
@@ -198,16 +215,16 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
             caption.unseen { (scene.say("Protocols side by side")) }
             thead {
                 tr {
-                    th scope="col" { (scene.t(words::LINE)) }
-                    @if has_machine { th.n scope="col" { (scene.column(words::MACHINE)) } }
-                    th.n scope="col" { (scene.column(words::HAND)) }
-                    @if has_machine { th.n scope="col" { (scene.column(words::DIFFERENCE)) } }
+                    th scope="col" { (scene.say("Line")) }
+                    @if has_machine { th.n scope="col" { (scene.hyphenate(scene.lang.say_as("site", "Machine"))) } }
+                    th.n scope="col" { (scene.say_column("By hand")) }
+                    @if has_machine { th.n scope="col" { (scene.say_column("Difference")) } }
                 }
             }
             tbody {
                 @if let Some(constituency) = constituency {
                     tr { th.group scope="rowgroup" colspan=(columns) {
-                        @if scene.is_single_office() { (scene.t(words::VOTES)) } @else {
+                        @if scene.is_single_office() { (scene.say("Votes")) } @else {
                             (scene.say("Votes for this station's constituency"))
                         }
                     } }
@@ -220,8 +237,8 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                         (votes(&name, place))
                     }
                     @let last = constituency.candidates.len();
-                    @if !omits_against_all(&scene.definition) { (votes(scene.t(words::AGAINST_ALL), last)) }
-                    (votes(&scene.column(words::INVALID), last + 1))
+                    @if !omits_against_all(&scene.definition) { (votes(scene.say("Against all"), last)) }
+                    (votes(&scene.say_column("Invalid"), last + 1))
                 }
                 @if !lines.is_empty() { tr { th.group scope="rowgroup" colspan=(columns) { (scene.say("Protocol lines")) } } }
                 @for one in lines {

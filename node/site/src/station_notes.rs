@@ -11,7 +11,7 @@ use tamga_ledger::tally::Revision;
 use tamga_ledger::tree::LeafIndex;
 use tamga_words::{results as sentences, say};
 
-use super::{Scene, lists, words};
+use super::{Scene, lists};
 use crate::record_index::Line;
 use crate::view::{Note, StationNote};
 
@@ -153,7 +153,7 @@ fn unit_prefix(scene: &Scene, unit: Option<u32>) -> Markup {
 }
 
 fn record(scene: &Scene, leaf: u64) -> Markup {
-    html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::ENTRY)) "\u{a0}" (leaf) } }
+    html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.say("Entry")) "\u{a0}" (leaf) } }
 }
 
 fn and_more(scene: &Scene, count: usize) -> String {

@@ -4,6 +4,7 @@ mod territories;
 
 use http::header;
 use maud::{Markup, PreEscaped, html};
+use tamga_labels::acts::name_issuer;
 use tamga_labels::assessment::terms;
 use tamga_labels::ballot::{BallotKind, rule_columns};
 use tamga_labels::counting::export_cells;
@@ -24,7 +25,7 @@ use super::shares::ShareColumn;
 use super::vote_table::{remote_label, total};
 use super::{
     Scene, certain, chart, check, constituency, decisions, files, find, lists, parallel, station, turnout,
-    with_security_headers, words,
+    with_security_headers,
 };
 
 /// The Atom feed lists at most this many legal acts, and at most this many protocols.
@@ -48,17 +49,17 @@ fn is_listed(scene: &Scene, name: &str) -> bool {
 pub(super) fn title(scene: &Scene, name: &str) -> &'static str {
     let language = scene.lang.language();
     match name {
-        "candidates" if scene.ballot_kind() != BallotKind::Candidates => scene.t(words::VOTES),
+        "candidates" if scene.ballot_kind() != BallotKind::Candidates => scene.say("Votes"),
         "stations" if scene.ballot_kind() != BallotKind::Candidates => language.say("Results by station"),
         "balances" => publication::balances_title(language),
         "candidates" => language.say("Votes for all candidates"),
         "stations" => language.say("Votes for all candidates, by station"),
-        "constituencies" if scene.is_single_office() => scene.t(words::RESULTS),
-        "constituencies" => scene.t(words::CONSTITUENCIES),
+        "constituencies" if scene.is_single_office() => scene.say("Results"),
+        "constituencies" => scene.say("Constituencies"),
         "territories" => language.say("Turnout by territory"),
         "territory-votes" => language.say("Votes by territory"),
-        "turnout" => scene.t(words::TURNOUT_CHART),
-        _ => scene.t(words::ACTS_LEGAL),
+        "turnout" => scene.say("Turnout at the official reporting times"),
+        _ => scene.say("Legal acts"),
     }
 }
 
@@ -84,7 +85,7 @@ pub(super) fn page(scene: Scene) -> Response {
         h2 { (scene.say("Charts for other sites")) }
         p { (scene.say("You may embed these charts on any page. They always show the latest figures.")) }
         ul.plain {
-            @if scene.has_roll() { li { a href=(scene.link("chart/turnout.svg")) { (scene.t(words::TURNOUT_CHART)) } } }
+            @if scene.has_roll() { li { a href=(scene.link("chart/turnout.svg")) { (scene.say("Turnout at the official reporting times")) } } }
             @for one in scene.definition.constituencies() {
                 li { a href=(scene.link(&format!("chart/{}.svg", one.number))) { (scene.constituency_name(one)) } }
             }
@@ -92,10 +93,10 @@ pub(super) fn page(scene: Scene) -> Response {
         @let chart = if scene.has_roll() { "chart/turnout.svg" } else { "chart/1.svg" };
         pre tabindex="0" {
             "<img src=\"" (check::own_address(&scene)) (scene.link(chart))
-            "\" alt=\"" (scene.t(if scene.has_roll() { words::TURNOUT_CHART } else { words::RESULTS })) "\">"
+            "\" alt=\"" (if scene.has_roll() { scene.say("Turnout at the official reporting times") } else { scene.say("Results") }) "\">"
         }
     };
-    PageContent::new("tables", scene.t(words::TABLES), main).answer(&scene)
+    PageContent::new("tables", scene.say("Tables and charts"), main).answer(&scene)
 }
 
 /// Serves `GET /{lang}/tables/{file}`, which downloads one table.
@@ -149,6 +150,10 @@ fn has_column(scene: &Scene, key: &str) -> bool {
 }
 
 fn new(scene: &Scene, name: &str, columns: &[(&'static str, &str)]) -> Table {
+    Table::new(title(scene, name), scene.lang.language(), build_columns(scene, columns))
+}
+
+fn build_columns(scene: &Scene, columns: &[(&'static str, &str)]) -> Vec<Column> {
     let columns = columns.iter().map(|(key, title)| match *key {
         // Downloads are only written in the forms for people, so this leaves the column out.
         _ if !has_column(scene, key) => Column::new(key, *title).for_programs(),
@@ -156,7 +161,7 @@ fn new(scene: &Scene, name: &str, columns: &[(&'static str, &str)]) -> Table {
     });
     // Every row states the ledger size, without which its figures cannot be verified.
     let proof = Column::new("size", scene.say("State of the ledger")).proof();
-    Table::new(title(scene, name), scene.lang.language(), columns.chain([proof]))
+    columns.chain([proof]).collect()
 }
 
 fn number(number: u64) -> Cell {
@@ -182,7 +187,7 @@ fn outcome_cells(scene: &Scene, race: &Race<'_>) -> impl Iterator<Item = Cell> +
     let cells = race.certain.map_or([Cell::Empty, Cell::Empty, Cell::Empty], |result| {
         // Before the Voting seal there is no bound, which is not the same as a bound of zero.
         let bound = |ballots| if result.outcome == Outcome::Voting { Cell::Empty } else { number(ballots) };
-        let outcome = Cell::Text(certain::describe_outcome(scene, result).to_owned());
+        let outcome = Cell::Text(certain::describe_outcome(scene, race));
         [outcome, bound(result.bound.missing), bound(result.bound.excess)]
     });
     cells.into_iter().take(outcome_columns(scene).len())
@@ -202,12 +207,12 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
     let heading = races.first().map(|race| ShareColumn::for_race(scene, race, true).heading(scene));
     let columns = [
         ("constituency", "№"),
-        ("constituency_title", scene.t(words::CONSTITUENCY)),
+        ("constituency_title", scene.say("Constituency")),
         ("position", scene.say("Ballot position")),
         ("name", scene.choice_column()),
-        ("hand", scene.t(words::HAND)),
-        ("share", heading.unwrap_or_else(|| scene.t(words::SHARE_OF_VALID))),
-        ("machine", scene.t(words::MACHINE)),
+        ("hand", scene.say("By hand")),
+        ("share", heading.unwrap_or_else(|| scene.say("Share of the valid votes"))),
+        ("machine", scene.lang.say_as("site", "Machine")),
         ("elected", race::elected_label(scene)),
         // Without the coverage, readers would mistake partial counts for final ones.
         ("hand_protocols", scene.say("Hand count protocols")),
@@ -264,20 +269,23 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
 fn stations(scene: &Scene) -> Table {
     let columns = [
         ("station", "№"),
-        ("station_title", scene.t(words::STATION)),
-        ("unit", scene.t(words::PART)),
-        ("constituency", scene.t(words::CONSTITUENCY)),
+        ("station_title", scene.say("Polling station")),
+        ("unit", scene.say("unit")),
+        ("constituency", scene.say("Constituency")),
         ("name", scene.choice_column()),
-        ("hand", scene.t(words::HAND)),
-        ("machine", scene.t(words::MACHINE)),
-        ("annulled", scene.t(words::ANNULLED)),
+        ("hand", scene.say("By hand")),
+        ("machine", scene.lang.say_as("site", "Machine")),
+        ("annulled", scene.say("the vote is annulled")),
         // Without these columns, sums over the table would not match the results.
         ("blocked", scene.say("the hand count is not included in the totals")),
         ("struck", constituency::struck_out(scene)),
     ];
     let territories = [("region", scene.say("Region")), ("territory", scene.say("Territory"))];
     let territories = if scene.definition.territories().is_empty() { &[][..] } else { &territories };
-    new(scene, "stations", &[&columns[..], territories].concat())
+    let mut columns = build_columns(scene, &[&columns[..], territories].concat());
+    // It comes last, so that the older columns keep their places.
+    columns.push(Column::new("assessment", scene.say("Comparison with other evidence")).proof());
+    Table::new(title(scene, "stations"), scene.lang.language(), columns)
 }
 
 /// Returns the names of a station's region and innermost territory, or nothing if the definition has no territories.
@@ -302,6 +310,7 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
         let station_title = scene.station_name(station);
         let constituency_title = scene.constituency_name(constituency);
         let territories = station_territories(scene, station.number);
+        let assessment = scene.supplement.assessed_unit(unit.unit).and_then(|one| scene.wording().unit_heading(one));
         scene.count_rows(constituency).map(move |(place, (position, name))| {
             let at =
                 |counts: Option<&[u64]>| counts.and_then(|all| all.get(place)).map_or(Cell::Empty, |one| number(*one));
@@ -317,7 +326,7 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
                 Cell::Flag(blocked),
                 Cell::Flag(position.is_some_and(|position| struck.contains(&position))),
             ];
-            cells.into_iter().chain(territories.iter().cloned()).chain([size(scene)]).collect()
+            cells.into_iter().chain(territories.iter().cloned()).chain([size(scene), assessment.into()]).collect()
         })
     })
 }
@@ -343,7 +352,7 @@ fn remote_rows<'a>(scene: &'a Scene, races: &'a [Race<'a>]) -> impl Iterator<Ite
                 Cell::Flag(position.is_some_and(|position| standing.struck.contains(&position))),
             ];
             // No station has the number 0, so the territory columns stay empty.
-            cells.into_iter().chain(station_territories(scene, 0)).chain([size(scene)]).collect()
+            cells.into_iter().chain(station_territories(scene, 0)).chain([size(scene), Cell::Empty]).collect()
         })
     })
 }
@@ -351,9 +360,9 @@ fn remote_rows<'a>(scene: &'a Scene, races: &'a [Race<'a>]) -> impl Iterator<Ite
 fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
     let columns = [
         ("constituency", "№"),
-        ("constituency_title", scene.t(words::CONSTITUENCY)),
-        ("roll", scene.t(scene.electorate_word())),
-        ("identified", scene.t(scene.voters_word())),
+        ("constituency_title", scene.say("Constituency")),
+        ("roll", scene.electorate_word()),
+        ("identified", scene.voters_word()),
         ("hand_protocols", scene.say("Hand count protocols")),
         ("machine_protocols", scene.say("Machine counts")),
         ("protocols", scene.say("Total protocols")),
@@ -405,10 +414,10 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
 
 fn hourly_turnout(scene: &Scene) -> Table {
     let columns = [
-        ("hour", scene.t(words::HOUR)),
-        ("identified", scene.t(scene.voters_word())),
-        ("remote", scene.t(words::REMOTELY)),
-        ("share", scene.t(scene.turnout_word())),
+        ("hour", scene.say("Hour")),
+        ("identified", scene.voters_word()),
+        ("remote", scene.say("remotely")),
+        ("share", scene.turnout_word()),
     ];
     let mut table = new(scene, "turnout", &columns);
     let turnout = &scene.view().turnout;
@@ -426,15 +435,15 @@ fn hourly_turnout(scene: &Scene) -> Table {
 
 fn acts(scene: &Scene) -> Table {
     let columns = [
-        ("recorded", scene.t(words::TIME)),
+        ("recorded", scene.lang.say_as("site", "Time")),
         ("number", "№"),
         ("date", scene.say("Date")),
         ("issuer", scene.say("Issued by")),
-        ("effect", scene.t(words::DECIDES)),
-        ("station", scene.t(words::STATION)),
-        ("constituency", scene.t(words::CONSTITUENCY)),
-        ("in_force", scene.t(words::IN_FORCE)),
-        ("leaf", scene.t(words::ENTRY)),
+        ("effect", scene.say("Effect of the act")),
+        ("station", scene.say("Polling station")),
+        ("constituency", scene.say("Constituency")),
+        ("in_force", scene.say("in force")),
+        ("leaf", scene.say("Entry")),
     ];
     let mut table = new(scene, "acts", &columns);
     for act in &scene.view().decisions.acts {
@@ -443,8 +452,8 @@ fn acts(scene: &Scene) -> Table {
             scene.zone().cell(act.recorded_ms),
             Cell::Text(act.number.clone()),
             Cell::Text(act.date.clone()),
-            Cell::Text(scene.t(decisions::issuer_word(act.issuer)).to_owned()),
-            Cell::Text(decisions::effect(scene, &act.effect).to_owned()),
+            Cell::Text(name_issuer(act.issuer, 0, scene.lang.language())),
+            Cell::Text(decisions::effect(scene, &act.effect)),
             act.about.station.map(|station| station_cell(&scene.definition, station)).into(),
             place(act.about.constituency),
             Cell::Flag(act.in_force),
@@ -470,8 +479,11 @@ pub(super) fn feed(scene: Scene) -> Response {
         let lines = lists::up_to(&scene, lists.kind(Kind::Protocol as u16));
         for line in lines.iter().rev().filter(|line| line.verdict < 2 && scene.is_listed(line.station)).take(FEED_MAX) {
             let basis = line.detail.checked_sub(1).and_then(ProtocolBasis::from_number);
-            let basis = basis.map_or("", |basis| scene.t(lists::counted_word(basis)));
-            let title = format!("{}: {}, {basis}", scene.t(words::PROTOCOL), find::station(&scene, line.station));
+            let basis = basis.map_or("", |basis| lists::counted_word(scene.lang, basis));
+            let mut title = format!("{}: {}, {basis}", scene.say("Protocol"), find::station(&scene, line.station));
+            if scene.supplement.assessed_station(line.station).iter().any(|unit| unit.needs_attention) {
+                title = format!("{title}. {}", scene.say("These figures need a second look."));
+            }
             entries.push((line.leaf, line.time_ms, title, format!("stations/{}", line.station)));
         }
         let latest = |kind: RecordKind| {

@@ -12,7 +12,7 @@ use super::frame::{PageContent, not_found};
 use super::ranking::RankingTable;
 use super::shares::ShareColumn;
 use super::vote_table::VoteTable;
-use super::{Response, Scene, by_station, decisions, embargo, map, overview, race, tables, turnout, words};
+use super::{Response, Scene, by_station, decisions, embargo, map, overview, race, tables, turnout};
 
 /// Serves `GET /{lang}/territories`, the list of regions.
 pub(super) fn list(scene: Scene) -> Response {
@@ -26,11 +26,11 @@ pub(super) fn list(scene: Scene) -> Response {
             (by_station::regions_section(&scene, &VoteTable::with_leaders(&scene, only, None)))
         }
         h2 { (voters_caption(&scene)) }
-        (table(&scene, scene.t(words::TERRITORIES), regions(&scene)))
+        (table(&scene, scene.say("Territories"), regions(&scene)))
         (notes(&scene))
         (downloads(&scene))
     };
-    PageContent::new("territories", scene.t(words::TERRITORIES), main).json("/api/v1/territories").answer(&scene)
+    PageContent::new("territories", scene.say("Territories"), main).json("/api/v1/territories").answer(&scene)
 }
 
 /// Serves `GET /{lang}/territories/{number}`, the page for one region or district.
@@ -43,7 +43,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let districts: Vec<&Territory> = scene.definition.districts_of(number).collect();
     let main = html! {
         p.crumbs {
-            a href=(scene.link("territories")) { (scene.t(words::TERRITORIES)) }
+            a href=(scene.link("territories")) { (scene.say("Territories")) }
             @if let Some(region) = scene.definition.territory(territory.parent) { " › " (link(&scene, region)) }
         }
         @if let Some(result) = scene.supplement.territory(number) {
@@ -62,7 +62,7 @@ pub(super) fn page(scene: Scene) -> Response {
                 (table(&scene, scene.say("Districts"), districts.into_iter()))
             }
         }
-        p { a href=(scene.link(&format!("stations?territory={number}"))) { (scene.t(words::STATIONS)) " →" } }
+        p { a href=(scene.link(&format!("stations?territory={number}"))) { (scene.say("Polling stations")) " →" } }
         (decisions::territorial_tables(&scene, number))
         (downloads(&scene))
     };
@@ -125,12 +125,12 @@ pub(super) fn counts_visitors(scene: &Scene) -> bool {
 
 /// Names a territory's share of voters. It is not called turnout if that would give one place two of them.
 pub(super) fn voters_caption(scene: &Scene) -> &'static str {
-    if counts_visitors(scene) { scene.say("Voted here, including visitors") } else { scene.t(words::TURNOUT) }
+    if counts_visitors(scene) { scene.say("Voted here, including visitors") } else { scene.say("Turnout") }
 }
 
 /// Like [`voters_caption`], for a column of shares.
 pub(super) fn share_heading(scene: &Scene) -> &'static str {
-    if counts_visitors(scene) { voters_caption(scene) } else { scene.t(scene.turnout_word()) }
+    if counts_visitors(scene) { voters_caption(scene) } else { scene.turnout_word() }
 }
 
 /// A territory's turnout, without the stations that have no roll.

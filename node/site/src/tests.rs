@@ -263,7 +263,7 @@ fn station_page_shows_when_its_polls_close() {
     assert!(page(&world).contains("2025-11-30 14:15 (UTC+6)"));
     assert!(world.act(1, "7", ActEffect::Extend { until_ms: NOON_MS + 3_600_000 }).is_accepted());
     let longer = page(&world);
-    assert!(longer.contains("2025-11-30 15:00 (UTC+6). Voting extended: "), "{longer}");
+    assert!(longer.contains("2025-11-30 15:00 (UTC+6). Extends voting: "), "{longer}");
 
     let (site, latest) = site_for(&world);
     let act = read(&site, latest, &format!("records/{}", world.leaves.len() - 1));

@@ -7,7 +7,7 @@ use tamga_ledger::tally::{Effect, Outcome, Reason};
 use tamga_words::{results as sentences, say};
 
 use super::frame::{PageContent, not_found, organisation};
-use super::{Response, Scene, embargo, words};
+use super::{Response, Scene, embargo};
 use crate::view::{HoldersView, ReleaseStage, ReleaseView, TotalView};
 
 /// Serves `GET /{lang}/totals`, which shows the progress towards opening the totals of hidden cells.
@@ -31,7 +31,7 @@ pub(super) fn page(scene: Scene) -> Response {
             ol.races { @for total in &supplement.totals { (card(&scene, total)) } }
         }
     };
-    PageContent::new("totals", scene.t(words::TOTALS), main).json("/api/v1/totals").answer(&scene)
+    PageContent::new("totals", scene.say("How hidden ballots are counted"), main).json("/api/v1/totals").answer(&scene)
 }
 
 /// Explains what hidden ballots and holders are. Every page that mentions holders shows this text.
@@ -127,5 +127,5 @@ fn remainder(scene: &Scene, total: &TotalView) -> Markup {
 }
 
 fn record_link(scene: &Scene, leaf: u64) -> Markup {
-    html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::ENTRY)) "\u{a0}" (leaf) } }
+    html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.say("Entry")) "\u{a0}" (leaf) } }
 }

@@ -9,7 +9,7 @@ use tamga_ledger::state::{HourCount, UnitStatus};
 use tamga_ledger::tally::{CertainResult, Coverage};
 use tamga_words::say;
 
-use super::{Scene, chart, lists, publication, tables, words};
+use super::{Scene, chart, lists, publication, tables};
 use crate::view::{ConstituencyTurnout, HomeTurnout};
 
 /// Returns the total number of identified voters in `hours`.
@@ -39,7 +39,10 @@ pub(super) fn explain_by_constituency(scene: &Scene) -> &'static str {
     if !scene.has_roll() {
         describe_base(scene)
     } else if scene.supplement.home_turnout.is_empty() {
-        scene.t(words::TURNOUT_NOTE)
+        scene.say(
+            "Turnout counts identified voters. Remote voters count towards the constituency of the station where they \
+         voted.",
+        )
     } else {
         scene.say("Turnout counts identified voters in their home constituency, wherever they voted.")
     }
@@ -50,7 +53,7 @@ fn headline(scene: &Scene, voters: u64, roll: u64) -> Markup {
     let identified = scene.lang.number(voters);
     let roll = scene.lang.number(roll);
     html! {
-        h2 #turnout { (scene.t(words::TURNOUT)) }
+        h2 #turnout { (scene.say("Turnout")) }
         p.big {
             strong { (share) } " " span { (say!(scene, "{identified} of {roll} voters on the roll", identified, roll)) }
         }
@@ -116,7 +119,7 @@ pub(super) fn constituency_section(scene: &Scene, constituency: u32) -> Markup {
         section.panel aria-labelledby="turnout" {
             (headline(scene, voters, roll))
             table.sums {
-                caption.unseen { (scene.t(words::TURNOUT)) }
+                caption.unseen { (scene.say("Turnout")) }
                 tbody {
                     @for (label, voters) in rows {
                         tr { th scope="row" { (label) } td.n { (scene.lang.number(voters)) } }

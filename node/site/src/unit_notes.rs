@@ -6,7 +6,7 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::state::BlockReason;
 use tamga_words::say;
 
-use super::{Scene, totals, words};
+use super::{Scene, totals};
 use crate::view::{Note, Scanner};
 
 /// Renders the one line about a mobile box that nobody has used.
@@ -58,39 +58,12 @@ pub(super) fn confirmation(scene: &Scene, unit: UnitId) -> Markup {
 
 /// Explains why a unit's blocked hand protocol is not counted.
 pub(super) fn describe_block(scene: &Scene, unit: UnitId) -> String {
-    let text = match scene.supplement.unit(unit).and_then(|details| details.blocked) {
-        Some(BlockReason::AboveCapacity { constituency, ballots, capacity }) => {
-            describe_excess(scene, constituency, ballots, capacity)
-        }
-        Some(BlockReason::AboveCeiling { voters, ceiling }) => say!(
-            scene,
-            "This protocol is not counted: more voters were admitted here ({voters}) than the ceiling ({ceiling}).",
-            voters = scene.lang.number(voters),
-            ceiling = scene.lang.number(ceiling)
-        ),
-        Some(BlockReason::ImposedKeys) => scene
-            .say("This protocol is not counted: its majority depends on keys that organisations gave the station.")
-            .to_owned(),
-        _ => return scene.t(words::BLOCKED_HERE).to_owned(),
-    };
-    if scene.site.core.trust().election().rules_version < 5 {
+    let reason = scene.supplement.unit(unit).and_then(|details| details.blocked).unwrap_or(BlockReason::HardRelation);
+    let text = tamga_labels::causes::block(&scene.definition, reason, scene.lang.language());
+    if reason == BlockReason::HardRelation || scene.site.core.trust().election().rules_version < 5 {
         return text;
     }
     format!("{text} {}", tamga_words::results::remedy("confirmation", scene.lang.language()))
-}
-
-fn describe_excess(scene: &Scene, constituency: u32, ballots: u64, capacity: u64) -> String {
-    let mut text = say!(
-        scene,
-        "This protocol is not counted: it has more ballots ({ballots}) than the voters admitted here allow \
-         ({capacity}).",
-        ballots = scene.lang.number(ballots),
-        capacity = scene.lang.number(capacity)
-    );
-    if let Some(constituency) = scene.definition.constituency(constituency).filter(|_| !scene.is_single_office()) {
-        text += &format!(" {}: {}.", scene.t(words::CONSTITUENCY), scene.lang.constituency(constituency));
-    }
-    text
 }
 
 /// Renders how many of a unit's ballots are in hidden cells, and whether those cells have a valid proof.
@@ -128,9 +101,9 @@ pub(super) fn hidden_ballots(scene: &Scene, unit: UnitId) -> Markup {
             }
             p.aside {
                 @if let Some(leaf) = cells.latest_leaf {
-                    a href=(scene.link(&format!("records/{leaf}"))) { (scene.t(words::ENTRY)) " " (leaf) } " · "
+                    a href=(scene.link(&format!("records/{leaf}"))) { (scene.say("Entry")) " " (leaf) } " · "
                 }
-                a href=(scene.link("totals")) { (scene.t(words::TOTALS)) }
+                a href=(scene.link("totals")) { (scene.say("How hidden ballots are counted")) }
             }
         }
     }

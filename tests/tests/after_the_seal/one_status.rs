@@ -17,6 +17,7 @@ use tamga_tests::world::{POSITIONS, unit};
 
 /// The only woman's ballot position. She has one of the two seats, and the men at positions 1 and 3 contest the other.
 const WOMAN: u32 = 2;
+const SEEDS: [u64; 3] = [1, 3, 4];
 
 /// A contest's stage, standing and winners, as an output states them.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -126,7 +127,13 @@ impl ClosedElection {
                 "{step}: {command}"
             );
         }
+        self.run("export --out tables").await;
+        let read = |file: &str| std::fs::read_to_string(self.rehearsal.folder().join("tables").join(file)).unwrap();
         let [first, _] = expected;
+        let is_stated = !["counting", "changed-since-seal"].contains(&first.stage.as_str());
+        assert_eq!(read("nist-sp-1500-100.json").contains("\"certified\""), is_stated, "{step}: the NIST file");
+        let is_marked = read("units.csv").lines().next().unwrap().ends_with(",needs_attention");
+        assert_eq!(is_marked, first.standing == "disputed", "{step}: units.csv");
         let bundle = format!("{}.tamga", step.replace(' ', "-"));
         self.run(&format!("bundle --station 1 --out {bundle}")).await;
         let verified = self.run(&format!("--json verify {bundle} --html {bundle}.html --ledger")).await;
@@ -165,10 +172,20 @@ impl ClosedElection {
     }
 }
 
+/// The election is a parliament of two constituencies with a gender quota. `TAMGA_STATUS_SEED` chooses another seed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/release stories: slow"]
 async fn all_outputs_agree_on_stage_standing_and_winners_from_the_count_to_the_archive() {
-    let seed = std::env::var("TAMGA_STATUS_SEED").map_or(1, |seed| seed.parse().unwrap());
+    let seeds = std::env::var("TAMGA_STATUS_SEED").map_or(SEEDS.to_vec(), |seed| vec![seed.parse().unwrap()]);
+    let favourites = SEEDS.map(|seed| Paper::draw(seed).1[0]);
+    assert!(favourites.contains(&1) && favourites.contains(&3), "each man must win once: {favourites:?}");
+    for seed in seeds {
+        println!("seed {seed}");
+        follow_election(seed).await;
+    }
+}
+
+async fn follow_election(seed: u64) {
     let (paper, [favourite, rival]) = Paper::draw(seed);
     let mut evening = ClosedElection::start().await;
     // Nothing happens to the second constituency, so its status must not follow the first one's.

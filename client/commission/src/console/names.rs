@@ -3,7 +3,9 @@
 
 use crate::service::{Party, fingerprint};
 use tamga_author::author::place_in_words;
-use tamga_labels::names::{candidate_name, station_name, unit_name};
+pub(crate) use tamga_labels::abbreviate_list as abbreviate;
+pub(super) use tamga_labels::names::name_position as candidate;
+use tamga_labels::names::{station_name, unit_name};
 use tamga_labels::places::distinct_title;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
@@ -53,14 +55,6 @@ pub(super) fn place(definition: &Definition, scope: Scope, language: Language) -
         }
     };
     known.unwrap_or_else(|| place_in_words(scope, language))
-}
-
-pub(super) fn candidate(definition: &Definition, constituency: u32, position: u32, language: Language) -> String {
-    let candidates = definition.constituency(constituency).map_or(&[][..], |known| &known.candidates);
-    match candidates.iter().find(|one| one.position == position) {
-        Some(one) => candidate_name(one, language).into_owned(),
-        None => format!("{} {position}", language.say("position")),
-    }
 }
 
 /// Names the figure at `index` of a constituency's counts: a candidate, "against all" or the invalid ballots.
@@ -161,10 +155,4 @@ pub(super) fn signer(state: &State, key: &KeyId, language: Language) -> String {
         }
         (None, None) => format!("{} {:.16}", language.say("key"), key.to_string()),
     }
-}
-
-/// Lists the first ten items. If there are more, appends the total number of items.
-pub(crate) fn abbreviate<T: ToString>(items: &[T]) -> String {
-    let first = items.iter().take(10).map(ToString::to_string).collect::<Vec<_>>().join(", ");
-    if items.len() > 10 { format!("{first}, … ({})", items.len()) } else { first }
 }

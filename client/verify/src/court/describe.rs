@@ -8,8 +8,8 @@ use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use tamga_labels::parallel::words as parallel;
+use tamga_labels::publication;
 use tamga_labels::zone::Zone;
-use tamga_labels::{places, publication};
 use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt, VerifiedItem};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::KeyId;
@@ -32,19 +32,21 @@ pub fn describe_court_bundle(bundle: &CourtBundle, verified: &VerifiedCourt, lan
         let _ = writeln!(text, "  {}: {}", line.0, line.1);
     }
     let _ = writeln!(text, "  {}", Zone::new(&verified.definition).describe(language));
-    let _ = writeln!(text, "\n{}", heading(Heading::Entries, language));
+    let _ = writeln!(text, "\n{}", language.say("Entries"));
+    let signers = Signers::new(verified);
     for item in verified.items.iter().filter(|item| item.asked) {
-        let _ = writeln!(text, "  {}", row(item, &verified.definition, language).join(" · "));
+        let claim = claim(item, verified, &signers, language).join(" · ").replace('\n', "; ");
+        let _ = writeln!(text, "  {claim} · {} {}", language.say("checkpoint"), item.covered_by);
     }
     for (title, beside) in background_sections(verified, language) {
-        let _ = writeln!(text, "\n{}", heading(title, language));
+        let _ = writeln!(text, "\n{title}");
         beside.iter().for_each(|row| text += &format!("  {}\n", row.join(" · ")));
     }
     for (title, lines) in [
-        (Heading::Proven, proven_statements(bundle, verified, language)),
-        (Heading::NotProven, unproven_statements(bundle, verified, language)),
+        (language.say("What is proven"), proven_statements(bundle, verified, language)),
+        (language.say("What is not proven"), unproven_statements(bundle, verified, language)),
     ] {
-        let _ = writeln!(text, "\n{}", heading(title, language));
+        let _ = writeln!(text, "\n{title}");
         lines.iter().for_each(|line| text += &format!("  - {line}\n"));
     }
     text
@@ -93,18 +95,18 @@ pub(super) fn section(
                 ". " (language.say("They are listed at the end of the page.")) }
         }
         @for (title, beside) in background_sections(verified, language) {
-            h2 { (heading(title, language)) }
+            h2 { (title) }
             (rows(&[
                 language.say_as("court", "Entry"),
                 language.say("Time"),
                 language.say("What happened"),
             ], &beside))
         }
-        h2 { (heading(Heading::Proven, language)) }
+        h2 { (language.say("What is proven")) }
         (list(&proven_statements(bundle, verified, language)))
         h2 { (language.say("Who signed")) }
         @if let Some(last) = verified.checkpoints.last() { (signers_table(last, &verified.trust, zone, language)) }
-        h2 { (heading(Heading::NotProven, language)) }
+        h2 { (language.say("What is not proven")) }
         (list(&unproven_statements(bundle, verified, language)))
         h2 { (language.say("Technical details")) }
         (details(&facts(bundle, verified, language)))
@@ -231,7 +233,7 @@ fn describe_role(class: Option<HolderClass>, scope: Scope, definition: &Definiti
     format!("{}, {place}", class_word(class, language))
 }
 
-/// Returns one record's row for the court page: leaf and time, the record's contents, its signers, and the verdict.
+/// Returns one record's row: leaf and time, the record's contents, its signers, and the verdict.
 fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, language: Language) -> Vec<String> {
     let kind = item.record.as_ref().and_then(|record| RecordKind::from_number(record.kind));
     let words = item.record.as_ref().and_then(|record| describe_record(record, &verified.definition, language));
@@ -252,25 +254,6 @@ fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, l
         item.record.as_ref().map_or_else(|| "–".to_owned(), |record| signers.describe(record, language)),
         verdict_in_words(&item.entry.verdict, language),
     ]
-}
-
-#[derive(Clone, Copy)]
-enum Heading {
-    Entries,
-    Equipment,
-    Revoked,
-    Proven,
-    NotProven,
-}
-
-const fn heading(heading: Heading, language: Language) -> &'static str {
-    match heading {
-        Heading::Entries => language.say("Entries"),
-        Heading::Equipment => language.say("History of the same equipment elsewhere"),
-        Heading::Revoked => language.say("Signers' keys that were revoked"),
-        Heading::Proven => language.say("What is proven"),
-        Heading::NotProven => language.say("What is not proven"),
-    }
 }
 
 /// Returns the title of a bundle about this subject.
@@ -326,10 +309,15 @@ fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> 
 fn background_sections(
     verified: &VerifiedCourt,
     language: Language,
-) -> impl Iterator<Item = (Heading, Vec<Vec<String>>)> + use<> {
+) -> impl Iterator<Item = (&'static str, Vec<Vec<String>>)> + use<> {
     let equipment = equipment(verified, language);
     let revoked = revocation_rows(verified, language);
-    [(Heading::Equipment, equipment), (Heading::Revoked, revoked)].into_iter().filter(|(_, rows)| !rows.is_empty())
+    [
+        (language.say("History of the same equipment elsewhere"), equipment),
+        (language.say("Signers' keys that were revoked"), revoked),
+    ]
+    .into_iter()
+    .filter(|(_, rows)| !rows.is_empty())
 }
 
 /// Returns the accepted key revocations that affect a signer of the requested entries. Each returned revocation is
@@ -368,32 +356,6 @@ fn equipment(verified: &VerifiedCourt, language: Language) -> Vec<Vec<String>> {
         Some(vec![format!("№ {}", item.leaf), time, words.replace("\n  ", "; ")])
     };
     verified.items.iter().filter_map(to_row).collect()
-}
-
-/// Returns a row of the text report: leaf, time, kind, place, verdict, checkpoint and any disclosed body.
-fn row(item: &VerifiedItem, definition: &Definition, language: Language) -> Vec<String> {
-    let wording = TextOptions::for_election(definition, language);
-    let kind = item.record.as_ref().and_then(|record| RecordKind::from_number(record.kind));
-    let place = match item.record.as_ref().map(|record| record.scope) {
-        Some(Scope::Unit(unit)) => format!("{} {}", language.say("station"), places::unit_code(definition, unit)),
-        Some(Scope::Station(station)) => format!("{} {}", language.say("station"), definition.station_code(station)),
-        Some(Scope::Constituency(number)) if !wording.omits(number) => {
-            format!("{} {number}", language.say("constituency"))
-        }
-        Some(Scope::Election | Scope::Constituency(_)) => language.say("election").to_owned(),
-        None => "–".to_owned(),
-    };
-    let verdict = verdict_in_words(&item.entry.verdict, language);
-    let mut cells = vec![
-        format!("№ {}", item.leaf),
-        local_time(Zone::new(definition), item.entry.time_ms),
-        record_kind_name(kind, language).to_owned(),
-        place,
-        verdict,
-        format!("{} {}", language.say("checkpoint"), item.covered_by),
-    ];
-    cells.extend(describe_body(item, language));
-    cells
 }
 
 /// Describes the confidential body that was disclosed under a court order, if any.

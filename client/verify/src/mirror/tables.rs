@@ -1,8 +1,8 @@
 //! Writes the result tables: CSV files for programs, and a workbook in each language.
 
-use super::pages::LANGUAGES;
 use super::{FileBatch, Mirror, MirrorError};
 use crate::evidence::Language;
+use crate::report::sheet::LANGUAGES;
 use crate::report::{Stamp, TableBuilder, WORKBOOK_FILE, remove_resolved_tables};
 use crate::source::map_concurrently;
 use crate::verify::{CertainView, VerifiedSource, cited_checkpoint, results};

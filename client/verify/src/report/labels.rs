@@ -3,10 +3,9 @@
 
 use crate::evidence::Language;
 use crate::verify::ActSubject;
-use crate::words::name_place;
+use crate::words::{name_place, place_in_words};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Issuer;
-use tamga_ledger::record::Scope;
 use tamga_ledger::tally::{ConstituencyResult, Seats, UnitWithheld};
 
 /// Returns the display name of an act's issuer.
@@ -19,23 +18,7 @@ pub const fn issuer_word(issuer: Issuer, language: Language) -> &'static str {
 /// unchanged.
 #[must_use]
 pub fn effect_word(effect: &str, language: Language) -> &str {
-    match effect {
-        "annul" => language.say("annuls the vote"),
-        "cancel" => language.say("cancels an act"),
-        "suspend" => language.say("suspends an act"),
-        "strike" => language.say("strikes out a candidate"),
-        "withdraw" => language.say("a candidate withdraws"),
-        "recount" => language.say("recount"),
-        "lot" => language.say("lot"),
-        "extend" => language.say("extends voting"),
-        "elect" => language.say("declares who is elected"),
-        "succeed" => language.say("transfers a seat"),
-        "raise-capacity" => language.say("raises the limit on ballots"),
-        "confirm" => language.say("confirms a protocol"),
-        "open-sum" => language.say("orders a further sum of hidden ballots"),
-        "confirm-admissions" => language.say("confirms late admissions"),
-        other => other,
-    }
+    tamga_labels::acts::effect(effect, language)
 }
 
 /// Like [`about_word`], but describes the only constituency of a presidential election as the whole election.
@@ -52,12 +35,7 @@ pub fn describe_act_subject(about: ActSubject, definition: &Definition, language
 pub fn about_word(about: ActSubject, language: Language) -> String {
     match about {
         ActSubject::Act(act) => format!("{} {act}", language.say("act")),
-        ActSubject::Place(Scope::Election) => language.say("the election").to_owned(),
-        ActSubject::Place(Scope::Constituency(number)) => {
-            format!("{} {number}", language.say("constituency"))
-        }
-        ActSubject::Place(Scope::Station(number)) => format!("{} {number}", language.say("station")),
-        ActSubject::Place(Scope::Unit(unit)) => format!("{} {unit}", language.say("unit")),
+        ActSubject::Place(scope) => place_in_words(scope, language),
     }
 }
 

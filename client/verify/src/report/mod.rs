@@ -7,7 +7,6 @@
 //! | `audit` | the audit report, as sentences and as a page |
 //! | `custody` | compares the inventory with what units use, and traces one serial number |
 //! | `export` | results as tables with documented columns |
-//! | `majority` | explains why a seat that needs a majority was or was not awarded |
 //! | `nist` | results in the NIST SP 1500-100 format |
 //! | `notes`, `corrections` | unusual figures, keys and signers that no verdict flags |
 //! | `outcome` | the certain winners, and the units that keep the other seats open |
@@ -25,7 +24,6 @@ mod corrections;
 mod custody;
 mod export;
 mod labels;
-mod majority;
 mod nist;
 #[doc(hidden)]
 pub mod notes;
@@ -46,12 +44,8 @@ pub use export::{CsvExport, Stamp, WORKBOOK_FILE, all_result_tables, result_tabl
 #[doc(hidden)]
 pub use labels::explain_withheld;
 pub use labels::{about_word, describe_act_subject, effect_word, issuer_word, withheld_word, withheld_word_v4};
-pub use majority::majority_in_words;
 pub use nist::{NIST_FILE, nist_report, nist_report_with};
-pub(crate) use outcome::winner_lines;
-pub use outcome::{advisory_note, is_single_office, outcome_lines, summary_lines};
-#[doc(hidden)]
-pub use outcome::{describe_outcome, result_heading, status_lines, step_lines};
+pub use outcome::{advisory_note, is_single_office, majority_in_words, outcome_lines, summary_lines};
 pub use programs::{Program, programs};
 #[doc(hidden)]
 pub use receipt::render_receipt_with_evidence;

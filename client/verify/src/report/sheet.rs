@@ -44,7 +44,7 @@ code{font:.85em 'DejaVu Sans Mono',monospace;word-break:break-all}\
 @media print{body{font-size:10.5pt;max-width:none;padding:0}nav{display:none}section{break-before:page;margin:0}\
 section:first-of-type{break-before:auto}.facts tr,li,.yes,.no,.trial{break-inside:avoid}h2{break-after:avoid}th{background:none}}";
 
-const LANGUAGES: [(Language, &str, &str); 3] =
+pub(crate) const LANGUAGES: [(Language, &str, &str); 3] =
     [(Language::Ky, "ky", "Кыргызча"), (Language::Ru, "ru", "Русский"), (Language::En, "en", "English")];
 
 /// Returns each language with its code and its native name, starting with `first`.

@@ -5,7 +5,9 @@ use crate::evidence::Language;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
+use tamga_labels::parallel::words::choice;
 use tamga_ledger::balance::{BalanceCheck, Discrepancy};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::{
@@ -122,6 +124,25 @@ pub enum ProtocolFigure {
     Position(u32),
     /// The number of ballots for a constituency whose counts are not shown.
     Papers(u32),
+}
+
+impl ProtocolFigure {
+    /// Names this figure of a protocol that shows the counts of `constituency`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn label(&self, definition: &Definition, constituency: u32, language: Language) -> String {
+        match self {
+            Self::Line(code) => format!("{} {code}", language.say("line")),
+            Self::Position(position) if definition.constituency(constituency).is_none() => {
+                format!("{} {position}", language.say("position"))
+            }
+            Self::Position(position) => {
+                choice(definition, constituency, (*position as usize).saturating_sub(1), language)
+            }
+            Self::Papers(_) if definition.constituencies().len() == 1 => language.say("hidden ballots").to_owned(),
+            Self::Papers(number) => format!("{} {number}", language.say("ballots for constituency")),
+        }
+    }
 }
 
 impl fmt::Display for ProtocolFigure {

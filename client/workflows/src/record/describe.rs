@@ -6,6 +6,7 @@ use crate::support::preview::DraftOutlook;
 use crate::warnings::{confirmation_notice, late_admissions_notice};
 use serde::Serialize;
 use tamga_author::author::{BrokenRelation, Draft, rotation_word, sealed_in_words, time_in_words};
+use tamga_labels::acts::name_issuer;
 use tamga_labels::names::candidate_name;
 use tamga_labels::{ballot, places};
 use tamga_ledger::definition::Definition;
@@ -16,7 +17,6 @@ use tamga_ledger::kinds::{
     OutcomeClaim, RecordKind, RemovalReason, RotationReason, Stage, Statement, VotingSeal,
 };
 use tamga_ledger::record::{Record, Scope};
-use tamga_verify::report::issuer_word;
 use tamga_verify::verify::{VerifiedSource, definition};
 use tamga_verify::words::{TextOptions, case_category_word, case_state_word, record_in_wording};
 use tamga_words::{Language, say};
@@ -80,9 +80,7 @@ fn describe_act(scope: Scope, act: &LegalAct, wording: TextOptions) -> String {
             format!("{place}: {effect}: {admissions}\n  {}", late_admissions_notice(language))
         }
     };
-    let issuer = Issuer::from_number(act.issuer);
-    let issuer = issuer.map_or(language.say("unknown issuer"), |issuer| issuer_word(issuer, language));
-    let which = if act.issuer_number == 0 { String::new() } else { format!(" {}", act.issuer_number) };
+    let issuer = name_issuer(Issuer::from_number(act.issuer), act.issuer_number, language);
     let appeal = match act.final_act {
         1 => language.say_as("act", "final"),
         _ => language.localize("open to appeal"),
@@ -92,7 +90,7 @@ fn describe_act(scope: Scope, act: &LegalAct, wording: TextOptions) -> String {
     let document = &act.document;
     let name = language.say("act");
     let paper = language.say("document");
-    format!("{name} {number}, {date}, {issuer}{which}, {appeal}: {effect}\n  {paper} {document}")
+    format!("{name} {number}, {date}, {issuer}, {appeal}: {effect}\n  {paper} {document}")
 }
 
 /// Describes a case (a complaint or incident) for its signer to read before signing.

@@ -1,5 +1,6 @@
 //! The terms that only the commands use. Those that the site and the reports share are in `tamga_labels`.
 
+pub use tamga_labels::abbreviate_list;
 use tamga_ledger::balance::BalanceCheck;
 use tamga_verify::monitor::AlarmKind;
 use tamga_verify::report::{AnomalyKind, SurvivingCopy};
@@ -84,12 +85,6 @@ pub const fn alarm_label(kind: AlarmKind, language: Language) -> &'static str {
         AlarmKind::NumberTwice => language.say("a record number was used twice"),
         AlarmKind::Unreachable => language.say("cannot be read"),
     }
-}
-
-/// Lists the first ten items, followed by the total if there are more.
-pub fn abbreviate_list<T: ToString>(items: &[T]) -> String {
-    let first = items.iter().take(10).map(ToString::to_string).collect::<Vec<_>>().join(", ");
-    if items.len() > 10 { format!("{first}, … ({})", items.len()) } else { first }
 }
 
 /// Formats the warning about a legal act that was recorded twice, and is still in force because only one copy was

@@ -16,6 +16,7 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_labels::assessment::{EvidenceSummary, terms};
 use tamga_labels::status::ContestStatus;
+use tamga_labels::status::result_heading;
 use tamga_ledger::audit::{NotProven, Report};
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
 use tamga_ledger::state::RecordedRelease;
@@ -28,7 +29,7 @@ use tamga_verify::report::audit::{
     AuditPage, page_with_notes, paper_audit_summary, program_word, sentence, step_back_sentence,
 };
 use tamga_verify::report::notes::LedgerNotes;
-use tamga_verify::report::{Program, programs, result_heading, summary_lines};
+use tamga_verify::report::{Program, programs, summary_lines};
 use tamga_verify::verify::{CertainView, Refutation, VerifyError, open_for_audit};
 use tamga_words::{Language, say, source_english};
 

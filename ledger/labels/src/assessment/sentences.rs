@@ -13,7 +13,7 @@ use tamga_ledger::tally::counting::{OpenSeats, Rule};
 use tamga_words::{Language, say};
 
 use super::{ContestEvidence, EvidenceSummary, terms};
-use crate::{ballot, causes, number, places};
+use crate::{abbreviate, ballot, causes, number, places};
 
 /// The most candidates, and the most units, that one sentence names. JSON and exports have all of them.
 const NAMED_MAX: usize = 6;
@@ -331,14 +331,5 @@ impl<'a> EvidenceFormatter<'a> {
             .filter(|one| !one.is_empty())
             .collect::<Vec<_>>()
             .join(" ")
-    }
-}
-
-/// Joins the first `max` items, and says how many more there are.
-fn abbreviate(mut items: impl Iterator<Item = String>, max: usize, separator: &str) -> String {
-    let shown = items.by_ref().take(max).collect::<Vec<_>>().join(separator);
-    match items.count() {
-        0 => shown,
-        more => format!("{shown}{separator}… ({})", max + more),
     }
 }

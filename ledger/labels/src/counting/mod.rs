@@ -8,7 +8,7 @@ mod seats;
 
 pub use seats::{Chamber, ListSeats, national_seats};
 
-use crate::names::candidate_name;
+use crate::names::name_position;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::tally::counting::{
     Area, Fraction, ReferendumResult, Rule, RuleCalculation, Status, Threshold, ThresholdTest,
@@ -271,9 +271,7 @@ impl RuleReport<'_> {
     }
 
     fn name(&self, position: u32) -> String {
-        let constituency = self.definition.constituency(self.result.constituency);
-        let candidate = constituency.and_then(|known| known.candidates.iter().find(|one| one.position == position));
-        candidate.map_or_else(|| "–".to_owned(), |one| candidate_name(one, self.language).into_owned())
+        name_position(self.definition, self.result.constituency, position, self.language)
     }
 
     fn names(&self, positions: impl Iterator<Item = u32>) -> String {
@@ -314,4 +312,23 @@ pub fn export_cells(result: &CertainResult, position: u32) -> [Option<i64>; 5] {
     let seats = |is_final: bool| (allocation.is_final == is_final).then_some(i64::from(list.seats));
     let above = |area: Area| distance(&list.thresholds.iter().find(|one| one.area == area)?.test);
     [seats(true), seats(false), above(Area::Constituency), above(Area::Nation), above(Area::Region)]
+}
+
+/// Formats the steps of a counting rule as plain text. A table's names come last, so that its figures line up.
+#[must_use]
+pub fn step_lines(steps: &[Step]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for step in steps {
+        lines.push(step.text.clone());
+        let Some(table) = &step.table else { continue };
+        let rows = || std::iter::once(&table.headings).chain(&table.rows);
+        let width = |column| rows().filter_map(|row| row.get(column)).map(|cell: &String| cell.chars().count()).max();
+        let widths: Vec<usize> = (1..table.headings.len()).filter_map(width).collect();
+        for (name, figures) in rows().filter_map(|row| row.split_first()) {
+            let figures: Vec<String> =
+                figures.iter().zip(&widths).map(|(cell, width)| format!("{cell:>width$}")).collect();
+            lines.push(format!("  {}  {name}", figures.join("  ")));
+        }
+    }
+    lines
 }

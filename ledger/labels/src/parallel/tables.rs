@@ -173,9 +173,12 @@ impl TableBuilder<'_> {
             Column::new("counted", language.say("Included in the totals")),
             Column::new("leaf", language.say("Entry")).proof(),
             Column::new("photo", language.say("Document digest")).proof(),
+            Column::new("differs", language.say("Comparison with the official figures")).proof(),
         ];
         let mut rows = Vec::new();
         for station in &self.report.stations {
+            let comparison = words::comparison(station, language);
+            let differs = Cell::Code(u8::from(station.has_difference()).to_string(), comparison.into());
             let text = words::status(station.status, language);
             let status = Cell::Code(station.status.slug().to_owned(), text.to_owned());
             if station.copies.is_empty() {
@@ -190,6 +193,7 @@ impl TableBuilder<'_> {
                         copy.is_counted.into(),
                         copy.leaf.into(),
                         copy.photo.map(|digest| digest.to_string()).into(),
+                        differs.clone(),
                     ];
                     rows.push(self.station_cells(station, place, cells));
                 }

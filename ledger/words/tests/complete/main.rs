@@ -161,7 +161,6 @@ const LETTERS: &[(&str, &str)] = &[
     ("client/office/src/office/steps/registry.rs", "column headings in input tables"),
     ("client/station/src/admission/reader.rs", "keys of the Russian keyboard layout"),
     ("client/station/src/enrolment/pages/mod.rs", "runs of letters that make a passphrase guessable"),
-    ("client/verify/src/mirror/pages.rs", "names of languages"),
     ("client/verify/src/report/sheet.rs", "names of languages"),
     ("client/web/src/layout.rs", "names of languages"),
     ("client/workflows/src/define/places.rs", "part of the election's files, in all languages at once"),

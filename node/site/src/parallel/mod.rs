@@ -57,7 +57,7 @@ pub(super) fn downloads(scene: Scene) -> Response {
             h2 { (tables::title(name, scene.lang.language())) } (super::tables::links(&scene, name))
         }
     };
-    PageContent::new("tables", scene.t(super::words::ONLY_TABLES), main).answer(&scene)
+    PageContent::new("tables", scene.say("Tables"), main).answer(&scene)
 }
 
 /// Builds the table with this name, if a parallel count has one.

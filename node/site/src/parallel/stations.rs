@@ -8,7 +8,7 @@ use tamga_ledger::kinds::Station;
 use tamga_ledger::record::UnitId;
 
 use crate::frame::{PageContent, not_found, organisation};
-use crate::{Response, Scene, embargo, evidence, find, lists, scans, tables, territories, words};
+use crate::{Response, Scene, embargo, evidence, find, lists, scans, tables, territories};
 
 /// The number of stations on one page of differences. Each has a photograph, so it is kept small for slow phones.
 const PAGE: usize = 10;
@@ -20,8 +20,8 @@ pub(crate) fn table(scene: &Scene, stations: &[&Station]) -> Markup {
     let official = scene.say("Official figures");
     html! {
         table.stack {
-            caption.unseen { (scene.t(words::STATIONS)) }
-            thead { tr { @for title in [scene.t(words::STATION), copy, official] { th scope="col" { (title) } } } }
+            caption.unseen { (scene.say("Polling stations")) }
+            thead { tr { @for title in [scene.say("Polling station"), copy, official] { th scope="col" { (title) } } } }
             tbody {
                 @for report in stations.iter().filter_map(|station| scene.report().station(station.number)) {
                     tr {
@@ -146,7 +146,7 @@ pub(crate) fn differences(scene: Scene) -> Response {
             p.pages {
                 @if page > 1 { a rel="prev" href=(scene.link(&address(page - 1))) { "← " (page - 1) } " " }
                 span { (page) " / " (pages) } " "
-                @if page < pages { a rel="next" href=(scene.link(&address(page + 1))) { (scene.t(words::NEXT)) " →" } }
+                @if page < pages { a rel="next" href=(scene.link(&address(page + 1))) { (scene.say("Next")) " →" } }
             }
         }
         @if overview.differing_stations > 0 { (tables::links(&scene, "differences")) }

@@ -10,7 +10,7 @@ use tamga_ledger::tally::{BaseKind, Coverage};
 use super::contest_path;
 use crate::frame::{PageContent, not_found};
 use crate::rounds::colour_class;
-use crate::{Response, Scene, counting, embargo, evidence, find, overview, territories, words};
+use crate::{Response, Scene, counting, embargo, evidence, find, overview, territories};
 
 /// Serves `GET /{lang}/`, the home page.
 pub(crate) fn home(scene: Scene) -> Response {
@@ -41,7 +41,7 @@ pub(crate) fn home(scene: Scene) -> Response {
         (territory_section(&scene, 0))
     };
     let about = sentences::coverage(stations, scene.lang.language());
-    PageContent::new("", scene.t(words::CONSTITUENCIES), main).about(about).json("/api/v1/results").answer(&scene)
+    PageContent::new("", scene.say("Constituencies"), main).about(about).json("/api/v1/results").answer(&scene)
 }
 
 /// Serves `GET /{lang}/constituencies/{number}`. Candidates have no pages of their own, so their links lead here too.
@@ -73,7 +73,7 @@ fn render_contest(scene: &Scene, contest: &Contest) -> Response {
                 h2 #votes { (scene.say("Votes at the counted stations")) }
                 (ranking(scene, constituency, totals))
                 @let filter = if path.is_empty() { String::new() } else { format!("?constituency={}", constituency.number) };
-                p.actions { a.button href=(scene.link(&format!("stations{filter}"))) { (scene.t(words::STATIONS)) } }
+                p.actions { a.button href=(scene.link(&format!("stations{filter}"))) { (scene.say("Polling stations")) } }
             }
             div {
                 (official_section(scene))
@@ -111,7 +111,7 @@ pub(crate) fn territory(scene: Scene) -> Response {
                         (ranking(&scene, constituency, one))
                     }
                 }
-                p.actions { a.button href=(scene.link(&format!("stations?territory={number}"))) { (scene.t(words::STATIONS)) } }
+                p.actions { a.button href=(scene.link(&format!("stations?territory={number}"))) { (scene.say("Polling stations")) } }
             }
             (territory_section(&scene, number))
         }
@@ -158,14 +158,14 @@ fn rank(scene: &Scene, constituency: &Constituency, counts: &[u64]) -> Vec<(usiz
 fn ranking(scene: &Scene, constituency: &Constituency, totals: &Totals) -> Markup {
     let lang = scene.lang;
     let is_of_valid = totals.base == BaseKind::ValidBallots;
-    let heading = if is_of_valid { scene.t(words::SHARE_OF_VALID) } else { scene.say("Share of all ballots") };
+    let heading = if is_of_valid { scene.say("Share of the valid votes") } else { scene.say("Share of all ballots") };
     let largest = totals.counts.iter().copied().max().unwrap_or(0);
     html! {
         table.ranking {
             thead {
                 tr {
                     th scope="col" { (scene.choice_column()) }
-                    th.n scope="col" { (scene.t(words::VOTES)) }
+                    th.n scope="col" { (scene.say("Votes")) }
                     th.n scope="col" { (scene.hyphenate(heading)) }
                 }
             }

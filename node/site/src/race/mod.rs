@@ -17,6 +17,8 @@ pub(super) use panels::{calculation, card, explain_quota, leaders, link, list_se
 pub(super) use questions::{open_questions, since_elected};
 
 use tamga_labels::ballot::BallotKind;
+use tamga_labels::names::join_candidates;
+use tamga_labels::outcome::{OpenReason, SeatLead, Winners, seat_leads};
 use tamga_labels::status::QuotaEffect;
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::{Candidate, Constituency};
@@ -27,7 +29,6 @@ use tamga_ledger::tally::{
 };
 
 use super::Scene;
-use super::closest::{SeatLead, seat_leads};
 use crate::view::{ProtocolView, Supplement, View};
 
 /// The status of a constituency's leading candidates, such as ahead, elected or in a second round.
@@ -52,9 +53,10 @@ pub(super) enum Outlook {
 pub(super) struct Race<'a> {
     pub(super) constituency: &'a Constituency,
     pub(super) row: &'a ConstituencyResult,
-    /// The constituency's certain result, which exists since rules version 4. When it is present, winners are taken
-    /// only from it.
+    /// The constituency's certain result, which is official since rules version 4.
     pub(super) certain: Option<&'a CertainResult>,
+    /// The official outcome. Nothing else names a winner.
+    pub(super) winners: Winners,
     /// Whether the evidence bears the result out. Whatever names the outcome must show this too.
     pub(super) standing: Standing,
     /// Whether the figures are from the hand count rather than the preliminary machine count.
@@ -85,56 +87,29 @@ impl<'a> Race<'a> {
         // are covered without adding votes, so it must also have some.
         let is_machine_ahead = machine.coverage.n > hand.coverage.n && votes_at(machine, 0).is_some();
         let by_hand = hand.is_complete() || (hand.coverage.n > 0 && !is_machine_ahead);
-        let settled = certain.and_then(settled_outlook);
+        let tallied = || Winners::from_tally(constituency, row, same_sex_max, majority);
+        let winners = certain.map_or_else(tallied, Winners::from_certain);
+        let settled = settled_outlook(&winners);
         let by_hand = by_hand || settled.is_some() || certain.is_some_and(|result| !result.remote_counts.is_empty());
         let counts = eligible_counts(row, by_hand);
         let candidates = &constituency.candidates[..];
         let seats = constituency.seats;
-        // List tied candidates in ballot order, after any who are named. This is only for display: it decides no tie.
-        let mut order: Vec<u32> = candidates.iter().map(|candidate| candidate.position).collect();
-        order.sort_by_key(|position| {
-            !certain.is_some_and(|result| result.elected.iter().any(|one| one.position == *position))
-        });
-        let given = |seats, same_sex_max| match seats_with_lots(
-            candidates,
-            &counts,
-            seats,
-            same_sex_max,
-            std::slice::from_ref(&order),
-        ) {
-            Seats::Filled { elected } | Seats::NeedsLot { elected, .. } => elected,
-            _ => Vec::new(),
-        };
-        let most = || if majority { given(2, 0) } else { given(seats, same_sex_max) };
-        let (outlook, first) = match (&row.standing.second_round, &row.seats) {
-            _ if certain.is_some() => settled.unwrap_or_else(|| (Outlook::Ahead, most())),
-            (None, Seats::Annulled) => (Outlook::Annulled, Vec::new()),
-            // A recount can still change who is elected.
-            _ if !row.recounts().is_empty() => (Outlook::Ahead, most()),
-            (Some(second), _) => (Outlook::SecondRound, second.going_on.clone()),
-            (None, Seats::Filled { elected } | Seats::NeedsLot { elected, .. }) => (Outlook::Elected, elected.clone()),
-            // A plurality does not win the seat here, so no margin between candidates makes it certain.
-            (None, Seats::Uncertain { .. }) if majority => (Outlook::Ahead, most()),
-            (None, Seats::Uncertain { papers }) => {
-                let contest = Contest { candidates, counts: &counts, seats, same_sex_max };
-                // Adding or removing ballots changes the gap between two candidates by at most their number.
-                let leads = seat_leads(&contest, std::slice::from_ref(&order)).into_iter();
-                (Outlook::Elected, leads.filter(|lead| lead.votes() > *papers).map(|lead| lead.holder).collect())
+        let (outlook, first) = settled.map(|outlook| (outlook, winners.named.clone())).unwrap_or_else(|| {
+            // List tied candidates in ballot order. This is only for display: it decides no tie.
+            let order = [candidates.iter().map(|candidate| candidate.position).collect()];
+            let (places, same_sex_max) = if majority { (2, 0) } else { (seats, same_sex_max) };
+            match seats_with_lots(candidates, &counts, places, same_sex_max, &order) {
+                Seats::Filled { elected } if !elected.is_empty() => (Outlook::Ahead, elected),
+                _ => (Outlook::Nothing, Vec::new()),
             }
-            (None, Seats::Incomplete) => (Outlook::Ahead, most()),
-        };
-        // If no seat is certain yet, the top candidates are only leading.
-        let (outlook, first) = match outlook {
-            Outlook::Elected if first.is_empty() => (Outlook::Ahead, given(seats, same_sex_max)),
-            _ => (outlook, first),
-        };
-        let outlook = if outlook == Outlook::Ahead && first.is_empty() { Outlook::Nothing } else { outlook };
+        });
         let has_quota = same_sex_max > 0 && !majority && first.len() as u32 == seats;
         let quota = has_quota.then(|| QuotaEffect::new(constituency, &counts, &[], &first)).flatten();
         Self {
             constituency,
             row,
             certain,
+            winners,
             standing: Standing::Incomplete,
             by_hand,
             outlook,
@@ -216,25 +191,23 @@ impl<'a> Race<'a> {
 
     /// Returns whether a winner is known for every seat that can be filled.
     pub(super) fn has_all_winners(&self) -> bool {
-        self.certain
-            .map_or_else(|| self.decided() == self.constituency.seats, |result| result.outcome == Outcome::Elected)
+        self.winners.outcome == Outcome::Elected
     }
 
     /// Returns whether disputed ballots leave the outcome undecided. Always false under rules version 4, where the
     /// certain result accounts for such ballots.
     pub(super) const fn has_disputed_ballots(&self) -> bool {
-        self.certain.is_none() && matches!(self.row.seats, Seats::Uncertain { .. })
+        matches!(self.winners.open_reason, Some(OpenReason::Disputed(_)))
     }
 
     /// Joins the names of the candidates at these ballot positions.
     pub(super) fn names(&self, scene: &Scene, positions: impl Iterator<Item = u32>) -> String {
-        let candidates = positions.filter_map(|position| self.candidate(position));
-        candidates.map(|one| scene.lang.candidate(one)).collect::<Vec<_>>().join(", ")
+        join_candidates(self.constituency, positions, scene.lang.language())
     }
 
     /// Returns the number of seats whose winner is known.
     pub(super) fn decided(&self) -> u32 {
-        let is_allocated = self.certain.is_some_and(|result| result.outcome == Outcome::Allocated);
+        let is_allocated = self.winners.outcome == Outcome::Allocated;
         match self.calculation() {
             Some(RuleCalculation::ClosedLists(lists)) if is_allocated && lists.is_final => {
                 lists.lists.iter().map(|one| one.seats).sum()
@@ -277,19 +250,15 @@ pub(super) fn votes_at(basis: &BasisResult, place: usize) -> Option<u64> {
     basis.counts.get(place).copied().filter(|_| basis.counts.iter().any(|count| *count > 0))
 }
 
-/// Converts a certain result to a display status and a list of the elected or advancing candidates. Returns `None` if
-/// the result is undecided and no candidate is certain yet.
-fn settled_outlook(result: &CertainResult) -> Option<(Outlook, Vec<ElectedCandidate>)> {
-    if !result.elected.is_empty() {
-        Some((Outlook::Elected, result.elected.clone()))
-    } else if !result.advancing.is_empty() {
-        Some((Outlook::SecondRound, result.advancing.clone()))
-    } else if matches!(result.outcome, Outcome::Allocated | Outcome::Adopted | Outcome::Rejected) {
-        Some((Outlook::ByRule, Vec::new()))
-    } else if result.outcome == Outcome::TotalsOnly {
-        None
-    } else {
-        result.is_decided().then(|| (Outlook::Annulled, Vec::new()))
+/// Returns how to present an outcome, or `None` if it is undecided and names nobody yet.
+fn settled_outlook(winners: &Winners) -> Option<Outlook> {
+    match winners.outcome {
+        _ if !winners.named.is_empty() => {
+            Some(if winners.second_round { Outlook::SecondRound } else { Outlook::Elected })
+        }
+        Outcome::Allocated | Outcome::Adopted | Outcome::Rejected => Some(Outlook::ByRule),
+        Outcome::TotalsOnly => None,
+        _ => winners.is_decided().then_some(Outlook::Annulled),
     }
 }
 

@@ -32,7 +32,7 @@ pub(crate) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     html! {
         p.state.sure[race.outlook == Outlook::Elected && !race.is_disputed()].flag[race.outlook == Outlook::Annulled] {
-            (rule_headline(scene, race).as_deref().unwrap_or_else(|| heading(scene, race)))
+            (rule_headline(scene, race).unwrap_or_else(|| heading(scene, race)))
         }
         @if !race.first.is_empty() {
             ol.first {

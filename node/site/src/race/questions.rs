@@ -1,9 +1,9 @@
 //! Explains what is still unknown about a race, and what legal acts have changed since the count.
 
-use tamga_labels::ballot::BallotKind;
+use tamga_labels::outcome::describe_holders;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::record::UnitId;
-use tamga_ledger::tally::{Reason, Seats};
+use tamga_ledger::tally::Reason;
 use tamga_words::say;
 
 use super::{Outlook, Race};
@@ -17,7 +17,7 @@ const DISPUTED_STATIONS_MAX: usize = 5;
 pub(crate) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let lang = scene.lang;
     let row = race.row;
-    let mut statements = race.certain.map(|result| explain_open_outcome(scene, race, result)).unwrap_or_default();
+    let mut statements = explain_open_outcome(scene, race);
     if race.outlook == Outlook::Annulled {
         return statements;
     }
@@ -31,42 +31,10 @@ pub(crate) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
         let ballots = lang.number(cause.ballots);
         statements.push(say!(scene, "Ballots of annulled stations that are still in the total: {ballots}", ballots));
     }
-    if let Some((declared, result)) = row.standing.declared.as_ref().zip(race.certain)
-        && result.is_consistent_with(&scene.definition, &declared.positions)
-    {
-        let what = scene.say("declared elected by the act in entry");
-        let names = race.names(scene, declared.positions.iter().copied());
-        statements.push(format!("{what} {}: {names} ({})", declared.leaf, scene.say("consistent with the ledger")));
-    }
     let recounts = row.recounts();
     if !recounts.is_empty() {
         let places = stations(&recounts);
         statements.push(say!(scene, "Stations where ballots are being recounted: {places}", places));
-    }
-    match &row.seats {
-        _ if race.certain.is_some() => {}
-        Seats::Uncertain { papers } if scene.is_single_office() => {
-            let papers = lang.number(*papers);
-            statements.push(say!(scene, "Not decided: disputed ballots ({papers}) could change the outcome", papers));
-        }
-        Seats::Uncertain { papers } => {
-            let papers = lang.number(*papers);
-            statements.push(match race.outlook {
-                Outlook::Ahead => {
-                    say!(scene, "Seats not decided: disputed ballots ({papers}) could change who wins them", papers)
-                }
-                _ => say!(
-                    scene,
-                    "Remaining seats not decided: disputed ballots ({papers}) could change who wins them",
-                    papers
-                ),
-            });
-        }
-        Seats::NeedsLot { tied, .. } if recounts.is_empty() => {
-            statements.push(scene.say("Tied: to be decided by lot").to_owned());
-            statements.push(say!(scene, "Drawing lots: {names}", names = race.names(scene, tied.iter().copied())));
-        }
-        _ => {}
     }
     statements.extend(describe_disputed(scene, race));
     statements.extend(since_elected(scene, race));
@@ -101,23 +69,9 @@ pub(crate) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     statements
 }
 
-/// If legal acts have changed the winners since the count, describes who now holds the seats.
+/// Names those who were declared elected or hold the seats, where they are not the computed winners.
 pub(crate) fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
-    let Some(elected) = race.row.elected().filter(|_| race.kind == BallotKind::Candidates) else { return Vec::new() };
-    let names = |positions: &[u32]| race.names(scene, positions.iter().copied());
-    let standing = &race.row.standing;
-    let mut statements = Vec::new();
-    if let Some(declared) = standing.declared.as_ref().filter(|declared| !declared.as_computed) {
-        let what = scene.say("declared elected by the act in entry");
-        statements.push(format!("{what} {}: {}", declared.leaf, names(&declared.positions)));
-    }
-    if elected != standing.seated {
-        statements.push(format!("{}: {}", scene.say("seats are held by"), names(&standing.seated)));
-    }
-    if !standing.vacant.is_empty() {
-        statements.push(format!("{}: {}", scene.say("seat vacated, no successor yet"), names(&standing.vacant)));
-    }
-    statements
+    describe_holders(&scene.definition, race.constituency, race.row, race.certain, scene.lang.language())
 }
 
 /// If disputed ballots leave a seat undecided, returns a note that lists the annulled stations. Those stations may be

@@ -7,7 +7,7 @@ use tamga_tables::write::{Cell, Table};
 use super::{new, number, size};
 use crate::shares::ShareColumn;
 use crate::vote_table::remote_label;
-use crate::{Scene, constituency, race, words};
+use crate::{Scene, constituency, race};
 
 /// Returns each territory with its figures.
 fn rows(scene: &Scene) -> impl Iterator<Item = (&Territory, &TerritoryResult)> {
@@ -30,8 +30,8 @@ fn territory_cells(scene: &Scene, territory: &Territory) -> [Cell; 3] {
 /// Builds the downloadable turnout table, which has one row for each territory.
 pub(super) fn turnout(scene: &Scene) -> Table {
     let columns = [
-        ("stations", scene.t(words::STATIONS)),
-        ("roll", scene.t(scene.electorate_word())),
+        ("stations", scene.say("Polling stations")),
+        ("roll", scene.electorate_word()),
         ("voters", scene.say("Voters who took part")),
         ("share", crate::territories::share_heading(scene)),
         ("hand_protocols", scene.say("Hand count protocols")),
@@ -60,10 +60,10 @@ pub(super) fn votes(scene: &Scene) -> Table {
     let first = rows(scene).find_map(|(_, result)| result.constituencies.first());
     let heading = first.map(|shown| ShareColumn::new(shown.base, &shown.shares).heading(scene));
     let columns = [
-        ("constituency", scene.t(words::CONSTITUENCY)),
+        ("constituency", scene.say("Constituency")),
         ("name", scene.choice_column()),
         ("hand", scene.say("Votes counted by hand")),
-        ("share", heading.unwrap_or_else(|| scene.t(words::SHARE_OF_VALID))),
+        ("share", heading.unwrap_or_else(|| scene.say("Share of the valid votes"))),
         ("hand_protocols", scene.say("Hand count protocols")),
         ("protocols", scene.say("Total protocols")),
         ("struck", constituency::struck_out(scene)),

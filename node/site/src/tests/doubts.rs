@@ -89,7 +89,7 @@ fn a_unit_above_its_ceiling_counts_after_a_confirm_act() {
 
     confirm(&mut election.world, 2);
     election.assert_page("", &["Advance to the second round"], &["Not decided"]);
-    election.assert_page("stations/2", &["confirmed this protocol", "Protocol confirmed"], &["is not counted"]);
+    election.assert_page("stations/2", &["confirmed this protocol", "Confirms a protocol"], &["is not counted"]);
 }
 
 #[test]

@@ -85,6 +85,7 @@ fn contradicted_protocol_is_never_green_and_is_marked_in_every_list() {
     let record = format!("records/{}", protocol.leaf);
     let mirrored = [&paper, "paper/1", "votes/1", "candidates/1/1", "stations"];
     election.assert_page(&typed, &["note good"], &[SECOND_LOOK]);
+    election.assert_page("tables/stations.csv", &["Comparison with other evidence\r\n"], &[SECOND_LOOK]);
     election.update_mirror();
 
     file_copy(&mut election.world, 1, &[2, 16, 1, 0, 1]);
@@ -94,6 +95,11 @@ fn contradicted_protocol_is_never_green_and_is_marked_in_every_list() {
     }
     for address in mirrored {
         assert!(election.mirrored[&format!("en/{address}/index.html")].contains(SECOND_LOOK), "{address}");
+    }
+    for file in ["tables/stations.csv", "feed.xml"] {
+        assert!(
+            election.page(file).contains(SECOND_LOOK) && election.mirrored[&format!("en/{file}")].contains(SECOND_LOOK)
+        );
     }
     election.assert_page("verify", &["\"units\":[\"1/1\"]"], &[]);
 }

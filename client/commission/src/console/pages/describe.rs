@@ -10,14 +10,15 @@ use crate::warnings::{confirmation_notice, late_recount_warning, registration_wa
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::{Draft, rotation_word};
+use tamga_labels::acts::{describe_effect, name_issuer};
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{
     ActEffect, Basis, Body, Case, Delegation, Form, HolderClass, Issuer, KeyRegistration, KeyReplacement,
-    KeyRevocation, Kind, LegalAct, RotationReason, Stage, TerritorialTable, VotingSeal,
+    KeyRevocation, Kind, LegalAct, LineValue, RotationReason, Stage, TerritorialTable, VotingSeal,
 };
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::summary::check_territorial_table;
-use tamga_verify::report::{effect_word, issuer_word};
+use tamga_verify::report::effect_word;
 use tamga_verify::words::{TextOptions, case_category_word, case_state_word, class_word, record_in_wording};
 use tamga_words::{Language, say};
 
@@ -193,33 +194,11 @@ fn render_replacement(page: &Page, scope: Scope, replacement: &KeyReplacement) -
     }
 }
 
-fn describe_effect(page: &Page, scope: Scope, effect: &ActEffect) -> Option<String> {
-    let language = page.language;
-    let definition = page.definition();
-    let constituency = if let Scope::Constituency(number) = scope { number } else { 0 };
-    let name = |position: &u32| names::candidate(definition, constituency, *position, language);
-    Some(match effect {
-        ActEffect::Annul | ActEffect::Recount | ActEffect::Confirm { .. } | ActEffect::OpenSum => return None,
-        ActEffect::Cancel { act } | ActEffect::Suspend { act } => {
-            page.state().act(act).map_or_else(|| act.to_string(), |earlier| names::act(definition, earlier, language))
-        }
-        ActEffect::Strike { position } | ActEffect::Withdraw { position } => name(position),
-        ActEffect::Lot { order: positions } | ActEffect::Elect { positions } => {
-            positions.iter().map(name).collect::<Vec<_>>().join(", ")
-        }
-        ActEffect::ConfirmAdmissions { admissions } => admissions.to_string(),
-        ActEffect::Extend { until_ms } => page.time(*until_ms),
-        ActEffect::Succeed { vacated, successor } => format!("{} → {}", name(vacated), name(successor)),
-        ActEffect::RaiseCapacity { constituency, ballots } => {
-            format!("{ballots} ({})", names::place(definition, Scope::Constituency(*constituency), language))
-        }
-    })
-}
-
 pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
     let language = page.language;
-    let issuer =
-        Issuer::from_number(act.issuer).map_or(language.say("unknown issuer"), |one| issuer_word(one, language));
+    let name_act = |id: &RecordId| {
+        page.state().act(id).map_or_else(|| id.to_string(), |earlier| names::act(page.definition(), earlier, language))
+    };
     html! {
         dl {
             dt { (language.say("Act")) }
@@ -228,12 +207,10 @@ pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
                 @if act.final_act == 1 { (language.say_as("act", "final")) }
                 @else { (language.localize("open to appeal")) }
             }
-            dt { (language.say("Issued by")) } dd { (issuer) @if act.issuer_number != 0 { " " (act.issuer_number) } }
+            dt { (language.say("Issued by")) }
+            dd { (name_issuer(Issuer::from_number(act.issuer), act.issuer_number, language)) }
             dt { (language.say("Effect")) }
-            dd { strong {
-                (effect_word(act.effect.slug(), language))
-                @if let Some(details) = describe_effect(page, scope, &act.effect) { ": " (details) }
-            } }
+            dd { strong { (describe_effect(page.definition(), scope, &act.effect, name_act, language)) } }
             @if scope != Scope::Election {
                 dt { (language.say("Place")) } dd { strong { (names::place(page.definition(), scope, language)) } }
             }
@@ -272,7 +249,7 @@ fn render_confirmed_protocol(page: &Page, unit: UnitId, id: &RecordId) -> Markup
     };
     let is_its_form =
         |form: &&Form| form.lines.iter().map(|line| &line.code).eq(protocol.lines.iter().map(|line| &line.code));
-    let form_lines = definition.forms().values().find(is_its_form).map_or(&[][..], |form| &form.lines);
+    let form = definition.forms().values().find(is_its_form);
     let shown = definition.shown_constituency(unit.station);
     html! {
         table.wide id="confirmed-protocol" {
@@ -284,18 +261,7 @@ fn render_confirmed_protocol(page: &Page, unit: UnitId, id: &RecordId) -> Markup
                         td.n { (recorded.map_or(0, |unit| unit.identified())) }
                     }
                 }
-                @for (index, line) in protocol.lines.iter().enumerate() {
-                    tr {
-                        th scope="row" {
-                            (line.code) ". "
-                            @if let Some(known) = form_lines.get(index) { (names::title(&known.title, language)) }
-                        }
-                        td.n { (line.value) }
-                    }
-                }
-                @for (index, count) in protocol.counts.iter().enumerate() {
-                    tr { th scope="row" { (names::ballot_row(definition, shown, index, language)) } td.n { (count) } }
-                }
+                (render_figures(page, form, &protocol.lines, shown, &protocol.counts))
                 @for (constituency, (ballots, _)) in protocol.cells.iter().filter(|(_, (ballots, _))| *ballots > 0) {
                     tr {
                         th scope="row" {
@@ -341,7 +307,7 @@ pub(super) fn render_table(page: &Page, body: &TerritorialTable) -> Markup {
     let language = page.language;
     let definition = page.definition();
     let table = &body.table;
-    let form_lines = definition.form(&table.form, table.form_version).map_or(&[][..], |form| &form.lines);
+    let form = definition.form(&table.form, table.form_version);
     let uncovered = match definition.territory(body.territory) {
         Some(_) => check_territorial_table(page.state(), body, &page.state().legal()).uncovered,
         None => Vec::new(),
@@ -362,23 +328,28 @@ pub(super) fn render_table(page: &Page, body: &TerritorialTable) -> Markup {
                 (names::place(definition, Scope::Constituency(body.constituency), language)) ". "
                 (language.say("Protocols")) ": " (table.sources.len())
             }
-            tbody {
-                @for line in &table.lines {
-                    @let known = form_lines.iter().find(|known| known.code == line.code);
-                    tr {
-                        th scope="row" {
-                            (line.code) ". " @if let Some(known) = known { (names::title(&known.title, language)) }
-                        }
-                        td.n { (line.value) }
-                    }
-                }
-                @for (index, count) in table.counts.iter().enumerate() {
-                    tr {
-                        th scope="row" { (names::ballot_row(definition, body.constituency, index, language)) }
-                        td.n { (count) }
-                    }
-                }
-            }
+            tbody { (render_figures(page, form, &table.lines, body.constituency, &table.counts)) }
+        }
+    }
+}
+
+/// Renders a table row for each line of a protocol or summary table, and then for each of its counts.
+pub(super) fn render_figures(
+    page: &Page,
+    form: Option<&Form>,
+    lines: &[LineValue],
+    constituency: u32,
+    counts: &[u64],
+) -> Markup {
+    html! {
+        @for line in lines {
+            @let known = form.and_then(|form| form.lines.iter().find(|known| known.code == line.code));
+            @let title = known.map_or("", |known| names::title(&known.title, page.language));
+            tr { th scope="row" { (line.code) ". " (title) } td.n { (line.value) } }
+        }
+        @for (index, count) in counts.iter().enumerate() {
+            @let name = names::ballot_row(page.definition(), constituency, index, page.language);
+            tr { th scope="row" { (name) } td.n { (count) } }
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::super::names;
 use super::accounts;
 use super::page::Page;
-use super::result::{Contest, ContestResults, describe_declared, render_annulled_in_totals, render_outcome};
+use super::result::{Contest, ContestResults, render_annulled_in_totals, render_outcome};
 use crate::warnings::restored_protocol_warning;
 use maud::{Markup, html};
 use std::collections::BTreeSet;
@@ -75,7 +75,7 @@ pub(super) fn render(page: &Page, drafts: &[&Draft]) -> Markup {
                 @if let ActEffect::Elect { positions } = &one.act.effect {
                     @let is_own = |own: &Contest<'_>| one.scope == Scope::Constituency(own.status.constituency);
                     @for contest in after.iter().filter(is_own) {
-                        p.declared { (describe_declared(page, contest.result, positions)) }
+                        p.declared { (contest.describe_declared(page, positions)) }
                     }
                 }
             }

@@ -401,20 +401,9 @@ fn render_protocol(page: &Page, unit: UnitId, protocol: &Protocol) -> Markup {
     let hidden: u64 = protocol.cells.iter().map(|cell| u64::from(cell.papers)).sum();
     html! {
         @if let Some(form) = form { (render_findings(&check_shown_figures(page, home, form, protocol))) }
-        table.wide id="figures" { tbody {
-            @for line in &protocol.lines {
-                @let known = form.and_then(|form| form.lines.iter().find(|known| known.code == line.code));
-                tr {
-                    th scope="row" {
-                        (line.code) ". " @if let Some(known) = known { (names::title(&known.title, language)) }
-                    }
-                    td.n { (line.value) }
-                }
-            }
-            @for (index, count) in protocol.counts.iter().enumerate() {
-                tr { th scope="row" { (names::ballot_row(definition, home, index, language)) } td.n { (count) } }
-            }
-        } }
+        table.wide id="figures" {
+            tbody { (super::describe::render_figures(page, form, &protocol.lines, home, &protocol.counts)) }
+        }
         @if hidden > 0 {
             p {
                 (say!(

@@ -10,13 +10,12 @@ use std::collections::BTreeSet;
 use tamga_labels::assessment::{ContestEvidence, EvidenceSummary, terms};
 use tamga_labels::ballot::{self, BallotKind};
 use tamga_labels::status::{ContestStatus, describe_contests};
-use tamga_labels::{counting, number};
+use tamga_labels::{counting, number, outcome};
 use tamga_ledger::assessment::{ContestAssessment, Step, assess_under};
 use tamga_ledger::kinds::{Constituency, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::Legal;
 use tamga_ledger::tally::{CertainResult, Outcome, Reason, Remedy, Shares};
-use tamga_verify::report::describe_outcome;
 use tamga_words::say;
 use tamga_workflows::open_seats::list_open_contests;
 
@@ -112,7 +111,7 @@ impl<'a> ContestResults<'a> {
         let page = self.page;
         let language = page.language;
         let status = contest.status;
-        let is_other = status.declaration.is_some_and(|act| !act.is_current);
+        let is_other = status.declaration.is_some_and(|act| !act.is_current) && !status.have_seats_changed;
         html! {
             h3 {
                 (names::title(&contest.constituency.title, language)) " "
@@ -123,7 +122,7 @@ impl<'a> ContestResults<'a> {
             @if let Some((leaf, positions)) = self.legal.declared.get(&status.constituency).filter(|_| is_other) {
                 p.declared {
                     (language.say("declared elected by the act in entry")) " " (leaf) ": "
-                    strong { (describe_declared(page, contest.result, positions)) }
+                    strong { (contest.describe_declared(page, positions)) }
                 }
             }
             (render_annulled_in_totals(page, contest.count_annulled_in_total()))
@@ -198,6 +197,11 @@ impl<'a> ContestResults<'a> {
 }
 
 impl Contest<'_> {
+    /// Names the candidates whom an act declares elected, and says how that compares with the result.
+    pub(super) fn describe_declared(self, page: &Page, positions: &[u32]) -> String {
+        outcome::describe_declared(page.definition(), self.constituency, self.result, positions, page.language)
+    }
+
     /// Returns the number of ballots of annulled units that are still in the opened total.
     pub(super) fn count_annulled_in_total(self) -> u64 {
         let causes = self.result.bound.causes.iter();
@@ -223,24 +227,6 @@ pub(super) fn render_annulled_in_totals(page: &Page, ballots: u64) -> Markup {
     }
 }
 
-/// Names the candidates whom an act declares elected, and says how that compares with the result.
-pub(super) fn describe_declared(page: &Page, result: &CertainResult, positions: &[u32]) -> String {
-    let language = page.language;
-    let definition = page.definition();
-    let name = |position: &u32| names::candidate(definition, result.constituency, *position, language);
-    let winners = positions.iter().map(name).collect::<Vec<_>>().join(", ");
-    let comparison = if result.advisory || matches!(result.outcome, Outcome::TotalsOnly | Outcome::UnknownRule) {
-        return winners;
-    } else if result.winners().as_deref() == Some(positions) {
-        language.say("as computed")
-    } else if result.is_consistent_with(definition, positions) {
-        language.say("consistent with the ledger")
-    } else {
-        language.say("NOT as computed")
-    };
-    format!("{winners} ({comparison})")
-}
-
 /// Renders a bar that is filled to `hundredths` of a per cent. The figure must also appear as text beside it.
 pub(super) fn render_bar(hundredths: u32, marks_half: bool) -> Markup {
     let width = format!("{}%", f64::from(hundredths.min(10_000)) / 100.0);
@@ -255,13 +241,12 @@ pub(super) fn render_bar(hundredths: u32, marks_half: bool) -> Markup {
 
 /// Renders a contest's outcome, its reason, and what the evidence says about it.
 pub(super) fn render_outcome(page: &Page, contest: Contest<'_>) -> Markup {
-    // The evidence gets a warning of its own, so it is kept out of the plain lines.
-    let mut result = contest.result.clone();
-    result.doubts.clear();
-    let mut lines = describe_outcome(page.definition(), contest.constituency, &result, None, page.language);
+    let Contest { constituency, result, .. } = contest;
+    let mut lines = outcome::describe_winners(page.definition(), constituency, result, page.language);
     if let Some(first) = lines.first_mut() {
         *first = terms::mark(first, contest.status.standing, page.language);
     }
+    lines.extend(outcome::describe_bound(page.definition(), result, page.language));
     lines.extend(contest.status.describe_reason(page.definition(), page.language));
     html! {
         @for line in lines { p.outcome { (line) } }

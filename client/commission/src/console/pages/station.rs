@@ -203,23 +203,7 @@ pub(super) fn render_block(page: &Page, unit: UnitId) -> Markup {
         None => language
             .say("Hidden votes of this protocol are left out of the total: it has more ballots than the ledger allows.")
             .to_owned(),
-        Some(BlockReason::AboveCapacity { ballots, capacity, .. }) => say!(
-            language,
-            "This protocol is not counted: it has more ballots ({ballots}) than the voters admitted here allow \
-             ({capacity}).",
-            ballots,
-            capacity
-        ),
-        Some(BlockReason::AboveCeiling { voters, ceiling }) => say!(
-            language,
-            "This protocol is not counted: more voters were admitted here ({voters}) than the ceiling ({ceiling}).",
-            voters,
-            ceiling
-        ),
-        Some(BlockReason::ImposedKeys) => language
-            .say("This protocol is not counted: its majority depends on keys that organisations gave the station.")
-            .to_owned(),
-        _ => language.say("This protocol is not counted: a hard control relation does not hold.").to_owned(),
+        Some(reason) => tamga_labels::causes::block(page.definition(), reason, language),
     };
     let can_be_confirmed = page.state().rules() >= 5 && reason != Some(BlockReason::HardRelation);
     let remedy = if can_be_confirmed { "confirmation" } else { "correction" };

@@ -1,11 +1,12 @@
 //! The summary's account of the counts: machine against hand, corrections and recounts.
 
-use super::{Section, abbreviate, absence, from_entries, from_ledger};
+use super::{Section, absence, from_entries, from_ledger};
 use crate::court::facts::{AuditFinding, CountEntry, Facts, UnitCounts};
 use crate::evidence::Language;
 use crate::report::sheet::local_time;
 use crate::report::{FigureChange, ProtocolFigure, changes, correction_reason_word};
 use std::cmp::Reverse;
+use tamga_labels::abbreviate;
 use tamga_labels::assessment::table::{AccountTable, FigureColumn};
 use tamga_labels::assessment::{EvidenceFormatter, MachineDifference, terms};
 use tamga_labels::places::{unit_code, unit_title};
@@ -44,7 +45,8 @@ pub(super) fn table<'a>(facts: &Facts<'a>, language: Language) -> Option<Account
     let columns = column(Source::Scanner, &machine).into_iter().chain(column(Source::Protocol, &hand)).collect();
     let mut table = AccountTable::new(EvidenceFormatter::new(facts.definition, language), constituency.number, columns);
     let units: Vec<String> = hand.iter().map(|entry| unit_code(facts.definition, entry.unit)).collect();
-    let caption = say!(language, "Latest public counts of unit {units}", units = abbreviate(&units, UNITS_LISTED_MAX));
+    let caption =
+        say!(language, "Latest public counts of unit {units}", units = abbreviate(&units, UNITS_LISTED_MAX, ", "));
     let leaves = machine.iter().chain(&hand).map(|entry| entry.leaf);
     table.caption = Some(from_entries(facts, caption, leaves));
     table.positions_max = POSITIONS_MAX;
@@ -231,7 +233,7 @@ fn describe_protocol(facts: &Facts<'_>, entry: &CountEntry, language: Language) 
         let mut changed = changes(earlier.protocol()?, protocol);
         changed.sort_by_key(|change| !matches!(change.figure, ProtocolFigure::Position(_)));
         let changed: Vec<String> = changed.iter().map(|change| describe_change(facts, change, language)).collect();
-        let changes = abbreviate(&changed, CHANGES_LISTED_MAX);
+        let changes = abbreviate(&changed, CHANGES_LISTED_MAX, ", ");
         sentences.push(match changed.is_empty() {
             true => say!(language, "It replaces entry {leaf} and changes no public figure.", leaf = earlier.leaf),
             false => say!(language, "It replaces entry {leaf}: {changes}.", leaf = earlier.leaf, changes),
@@ -248,18 +250,7 @@ fn describe_protocol(facts: &Facts<'_>, entry: &CountEntry, language: Language) 
 }
 
 fn describe_change(facts: &Facts<'_>, change: &FigureChange, language: Language) -> String {
-    let label = match &change.figure {
-        ProtocolFigure::Line(code) => format!("{} {code}", language.say("line")),
-        ProtocolFigure::Position(position) => {
-            let labels = facts.constituency().map(|known| tamga_labels::positions(known, language)).unwrap_or_default();
-            let label = (1..).zip(labels).find(|(at, _)| at == position).map(|(_, label)| label);
-            label.unwrap_or_else(|| format!("{} {position}", language.say("position")))
-        }
-        ProtocolFigure::Papers(_) if facts.definition.constituencies().len() == 1 => {
-            language.say("hidden ballots").to_owned()
-        }
-        ProtocolFigure::Papers(number) => format!("{} {number}", language.say("ballots for constituency")),
-    };
+    let label = change.figure.label(facts.definition, facts.constituency().map_or(0, |known| known.number), language);
     let figure = |value: Option<u64>| value.map_or_else(|| "–".to_owned(), |value| value.to_string());
     format!("{label} {}\u{a0}→\u{a0}{}", figure(change.before), figure(change.after))
 }

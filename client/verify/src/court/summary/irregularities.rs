@@ -1,6 +1,6 @@
 //! The summary's list of irregularities: open cases, voters admitted twice, and flagged or rejected records.
 
-use super::{Section, abbreviate, absence, from_entries, from_ledger};
+use super::{Section, absence, from_entries, from_ledger};
 use crate::court::facts::Facts;
 use crate::court::irregularities::{Finding, Irregularity};
 use crate::court::record_kind_name;
@@ -8,6 +8,7 @@ use crate::evidence::Language;
 use crate::words::case_category_word;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_labels::abbreviate;
 use tamga_labels::assessment::{EvidenceFormatter, terms};
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{Flag, FlagKind};
@@ -37,7 +38,7 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
         }
     }
     let line = |((_, what), leaves): ((Rank, String), BTreeSet<u64>)| {
-        let entries = abbreviate(&Vec::from_iter(&leaves), ENTRIES_LISTED_MAX);
+        let entries = abbreviate(&leaves, ENTRIES_LISTED_MAX, ", ");
         from_entries(facts, say!(language, "{what}. Entries: {entries}.", what, entries), leaves)
     };
     let mut lines = describe_units(facts, language);

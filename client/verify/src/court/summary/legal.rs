@@ -1,12 +1,13 @@
 //! The summary's headline, and its list of legal acts.
 
-use super::{Headline, Section, abbreviate, absence, from_entries, from_ledger};
+use super::{Headline, Section, absence, from_entries, from_ledger};
 use crate::court::acts::describe_act;
 use crate::court::facts::Facts;
 use crate::court::ledger::LedgerFindings;
 use crate::evidence::Language;
 use crate::report::is_single_office;
 use std::cmp::Reverse;
+use tamga_labels::abbreviate;
 use tamga_labels::places::unit_code;
 use tamga_ledger::court::Subject;
 use tamga_ledger::kinds::ActEffect;
@@ -59,7 +60,7 @@ fn annulled_places(facts: &Facts<'_>, language: Language) -> Option<String> {
             Some(format!("{} {}", language.say("station"), facts.definition.station_code(*number)))
         }
         _ if units.is_empty() => None,
-        _ => Some(format!("{} {}", language.say("unit"), abbreviate(&units, UNITS_LISTED_MAX))),
+        _ => Some(format!("{} {}", language.say("unit"), abbreviate(&units, UNITS_LISTED_MAX, ", "))),
     }
 }
 

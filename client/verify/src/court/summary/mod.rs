@@ -27,6 +27,7 @@ use super::ledger::LedgerFindings;
 use crate::evidence::Language;
 use crate::report::sheet::local_time;
 use std::collections::BTreeSet;
+use tamga_labels::abbreviate;
 use tamga_labels::assessment::table::AccountTable;
 use tamga_labels::places::unit_codes;
 use tamga_labels::status::ContestStage;
@@ -146,21 +147,12 @@ fn absence(facts: &Facts<'_>, language: Language) -> String {
     }
 }
 
-/// Joins the first `max` items, and says how many more there are.
-fn abbreviate<T: ToString>(items: &[T], max: usize) -> String {
-    let shown: Vec<String> = items.iter().take(max).map(ToString::to_string).collect();
-    match items.len() - shown.len() {
-        0 => shown.join(", "),
-        more => format!("{}, … (+{more})", shown.join(", ")),
-    }
-}
-
 /// Says which of the ballots in a constituency's totals the file does not account for.
 fn describe_coverage(facts: &Facts<'_>, verified: &VerifiedCourt, language: Language) -> Vec<String> {
     if !matches!(facts.subject, Subject::Constituency(_)) {
         return Vec::new();
     }
-    let list = |units: &[_]| abbreviate(&unit_codes(facts.definition, units), ENTRIES_LISTED_MAX);
+    let list = |units: &[_]| abbreviate(unit_codes(facts.definition, units), ENTRIES_LISTED_MAX, ", ");
     let Some(ledger) = facts.ledger else {
         let asked = verified.items.iter().filter(|item| item.asked);
         let present: BTreeSet<u32> = asked.filter_map(|item| item.record.as_ref()?.scope.station()).collect();
@@ -213,12 +205,12 @@ fn sources(facts: &Facts<'_>, verified: &VerifiedCourt, language: Language) -> S
             );
             lines.push(format!("{MARK} {computed}"));
             if !ledger.omitted_entries.is_empty() {
-                let entries = abbreviate(&ledger.omitted_entries, ENTRIES_LISTED_MAX);
+                let entries = abbreviate(&ledger.omitted_entries, ENTRIES_LISTED_MAX, ", ");
                 let text = say!(language, "This file leaves out entries on this subject: {entries}.", entries);
                 lines.push(from_ledger(&text));
             }
             if !ledger.later_entries.is_empty() {
-                let entries = abbreviate(&ledger.later_entries, ENTRIES_LISTED_MAX);
+                let entries = abbreviate(&ledger.later_entries, ENTRIES_LISTED_MAX, ", ");
                 let text = say!(language, "Entries on this subject that are newer than this file: {entries}.", entries);
                 lines.push(from_ledger(&text));
             }

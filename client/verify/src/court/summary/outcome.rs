@@ -1,11 +1,12 @@
 //! The summary's account of the outcome, and of whether the station can change it.
 
-use super::{Section, abbreviate, from_ledger};
+use super::{Section, from_ledger};
 use crate::court::facts::Facts;
 use crate::court::influence::{Answer, Influence, has_same_outcome};
 use crate::evidence::Language;
-use crate::report::{advisory_note, winner_lines};
+use tamga_labels::abbreviate;
 use tamga_labels::assessment::terms;
+use tamga_labels::outcome::{advisory_note, describe_winners};
 use tamga_labels::{ballot, publication};
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::court::Subject;
@@ -51,7 +52,7 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
 
 /// Says which other constituencies the station could affect, and how.
 fn describe_elsewhere(facts: &Facts<'_>, influence: &Influence, language: Language) -> Option<String> {
-    let list = |numbers: &[u32]| (!numbers.is_empty()).then(|| abbreviate(numbers, CONSTITUENCIES_LISTED_MAX));
+    let list = |numbers: &[u32]| (!numbers.is_empty()).then(|| abbreviate(numbers, CONSTITUENCIES_LISTED_MAX, ", "));
     if let Some(numbers) = list(&influence.with_remote_ballots) {
         return Some(say!(language, "Its remote ballots could affect these constituencies: {numbers}.", numbers));
     }
@@ -114,5 +115,5 @@ fn scenarios(
 }
 
 fn describe_result(facts: &Facts<'_>, known: &Constituency, result: &CertainResult, language: Language) -> String {
-    winner_lines(facts.definition, known, result, language).join(". ")
+    describe_winners(facts.definition, known, result, language).join(". ")
 }

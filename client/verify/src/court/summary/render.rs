@@ -59,7 +59,7 @@ impl Summary {
             }
         }
         if !self.calculation.steps.is_empty() {
-            let lines = crate::report::step_lines(&self.calculation.steps);
+            let lines = tamga_labels::counting::step_lines(&self.calculation.steps);
             let _ = writeln!(text, "\n{}\n  {}", self.calculation.title, lines.join("\n  "));
         }
         text.replace('\u{a0}', " ")

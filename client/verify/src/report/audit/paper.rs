@@ -1,7 +1,7 @@
 //! Describes the paper audit in lines of text.
 
-use crate::report::outcome::candidate_names;
 use tamga_labels::assessment::{EvidenceFormatter, terms};
+use tamga_labels::names::name_position;
 use tamga_labels::places::unit_code;
 use tamga_ledger::definition::Definition;
 use tamga_paper_audit::{AuditStatus, ConstituencyAudit, SampledUnit, UnitCount, words};
@@ -28,8 +28,8 @@ pub fn paper_audit_details(status: &AuditStatus, definition: &Definition, langua
             None => say!(language, "Plan: entry {leaf}. The dice roll is not recorded yet", leaf = audit.plan_leaf),
         }];
         lines.push(words::method(language, audit.method));
-        if let Some((closest, known)) = audit.assertions.first().zip(definition.constituency(audit.constituency)) {
-            let name = |position| candidate_names(known, std::iter::once(position), language);
+        if let Some(closest) = audit.assertions.first() {
+            let name = |position| name_position(definition, audit.constituency, position, language);
             let claim = words::claim(language, closest.claim, &name);
             lines.push(say!(language, "Smallest margin: {margin} ({claim})", margin = closest.margin, claim));
         }

@@ -1,10 +1,9 @@
 //! The tables of the certain result: outcomes, the units whose ballots are uncounted, and territories.
 
 use super::{LongRows, TableBuilder, share_cell, shown_if};
-use crate::report::outcome::candidate_names;
 use crate::verify::CertainView;
 use tamga_labels::assessment::terms;
-use tamga_labels::names::export_language;
+use tamga_labels::names::{export_language, join_candidates};
 use tamga_labels::{ballot, causes as sentences, places, publication};
 use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, TerritoryResult};
 use tamga_tables::write::{Cell, Column, Table as Sheet};
@@ -56,7 +55,7 @@ impl TableBuilder<'_> {
         let known = self.definition.constituency(constituency);
         let Some(known) = known.filter(|_| !positions.is_empty()) else { return Cell::Empty };
         let numbers: Vec<String> = positions.iter().map(u32::to_string).collect();
-        Cell::Code(numbers.join(" "), candidate_names(known, positions.iter().copied(), export_language(self.language)))
+        Cell::Code(numbers.join(" "), join_candidates(known, positions.iter().copied(), export_language(self.language)))
     }
 
     fn build_outcomes(&self, results: &[CertainResult]) -> Sheet {

@@ -2,6 +2,7 @@
 
 use super::{LongRows, TableBuilder, code, shown_if};
 use crate::report::labels::explain_withheld;
+use std::collections::BTreeSet;
 use tamga_labels::causes;
 use tamga_labels::places::station_cell;
 use tamga_ledger::record::UnitId;
@@ -26,6 +27,10 @@ impl TableBuilder<'_> {
         if are_excluded { &self.results.tally.awaiting_recount } else { &[] }
     }
 
+    fn list_doubtful_units(&self) -> BTreeSet<UnitId> {
+        self.certain.iter().flat_map(|certain| &certain.assessment.attention).map(|one| one.unit).collect()
+    }
+
     fn units_heading(&self) -> Sheet {
         let language = self.language;
         let mut columns = vec![
@@ -45,17 +50,23 @@ impl TableBuilder<'_> {
         if !self.recounted_units().is_empty() {
             columns.push(Column::new("awaiting_recount", language.say("Awaiting a recount")));
         }
+        if !self.list_doubtful_units().is_empty() {
+            columns.push(Column::new("needs_attention", language.say("Need attention")));
+        }
         self.sheet(language.say_as("table", "Units"), columns, [])
     }
 
     /// Yields one row per unit and ballot position. A unit whose counts are not shown gets one row without a position.
     pub(super) fn unit_rows(&self) -> impl Iterator<Item = Vec<Cell>> {
         let explain = |why| explain_withheld(self.definition, self.is_official(), why, self.language);
+        let doubtful = self.list_doubtful_units();
         self.results.units.iter().flat_map(move |unit| {
             let known = self.definition.constituency(unit.constituency);
             let title = self.station(unit.unit.station);
             let station = station_cell(self.definition, unit.unit.station);
-            let is_recounted = self.recounted_units().contains(&unit.unit);
+            let is_recounted =
+                (!self.recounted_units().is_empty()).then(|| self.recounted_units().contains(&unit.unit));
+            let needs_attention = (!doubtful.is_empty()).then(|| doubtful.contains(&unit.unit));
             let machine = unit.machine.as_deref().unwrap_or(&[]);
             let hand = unit.hand.as_deref().unwrap_or(&[]);
             let positions = machine.len().max(hand.len());
@@ -74,10 +85,9 @@ impl TableBuilder<'_> {
                     place.and_then(|place| hand.get(place)).copied().into(),
                     code(unit.withheld, explain),
                     (!unit.annulled_by.is_empty()).into(),
-                    // A table without this column ignores the cell.
-                    is_recounted.into(),
                 ];
-                self.stamp_cells().into_iter().chain(cells).collect()
+                let optional = is_recounted.into_iter().chain(needs_attention).map(Cell::Flag);
+                self.stamp_cells().into_iter().chain(cells).chain(optional).collect()
             })
         })
     }

@@ -120,7 +120,7 @@ fn format_unit(
     text.extend(lines.iter().map(|line| if line.is_empty() { "\n".to_owned() } else { format!("  {line}\n") }));
     if definition.has_roll() {
         text += &format_balance(report, is_single_office(definition), language);
-        text.extend(details.as_ref().map(|details| details.text(is_single_office(definition), language)));
+        text.extend(details.as_ref().map(|details| details.text(definition, language)));
     }
     let history = UnitHistory { report, definition, unit, language, is_verbose: output.is_verbose() };
     format!("{text}\n{}", history.format(entries))

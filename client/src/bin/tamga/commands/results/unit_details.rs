@@ -2,10 +2,12 @@
 //! whether its hidden cells are proven.
 
 use serde::Serialize;
+use tamga_labels::{ballot, causes};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::remote::CellStatus;
 use tamga_ledger::state::{BlockReason, State};
-use tamga_words::{Language, say};
+use tamga_words::Language;
 
 #[derive(Serialize)]
 pub(crate) struct UnitCountingDetails {
@@ -66,47 +68,18 @@ impl UnitCountingDetails {
         })
     }
 
-    pub(crate) fn text(&self, is_single_office: bool, language: Language) -> String {
+    pub(crate) fn text(&self, definition: &Definition, language: Language) -> String {
         let facts = [
             (!self.has_scanner, language.say("has no ballot scanner and counts by hand only")),
             (self.scanner_failed, language.say("its ballot scanner has failed")),
             (self.is_unused, language.say("was not used and has no ballots")),
             (self.is_confirmed, language.say("Two organisations have checked the paper and confirmed this protocol.")),
-            (
-                self.blocked == Some(BlockReason::ImposedKeys),
-                language.say(
-                    "This protocol is not counted: its majority depends on keys that organisations gave the station.",
-                ),
-            ),
         ];
         let mut lines: Vec<String> =
             facts.iter().filter(|(applies, _)| *applies).map(|(_, text)| (*text).to_owned()).collect();
-        if let Some(AboveCapacity { constituency, ballots, capacity }) = self.above_capacity {
-            lines.push(match is_single_office {
-                true => say!(
-                    language,
-                    "BLOCKED: {ballots} ballots, but a capacity of {capacity}. It needs a correction, or an act that \
-                     raises the capacity",
-                    ballots,
-                    capacity
-                ),
-                false => say!(
-                    language,
-                    "BLOCKED: {ballots} ballots for constituency {constituency}, but a capacity of {capacity}. It needs \
-                     a correction, or an act that raises the capacity",
-                    ballots,
-                    constituency,
-                    capacity
-                ),
-            });
-        }
-        if let Some(BlockReason::AboveCeiling { voters, ceiling }) = self.blocked {
-            lines.push(say!(
-                language,
-                "This protocol is not counted: more voters were admitted here ({voters}) than the ceiling ({ceiling}).",
-                voters,
-                ceiling
-            ));
+        lines.extend(self.blocked.map(|reason| causes::block(definition, reason, language)));
+        if self.above_capacity.is_some() {
+            lines.push(language.say("It needs a correction, or an act that raises the capacity.").to_owned());
         }
         if self.can_be_confirmed {
             lines.push(tamga_words::results::remedy("confirmation", language).to_owned());
@@ -117,7 +90,7 @@ impl UnitCountingDetails {
                 CellStatus::Unproven => language.say("NOT PROVEN"),
                 CellStatus::Complained => language.say("a holder's share is invalid, so it needs a new proof"),
             };
-            let what = match is_single_office {
+            let what = match ballot::is_single_contest(definition) {
                 true => language.say("hidden ballots").to_owned(),
                 false => format!("{} {constituency}", language.say("hidden, constituency")),
             };

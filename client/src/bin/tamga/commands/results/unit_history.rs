@@ -3,11 +3,7 @@
 use serde::Serialize;
 use tamga_client::author::{phase_word, role_word};
 use tamga_client::court::{record_kind_name, verdict_in_words};
-use tamga_client::report::{
-    CountersignLine, PhaseLine, ProtocolFigure, UnitReport, Version, correction_reason_word, is_single_office,
-    local_time,
-};
-use tamga_labels::assessment::EvidenceFormatter;
+use tamga_client::report::{CountersignLine, PhaseLine, UnitReport, Version, correction_reason_word, local_time};
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
@@ -128,21 +124,11 @@ impl UnitHistory<'_> {
         let format =
             |figure: Option<u64>| figure.map_or_else(|| language.say("not shown").to_owned(), |one| one.to_string());
         for change in &version.changes {
-            lines.push(format!("{}: {} → {}", self.label(&change.figure), format(change.before), format(change.after)));
+            let label =
+                change.figure.label(self.definition, self.definition.shown_constituency(self.unit.station), language);
+            lines.push(format!("{label}: {} → {}", format(change.before), format(change.after)));
         }
         lines
-    }
-
-    /// Names a figure of a protocol: a line of the form, a candidate, or a pile of hidden ballots.
-    fn label(&self, figure: &ProtocolFigure) -> String {
-        let Self { definition, language, .. } = *self;
-        match figure {
-            ProtocolFigure::Line(code) => format!("{} {code}", language.say("line")),
-            ProtocolFigure::Position(position) => EvidenceFormatter::new(definition, language)
-                .choice(definition.shown_constituency(self.unit.station), (*position as usize).saturating_sub(1)),
-            ProtocolFigure::Papers(_) if is_single_office(definition) => language.say("hidden ballots").to_owned(),
-            ProtocolFigure::Papers(number) => format!("{} {number}", language.say("ballots for constituency")),
-        }
     }
 
     fn describe_countersign(&self, countersign: &CountersignLine) -> String {

@@ -3,14 +3,12 @@
 use super::{HeldScanner, format_coverage, format_missing_units, join_list};
 use crate::support::labels::abbreviate_list;
 use std::cmp::Reverse;
+use tamga_client::report::is_single_office;
 use tamga_client::report::notes::ScannerHold;
-use tamga_client::report::{
-    advisory_note, describe_outcome, is_single_office, majority_in_words, status_lines, step_lines,
-};
 use tamga_client::verify::ConstituencyView;
-use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter};
+use tamga_labels::assessment::ContestEvidence;
 use tamga_labels::status::ContestStatus;
-use tamga_labels::{ballot, counting, places};
+use tamga_labels::{ballot, counting, outcome, places};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::record::UnitId;
@@ -51,10 +49,11 @@ impl ConstituencySection<'_> {
         let mut lines = vec![constituency_heading(known, definition, language)];
         lines.extend(match certain.advisory {
             true => self.tallied_outcome_lines(),
-            false => describe_outcome(definition, known, certain, self.evidence, language),
+            false => outcome::describe(definition, known, certain, self.evidence, language),
         });
-        lines.extend(status_lines(status, definition, language));
-        lines.extend(self.seat_holder_lines());
+        let official = (!certain.advisory).then_some(certain);
+        lines.extend(status.describe(definition, language));
+        lines.extend(outcome::describe_holders(definition, known, self.row, official, language));
         let mut counts = self.coverage_lines();
         counts.extend(if certain.advisory { self.tally_lines() } else { self.certain_lines() });
         counts.extend(self.describe_flips().filter(|_| self.is_verbose));
@@ -111,7 +110,7 @@ impl ConstituencySection<'_> {
             true => lines.extend(self.rank_around_half(rows)),
             false => lines.extend(rows),
         }
-        lines.extend(step_lines(&counting::explain(definition, certain, language)));
+        lines.extend(counting::step_lines(&counting::explain(definition, certain, language)));
         if certain.cancelled > 0 {
             lines.push(format!("{}: {}", language.say("Cancelled votes"), certain.cancelled));
         }
@@ -156,45 +155,21 @@ impl ConstituencySection<'_> {
     /// Formats the outcome under rules versions 1 to 3, followed by the advisory result.
     fn tallied_outcome_lines(&self) -> Vec<String> {
         let Self { definition, known, row, view, certain, language, .. } = *self;
-        let mut lines = vec![format_seats(row, view, known.seats, language)];
-        if definition.needs_majority() && row.recounts().is_empty() {
-            lines.extend(majority_in_words(known, row, language));
+        let mut lines = outcome::describe_tally(definition, known, row, language);
+        if let Some(first) = lines.first_mut().filter(|_| row.elected().is_some() && row.recounts().is_empty()) {
+            *first += &format_closest_margin(view, language);
         }
         // Without uncounted ballots, doubts or an unproven total, the advisory result only repeats the tally.
         let is_uncertain = certain.remote_unproven
             || !certain.bound.causes.is_empty()
             || self.evidence.is_some_and(ContestEvidence::is_notable);
         if certain.outcome != Outcome::Voting && is_uncertain {
-            lines.push(advisory_note(language).to_owned());
+            lines.push(outcome::advisory_note(language).to_owned());
             lines.extend(
-                describe_outcome(definition, known, certain, self.evidence, language)
+                outcome::describe(definition, known, certain, self.evidence, language)
                     .iter()
                     .map(|line| format!("  {line}")),
             );
-        }
-        lines
-    }
-
-    /// Names those who were declared elected or hold the seats, where they are not the computed winners.
-    fn seat_holder_lines(&self) -> Vec<String> {
-        let Self { definition, row, certain, language, .. } = *self;
-        let wording = EvidenceFormatter::new(definition, language);
-        let name = |position: &u32| wording.choice(row.constituency, (*position as usize).saturating_sub(1));
-        let names = |positions: &[u32]| join_list(positions.iter().map(name));
-        let mut lines = Vec::new();
-        if let Some(declared) = row.standing.declared.as_ref().filter(|declared| !declared.as_computed) {
-            let fits = match !certain.advisory && certain.is_consistent_with(definition, &declared.positions) {
-                true => language.say("consistent with the ledger"),
-                false => language.say("NOT as computed"),
-            };
-            let what = language.say("declared elected by the act in entry");
-            lines.push(format!("{what} {}: {} ({fits})", declared.leaf, names(&declared.positions)));
-        }
-        if row.elected().is_some_and(|elected| elected != row.standing.seated) {
-            lines.push(format!("{}: {}", language.say("seats are held by"), names(&row.standing.seated)));
-        }
-        if !row.standing.vacant.is_empty() {
-            lines.push(format!("{}: {}", language.say("seat vacated, no successor yet"), names(&row.standing.vacant)));
         }
         lines
     }
@@ -238,36 +213,6 @@ impl ConstituencySection<'_> {
             .filter(|(place, _)| ballot::is_listed(definition, known, *place))
             .map(line)
             .collect()
-    }
-}
-
-fn format_seats(row: &ConstituencyResult, view: &ConstituencyView, seats: u32, language: Language) -> String {
-    let recounts = row.recounts();
-    match &row.seats {
-        _ if !recounts.is_empty() => {
-            let units = abbreviate_list(&recounts);
-            say!(language, "seats: a recount is under way in {units}, so no winners can be named yet", units)
-        }
-        _ if row.standing.second_round.is_some() => {
-            language.say("the seat is not filled: a second round is needed").to_owned()
-        }
-        Seats::Filled { elected } => {
-            let given = elected.len();
-            let description = say!(language, "seats filled (*): {given} of {seats}", given, seats);
-            description + &format_closest_margin(view, language)
-        }
-        Seats::Incomplete => language.say("seats: some counts are missing, so no winners can be named yet").to_owned(),
-        Seats::Annulled => language.say("ANNULLED: an act in force declares the vote here void").to_owned(),
-        Seats::Uncertain { papers } => say!(
-            language,
-            "seats: withheld. Ballots of annulled units ({papers}) cannot be removed from the national total without \
-             opening them, and could change the outcome",
-            papers
-        ),
-        Seats::NeedsLot { tied, .. } => {
-            let tied = join_list(tied.iter());
-            say!(language, "positions {tied} are tied for a seat: to be decided by lot", tied)
-        }
     }
 }
 

@@ -20,13 +20,13 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::report::notes::{ScannerHold, describe_note, hides_large_cell};
 use tamga_client::report::{
-    Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, explain_withheld, issuer_word,
-    result_heading, step_lines, surviving_copies,
+    Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, explain_withheld, surviving_copies,
 };
-use tamga_client::verify::{CertainView, ResultsView, VerifiedSource, cited_checkpoint, results};
+use tamga_client::verify::{ActView, CertainView, ResultsView, VerifiedSource, cited_checkpoint, results};
+use tamga_labels::acts::name_issuer;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::places::{unit_code, unit_codes};
-use tamga_labels::status::ContestStatus;
+use tamga_labels::status::{ContestStatus, result_heading};
 use tamga_labels::{ballot, counting, publication};
 use tamga_ledger::definition::{Definition, StationLabel};
 use tamga_ledger::irregularities::{UnitNote, late_admission_notes};
@@ -252,7 +252,7 @@ fn format_results(
     text.push('\n');
     let chamber = counting::national_seats(definition, &certain.constituencies);
     if let Some(chamber) = chamber.filter(|_| certain.constituencies.len() > 1) {
-        let _ = writeln!(text, "{}\n", step_lines(&[chamber.summary(language)]).join("\n"));
+        let _ = writeln!(text, "{}\n", counting::step_lines(&[chamber.summary(language)]).join("\n"));
     }
     let tally = &results.tally;
     let sections = tally.constituencies.iter().zip(&results.constituencies).filter_map(|(row, view)| {
@@ -350,14 +350,7 @@ fn format_legal(
             (true, false) => language.say("in force, open to appeal"),
             (true, true) => language.say("in force, not open to appeal"),
         };
-        let issuer = act.issuer.map_or(language.say("unknown"), |issuer| issuer_word(issuer, language));
-        let leaf = act.leaf;
-        let number = &act.number;
-        let date = &act.date;
-        let about = describe_act_subject(act.about, definition, language);
-        let effect = effect_word(act.effect, language);
-        let head = language.say("Act in entry");
-        let _ = writeln!(text, "{head} {leaf}: {number}, {date} ({issuer}), {effect}: {about}; {standing}");
+        let _ = writeln!(text, "{}; {standing}", format_act(act, definition, language));
     }
     for survivor in survivors {
         let _ = writeln!(text, "{}", describe_surviving_copy(survivor, language));
@@ -382,6 +375,14 @@ fn format_legal(
         text.push('\n');
     }
     text
+}
+
+fn format_act(act: &ActView, definition: &Definition, language: Language) -> String {
+    let ActView { leaf, number, date, .. } = act;
+    let issuer = name_issuer(act.issuer, 0, language);
+    let effect = effect_word(act.effect, language);
+    let about = describe_act_subject(act.about, definition, language);
+    format!("{} {leaf}: {number}, {date} ({issuer}), {effect}: {about}", language.say("Act in entry"))
 }
 
 fn join_list<T: ToString>(items: impl Iterator<Item = T>) -> String {
@@ -416,6 +417,9 @@ fn format_units(content: &ResultsOutput, definition: &Definition, language: Lang
         }
         if let Some(held) = held_scanners.iter().find(|held| held.unit == unit.unit) {
             let _ = write!(why, "  {}", held.reason.describe(language));
+        }
+        if content.assessment.attention.iter().any(|one| one.unit == unit.unit) {
+            let _ = write!(why, "  {}", language.say("These figures need a second look."));
         }
         let hand = format_counts(&unit.hand);
         let machine = format_counts(&unit.machine);

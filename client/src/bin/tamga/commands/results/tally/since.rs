@@ -8,7 +8,6 @@ use crate::support::error::{CliResult, Failure, library_error, unknown_constitue
 use crate::support::output::{Output, advance};
 use serde::Serialize;
 use std::fmt::Write as _;
-use tamga_client::report::{describe_act_subject, effect_word, issuer_word};
 use tamga_client::verify::{ActView, CertainView, VerifiedSource, audit_keeping, results};
 use tamga_labels::assessment::EvidenceFormatter;
 use tamga_labels::zone::Zone;
@@ -113,11 +112,7 @@ fn format_changes(changes: &ChangesOutput, definition: &Definition, language: La
         let _ = writeln!(text, "{}", tamga_labels::parallel::words::notice(language));
     }
     for act in &changes.acts {
-        let issuer = act.issuer.map_or(language.say("unknown"), |issuer| issuer_word(issuer, language));
-        let effect = effect_word(act.effect, language);
-        let about = describe_act_subject(act.about, definition, language);
-        let head = language.say("Act in entry");
-        let _ = writeln!(text, "{head} {}: {}, {} ({issuer}), {effect}: {about}", act.leaf, act.number, act.date);
+        let _ = writeln!(text, "{}", super::format_act(act, definition, language));
     }
     if changes.constituencies.is_empty() {
         let _ = writeln!(text, "{}", language.say("No figures have changed."));

@@ -1,0 +1,157 @@
+//! A contest's certain winners, in one form for every rules version.
+
+use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::Constituency;
+use tamga_ledger::tally::{CertainResult, ConstituencyResult, Contest, ElectedCandidate, Outcome, Seats};
+use tamga_words::{Language, say};
+
+use super::{only_needs_confirmation, seat_leads};
+use crate::causes;
+use crate::names::join_candidates;
+
+/// The reason why an outcome is undecided.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OpenReason {
+    /// Uncounted ballots could change it.
+    Uncounted,
+    /// Only figures that await a confirmation could change it.
+    Unconfirmed,
+    /// Rules versions 1 to 3 name nobody until every count is in.
+    MissingCounts,
+    /// Rules versions 1 to 3 name nobody during a recount.
+    Recount,
+    /// Under rules versions 1 to 3, this many ballots of annulled units are in a total.
+    Disputed(u64),
+}
+
+/// A contest's outcome and the candidates whom it names. The fields are those of [`CertainResult`].
+#[derive(Debug, Clone)]
+pub struct Winners {
+    /// The outcome, as far as it is certain.
+    pub outcome: Outcome,
+    /// The candidates who are certainly elected or, if there is a second round, certainly advance.
+    pub named: Vec<ElectedCandidate>,
+    /// Whether there will certainly be a second round.
+    pub second_round: bool,
+    /// The reason, if the outcome is [`Outcome::Undecided`].
+    pub open_reason: Option<OpenReason>,
+    contenders: Vec<u32>,
+}
+
+impl Winners {
+    /// Reads a certain result, which is the official one since rules version 4.
+    #[must_use]
+    pub fn from_certain(result: &CertainResult) -> Self {
+        let reason = if only_needs_confirmation(result) { OpenReason::Unconfirmed } else { OpenReason::Uncounted };
+        Self {
+            outcome: result.outcome,
+            named: if result.second_round { &result.advancing } else { &result.elected }.clone(),
+            second_round: result.second_round,
+            open_reason: (result.outcome == Outcome::Undecided).then_some(reason),
+            contenders: result.contenders.clone(),
+        }
+    }
+
+    /// Reads a tally, which is the official result under rules versions 1 to 3. `same_sex_max` is the gender quota, or
+    /// 0 for none.
+    #[must_use]
+    pub fn from_tally(known: &Constituency, row: &ConstituencyResult, same_sex_max: u32, needs_majority: bool) -> Self {
+        let new = |outcome, named: &[ElectedCandidate], contenders: &[u32]| Self {
+            outcome,
+            named: named.to_vec(),
+            second_round: false,
+            open_reason: None,
+            contenders: contenders.to_vec(),
+        };
+        let open = |reason| Self { open_reason: Some(reason), ..new(Outcome::Undecided, &[], &[]) };
+        match (&row.standing.second_round, &row.seats) {
+            (None, Seats::Annulled) => new(Outcome::Annulled, &[], &[]),
+            _ if !row.recounts().is_empty() => open(OpenReason::Recount),
+            (Some(round), _) => {
+                let outcome = if round.tied.is_empty() { Outcome::SecondRound } else { Outcome::Tied };
+                Self { second_round: true, ..new(outcome, &round.going_on, &round.tied) }
+            }
+            (None, Seats::Filled { elected }) => new(Outcome::Elected, elected, &[]),
+            (None, Seats::NeedsLot { elected, tied }) => new(Outcome::Tied, elected, tied),
+            (None, Seats::Incomplete) => open(OpenReason::MissingCounts),
+            // A plurality does not win the seat here, so no lead makes it certain.
+            (None, Seats::Uncertain { papers }) if needs_majority => open(OpenReason::Disputed(*papers)),
+            (None, Seats::Uncertain { papers }) => {
+                let Constituency { candidates, seats, .. } = known;
+                let contest = Contest { candidates, counts: &row.ranked(), seats: *seats, same_sex_max };
+                let leads = seat_leads(&contest, &[candidates.iter().map(|one| one.position).collect()]);
+                // Adding or removing ballots changes the gap between two candidates by at most their number.
+                let named = leads.into_iter().filter(|lead| lead.votes() > *papers).map(|lead| lead.holder).collect();
+                Self { named, ..open(OpenReason::Disputed(*papers)) }
+            }
+        }
+    }
+
+    /// Returns whether the outcome no longer depends on ballots or on a lot.
+    #[must_use]
+    pub const fn is_decided(&self) -> bool {
+        use Outcome::{MayFail, Tied, Undecided, UnknownRule, Voting};
+        !matches!(self.outcome, Voting | Undecided | Tied | MayFail | UnknownRule)
+    }
+
+    /// States the outcome, without any names and without a full stop.
+    #[must_use]
+    pub fn state(&self, definition: &Definition, language: Language) -> String {
+        let text = match (self.open_reason, self.outcome) {
+            (Some(OpenReason::Disputed(papers)), _) => {
+                let papers = crate::number(papers, language);
+                return say!(language, "Not decided: disputed ballots ({papers}) could change the outcome", papers);
+            }
+            (Some(OpenReason::MissingCounts), _) => language.say("No winner can be named while counts are missing"),
+            (Some(OpenReason::Recount), _) => language.say("No winner can be named while a recount is under way"),
+            (Some(OpenReason::Unconfirmed), _) => {
+                language.say("Not decided: unconfirmed figures could change the outcome")
+            }
+            (Some(OpenReason::Uncounted), _) if !self.second_round && !self.named.is_empty() => {
+                language.say("Not all seats are decided: uncounted ballots could change who wins the rest")
+            }
+            (_, Outcome::Elected | Outcome::SecondRound) if self.named.is_empty() => {
+                language.say("Nobody is elected: no candidate who can win has any votes")
+            }
+            (_, outcome) => causes::outcome(definition, outcome, language),
+        };
+        text.to_owned()
+    }
+
+    /// States the outcome, and names the winners and those who could still win.
+    #[must_use]
+    pub fn describe(&self, definition: &Definition, known: &Constituency, language: Language) -> Vec<String> {
+        let names = join_candidates(known, self.named.iter().map(|one| one.position), language);
+        let mut lines = vec![self.state(definition, language)];
+        if self.is_decided() {
+            lines.extend((!self.named.is_empty()).then_some(names));
+            return vec![lines.join(": ")];
+        }
+        lines.extend((!self.named.is_empty()).then(|| match self.second_round {
+            true => say!(language, "Certain to be in the second round: {names}", names),
+            false => say!(language, "Certain to be elected: {names}", names),
+        }));
+        lines.extend(self.describe_rest(known, language));
+        lines
+    }
+
+    /// Says what else is known of an open outcome: a second round, and who may still get a seat or a place in it.
+    #[must_use]
+    pub fn describe_rest(&self, known: &Constituency, language: Language) -> Vec<String> {
+        let round = language.say("Nobody can reach a majority, so there will be a second round");
+        // Early in the count everybody is a contender, and a list of all candidates says nothing.
+        let says_something = self.outcome == Outcome::Tied || self.contenders.len() < known.candidates.len();
+        let contenders = self.describe_contenders(known, language).filter(|_| says_something);
+        self.second_round.then(|| round.to_owned()).into_iter().chain(contenders).collect()
+    }
+
+    /// Names those who may still get a seat or a place in the second round, if there are any.
+    #[must_use]
+    pub fn describe_contenders(&self, known: &Constituency, language: Language) -> Option<String> {
+        let names = join_candidates(known, self.contenders.iter().copied(), language);
+        (!self.contenders.is_empty()).then(|| match self.outcome {
+            Outcome::Tied => say!(language, "Drawing lots: {names}", names),
+            _ => say!(language, "Still in contention: {names}", names),
+        })
+    }
+}
