@@ -267,7 +267,7 @@ impl<'a> EvidenceFormatter<'a> {
     /// Names a unit and its problems in one line.
     #[must_use]
     pub fn summarise_unit(&self, unit: &UnitAssessment) -> String {
-        let problems = abbreviate(self.describe_problems(unit).into_iter(), NAMED_MAX, " ");
+        let problems = abbreviate(self.describe_problems(unit), NAMED_MAX, " ");
         format!("{}. {problems}", places::unit_title(self.definition, unit.unit, self.language))
     }
 
