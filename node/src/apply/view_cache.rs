@@ -12,17 +12,15 @@ use tamga_ledger::store::Store;
 use tamga_ledger::tree::{TreeHead, TreeSize};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::Disk;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 use crate::shared::ledger::Ledger;
 use crate::shared::settings::{CoreDeps, Index};
 use crate::view::{MemViews, SledViews, Supplement, View, ViewStore, ViewStoreError, caught};
 
-/// After writing a view to the cache, the writer pauses for the duration of that write multiplied by this factor. The
-/// pause is capped at ten seconds. Without the pause, it would write about a megabyte per second on election day. If
-/// the node is killed during a pause, it recomputes the view at startup.
-const PAUSE_FACTOR: u32 = 200;
-const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The pause after each write of a view. Without it, the cache would take about a megabyte per second on election day,
+/// and a fifth of the CPU time for each protocol. A node that is killed during a pause recomputes the view at startup.
+const PAUSE: Duration = Duration::from_secs(10);
 
 /// Opens the cache of published figures, recreating it if it is damaged. Falls back to memory if it cannot be opened on
 /// disk.
@@ -90,7 +88,6 @@ pub(crate) async fn keep_index(ledger: Arc<Ledger>, opened: Option<Arc<dyn ViewS
         let view = published.borrow_and_update().as_ref().map(|published| Arc::clone(&published.view));
         if let Some(view) = view {
             let views = Arc::clone(&views);
-            let begun = Instant::now();
             let supplement = ledger.views.supplements().get(&view);
             ledger.context.deps.blocking.run(move || views.put_with_supplement(&view, &supplement)).await.map_err(
                 |error| {
@@ -99,7 +96,7 @@ pub(crate) async fn keep_index(ledger: Arc<Ledger>, opened: Option<Arc<dyn ViewS
                 },
             )?;
             tokio::select! {
-                () = sleep((begun.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX)) => {}
+                () = sleep(PAUSE) => {}
                 () = ledger.context.stopped() => {}
             }
         }
