@@ -1,7 +1,8 @@
 //! Writes tables as one `.xlsx` file. The output is reproducible, because the file does not record when it was written.
 //!
 //! The rows of a large sheet pass through an unnamed file in the system's temporary folder, so a national table takes
-//! little more memory than its compressed form.
+//! little more memory than its compressed form and its distinct texts. Each text is stored once, which is faster than
+//! escaping and compressing the same names and digests in every row.
 
 use super::{Cell, Table, WriteError, is_short, local_time, would_be_misread, yes_or_no};
 use rust_xlsxwriter::{DocProperties, ExcelDateTime, Format, Workbook, Worksheet, XlsxError};
@@ -61,7 +62,7 @@ impl WorkbookWriter {
             return Err(WriteError::TooLarge { rows: rows.count(), columns });
         }
         let first: Vec<_> = rows.by_ref().take(ROWS_MEASURED + 1).collect();
-        let on_disk = (first.len() > ROWS_MEASURED).then(|| self.workbook.new_worksheet_with_constant_memory());
+        let on_disk = (first.len() > ROWS_MEASURED).then(|| self.workbook.new_worksheet_with_low_memory());
         // Without a usable temporary folder, a large sheet is built in memory too.
         let mut sheet = on_disk.and_then(Result::ok).unwrap_or_default();
         let name = sheet_name(&table.title, &self.sheet_names);

@@ -47,9 +47,10 @@ fn large_sheet_has_the_same_cells_as_a_small_one() {
 
     // ExcelJS and R's openxlsx need each cell's address, and the latter shows a needless `xml:space` as text.
     let mut archive = zip::ZipArchive::new(Cursor::new(file)).unwrap();
-    let xml = std::io::read_to_string(archive.by_name("xl/worksheets/sheet2.xml").unwrap()).unwrap();
+    let mut read_part = |name| std::io::read_to_string(archive.by_name(name).unwrap()).unwrap();
+    let xml = read_part("xl/worksheets/sheet2.xml") + &read_part("xl/sharedStrings.xml");
     assert_eq!(xml.matches("<c r=").count(), xml.matches("</c>").count());
-    assert_eq!(xml.matches("xml:space").count(), xml.matches("> 007 <").count());
+    assert_eq!([xml.matches("xml:space").count(), xml.matches("xml:space=\"preserve\"> 007 <").count()], [1, 1]);
 }
 
 #[test]
