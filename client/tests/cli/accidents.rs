@@ -26,7 +26,10 @@ impl Accident {
     /// Returns one accident of each kind for a file of this length.
     fn choose(length: usize, random: &SeededEntropy) -> [Self; 4] {
         let below = |limit: usize| u32::from_be_bytes(random_bytes(random)) as usize % limit;
-        [Self::Cut(0), Self::Cut(below(length)), Self::Zeros(below(length)), Self::Page(PAGES[below(PAGES.len())])]
+        let cut = below(length);
+        // `checkpoint` hashes the last entry itself, so it rightly passes if only a tile's last hash is damaged.
+        let zeros = below(length).min(length.saturating_sub(33));
+        [Self::Cut(0), Self::Cut(cut), Self::Zeros(zeros), Self::Page(PAGES[below(PAGES.len())])]
     }
 
     /// Returns the damaged file, or `None` if the accident changes nothing.
