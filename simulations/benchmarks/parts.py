@@ -54,7 +54,7 @@ PARTS = {
         "a node's pages against nginx, during voting", 4, DAY, ["wrk", "nginx"], run_with_load(measure_readers)
     ),
     "verdicts": Part(
-        "the latency of identifications beside readers", 4, DAY, ["wrk", "nginx"], run_with_load(measure_verdicts)
+        "the latency of identifications beside readers", 12, DAY, ["wrk", "nginx"], run_with_load(measure_verdicts)
     ),
     "throughput": Part(
         "records a second, against etcd",
