@@ -1,7 +1,7 @@
 //! Finds out whether a node would start, and whether a running one is healthy. `doctor` and `repair` rely on it.
 //!
 //! There is no list of checks that could fall behind `run`. The diagnosis *is* a start, with three differences:
-//! - every write stays in memory ([`DryRunDisk`]);
+//! - every write stays in memory (`DryRunDisk`);
 //! - consensus cannot reach the other nodes, and no background task or listener starts;
 //! - the other nodes are asked only what they remember of this one, which exposes a wiped or restored folder.
 //!
