@@ -23,12 +23,13 @@ const PAGES: [&str; 3] =
     ["<h1>Идут технические работы</h1>\n", "Down for maintenance. ", "<?xml version=\"1.0\"?><Error/>"];
 
 impl Accident {
-    /// Returns one accident of each kind for a file of this length.
-    fn choose(length: usize, random: &SeededEntropy) -> [Self; 4] {
+    /// Returns one accident of each kind for a file of this name and length.
+    fn choose(name: &str, length: usize, random: &SeededEntropy) -> [Self; 4] {
         let below = |limit: usize| u32::from_be_bytes(random_bytes(random)) as usize % limit;
         let cut = below(length);
         // `checkpoint` hashes the last entry itself, so it rightly passes if only a tile's last hash is damaged.
-        let zeros = below(length).min(length.saturating_sub(33));
+        let spared = if name.contains("tile/0") { 32 } else { 0 };
+        let zeros = below(length).min(length.saturating_sub(spared + 1));
         [Self::Cut(0), Self::Cut(cut), Self::Zeros(zeros), Self::Page(PAGES[below(PAGES.len())])]
     }
 
@@ -66,7 +67,7 @@ fn find_wrong_exits(
     let random = SeededEntropy::new(seed);
     let mut wrong = Vec::new();
     for (name, honest) in files.iter().filter(|(name, _)| is_target(name)) {
-        for accident in Accident::choose(honest.len(), &random) {
+        for accident in Accident::choose(name, honest.len(), &random) {
             let Some(damaged) = accident.apply(honest) else { continue };
             let folder = tempfile::tempdir().unwrap();
             write(files, folder.path()).unwrap();
