@@ -7,6 +7,7 @@ use crate::faults::signals::send_to_process;
 use crate::faults::small_disk::SmallDisk;
 use crate::http;
 use crate::program::tamga_node;
+use crate::wait::GENEROUS;
 use rustix::process::Signal;
 use std::io;
 use std::time::Duration;
@@ -14,8 +15,8 @@ use std::time::Duration;
 const HOUR_S: i64 = 3_600;
 /// How far a wrong clock is off. The rehearsal's attestations last one hour.
 const CLOCK_ERROR_S: i64 = 2 * HOUR_S;
-/// How long a node may take to exit after a write failed on its full disk.
-const EXIT_WITHIN: Duration = Duration::from_millis(500);
+/// How long a node may take to log that a write failed on its full disk.
+const REPORT_WITHIN: Duration = Duration::from_millis(500);
 
 impl Machines {
     pub(super) async fn inject(&mut self, part: Part, fault: Fault) {
@@ -50,7 +51,7 @@ impl Machines {
             Fault::CutOff | Fault::Stale | Fault::Revoked => {}
         }
         let needs_restart = match (part, fault) {
-            (Part::Node(id), Fault::FullDisk) => self.rehearsal.node_mut(id).ended_within(EXIT_WITHIN).await.is_some(),
+            (Part::Node(id), Fault::FullDisk) => self.wait_for_exit_if_stopping(id).await,
             (Part::Registry(instance), Fault::Revoked) => {
                 self.election.issue_instance_key(self.rehearsal.folder(), instance);
                 true
@@ -60,6 +61,15 @@ impl Machines {
         if needs_restart {
             self.restart(part).await;
         }
+    }
+
+    /// Returns whether a node has exited. One that has begun to stop is waited for, which can take several seconds.
+    async fn wait_for_exit_if_stopping(&mut self, id: u32) -> bool {
+        tokio::time::sleep(REPORT_WITHIN).await;
+        let log = self.rehearsal.log(id);
+        let is_stopping = log.rfind("this node must stop") > log.rfind("node started");
+        let limit = if is_stopping { GENEROUS } else { Duration::ZERO };
+        self.rehearsal.node_mut(id).ended_within(limit).await.is_some()
     }
 
     /// Repairs the network, then the nodes, and then the services that need them.
