@@ -4,7 +4,6 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod layout;
-mod promises;
 
 use std::collections::BTreeSet;
 use std::path::Path;

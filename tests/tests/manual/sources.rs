@@ -7,9 +7,6 @@ use std::path::Path;
 
 const COMMENT_WIDTH_MAX: usize = 120;
 
-/// These programs are frozen, because they show that code written against older releases still compiles.
-const FROZEN_FOLDER: &str = "tests/tests/promises/";
-
 /// Folders of build output and installed packages. Hidden folders are left out too.
 const GENERATED_FOLDERS: [&str; 3] = ["target", "node_modules", "demo-data"];
 
@@ -143,10 +140,8 @@ fn broken_link_is_reported_with_its_page_and_line() {
 fn no_comment_is_wider_than_120_characters() {
     let mut wide = Vec::new();
     for (path, text) in read_sources(".rs") {
-        if !path.starts_with(FROZEN_FOLDER) {
             let lines = (1..).zip(text.lines()).filter(|(_, line)| is_wide_comment(line));
             wide.extend(lines.map(|(number, _)| format!("{path}:{number}")));
-        }
     }
     assert!(wide.is_empty(), "wrap these comments at {COMMENT_WIDTH_MAX} characters:\n{}", wide.join("\n"));
 }
