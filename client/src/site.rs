@@ -121,7 +121,6 @@ impl MirrorSite {
     }
 
     /// Makes the pages link to the site of the election's other round.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_other_round(self, other_round: Option<RoundAddress>) -> Self {
         Self { other_round, ..self }

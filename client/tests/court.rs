@@ -8,7 +8,7 @@ use tamga_ledger::court::{CourtBundle, CourtError, Subject, TEXT_BYTES_MAX};
 use tamga_ledger::entry::Payload;
 use tamga_ledger::ids::{KeyId, Maybe};
 use tamga_ledger::kinds::{CHECKS_ALL, Custody, CustodyEvent, EquipmentKind, KeyRevocation};
-use tamga_ledger::tree::{Blake3Tree, SeveralProof, Sha256Tree, TileHashReader, TilePath};
+use tamga_ledger::tree::{Blake3Tree, MultiProof, Sha256Tree, TileHashReader, TilePath};
 use tamga_test_election::bodies::custody_event;
 
 fn election() -> &'static MemoryCopy {
@@ -210,9 +210,9 @@ fn prove_again(opened: &VerifiedSource<'_>, bundle: &mut CourtBundle) {
     let read = |tree| move |path: &TilePath| opened.files.tile(tree, path);
     let size = opened.size();
     let mut sha256 = TileHashReader::<Sha256Tree, _>::new(size, read(Tree::Sha256));
-    bundle.sha256 = SeveralProof::prove(&mut sha256, &leaves, size).unwrap();
+    bundle.sha256 = MultiProof::prove(&mut sha256, &leaves, size).unwrap();
     let mut blake3 = TileHashReader::<Blake3Tree, _>::new(size, read(Tree::Blake3));
-    bundle.blake3 = SeveralProof::prove(&mut blake3, &leaves, size).unwrap();
+    bundle.blake3 = MultiProof::prove(&mut blake3, &leaves, size).unwrap();
 }
 
 /// A device's history before it reached the station, and its later loss, are recorded under other places. A court that

@@ -205,7 +205,7 @@ fn a_paper_audit_is_reported_and_replaces_no_count() {
 #[test]
 fn the_ledger_reveals_an_annulment_that_was_left_out() {
     use tamga_client::source::{DirectorySource, Tree};
-    use tamga_ledger::tree::{Blake3Tree, SeveralProof, Sha256Tree, TileHashReader, TilePath};
+    use tamga_ledger::tree::{Blake3Tree, MultiProof, Sha256Tree, TileHashReader, TilePath};
 
     let mut case = Case::close();
     case.act("12/3", Scope::Station(1), ActEffect::Annul);
@@ -220,9 +220,9 @@ fn the_ledger_reveals_an_annulment_that_was_left_out() {
     let size = opened.size();
     let read = |tree| move |path: &TilePath| files.tile(tree, path);
     let mut sha256 = TileHashReader::<Sha256Tree, _>::new(size, read(Tree::Sha256));
-    bundle.sha256 = SeveralProof::prove(&mut sha256, &leaves, size).unwrap();
+    bundle.sha256 = MultiProof::prove(&mut sha256, &leaves, size).unwrap();
     let mut blake3 = TileHashReader::<Blake3Tree, _>::new(size, read(Tree::Blake3));
-    bundle.blake3 = SeveralProof::prove(&mut blake3, &leaves, size).unwrap();
+    bundle.blake3 = MultiProof::prove(&mut blake3, &leaves, size).unwrap();
     std::fs::write(&path, bundle.to_bytes()).unwrap();
 
     assert_says(&case.first_sheet(""), &["This file contains no act that annuls", "Not proven:"], &["12/3"]);

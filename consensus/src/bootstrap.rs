@@ -34,7 +34,6 @@ pub struct NewBeginning {
 
 /// The reason a new log could not be created.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum BeginError {
     /// A disk operation failed.
     #[error(transparent)]

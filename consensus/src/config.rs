@@ -14,8 +14,6 @@ use crate::error::StartError;
 use crate::network::Dialer;
 use crate::types::{ClusterId, NodeId};
 
-#[doc(hidden)]
-pub use crate::compat::config::Seams;
 
 /// The minimum time without a message from the leader before it is presumed lost, however short the heartbeat interval
 /// is. A busy machine can pause a process for this long.

@@ -106,7 +106,6 @@ pub mod error;
 pub mod types;
 
 mod codec;
-mod compat;
 mod network;
 mod raft;
 mod wal;
@@ -132,11 +131,3 @@ pub use wal::repair::{
     repair_log,
 };
 
-#[doc(hidden)]
-pub use compat::{
-    config::Seams,
-    types::{Accepted, Committed, Compacted},
-};
-
-#[doc(hidden)]
-pub use bootstrap as anew;

@@ -187,7 +187,6 @@ fn digest(batch: &[u8]) -> [u8; 32] {
 /// The reason a batch is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("batch")]
-#[non_exhaustive]
 pub enum BatchError {
     /// The encoding is not canonical.
     #[error("the batch is not canonical: {0}")]

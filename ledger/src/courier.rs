@@ -1,4 +1,4 @@
-//! The courier file: a station's unsent records, encrypted to the nodes. Not part of the API.
+//! The courier file: a station's unsent records, encrypted to the nodes.
 //!
 //! ```text
 //! file    = "TAMGA/CF" ‖ [ election id, unit, ephemeral key, wrapped keys, ciphertext ]
@@ -40,7 +40,6 @@ const KEY_CONTEXT: &str = "tamga 2026 courier key v1";
 /// The reason why a courier file cannot be written or read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("courier_file")]
-#[non_exhaustive]
 pub enum CourierError {
     /// The bytes are not a courier file, or were altered.
     #[error("this is not a courier file, or it is damaged; copy it from the station's computer again")]

@@ -29,8 +29,6 @@ use crate::tree::{LeafIndex, TreeSize};
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 
-#[doc(hidden)]
-pub use crate::compat::inquiry::*;
 
 /// Maximum size of an encoded inquiry or answer, in bytes.
 pub const INQUIRY_BYTES_MAX: usize = 4_096;
@@ -91,7 +89,6 @@ pub struct Inquiry {
 /// The reason an inquiry was refused. The message is meant for the sender and reveals nothing about the voter.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("inquiry")]
-#[non_exhaustive]
 pub enum InquiryError {
     /// The encoding is not canonical.
     #[error("the inquiry is not canonical: {0}")]
@@ -248,7 +245,6 @@ struct AnswerBytes {
 /// The reason why a node's answer to an inquiry about a voter is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("inquiry_answer")]
-#[non_exhaustive]
 pub enum AnswerError {
     /// The encoding is not canonical.
     #[error("the answer is not canonical: {0}")]

@@ -1,6 +1,4 @@
 //! Irregularities that no verdict flags, computed from the state under every rules version.
-//!
-//! Tamga's own reports and pages share this module. It is not part of the API.
 
 use crate::ids::KeyId;
 use crate::kinds::{Basis, HolderClass, Stage};

@@ -16,8 +16,6 @@ use crate::submission::{Authentic, Rejection, parse_unsigned};
 use crate::tree::{LeafHashes, LeafIndex, TreeHead};
 use crate::verdict::{Refusal, RefusalKind, Verdict};
 
-#[doc(hidden)]
-pub use crate::compat::judge::*;
 pub use crate::rules::ballots::{CELLS_CHANGED_MIN, REMOTE_OPENINGS_MAX, RemoteCells, RemoteChanges};
 pub use crate::rules::governance::{invalid_decision_field, preview_decision};
 pub use crate::rules::policies::{EpochObjection, check_epoch};
@@ -145,7 +143,6 @@ impl State {
 
     /// Returns why an honest node keeps this record out of the ledger: it would expose counts, harm the election, or
     /// state an outcome that fails the audit.
-    #[doc(hidden)]
     #[must_use]
     pub fn reason_to_turn_away(&self, time_ms: u64, authentic: &Authentic) -> Option<RefusalKind> {
         let refusal = self.exposes_counts(time_ms, authentic).map(RefusalKind::from);

@@ -3,8 +3,6 @@
 //! The types that a verifier needs are defined in the `tamga-proof` crate: [`Kind`], [`Body`], [`Title`], the genesis
 //! record ([`Election`]) and decisions about the cluster ([`Governance`]).
 
-#[doc(hidden)]
-pub use crate::compat::kinds::*;
 pub use crate::rules::acts::{ACT_NUMBER_BYTES_MAX, ACTS_MAX, ActEffect, Issuer, LegalAct};
 pub use crate::rules::admissions::{AdmissionRow, AdmissionTable};
 pub use crate::rules::ballots::{BallotBatch, Basis, Cell, TotalOpening};
@@ -43,7 +41,6 @@ pub use crate::rules::rolls::{
     AmendmentBasis, ROLL_AMENDMENT_LEAVES_MAX, ROLL_CHUNK_LEAVES_MAX, RollAmendment, RollChunk,
 };
 pub use crate::rules::seals::{Seal, Stage, VotingSeal};
-#[doc(hidden)]
 pub use crate::rules::statements::ENDORSEMENT_TOPIC;
 pub use crate::rules::statements::{STATEMENT_TEXT_BYTES_MAX, Statement, TOPICS_MAX, Topic};
 pub use crate::rules::summary::{SUMMARIES_MAX, SUMMARY_SOURCES_MAX, SummaryTable, TerritorialTable};

@@ -1,5 +1,4 @@
-//! Letters, in which organisations pass drafts to each other through the nodes (FORMAT.md §10). These items are not
-//! part of the API.
+//! Letters, in which organisations pass drafts to each other through the nodes (FORMAT.md §10).
 //!
 //! ```text
 //! letter = [ key, at ms, body, signature ]
@@ -22,7 +21,6 @@ pub const LETTER_KEPT_MS: u64 = 3 * 24 * 3_600_000;
 /// A signed message from one signer to the others.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct Letter {
     /// The sender's key.
     #[n(0)]

@@ -60,7 +60,6 @@ pub fn sign_share_request(
 /// The reason a request for shares was refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("share_request")]
-#[non_exhaustive]
 pub enum ShareRequestError {
     /// The encoding is not canonical.
     #[error("the request for shares is not canonical: {0}")]

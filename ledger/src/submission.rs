@@ -17,8 +17,6 @@ use crate::verdict::Verdict;
 use rayon::prelude::*;
 
 pub use crate::batch_verify::RandomnessSource;
-#[doc(hidden)]
-pub use crate::compat::submission::*;
 pub use crate::key_ring::KeyRing;
 pub use crate::rules::Content;
 pub use crate::rules::identification::{AttestationCheck, Secret};
@@ -312,8 +310,6 @@ fn verify(authentic: &mut Authentic, keys: &impl KeySource, holds: &mut Signatur
 }
 
 /// Authenticates the record in an entry again, verifying every signature. Returns `None` for a stub.
-///
-/// Kept for compatibility. New code should call [`authenticate_submission`].
 ///
 /// # Errors
 /// Returns a [`Rejection`] for the first check that fails.

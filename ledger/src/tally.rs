@@ -35,16 +35,12 @@ mod sealed;
 mod seats;
 mod share;
 mod standing;
-#[doc(hidden)]
 pub mod statements;
 mod succession;
 
 // These released functions add the assessment's doubts to the results. Nothing in this module calls them.
 #[doc(inline)]
 pub use crate::assessment::{certain_result, certain_results, certain_results_under};
-#[doc(hidden)]
-pub use crate::compat::tally::*;
-#[doc(hidden)]
 pub use certain::counting;
 pub(crate) use certain::{
     Ballots, Contribution, Interval, IntervalShift, LinearForm, Place, PlaceContents, PlaceGroup, Proof, Scenarios,
@@ -55,7 +51,6 @@ pub use certain::{
     Reason, Remedy, ShareBase, TerritoryCounts, TerritoryResult, Turnout, UnitBallots, certain_result_by,
     certain_results_by, territory_results,
 };
-#[doc(hidden)]
 pub use difference::ballots_counted_differently;
 pub use difference::{Difference, differences};
 pub(crate) use groups::{Group, Groups, Memo};

@@ -13,7 +13,6 @@ const FILES: [&str; 3] = ["po/ky.po", "po/ru.po", "po/en.po"];
 #[derive(Default)]
 struct Row {
     count: String,
-    frozen: Option<String>,
     forms: [Vec<String>; 3],
 }
 
@@ -21,7 +20,6 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=po");
     println!("cargo:rerun-if-changed=po.rs");
     println!("cargo:rerun-if-changed=slots.rs");
-    println!("cargo:rerun-if-changed=frozen.po");
     let mut rows = BTreeMap::<(String, String), Row>::new();
     let mut codes = BTreeMap::new();
     for (language, path) in FILES.into_iter().enumerate() {
@@ -38,21 +36,10 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             }
         }
     }
-    for entry in parse_po(&std::fs::read_to_string("frozen.po")?).map_err(|error| format!("frozen.po, {error}"))? {
-        let key = match entry.context.as_str() {
-            "code" => codes.get(&entry.english).cloned(),
-            _ => Some((entry.context, entry.english)),
-        };
-        // The `complete` test reports an entry that belongs to no text.
-        if let Some(row) = key.and_then(|key| rows.get_mut(&key)) {
-            row.frozen = Some(entry.forms.concat());
-        }
-    }
     let mut entries = String::new();
-    for ((context, english), Row { count, frozen, forms: [ky, ru, en] }) in &rows {
+    for ((context, english), Row { count, forms: [ky, ru, en] }) in &rows {
         let forms = format!("[&{ky:?}, &{ru:?}, &{en:?}]");
-        let texts = format!("english: {english:?}, frozen: {frozen:?}, forms: {forms}");
-        writeln!(entries, "Entry {{ context: {context:?}, count: {count:?}, {texts} }},")?;
+        writeln!(entries, "Entry {{ context: {context:?}, count: {count:?}, english: {english:?}, forms: {forms} }},")?;
     }
     let indices: BTreeMap<_, _> = rows.keys().zip(0_usize..).collect();
     let codes: Vec<_> = codes.iter().map(|(code, key)| (code, indices[key])).collect();

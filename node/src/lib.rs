@@ -83,7 +83,6 @@
 pub mod admin;
 pub mod api;
 mod apply;
-mod compat;
 pub mod core;
 mod documents;
 mod evidence;
@@ -102,13 +101,9 @@ pub mod testing;
 pub mod view;
 pub mod witnesses;
 
-pub use api as public;
 pub use api::peer;
-#[doc(hidden)]
 pub use maintenance::startable;
 pub use maintenance::{erase, recovery, repair};
-pub use server as listeners;
 pub use server::{certificates, tls};
-#[doc(hidden)]
 pub use setup::rotation;
 pub use setup::{config, keys, provision};

@@ -7,7 +7,7 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 use tamga_consensus::{NodeId, TcpDialer};
-use tamga_node::listeners::{
+use tamga_node::server::{
     Gate, Handler, HttpServer, Network as _, PeerListener, PublicListener, TcpNetwork, accept_connections,
 };
 use tamga_node::tls::{LivePins, Pins, ReloadableCertificate, TlsDialer, TlsIdentity, peer_server, public_server};

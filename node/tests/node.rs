@@ -16,7 +16,7 @@ use tamga_ledger::promise::NodeRefusal;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::trust::Trust;
 use tamga_node::config::Config;
-use tamga_node::listeners::{Listener, Network, TcpNetwork};
+use tamga_node::server::{Listener, Network, TcpNetwork};
 use tamga_node::proto::reading_client::ReadingClient;
 use tamga_node::proto::receipts_client::ReceiptsClient;
 use tamga_node::proto::submission_client::SubmissionClient;

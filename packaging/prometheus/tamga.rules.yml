@@ -124,7 +124,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has found a contradiction between signed statements"
-          description: "Check the files in data_dir/evidence with `tamga evidence verify`, and send them to all organisations."
+          description: "Check the files in data_dir/evidence with `tamga verify`, and send them to all organisations."
       - alert: TamgaTaskFailed
         expr: increase(tamga_task_failures_total[1h]) > 0 or (tamga_task_failures_total > 0 unless tamga_task_failures_total offset 1h)
         labels: {severity: warning}

@@ -12,7 +12,6 @@
 //! | measuring programs | [`program`] | signals, reports, exit codes |
 
 pub mod attack;
-#[doc(hidden)]
 pub mod dry;
 pub mod phones;
 pub mod program;

@@ -44,7 +44,6 @@ const DELIVERED_WITHIN: Duration = Duration::from_secs(1_800);
     after_help = "Exit codes: 0 the inbox has every delivered copy once; 1 it does not; 2 the measurement could not be \
                   finished."
 )]
-#[non_exhaustive]
 pub struct Arguments {
     /// The number of copies, each with one photograph.
     #[arg(long, value_name = "N", default_value_t = 2_619, value_parser = clap::value_parser!(u32).range(1..=10_000))]
@@ -68,7 +67,6 @@ pub struct Arguments {
 
 /// The figures of one run.
 #[derive(Debug, Clone, Default, Serialize)]
-#[non_exhaustive]
 pub struct Report {
     /// The time until the last copy was delivered, including restarts, in seconds.
     pub delivered_s: f64,

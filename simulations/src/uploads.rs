@@ -43,7 +43,6 @@ const STORED_WITHIN: Duration = Duration::from_secs(600);
 /// Measures how fast three real nodes on loopback store every station's scans, and how identifications are delayed.
 #[derive(Debug, Clone, Parser)]
 #[command(version, after_help = "Exit codes: 0 every node has every page; 2 the measurement could not be finished.")]
-#[non_exhaustive]
 pub struct Arguments {
     /// The number of documents, each of three pages.
     #[arg(long, value_name = "N", default_value_t = 2_619, value_parser = clap::value_parser!(u32).range(1..=10_000))]
@@ -70,7 +69,6 @@ pub struct Arguments {
 
 /// The figures of one run.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct Report {
     /// The time until a majority of the nodes had acknowledged every document, in seconds.
     pub stored_s: f64,

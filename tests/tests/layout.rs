@@ -225,10 +225,9 @@ fn forbidden_calls(tree: &SourceTree, is_forbidden: impl Fn(&str, &str) -> bool)
     tree.calls.iter().filter(is_bad).map(|(from, name)| format!("{} calls {name}", from.join("::"))).collect()
 }
 
-/// Any layer may re-export its former names from `compat`. The modules that those aliases lead to are still checked.
 fn breaks_layers(layers: &[&str], from: &str, to: &str) -> bool {
     let rank = layers.iter().position(|layer| *layer == from);
-    to != "compat" && rank.is_some_and(|rank| !layers[..=rank].contains(&to))
+    rank.is_some_and(|rank| !layers[..=rank].contains(&to))
 }
 
 fn breaks_node_layers(from: &str, to: &str) -> bool {

@@ -5,7 +5,6 @@ use tamga_ledger::ids::Digest;
 /// Why the input cannot be analysed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("analysis")]
-#[non_exhaustive]
 pub enum AnalysisError {
     /// The mapping has no columns of votes.
     #[error("the mapping names no columns of votes: add candidates under [votes]")]

@@ -55,7 +55,6 @@ impl<'a> LedgerDataset<'a> {
     }
 
     /// Says which form the copies are of, for an election that has several.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_form(self, form: Option<&'a Form>) -> Self {
         Self { form: form.or(self.form), ..self }

@@ -82,7 +82,6 @@ impl Sample {
     }
 
     /// Returns the seed, from which a parallel count repeats the draw. It must stay secret until the polls have closed.
-    #[doc(hidden)]
     #[must_use]
     pub const fn seed(&self) -> Digest {
         self.content.seed

@@ -48,16 +48,13 @@
 //! - It knows nothing about the polling station's software or the command line.
 
 pub mod author;
-mod compat;
 pub mod counting;
 pub mod document;
 pub mod drafting;
 pub mod election;
 pub mod holder;
-#[doc(hidden)]
 pub mod parties;
 pub mod protocols;
 pub mod registry;
 pub mod streams;
-#[doc(hidden)]
 pub mod table;

@@ -1,4 +1,4 @@
-//! Encrypts a document to the parties of a case (FORMAT.md §21). Not part of the API.
+//! Encrypts a document to the parties of a case (FORMAT.md §21).
 //!
 //! A random content key encrypts the document, and HPKE encrypts that key to each party. The parties' registered
 //! Ed25519 keys serve as X25519 keys, so a complaint can be filed without any further set-up. Using one key for both

@@ -1,4 +1,4 @@
-//! The health checks that the enrolment service and the console share. This module is not part of the API.
+//! The health checks that the enrolment service and the console share.
 //!
 //! Both programs keep running on a full disk or with a damaged file, because most of their work needs neither. They
 //! report such faults as warnings, through `/readyz` and in metrics.
@@ -27,7 +27,6 @@ const LEDGER_AGE_MS_MAX: u64 = 30_000;
 
 /// A fault that the operator must hear about, although the program continues.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum FolderWarning {
     /// The disk that holds this folder was full at startup.
     DiskFull(PathBuf),
@@ -39,7 +38,6 @@ pub enum FolderWarning {
 
 /// The contents that were lost with a damaged file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum DamagedFile {
     /// The secret from which all enrolment codes are derived.
     Settings,

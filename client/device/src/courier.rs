@@ -1,4 +1,4 @@
-//! Hands a station's courier file to a node, which decrypts it and submits its records. Not part of the API.
+//! Hands a station's courier file to a node, which decrypts it and submits its records.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -22,7 +22,6 @@ impl DeviceClient {
     ///
     /// # Errors
     /// [`DeviceError::Deadline`] if no node answers, or none can decrypt the file.
-    #[doc(hidden)]
     pub async fn deliver_courier_file(&self, file: Vec<u8>) -> Result<DeliverFileReply, DeviceError> {
         let file = Bytes::from(file);
         let began = Instant::now();
@@ -49,7 +48,6 @@ impl DeliverFileReply {
     }
 
     /// Whether every record has a verdict and every scan is stored.
-    #[doc(hidden)]
     #[must_use]
     pub const fn is_finished(&self) -> bool {
         self.judged() >= self.records && self.obstacle.is_empty()

@@ -197,7 +197,6 @@ impl Device {
     }
 
     /// Makes later starts fail if the spool has lost records at its end. This costs one more write for each record.
-    #[doc(hidden)]
     pub fn guard_spool(&self) {
         self.spool.lock().unwrap_or_else(PoisonError::into_inner).start_noting_length();
     }
@@ -206,7 +205,6 @@ impl Device {
     ///
     /// # Errors
     /// [`DeliveryError::Spool`] if the disk still fails.
-    #[doc(hidden)]
     pub fn resume_after_failure(&self) -> Result<(), DeliveryError> {
         Ok(self.spool().resume_after_failure()?)
     }

@@ -55,7 +55,6 @@ impl ListedKey {
 }
 
 // Hiding the module does not hide the methods that it adds to a documented type.
-#[doc(hidden)]
 impl DeviceClient {
     /// Posts an encoded letter to every node that lacks it.
     ///

@@ -87,7 +87,6 @@ pub enum SpoolError {
     #[error("an earlier write failed; reopen the spool")]
     Failed,
     /// The file has lost records at its end, or the note of its length cannot be used.
-    #[doc(hidden)]
     #[error(transparent)]
     Stored(#[from] StoredError),
 }

@@ -1,10 +1,9 @@
 //! The import step of a page: a field for a table, which shows what each column and skipped row was taken for, and
-//! lets the user correct that without choosing the file again. Nothing here is part of the API.
+//! lets the user correct that without choosing the file again.
 //!
 //! A page declares a `static` [`TableField`] and renders it. Its handler [reads](TableField::read) the table, passes it
 //! to an importer, and then either [rejects](TableField::reject) it or [finishes](TableField::finish).
 
-#![doc(hidden)]
 
 mod render;
 
@@ -63,11 +62,6 @@ impl TableField {
     fn find_kept(&self, form: &FormData) -> Option<TableInput> {
         let wanted = form.text(&self.name_part("kept"));
         self.lock().iter().find(|(digest, _)| digest == wanted).map(|(_, input)| input.clone())
-    }
-
-    /// Returns whether the form has a table, for a field that may be left empty.
-    pub fn has_file(&self, form: &FormData) -> bool {
-        form.file(self.name).is_some() || self.find_kept(form).is_some()
     }
 
     /// Returns the file that was just chosen, or else the one that the form was sent with earlier.

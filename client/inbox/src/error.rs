@@ -9,7 +9,6 @@ use tamga_verify::stored::StoredError;
 /// The reason that the inbox refused a request, or could not carry it out.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("inbox")]
-#[non_exhaustive]
 pub enum InboxError {
     #[error(transparent)]
     Io(#[from] io::Error),

@@ -1,5 +1,4 @@
-//! An observer organisation's inbox for copies of protocols, behind `tamga inbox`. Only Tamga's own crates use it, and
-//! it is not part of the API.
+//! An observer organisation's inbox for copies of protocols, behind `tamga inbox`.
 //!
 //! ```text
 //! phone ─► photographs, figures ─► blind second entry ─┬─► confirmed ─► totals, filing
@@ -22,7 +21,6 @@
 //! Invariants: nothing is acknowledged before it is durable. No name, phone number or link is stored in the clear, and
 //! no request or network address is logged.
 
-#![doc(hidden)]
 
 mod access;
 mod calls;

@@ -22,7 +22,6 @@ const ROLES: [(Role, &[&str]); 4] = [
 /// The reason that a table of people cannot be imported.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("people_table")]
-#[non_exhaustive]
 pub enum PeopleTableError {
     #[error(transparent)]
     Table(TableProblem),

@@ -39,7 +39,6 @@ pub trait FilingPanel: Send + Sync + 'static {
 /// The reason that the server cannot start.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("inbox_server")]
-#[non_exhaustive]
 pub enum ServerError {
     #[error(
         "phones need HTTPS: give --certificate and --key, or listen on 127.0.0.1 behind a web server that has them"

@@ -1,4 +1,4 @@
-//! The pages for people who do not use a terminal. They call `tamga-workflows`. Nothing here is part of the API.
+//! The pages for people who do not use a terminal. They call `tamga-workflows`.
 //!
 //! | module | page |
 //! |---|---|
@@ -6,7 +6,6 @@
 //! | [`office`] | one party's steps from an empty machine to the archive |
 //! | [`holder`] | all of a holder's work |
 
-#![doc(hidden)]
 
 pub mod admin;
 pub mod holder;

@@ -1,4 +1,4 @@
-//! Prepares scans and photographs for publication. Only Tamga's own crates use this one; it is not part of the API.
+//! Prepares scans and photographs for publication.
 //!
 //! Every file that a person supplies passes through here before its digest is signed. It is accepted only if it opens,
 //! and it loses its location data. Preparing a prepared file changes nothing, so a page can preview the very bytes that
@@ -43,7 +43,6 @@ const TOO_LARGE: PictureError = PictureError::Document(DocumentError::TooLarge {
 /// The reason why a file cannot be published.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("picture")]
-#[non_exhaustive]
 pub enum PictureError {
     /// The file is damaged, or nodes do not keep files of its type or size.
     #[error(transparent)]

@@ -1,4 +1,4 @@
-//! The practice election behind `tamga practice` (docs/guides/practice.md). Nothing here is part of the API.
+//! The practice election behind `tamga practice` (docs/guides/practice.md).
 //!
 //! It is a small presidential or parliamentary election on the real programs. One page moves the day on, and links to
 //! each role's real pages. The day is a list of steps. The director plays each step, or waits if a person has its role.
@@ -27,7 +27,6 @@
 //! Every step can be repeated, so a stop at any moment loses nothing. A round whose set-up was interrupted is deleted
 //! and founded again. `tamga_platform::practice` keeps all of this apart from real elections.
 
-#![doc(hidden)]
 
 mod ballots;
 mod cluster;
@@ -78,7 +77,6 @@ type StepResult<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 /// The reason a practice election cannot start.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("practice")]
-#[non_exhaustive]
 pub enum PracticeError {
     /// The node's program is not installed.
     #[error("a practice election needs tamga-node next to tamga. The Linux package and the archive have both")]

@@ -34,7 +34,6 @@ pub type AttestationFuture<'a> =
     Pin<Box<dyn Future<Output = Result<Option<AttestationResponse>, RegistryError>> + Send + 'a>>;
 
 /// The outcome of asking the registry, with the details that a desk needs in order to try again.
-#[doc(hidden)]
 pub struct RegistryReply {
     pub answer: Result<Option<AttestationResponse>, RegistryError>,
     /// The number of the instance that answered.
@@ -53,7 +52,6 @@ impl RegistryReply {
     }
 }
 
-#[doc(hidden)]
 pub type RegistryFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// A source of attestations. Retrying a request is always safe, because each attestation has its own nonce and only one
@@ -79,7 +77,6 @@ pub trait Attestor: Send + Sync {
     }
 
     /// Like [`attest`](Self::attest), but skips the instances that have given an unusable attestation for this voter.
-    #[doc(hidden)]
     fn attest_except<'a>(
         &'a self,
         number: &'a PersonalNumber,
@@ -96,7 +93,6 @@ pub trait Attestor: Send + Sync {
 
     /// Checks, without naming a voter, whether an instance could attest one now. An instance that signs with one of
     /// `rejected_keys` does not count. An attestor that cannot tell reports `true`.
-    #[doc(hidden)]
     fn is_ready<'a>(&'a self, _rejected_keys: &'a [KeyId]) -> RegistryFuture<'a, bool> {
         Box::pin(async { true })
     }

@@ -48,7 +48,6 @@ impl StationCard {
     }
 
     /// Like [`make`](Self::make), for one of a polling room's desks, which are numbered from 1.
-    #[doc(hidden)]
     #[must_use]
     pub fn for_desk(unit: UnitId, desk: u32, record: &SigningKey, tls_spki_sha256: Digest) -> Self {
         let mut card = Self {
@@ -75,7 +74,6 @@ impl StationCard {
     }
 
     /// Whether the card has the right format and is signed with its own record key.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_valid(&self) -> bool {
         self.format == Self::FORMAT && sign::verify(&self.record_key, Domain::Card, self.text().as_bytes(), &self.proof)
@@ -88,7 +86,6 @@ impl StationCard {
     }
 
     /// Returns the number of the device's desk, from 1.
-    #[doc(hidden)]
     #[must_use]
     pub fn desk(&self) -> u32 {
         self.desk.unwrap_or(1).max(1)

@@ -41,7 +41,6 @@ impl VoterDirectory {
     ///
     /// # Errors
     /// The same as for [`read`](Self::read).
-    #[doc(hidden)]
     pub fn import(
         table: impl Read,
         input: &TableInput,
@@ -92,7 +91,6 @@ impl VoterDirectory {
     }
 
     /// Returns a station's offline voter list.
-    #[doc(hidden)]
     #[must_use]
     pub fn list(&self, station: u32) -> Option<&OfflineVoterList> {
         self.lists.get(&station)

@@ -19,7 +19,6 @@ const BYTES_MAX: u64 = 4_096;
 /// The reason the TLS key could not be loaded or created.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("identity")]
-#[non_exhaustive]
 pub enum IdentityError {
     /// The key file could not be read or written.
     #[error("{path}: {error}")]

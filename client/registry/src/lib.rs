@@ -37,19 +37,15 @@ mod voter_list_error;
 mod voter_list_file;
 
 pub use attestor::{AttestationFuture, AttestationRequest, AttestationResponse, Attestor, LocalRegistry};
-#[doc(hidden)]
 pub use attestor::{RegistryFuture, RegistryReply};
 pub use card::{CARD_BYTES_MAX, CardInvalid, StationCard};
 pub use client::RegistryClient;
 pub use directory::VoterDirectory;
 pub use failover::RegistryFailover;
 pub use identity::{IdentityError, TlsIdentity};
-#[doc(hidden)]
 pub use name_table::SkippedNames;
-#[doc(hidden)]
 pub use server::ClockCheck;
 pub use server::{DEFAULT_REQUESTS_PER_MINUTE, RegistryServer, ServerError};
-#[doc(hidden)]
 pub use surname::SurnameStart;
 pub use surname::{SurnameCheck, SurnameFuture};
 pub use voter_list::{OfflineVoterList, VOTER_LIST_BYTES_MAX};

@@ -10,7 +10,6 @@ const LETTERS: usize = 3;
 /// The registry's answer to a guess of a voter's surname.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum SurnameCheck {
     /// The surname begins with the submitted letters.
     Match,

@@ -93,7 +93,6 @@ impl OfflineVoterList {
     ///
     /// # Errors
     /// The same as for [`make`](Self::make).
-    #[doc(hidden)]
     pub fn import(
         table: RollFile<impl Read>,
         keys: &TagKeys,
@@ -133,7 +132,6 @@ impl OfflineVoterList {
     ///
     /// # Errors
     /// The same as for [`add_names`](Self::add_names).
-    #[doc(hidden)]
     pub fn import_names(
         &mut self,
         table: impl Read,
@@ -231,26 +229,22 @@ impl OfflineVoterList {
     }
 
     /// Returns the hash by which a voter is looked up. The hash is specific to this offline voter list.
-    #[doc(hidden)]
     pub fn lookup_hash_of(&self, number: &PersonalNumber) -> Option<[u8; LOOKUP_HASH_BYTES]> {
         Some(self.voters.get(self.index_of(number)?)?.0)
     }
 
     /// Returns the voter's name, or `None` if the voter or their name is not on the list.
-    #[doc(hidden)]
     pub fn name_of(&self, number: &PersonalNumber) -> Option<&str> {
         self.name_by_hash(&lookup_hash(&self.key, number))
     }
 
     /// Like [`name_of`](Self::name_of), but takes the voter's lookup hash.
-    #[doc(hidden)]
     pub fn name_by_hash(&self, hash: &[u8; LOOKUP_HASH_BYTES]) -> Option<&str> {
         let index = self.voters.binary_search_by_key(hash, |(place, _)| *place).ok()?;
         self.names.get(index).map(String::as_str).filter(|name| !name.is_empty())
     }
 
     /// Returns each voter's lookup hash and name. Empty if the list has no names.
-    #[doc(hidden)]
     pub fn names(&self) -> impl Iterator<Item = (&[u8; LOOKUP_HASH_BYTES], &String)> {
         self.voters.iter().map(|(place, _)| place).zip(&self.names)
     }

@@ -10,7 +10,6 @@ pub(crate) const VOTERS_MAX: usize = 100_000;
 /// The reason an offline voter list could not be created or used.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("voter_list")]
-#[non_exhaustive]
 pub enum VoterListError {
     /// The table of voters is unreadable or invalid.
     #[error(transparent)]

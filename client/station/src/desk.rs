@@ -59,7 +59,6 @@ impl Desk {
     ///
     /// # Errors
     /// [`DeskError::UnknownDesk`] if the election's definition gives the unit fewer desks.
-    #[doc(hidden)]
     pub fn with_number(self, number: u32) -> Result<Self, DeskError> {
         self.context.set_number(number).map(|()| self)
     }
@@ -377,7 +376,6 @@ impl Desk {
 
     /// Enters the scanner's counts and signs them in one step, unless that has been done. The automatic stations of a
     /// practice election use this.
-    #[doc(hidden)]
     pub async fn report_scanner_counts(
         &self,
         members: &[&dyn Signer],
@@ -460,7 +458,6 @@ impl Desk {
     ///
     /// # Errors
     /// [`DeskError`] if a stored record cannot be read, or the file would be too large.
-    #[doc(hidden)]
     pub fn write_courier_file(&self) -> Result<Vec<u8>, DeskError> {
         self.delivery.write_courier_file()
     }

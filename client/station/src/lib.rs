@@ -54,26 +54,19 @@
 //! is never linked to an individual ballot, only to the constituency whose ballot they receive.
 
 mod admission;
-mod compat;
 mod context;
 mod count;
 mod delivery;
 mod desk;
 pub mod enrolment;
-#[doc(hidden)]
 pub mod form;
 pub mod pages;
 mod storage;
 
-#[doc(hidden)]
-pub use crate::compat::root::*;
 pub use admission::{DeskAnswer, ListedVoter};
-#[doc(hidden)]
 pub use context::desks_max;
 pub use context::{DeskError, DeskPlan, PATIENCE, RECEIPT_WITHIN, ReportOutcome};
-#[doc(hidden)]
 pub use count::describe_relation;
-#[doc(hidden)]
 pub use count::filing;
 pub use count::{Remark, Sheet};
 pub use delivery::DELIVER_EVERY;
@@ -82,7 +75,6 @@ pub use storage::{
     Conflict, Count, Day, Elsewhere, Field, Figures, MemberFigures, MemberReport, ProofStatus, Visit, VisitState,
 };
 pub use tamga_author::registry::{RevokedKeys, is_registry_key};
-#[doc(hidden)]
 pub use tamga_registry::SkippedNames;
 pub use tamga_registry::{
     AttestationFuture, AttestationRequest, AttestationResponse, Attestor, CARD_BYTES_MAX, CardInvalid, LocalRegistry,

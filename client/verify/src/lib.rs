@@ -44,10 +44,8 @@
 // Helpers that only the optional modules call are unused without them. The default build still reports dead code.
 #![cfg_attr(not(all(feature = "http", feature = "reports")), allow(dead_code, unused_imports))]
 
-mod compat;
 #[cfg(feature = "reports")]
 pub mod court;
-#[doc(hidden)]
 pub mod documents;
 pub mod evidence;
 #[cfg(feature = "reports")]
@@ -56,7 +54,6 @@ pub mod monitor;
 #[cfg(feature = "reports")]
 pub mod report;
 pub mod source;
-#[doc(hidden)]
 pub mod stored;
 pub mod verify;
 pub mod words;

@@ -245,7 +245,6 @@ fn opening(body: &TotalOpening, scope: Scope, wording: TextOptions) -> String {
 }
 
 /// Formats a timestamp in local time, for example `2026-12-18 20:45 (UTC+6)`.
-#[doc(hidden)]
 #[must_use]
 pub fn time_in_words(ms: u64) -> String {
     tamga_labels::zone::Zone::default().format_time(ms)
@@ -331,7 +330,7 @@ pub const fn case_category_word(category: u8, language: Language) -> &'static st
 pub fn case_state_word(state: u8, language: Language) -> &'static str {
     match CaseState::from_number(state) {
         Some(state) => tamga_labels::case_state(state, language),
-        None => language.localize("a state unknown to this program"),
+        None => language.say("a state unknown to this program"),
     }
 }
 
@@ -367,8 +366,8 @@ fn seal(body: &VotingSeal, language: Language) -> String {
     let entries = language.say("entries");
     let mut text = format!(
         "{}: {}\n  {entries}: {}",
-        language.localize(stage_word(stage, Language::En)),
-        language.localize(sealed_in_words(stage, Language::En)),
+        language.say(stage_word(stage, Language::En)),
+        language.say(sealed_in_words(stage, Language::En)),
         seal.size
     );
     if let Some(root) = seal.admitted_root.0 {
@@ -409,7 +408,6 @@ pub const fn rotation_word(reason: Option<RotationReason>, language: Language) -
 }
 
 /// Names a place as this election's readers know it: a station by its code, if it has one.
-#[doc(hidden)]
 #[must_use]
 pub fn name_place(definition: &Definition, scope: Scope, language: Language) -> String {
     tamga_labels::places::coded_place(definition, scope, language)

@@ -1,5 +1,4 @@
-//! A service's admin port: `/healthz`, `/readyz` and `/metrics`. Only Tamga's own crates use this module, and it is not
-//! part of the API.
+//! A service's admin port: `/healthz`, `/readyz` and `/metrics`.
 
 use axum::Router;
 use axum::extract::State;

@@ -71,7 +71,6 @@ impl FormData {
     }
 
     /// Frees the uploaded files, so that a rejected form can be kept.
-    #[doc(hidden)]
     pub fn discard_files(&mut self) {
         self.files.clear();
     }

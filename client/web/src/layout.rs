@@ -50,7 +50,6 @@ impl Layout {
     }
 
     /// Sets the following links apart from the earlier ones.
-    #[doc(hidden)]
     pub fn start_group(self) -> Self {
         Self { groups: self.groups + 1, ..self }
     }

@@ -15,7 +15,6 @@
 //! | `tls` | one-shot requests to a TLS service |
 //! | `admin` | a service's `/healthz`, `/readyz` and `/metrics` |
 
-#[doc(hidden)]
 pub mod admin;
 mod field;
 mod form;
@@ -24,19 +23,14 @@ mod language;
 mod layout;
 mod multipart;
 mod server;
-#[doc(hidden)]
 pub mod tls;
 
 pub use field::FormField;
 pub use form::FormData;
-#[doc(hidden)]
 pub use guard::{hand_over, require_device};
-#[doc(hidden)]
 pub use language::first_language;
 pub use language::{PageLanguage, language_code, redirect, url};
-#[doc(hidden)]
 pub use layout::language_name;
 pub use layout::{Layout, error_notice, notice, script, stylesheet};
-#[doc(hidden)]
 pub use server::kit_routes;
 pub use server::{LocalServer, ServerHandle};

@@ -120,7 +120,6 @@ impl ServerHandle {
     }
 
     /// Like [`mount`](Self::mount), but also serves `api`, which must do its own authentication.
-    #[doc(hidden)]
     pub fn mount_with_api(&self, pages: Router, api: Router) {
         let pages = pages.merge(kit_routes(self.language));
         let routes = guard::require_browser(pages, &self.access).merge(api);

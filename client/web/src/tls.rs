@@ -1,5 +1,4 @@
-//! One-shot HTTP/1.1 requests to a service behind TLS, whose server is `tamga-server`. Only Tamga's own crates use this
-//! module, and it is not part of the API.
+//! One-shot HTTP/1.1 requests to a service behind TLS, whose server is `tamga-server`.
 
 use axum::BoxError;
 use axum::body::{Body, Bytes};

@@ -13,7 +13,6 @@ use tamga_verify::verify::VerifyError;
 /// The reason a step stopped. Where the user has to decide something, the message names the option.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("workflow")]
-#[non_exhaustive]
 pub enum WorkflowError {
     #[error(
         "the columns {headings} have figures, but match no candidate or line of the form. Give the election's \

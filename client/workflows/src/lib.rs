@@ -1,4 +1,4 @@
-//! The steps behind the commands, the office's pages and the practice election. Nothing here is part of the API.
+//! The steps behind the commands, the office's pages and the practice election.
 //!
 //! ```text
 //! table ─► define ─► election files ─► rehearsal, or the ordinary ceremony ─► ledger
@@ -26,7 +26,6 @@
 //! questions to the caller's [`Frontend`](support::output::Frontend). Where a guess has no support, it fails with an
 //! error that names the option. A step's options are in `args.rs` beside it, and their comments become `--help`.
 
-#![doc(hidden)]
 
 pub mod define;
 mod error;

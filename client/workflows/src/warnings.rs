@@ -1,5 +1,5 @@
 //! Warnings for the signers of a record that the ledger would accept. The console and the `tamga` program
-//! share these warnings, which are not part of the API.
+//! share these warnings.
 
 use crate::open_seats::{DecidingStep, explain_sealed_protocols, list_open_contests, prefix_with_contest};
 use std::collections::{BTreeMap, BTreeSet};
@@ -156,7 +156,6 @@ pub const fn late_recount_warning(language: Language) -> &'static str {
 }
 
 /// Returns the warning for an act that cancels or suspends a recount order, if that restores the earlier figures.
-#[doc(hidden)]
 #[must_use]
 pub fn restored_protocol_warning(
     election: &Election,
@@ -214,7 +213,7 @@ pub fn describe_admission_refusal(refusal: Refusal, language: Language) -> &'sta
         Refusal::TooManyActs => {
             language.say("The nodes turn this record away, because the remaining room is reserved for other signers.")
         }
-        other => language.localize(other.text()),
+        other => language.say(other.text()),
     }
 }
 

@@ -194,7 +194,6 @@ pub fn payloads_behind(
 
 /// Why a log was not repaired.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum LogRepairError {
     /// Disk access failed, or the log belongs to another node.
     #[error(transparent)]

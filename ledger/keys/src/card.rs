@@ -23,7 +23,6 @@ const P256_HEAD: [u8; 26] = [
 /// The reason a card is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("card")]
-#[non_exhaustive]
 pub enum CardError {
     /// The file is not a card, or uses a newer format.
     #[error("this card has an unsupported format: {0:?}")]
@@ -297,7 +296,6 @@ impl OrganisationCard {
 }
 
 /// Returns the fingerprint of a node's keys, by which signers confirm a decision with the node's operator.
-#[doc(hidden)]
 #[must_use]
 pub fn fingerprint(keys: &NodeKeys) -> String {
     grouped(&hex::encode(&Sha256::digest(tamga_ledger::codec::encode(keys))[..16]))

@@ -10,7 +10,6 @@ use crate::purpose::Purpose;
 /// Why a key file cannot be used.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("key_file")]
-#[non_exhaustive]
 pub enum KeyFileError {
     /// A file operation failed.
     #[error("cannot {action} {path}: {source}")]

@@ -115,7 +115,6 @@ impl KeyFile {
     ///
     /// # Errors
     /// Returns a [`KeyFileError`] if the content is malformed or meant for another purpose.
-    #[doc(hidden)]
     pub fn from_text(text: &str, path: &Path, purpose: Purpose) -> Result<Self, KeyFileError> {
         let content = || KeyFileError::Content { path: path.to_owned(), purpose };
         let (first, rest) = text.split_once('\n').unwrap_or((text, ""));

@@ -26,7 +26,6 @@ const PASSPHRASE_BYTES_MAX: usize = 1_024;
 /// Why a passphrase could not be obtained.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("passphrase")]
-#[non_exhaustive]
 pub enum PassphraseError {
     /// No source of passphrases is available.
     #[error(

@@ -45,7 +45,6 @@ const CLEAR: &str = "PRIVATE KEY";
 /// Why a key cannot be encrypted or decrypted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("encrypt")]
-#[non_exhaustive]
 pub enum EncryptError {
     /// The input is not a PKCS #8 key in PEM format.
     #[error("it is not a PKCS #8 key in PEM")]

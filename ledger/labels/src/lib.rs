@@ -1,8 +1,7 @@
 //! The one label of each value in a ledger, shared by the site, the commands and the reports.
 //!
 //! Labels are in lower case, so that they fit into a sentence. Matches are exhaustive, so a new variant does not
-//! compile until it has a label. Only Tamga's own crates use this one: it is not part of the API.
-#![doc(hidden)]
+//! compile until it has a label.
 
 pub mod acts;
 pub mod assessment;
@@ -69,7 +68,6 @@ pub const fn kind(kind: RecordKind, language: Language) -> &'static str {
         RecordKind::ProtocolScan => language.say_as("kind", "scan of a protocol"),
         RecordKind::OfficialFigures => language.say_as("kind", "official figures"),
         RecordKind::Takedown => language.say_as("kind", "vote to take down a file"),
-        _ => language.say("record"),
     }
 }
 
@@ -245,7 +243,7 @@ pub const fn case_category(category: u8, language: Language) -> &'static str {
 pub fn case_state(state: CaseState, language: Language) -> &'static str {
     match state {
         CaseState::Filed => language.say_as("act", "filed"),
-        CaseState::Examined => language.localize("under review"),
+        CaseState::Examined => language.say("under review"),
         CaseState::Granted => language.say_as("act", "granted"),
         CaseState::Dismissed => language.say_as("act", "dismissed"),
         CaseState::Withdrawn => language.say_as("act", "withdrawn"),
@@ -345,7 +343,7 @@ pub fn late_admissions_figures(voters: u64, double_votes: u64, is_confirmed: boo
 /// Splits a flag's text into what happened and, if the text has one, the name of the number that comes with it.
 fn split_flag(code: FlagKind, language: Language) -> (&'static str, Option<&'static str>) {
     const DETAIL: &str = " (detail: ";
-    let text = language.localize(code.text());
+    let text = language.say(code.text());
     if !code.text().contains(DETAIL) {
         return (text, None);
     }

@@ -138,6 +138,7 @@ pub fn has_number(text: &str, number: u32) -> bool {
     text.split(|sign: char| !sign.is_ascii_digit()).any(|digits| digits.parse() == Ok(number))
 }
 
+/// Makes the first letter a capital.
 #[must_use]
 pub fn capitalise(text: &str) -> String {
     let mut letters = text.chars();

@@ -77,7 +77,6 @@ pub struct QuotaEffect {
 
 /// The status of one contest, as every output reports it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ContestStatus {
     /// The constituency's number.
     pub constituency: u32,

@@ -3,6 +3,8 @@
 //! Stable Rust has no specialisation, so each trait is implemented at a different depth of references. Method lookup
 //! tries the deepest first: errors, then paths, then anything that implements `Display`.
 
+#![allow(missing_docs, reason = "only the macro names these items")]
+
 use crate::{Message, ToMessage};
 use std::fmt::Display;
 use std::path::{self, Path, PathBuf};

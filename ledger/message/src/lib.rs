@@ -20,7 +20,6 @@
 
 use std::fmt;
 
-#[doc(hidden)]
 pub mod argument;
 pub mod template;
 
@@ -28,7 +27,6 @@ pub use tamga_message_derive::ToMessage;
 
 /// An error message, or one of its arguments. It displays as the English text in the source code.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Message {
     /// A message with a stable code.
     Coded {

@@ -13,7 +13,6 @@ use tamga_ledger::state::{FrozenResults, State};
 
 /// The work needed to confirm one constituency's outcome, if no discrepancy is found.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Estimate {
     /// The constituency's number, or 0 in a [`forecast`](crate::forecast()).
     pub constituency: u32,
@@ -38,7 +37,6 @@ pub struct Estimate {
 
 /// The work needed for a whole plan, if no discrepancy is found.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Workload {
     /// The work for each constituency.
     pub constituencies: Vec<Estimate>,

@@ -26,7 +26,6 @@ pub fn forecast(margin_ppm: u32, units: u32, risk_limit_ppm: u32) -> Estimate {
 }
 
 /// Like [`forecast`], for the [default method](crate::default_method) and a turnout of at most two thirds.
-#[doc(hidden)]
 #[must_use]
 pub fn forecast_default_method(margin_ppm: u32, units: u32, risk_limit_ppm: u32) -> Estimate {
     let total_weight = weigh_lead(margin_ppm, ONE * 3 / 2);
@@ -56,7 +55,6 @@ fn estimate_equal_units(total_weight: u128, units: u32, rule: StoppingRule) -> E
 }
 
 /// How the votes are expected to fall. All figures are in parts per million of a constituency's ballots.
-#[doc(hidden)]
 #[derive(Debug, Clone)]
 pub enum ExpectedVotes {
     /// The smallest lead that decides a seat.
@@ -67,15 +65,17 @@ pub enum ExpectedVotes {
 }
 
 /// An election as it is expected to turn out.
-#[doc(hidden)]
 #[derive(Debug, Clone)]
 pub struct ExpectedElection<'a> {
+    /// The stations and ballots.
     pub definition: &'a Definition,
     /// The constituencies to audit.
     pub constituencies: Vec<&'a Constituency>,
+    /// How the votes are expected to be divided.
     pub votes: ExpectedVotes,
     /// The number of voters on all rolls.
     pub voters: u32,
+    /// The expected turnout, in parts per million.
     pub turnout_ppm: u32,
     /// The share of the ballots that are cast in hidden cells at other stations, where the definition has such cells.
     pub remote_ppm: u32,

@@ -52,7 +52,6 @@ pub mod words;
 pub use assertion::Claim;
 pub use estimate::{Estimate, Workload, estimate, estimate_plan};
 pub use forecast::forecast;
-#[doc(hidden)]
 pub use forecast::{ExpectedElection, ExpectedVotes, forecast_default_method};
 pub use method::default_method;
 pub use report::{
@@ -61,7 +60,6 @@ pub use report::{
 };
 pub use status::{majority_line, status, status_from_certain};
 pub use tasks::{PendingCount, pending_counts, remaining_units};
-#[doc(hidden)]
 pub use tasks::{Recount, recounts_called_for};
 
 /// The fixed-point representation of 1. Weights, errors and risks have twelve decimal places.

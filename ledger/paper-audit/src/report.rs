@@ -85,7 +85,6 @@ impl Finding {
 
 /// The paper audits of all constituencies that a plan names. [`status`](crate::status()) computes it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct AuditStatus {
     /// The overall state of the paper audit, which is the least favourable state of any constituency's audit.
     pub decision: Decision,
@@ -98,7 +97,6 @@ pub struct AuditStatus {
 
 /// How much of an election its paper audit covers. All figures are 0 in a status that earlier software saved.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct AuditCoverage {
     /// The number of constituencies that hold a vote which has not been annulled.
     pub constituencies: u32,
@@ -162,7 +160,6 @@ fn distinct_units<'a>(sampled: impl Iterator<Item = &'a SampledUnit>) -> Vec<Uni
 
 /// The paper audit of one constituency's outcome.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ConstituencyAudit {
     /// The constituency's number.
     pub constituency: u32,
@@ -220,7 +217,6 @@ impl ConstituencyAudit {
 
 /// A claim that the paper audit has to confirm, and the margin by which the reported figures satisfy it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct AssertionStatus {
     /// The claim about the outcome that the paper audit tests against the ballots.
     #[serde(flatten)]
@@ -232,7 +228,6 @@ pub struct AssertionStatus {
 
 /// A unit that was drawn for the paper audit, or whose ballots an audit board counted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SampledUnit {
     /// The id of the unit that was drawn or counted.
     pub unit: UnitId,
@@ -262,7 +257,6 @@ impl SampledUnit {
 
 /// A board's count of one unit, compared with the unit's protocol.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UnitCount {
     /// The leaf index of the record that reports the audit board's count.
     pub leaf: u64,

@@ -13,7 +13,6 @@ use tamga_ledger::state::{PaperAudit, State};
 
 /// A count that an audit board can usefully make now.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PendingCount {
     /// The record id of the plan.
     pub plan: RecordId,
@@ -31,7 +30,6 @@ pub struct PendingCount {
 
 /// A unit whose protocol the boards did not confirm, in a constituency whose audit has ended without success.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Recount {
     /// The unit to recount.
     pub unit: UnitId,

@@ -49,7 +49,6 @@ pub fn summary(language: Language, status: &AuditStatus) -> String {
 }
 
 /// Says how many constituencies and units the audit covers.
-#[doc(hidden)]
 #[must_use]
 pub fn coverage(language: Language, status: &AuditStatus) -> String {
     let AuditCoverage { constituencies, audited, confirmed, units, units_counted: counted } = status.coverage;
@@ -71,7 +70,6 @@ pub fn coverage(language: Language, status: &AuditStatus) -> String {
 }
 
 /// States what the risk assumes about voters whom a station left out. Pass 0 for a plan without a method.
-#[doc(hidden)]
 #[must_use]
 pub fn assumption(language: Language, turnout_max_ppm: u32) -> String {
     if turnout_max_ppm == 0 {
@@ -87,7 +85,6 @@ pub fn assumption(language: Language, turnout_max_ppm: u32) -> String {
 }
 
 /// Describes a plan's stake and the size of its sample.
-#[doc(hidden)]
 #[must_use]
 pub fn method(language: Language, method: Option<AuditMethod>) -> String {
     let Some(method) = method else { return language.say("Kaplan–Markov test").to_owned() };
@@ -99,7 +96,6 @@ pub fn method(language: Language, method: Option<AuditMethod>) -> String {
 }
 
 /// Describes the work that one constituency's audit is expected to need.
-#[doc(hidden)]
 #[must_use]
 pub fn estimate(language: Language, estimate: &Estimate, risk_limit_ppm: u32) -> String {
     let Estimate { units, expected_units, expected_ballots: ballots, .. } = *estimate;
@@ -125,7 +121,6 @@ pub fn estimate(language: Language, estimate: &Estimate, risk_limit_ppm: u32) ->
 }
 
 /// Describes the work of all constituencies together.
-#[doc(hidden)]
 #[must_use]
 pub fn workload(language: Language, workload: &Workload) -> String {
     let Workload { units, expected_units, ballots, expected_ballots, .. } = *workload;

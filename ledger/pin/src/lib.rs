@@ -1,7 +1,5 @@
-//! Recognises a TLS peer by its public key, for nodes, devices, services and readers. Only Tamga's own crates use this
-//! crate, and it is not part of the API.
+//! Recognises a TLS peer by its public key, for nodes, devices, services and readers.
 
-#![doc(hidden)]
 
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};

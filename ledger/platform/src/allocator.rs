@@ -3,8 +3,6 @@
 //! By default, glibc has up to eight arenas for each core. Once a large buffer has been freed, it also keeps later ones
 //! of that size in its arenas instead of returning them to the system (mallopt(3)). The settings can only be changed
 //! through `unsafe` code or the environment at startup. Other allocators ignore the variables.
-//!
-//! This module is not part of the API.
 
 use std::env;
 

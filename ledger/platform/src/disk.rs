@@ -118,7 +118,6 @@ pub trait Disk: Debug + Send + Sync + 'static {
     }
 
     /// Returns the file system that holds `folder`, if this disk can sync all of it at once.
-    #[doc(hidden)]
     fn open_volume(&self, folder: &Path) -> Option<Box<dyn Volume>> {
         let _ = folder;
         None
@@ -126,7 +125,6 @@ pub trait Disk: Debug + Send + Sync + 'static {
 }
 
 /// A whole file system. Syncing it once is several times faster than syncing thousands of small files.
-#[doc(hidden)]
 pub trait Volume: Debug + Send + Sync {
     /// Creates a folder and its parents without syncing them.
     ///

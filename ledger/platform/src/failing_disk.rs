@@ -10,7 +10,6 @@ use crate::disk::{Disk, DiskFile, LockGuard, Open};
 
 /// The operations that a [`FailingDisk`] reports to its hook.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Operation {
     /// A write to a file.
     Write,

@@ -34,16 +34,13 @@
 //! Architecture invariant: no code outside this crate and the two `main` functions calls `SystemTime::now`,
 //! `getrandom`, `std::fs` or `spawn_blocking`.
 
-#[doc(hidden)]
 pub mod allocator;
 pub mod blocking;
 pub mod calendar;
 pub mod clock;
-mod compat;
 pub mod disk;
 pub mod entropy;
 #[cfg(any(test, feature = "testing"))]
-#[doc(hidden)]
 pub mod failing_disk;
 #[cfg(unix)]
 pub mod open_files;
@@ -51,7 +48,6 @@ pub mod paths;
 pub mod permissions;
 pub mod planted;
 pub mod port;
-#[doc(hidden)]
 pub mod practice;
 pub mod process;
 #[cfg(any(test, feature = "testing"))]

@@ -20,7 +20,6 @@ thread_local! {
 
 /// Enables exactly these planted bugs for the current thread, in addition to the one chosen for the process.
 #[cfg(feature = "planted-bugs")]
-#[doc(hidden)]
 pub fn choose_for_thread(names: Vec<&'static str>) {
     CHOSEN_FOR_THREAD.set(names);
 }

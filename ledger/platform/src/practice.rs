@@ -1,4 +1,4 @@
-//! Practice mode, in which `tamga practice` runs itself and every program that it starts. It is not part of the API.
+//! Practice mode, in which `tamga practice` runs itself and every program that it starts.
 //!
 //! | in practice mode | so that |
 //! |---|---|

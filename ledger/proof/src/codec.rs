@@ -20,7 +20,6 @@ pub const INTEGER_MAX: u64 = (1 << 53) - 1;
 /// The reason why bytes are not canonical. Offsets point to the start of the offending item.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("codec")]
-#[non_exhaustive]
 pub enum CodecError {
     /// The input ends in the middle of an item.
     #[error("the data ends inside the item at offset {0}")]

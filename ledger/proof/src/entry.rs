@@ -132,7 +132,6 @@ impl Entry {
 /// An error from decoding an entry.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("entry")]
-#[non_exhaustive]
 pub enum EntryError {
     /// The bytes are not canonical or have the wrong structure.
     #[error("the entry is not canonical: {0}")]

@@ -80,21 +80,18 @@ impl Body for Election {
 
 impl Election {
     /// Returns whether a recount names its order, and stays in force only as long as that order does.
-    #[doc(hidden)]
     #[must_use]
     pub const fn names_recount_orders(&self) -> bool {
         self.rules_version >= 6
     }
 
     /// Returns whether Results seals, declarations and audit plans name the method that computed their outcome.
-    #[doc(hidden)]
     #[must_use]
     pub const fn has_stated_outcomes(&self) -> bool {
         self.rules_version >= 6
     }
 
     /// Returns whether the election's rules version has this kind of record.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_kind(&self, kind: crate::record::RecordKind) -> bool {
         kind.rules_of(1).is_some_and(|since| since <= self.rules_version)
@@ -109,7 +106,6 @@ impl Election {
     }
 
     /// Returns whether this is the genesis record of a parallel count, which observers run without the commission.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_unofficial(&self) -> bool {
         self.rules_version >= 5 && is_unofficial_origin(&self.origin_prefix)
@@ -118,7 +114,6 @@ impl Election {
 
 /// Returns whether an origin marks its ledger as a parallel count. The mark is in every checkpoint and receipt, so
 /// nobody can pass one off as official.
-#[doc(hidden)]
 #[must_use]
 pub fn is_unofficial_origin(origin: &str) -> bool {
     origin.strip_prefix("rehearsal.").unwrap_or(origin).starts_with("unofficial.")
@@ -203,7 +198,6 @@ pub struct NodeKeys {
 }
 
 /// Returns whether `name` can be an organisation's short name.
-#[doc(hidden)]
 #[must_use]
 pub fn is_organisation_name(name: &str) -> bool {
     (1..=64).contains(&name.len()) && name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '-')
@@ -229,7 +223,6 @@ impl NodeRegistration {
 /// An error from validating a genesis record.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("genesis")]
-#[non_exhaustive]
 pub enum GenesisError {
     /// This software does not support the rules version.
     #[error("rules version {0} is not supported; this software supports versions 1 to {RULES_VERSION}")]

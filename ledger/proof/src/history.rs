@@ -54,7 +54,6 @@ pub struct History {
 /// An error from decoding or verifying a governance history.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("history")]
-#[non_exhaustive]
 pub enum HistoryError {
     /// The encoding is not canonical.
     #[error("the history is not canonical: {0}")]

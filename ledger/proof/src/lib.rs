@@ -39,7 +39,6 @@
 
 /// Defines an enum whose variants are numbered in the wire format. Each number is written once, and the macro derives
 /// the lookup by number, the list of variants and the CBOR encoding.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! numbered {
     ($(#[$meta:meta])* pub enum $name:ident: $number_type:ident {
@@ -86,7 +85,6 @@ macro_rules! numbered {
 
 pub mod checkpoint;
 pub mod codec;
-mod compat;
 pub mod entry;
 pub mod genesis;
 pub mod governance;

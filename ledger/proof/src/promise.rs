@@ -13,8 +13,6 @@ use crate::verdict::{Flag, Verdict};
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 
-#[doc(hidden)]
-pub use crate::compat::promise::*;
 
 /// Maximum size of an encoded promise or refusal.
 pub const PROMISE_BYTES_MAX: usize = 4_096;
@@ -250,7 +248,6 @@ fn check<K: IntoIterator<Item = VerificationKey>>(
 /// An error from decoding or verifying a promise or refusal.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("promise")]
-#[non_exhaustive]
 pub enum PromiseError {
     /// The encoding is not canonical.
     #[error("not canonical: {0}")]

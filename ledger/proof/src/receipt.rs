@@ -245,7 +245,6 @@ pub fn verify_extends(
 /// An error from decoding or verifying a receipt.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("proof_receipt")]
-#[non_exhaustive]
 pub enum ReceiptError {
     /// The encoding is not canonical.
     #[error("the receipt is not canonical: {0}")]

@@ -334,7 +334,6 @@ impl SignedRecord {
 /// ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("record")]
-#[non_exhaustive]
 pub enum RecordError {
     /// The bytes are not canonical, or do not have the structure of a header.
     #[error("the record is not canonical: {0}")]

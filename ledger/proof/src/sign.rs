@@ -15,8 +15,6 @@ use ed25519_dalek::{Signer as _, SigningKey, Verifier as _, VerifyingKey};
 use minicbor::{Decode, Encode};
 use sha2::{Digest as _, Sha512};
 
-#[doc(hidden)]
-pub use crate::compat::sign::*;
 pub use table::KeyTable;
 
 /// The purpose of a signature, for domain separation. Each domain has its own line of text, which is prepended to the
@@ -96,7 +94,6 @@ pub trait Signer: Send + Sync + std::fmt::Debug {
 
     /// Computes the X25519 secret that this key shares with the key `public`, for decrypting courier files. Returns
     /// `None` if the key is in a device that only signs.
-    #[doc(hidden)]
     fn agree(&self, _public: &[u8; 32]) -> Option<[u8; 32]> {
         None
     }

@@ -79,7 +79,6 @@ pub fn submission_digest(bytes: &[u8]) -> Digest {
 /// The reason why a node refused a submission. A refused submission never enters the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("rejection")]
-#[non_exhaustive]
 pub enum Rejection {
     /// The submission's outer encoding is not canonical.
     #[error("the submission is not canonical: {0}")]

@@ -28,7 +28,6 @@ pub struct Trust {
 /// The reason why a genesis record is invalid or does not match the trusted genesis digest.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("trust")]
-#[non_exhaustive]
 pub enum TrustError {
     /// The record belongs to a different election.
     #[error("the genesis record's digest is {found}, but {pinned} was pinned: this is another election")]

@@ -64,7 +64,7 @@ macro_rules! growing_codes {
      $(#[$successor_doc:meta])* later $successor:ident { $($later:tt)* }) => {
         codes! { $(#[$doc])* $frozen { $($variant = $number, $slug, $text;)* } }
         codes! {
-            $(#[$successor_doc])* #[non_exhaustive] $successor { $($variant = $number, $slug, $text;)* $($later)* }
+            $(#[$successor_doc])* $successor { $($variant = $number, $slug, $text;)* $($later)* }
         }
 
         impl From<$frozen> for $successor {
@@ -380,7 +380,6 @@ impl Verdict {
 
     /// Returns the leaf of the record that a correction replaced. It need not be the record that the correction names,
     /// which may never have been sent.
-    #[doc(hidden)]
     #[must_use]
     pub fn replaced_leaf(&self) -> Option<u64> {
         self.flags().iter().find(|flag| flag.code == FlagCode::Correction.number()).map(|flag| flag.detail)

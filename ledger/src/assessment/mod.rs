@@ -5,7 +5,7 @@
 //! end. `docs/reference/assessment.md` is the specification.
 //!
 //! No verdict and no outcome depends on this module, and it reads only public entries. Tamga's own pages, commands and
-//! reports render it. It is not part of the API.
+//! reports render it.
 //!
 //! | file | contents |
 //! |---|---|
@@ -46,7 +46,6 @@ mod summary;
 mod unit;
 
 pub use report::*;
-#[doc(hidden)]
 pub use running::{CurrentResults, RunningResults};
 
 use crate::kinds::Constituency;

@@ -31,7 +31,6 @@ macro_rules! named {
 
 /// The assessment of a whole ledger.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Assessment {
     /// The revision of the method of assessment.
     pub revision: u32,
@@ -85,7 +84,6 @@ named! {
 
 /// Everything that the ledger says about one unit's ballots.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UnitAssessment {
     /// The unit.
     pub unit: UnitId,
@@ -138,7 +136,6 @@ impl UnitAssessment {
 
 /// A kind of flag that later entries have explained.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ExplainedFlag {
     /// The flag's number.
     pub code: u16,
@@ -194,7 +191,6 @@ named! {
 
 /// One statement about a unit's ballots.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Account {
     /// Where it comes from.
     pub source: Source,
@@ -230,7 +226,6 @@ pub struct Account {
 
 /// A comparison that could not be made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Omission {
     /// The account that was not compared.
     pub source: Source,
@@ -288,7 +283,6 @@ named! {
 
 /// One constituency's result, and what the other evidence says about it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ContestAssessment {
     /// The result to show, by the protocols in force. Unlike [`certain_results`](crate::tally::certain_results), it
     /// uses the current revision where that corrects the outcome of a version 5 ledger.
@@ -310,7 +304,6 @@ pub struct ContestAssessment {
 
 /// The lead of the last winner over the first loser who could take the place. Without winners, it compares the top two.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Lead {
     /// The ballot position of the one ahead.
     pub leader: u32,
@@ -325,7 +318,6 @@ pub struct Lead {
 /// The sums over the units at which one source differs. Each unit adds its most different account from that source.
 /// Earlier protocols of every basis are summed under [`Source::Protocol`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SummedDifference {
     /// The source.
     pub source: Source,
@@ -343,7 +335,6 @@ pub struct SummedDifference {
 
 /// Why a result is disputed or refuted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Dispute {
     /// The positions of the named candidates, or of the lists, whose seats could change, in ascending order.
     pub challenged: Vec<u32>,
@@ -359,7 +350,6 @@ pub struct Dispute {
 
 /// One unit's part in a dispute.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct DisputedUnit {
     /// The unit, or `None` for the remote total and for [`Reason::BallotsUnfiled`].
     pub unit: Option<UnitId>,
@@ -378,7 +368,6 @@ pub struct DisputedUnit {
 
 /// The result with the audit boards' counts in place of the protocols.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PaperResult {
     /// The counts.
     pub counts: Vec<u64>,

@@ -2,7 +2,6 @@
 //!
 //! Every assessment goes through this module. A single one starts with nothing kept, so there is no second method that
 //! could drift from the first.
-#![doc(hidden)]
 
 use super::contest::Assessor;
 use super::evidence::{Evidence, GroupEvidence};

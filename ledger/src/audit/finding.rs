@@ -117,7 +117,6 @@ impl Check {
 
     /// Returns the check that a checkpoint fails with this error. Only a whole signature that is false proves anything:
     /// a file that has lost signatures looks the same as a checkpoint that never had them.
-    #[doc(hidden)]
     #[must_use]
     pub const fn from_checkpoint_error(error: &CheckpointVerifyError) -> Self {
         match error {

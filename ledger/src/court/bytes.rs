@@ -77,7 +77,6 @@ pub struct CourtBundle {
 /// An error from decoding a court bundle.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("court_file")]
-#[non_exhaustive]
 pub enum CourtFileError {
     /// The encoding is not canonical.
     #[error("not a court bundle: {0}")]

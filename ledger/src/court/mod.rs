@@ -21,7 +21,5 @@
 mod bytes;
 mod verify;
 
-#[doc(hidden)]
-pub use crate::compat::court::*;
 pub use bytes::{COURT_BYTES_MAX, CourtBundle, CourtFileError, CourtItem, LINKS_MAX, Link, Subject, TEXT_BYTES_MAX};
 pub use verify::{CourtError, VerifiedCourt, VerifiedItem, concerns};

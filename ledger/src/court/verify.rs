@@ -53,7 +53,6 @@ pub struct VerifiedItem {
 /// The reason why a bundle failed verification.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("court")]
-#[non_exhaustive]
 pub enum CourtError {
     /// The genesis record is invalid or is not the pinned one.
     #[error("genesis: {0}")]

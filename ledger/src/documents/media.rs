@@ -26,7 +26,6 @@ const ORIENTATION_TAG: u16 = 0x0112;
 
 /// The type of a file. Its number appears in page lists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum MediaType {
     /// A JPEG image.
     Jpeg = 1,

@@ -1,5 +1,4 @@
 //! Documents: the files that records name by digest, such as scans of protocols, acts and complaints (FORMAT.md §21).
-//! Only Tamga's own crates use this module; it is not part of the API.
 //!
 //! A record names one file, the document's *root*. That is a single page, a list of pages, or an encrypted document.
 //! Files never enter the ledger, and no verdict depends on them.
@@ -51,7 +50,6 @@ pub fn digest_file(bytes: &[u8]) -> Digest {
 /// The reason why bytes cannot be used as a document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("document_file")]
-#[non_exhaustive]
 pub enum DocumentError {
     /// The file is of a type that nodes do not keep.
     #[error("the file is not a JPEG or PNG image, a PDF file or plain text")]

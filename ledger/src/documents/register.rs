@@ -273,7 +273,6 @@ impl State {
     }
 
     /// Returns whether `scan` is already named as a scan of this protocol.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_scan(&self, unit: UnitId, protocol: RecordId, scan: &Digest) -> bool {
         let named = self.select_documents(DocumentFilter::Station(unit.station));
@@ -333,21 +332,18 @@ impl State {
     }
 
     /// Returns whether a key belongs to one station or unit. Such a key may file far fewer documents than others.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_station_key(&self, key: &KeyId) -> bool {
         self.key(key).is_some_and(|key| key.scope.station().is_some())
     }
 
     /// Returns all named documents, in leaf order.
-    #[doc(hidden)]
     #[must_use]
     pub fn documents(&self) -> &[NamedDocument] {
         self.document_register.as_ref().map_or(&[], |register| &register.named)
     }
 
     /// Returns the named documents that match a filter, in leaf order.
-    #[doc(hidden)]
     #[must_use]
     pub fn select_documents(&self, filter: DocumentFilter) -> Vec<&NamedDocument> {
         let Some(DocumentRegister { named, by_station, .. }) = &self.document_register else { return Vec::new() };
@@ -362,14 +358,12 @@ impl State {
     }
 
     /// Returns the document that a record names, once that record has been accepted.
-    #[doc(hidden)]
     #[must_use]
     pub fn document_named_by(&self, record: &RecordId) -> Option<&NamedDocument> {
         self.select_documents(DocumentFilter::Leaf(self.leaf_of(record)?)).pop().filter(|named| named.record == *record)
     }
 
     /// Iterates over the records that name the document with this root, in leaf order.
-    #[doc(hidden)]
     pub fn documents_with_root(&self, root: Digest) -> impl Iterator<Item = &NamedDocument> {
         self.document_register.iter().flat_map(move |register| {
             register.by_digest.range((root, 0)..=(root, usize::MAX)).filter_map(|(_, at)| register.named.get(*at))
@@ -377,14 +371,12 @@ impl State {
     }
 
     /// Returns the leaf of the statement that completed the quorum for taking this file down, if there is one.
-    #[doc(hidden)]
     #[must_use]
     pub fn takedown(&self, digest: &Digest) -> Option<u64> {
         self.document_register.as_ref()?.taken_down.get(digest).copied()
     }
 
     /// Returns the leaf of the record that took a document down, by a quorum or as its organisation's own photograph.
-    #[doc(hidden)]
     #[must_use]
     pub fn document_takedown(&self, named: &NamedDocument) -> Option<u64> {
         let withdrawn = || self.document_register.as_ref()?.withdrawn.as_ref()?.get(&named.digest).copied();
@@ -393,7 +385,6 @@ impl State {
 
     /// Returns whether the organisation of `key` was the first to name `root`, did so with a copy, and can therefore
     /// take it down without a quorum.
-    #[doc(hidden)]
     #[must_use]
     pub fn may_take_down_alone(&self, key: &KeyId, root: &Digest) -> bool {
         let first = self.documents_with_root(*root).next().filter(|named| named.kind == RecordKind::Countersign);
@@ -403,19 +394,16 @@ impl State {
 
     /// Iterates over the roots of the photographs that their own organisations have taken down. Another document may
     /// still need such a file.
-    #[doc(hidden)]
     pub fn withdrawn_photographs(&self) -> impl Iterator<Item = Digest> {
         self.document_register.iter().flat_map(|register| &register.withdrawn).flat_map(BTreeMap::keys).copied()
     }
 
     /// Iterates over the digests of the files that a quorum has taken down.
-    #[doc(hidden)]
     pub fn takedowns(&self) -> impl Iterator<Item = Digest> {
         self.document_register.iter().flat_map(|register| register.taken_down.keys().copied())
     }
 
     /// Returns the restrictions that apply to a document now.
-    #[doc(hidden)]
     #[must_use]
     pub fn document_secrecy(&self, named: &NamedDocument) -> Secrecy {
         match (named.subject, named.scope) {
@@ -464,7 +452,6 @@ impl State {
     ///
     /// # Errors
     /// Returns the reason why the page is withheld, which may be a takedown.
-    #[doc(hidden)]
     pub fn check_page(&self, named: &NamedDocument, page: &Page) -> Result<(), Withheld> {
         if self.document_takedown(named).or_else(|| self.takedown(&page.digest)).is_some() {
             return Err(Withheld::TakenDown);
@@ -473,7 +460,6 @@ impl State {
     }
 
     /// Returns whether any page of a document could be public now, whatever its pages turn out to be.
-    #[doc(hidden)]
     #[must_use]
     pub fn may_be_public(&self, named: &NamedDocument) -> bool {
         self.check_page(named, &Page { is_own_sheet: true, ..Page::single(named.digest, MediaType::Jpeg, 0) }).is_ok()
@@ -481,7 +467,6 @@ impl State {
 
     /// Returns the status of a document and of its `pages`, which are empty if its root is not at hand. `has` says
     /// whether a page's file is.
-    #[doc(hidden)]
     pub fn list_document(&self, named: &NamedDocument, pages: &[Page], has: impl Fn(&Page) -> bool) -> ListedDocument {
         let status = |page: &Page, is_here: bool| match self.check_page(named, page) {
             Err(reason) => FileStatus::Withheld(reason),
@@ -502,7 +487,6 @@ impl State {
     /// Returns the keys to which a case's documents are encrypted: the filer's, the commission's record key, the
     /// territorial commission's, and the other keys with which the commission and the filer's organisation sign cases.
     /// If there are more than [`PARTIES_MAX`](super::PARTIES_MAX), the oldest of those other keys are left out.
-    #[doc(hidden)]
     #[must_use]
     pub fn case_parties(&self, scope: Scope, filer: &KeyId) -> Vec<PublicKey> {
         let commission = self.election.as_ref().and_then(|election| election.organisations.first());

@@ -9,7 +9,6 @@ use crate::record::Record;
 
 /// The restrictions on one record's document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Secrecy {
     /// An act or a decision. Its author encrypts it if it contains personal data.
     Public,
@@ -35,7 +34,6 @@ pub struct UnitSecrecy {
 /// The reason why a page may not be sent or served.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("withheld")]
-#[non_exhaustive]
 pub enum Withheld {
     /// The embargo has not ended.
     #[error("the image is withheld until the embargo ends")]

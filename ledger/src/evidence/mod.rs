@@ -48,8 +48,6 @@ pub use self::notes::signers_of;
 pub use self::verified::{
     Consequence, EvidenceKind, ReplacedKey, Statement, StatementContent, VerifiedEvidence, VerifiedSigner,
 };
-#[doc(hidden)]
-pub use crate::compat::evidence::*;
 
 use self::holder::KeyHolders;
 
@@ -163,7 +161,6 @@ pub fn genesis_of_entry(entry: &[u8]) -> Option<Vec<u8>> {
 /// The reason why an evidence file proves nothing or cannot be verified.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("evidence")]
-#[non_exhaustive]
 pub enum EvidenceError {
     /// The encoding is not canonical.
     #[error("not an evidence file: {0}")]

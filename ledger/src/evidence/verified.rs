@@ -138,18 +138,6 @@ pub struct VerifiedEvidence {
 }
 
 impl VerifiedEvidence {
-    /// Changes the wording of each reason why a submission failed authentication. Its code stays the same.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn reword_rejections(mut self, reword: impl Fn(&str) -> String) -> Self {
-        for statement in &mut self.statements {
-            if let StatementContent::Item { why, .. } = &mut statement.what {
-                *why = reword(why);
-            }
-        }
-        self
-    }
-
     pub(super) const fn new(
         kind: EvidenceKind,
         statements: Vec<Statement>,

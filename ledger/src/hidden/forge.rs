@@ -29,7 +29,6 @@ pub fn prove_with_bad_share(
 ///
 /// # Errors
 /// [`HiddenError::Malformed`] unless the cells fill exactly one record.
-#[doc(hidden)]
 pub fn prove_unchecked(
     holders: &HolderSet,
     unit: UnitId,

@@ -25,7 +25,6 @@
 mod cells;
 mod complaint;
 mod encryption;
-#[doc(hidden)]
 pub mod forge;
 mod group;
 mod holders;
@@ -41,14 +40,12 @@ pub use encryption::{CIPHERTEXTS_BYTES_MAX, digest_ciphertext};
 pub use holders::{HOLDERS_MAX, HolderSet, THRESHOLD_MAX};
 pub use keys::{EncryptionKey, HolderSecret, KeyProof};
 pub use prover::{CellOpening, ProvenRecord, prove};
-#[doc(hidden)]
 pub use range::NO_RANGE_PROOFS;
 pub use shares::{Share, ShareCommitments, SummedShare, interpolate};
 
 /// The reason why a proof, share or complaint is invalid or cannot be created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("hidden")]
-#[non_exhaustive]
 pub enum HiddenError {
     /// The named field has a wrong length, exceeds a limit or is not canonically encoded.
     #[error("the field {0} is malformed or exceeds a limit")]

@@ -49,7 +49,6 @@ impl fmt::Debug for CellOpening {
 
 /// The contents of one cell proof record: its public body and its confidential body.
 #[derive(Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ProvenRecord {
     /// The record's public body: the hidden cells and their proofs.
     pub proof: ProvenCells,

@@ -41,7 +41,6 @@ use crate::commitment::h;
 
 /// The switch with which the election simulator leaves out range proofs, which would take most of its time. It only
 /// exists in a build with the feature `planted-bugs`.
-#[doc(hidden)]
 pub const NO_RANGE_PROOFS: &str = "no-range-proofs";
 
 /// The bit lengths that range proofs use for counts, in the order in which the proofs appear in a record.

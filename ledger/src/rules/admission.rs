@@ -16,7 +16,6 @@ use std::collections::BTreeSet;
 
 impl State {
     /// Returns why a node keeps this record out of the ledger although the rules would accept it now.
-    #[doc(hidden)]
     #[must_use]
     pub fn admission_refusal(&self, time_ms: u64, authentic: &Authentic) -> Option<Refusal> {
         self.exact_admission_refusal(time_ms, authentic).map(RefusalKind::general)
@@ -59,14 +58,12 @@ impl State {
     }
 
     /// Like [`admission_refusal`](Self::admission_refusal), for a record that is not signed yet.
-    #[doc(hidden)]
     #[must_use]
     pub fn draft_admission_refusal(&self, time_ms: u64, record: &[u8]) -> Option<Refusal> {
         self.admission_refusal(time_ms, &parse_unsigned(record, &self.election_id(), self).ok()?)
     }
 
     /// Returns the acts that take effect after `time_ms`, except those that an act in force has set aside.
-    #[doc(hidden)]
     #[must_use]
     pub fn pending_acts(&self, time_ms: u64) -> Vec<&RecordedAct> {
         let in_force = super::acts::in_force(&self.acts, time_ms);

@@ -25,7 +25,6 @@ impl State {
     ///
     /// Until a room has a usable protocol, its ballots are estimated from its voters. Since rules version 6, its counts
     /// wait for that protocol if a box had voters, because a ballot that was taken away makes the estimate too high.
-    #[doc(hidden)]
     #[must_use]
     pub fn reveals_small_box(&self, unit: UnitId, ballots: u64) -> bool {
         let units = self.units_of(Scope::Station(unit.station));

@@ -24,7 +24,6 @@ const REVISION_MIN: u32 = 2;
 /// How the outcome that a record states was computed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct OutcomeClaim {
     /// The revision of the method.
     #[n(0)]
@@ -40,7 +39,6 @@ pub struct OutcomeClaim {
 /// A body that states an outcome, with its claim. It has the same kind as `B`, and a body version of its own.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct ClaimedBody<B> {
     /// The seal, act or plan.
     #[n(0)]
@@ -91,7 +89,6 @@ impl OutcomeClaim {
     }
 
     /// Returns `record` with this claim in place of any other, or `None` if its body cannot have a claim.
-    #[doc(hidden)]
     #[must_use]
     pub fn attach_to(self, record: &Record) -> Option<Record> {
         fn encode<B: Body>(body: &B) -> (u16, Vec<u8>) {
@@ -109,7 +106,6 @@ impl OutcomeClaim {
 
 impl ActEffect {
     /// Returns whether the act says who holds a seat.
-    #[doc(hidden)]
     #[must_use]
     pub const fn states_outcome(&self) -> bool {
         matches!(self, Self::Elect { .. } | Self::Succeed { .. })
@@ -159,7 +155,6 @@ impl State {
     ///
     /// Declarations are left out, so that many can be signed at once. They only affect an outcome by deciding which
     /// withdrawals came too late.
-    #[doc(hidden)]
     #[must_use]
     pub fn outcome_inputs(&self, time_ms: u64) -> Digest {
         let declared = self.legal_at(time_ms).declared;

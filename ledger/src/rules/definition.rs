@@ -20,9 +20,7 @@ pub use choices::{
     Deadlines, EmbargoRule, LegalChoices, OneSexRule, Round, SOURCE_BYTES_MAX, SecondRoundRule, StruckVotes, TieRule,
     VisitorCounts, Visitors, WinningRule,
 };
-#[doc(hidden)]
 pub use counting::CountingRule;
-#[doc(hidden)]
 pub use extra_parts::{
     BALLOT_NUMBERS_PART_KIND, COUNTING_RULES_PART_KIND, PARALLEL_PART_KIND, PRESENTATION_PART_KIND,
     PROTOCOLS_ONLY_PART_KIND, STATION_LABELS_PART_KIND,
@@ -31,12 +29,9 @@ pub use extra_parts::{
     CARRIED_KEYS_PART_KIND, CHOICES_PART_KIND, ExtraParts, NO_SCANNER_PART_KIND, STATION_LIMITS_PART_KIND,
     TERRITORIES_PART_KIND,
 };
-#[doc(hidden)]
 pub use labels::{BallotNumbers, LABEL_BYTES_MAX, LinkedLedger, Presentation, StationLabel};
 pub use limits::{SEATS_MAX, StationLimits};
-#[doc(hidden)]
 pub use parallel::ParallelCount;
-#[doc(hidden)]
 pub use protocols_only::ProtocolsOnly;
 pub use territories::{TERRITORIES_MAX, Territory};
 

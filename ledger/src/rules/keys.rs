@@ -288,13 +288,11 @@ impl SequenceWindow {
 
 impl State {
     /// Iterates over the keys of a station and of its units, including revoked keys.
-    #[doc(hidden)]
     pub fn station_keys(&self, station: u32) -> impl Iterator<Item = &KeyEntry> {
         self.keys.of_station(station).map(|(_, entry)| entry)
     }
 
     /// Returns whether the ledger would reject any further record with this author and sequence number.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_number_spent(&self, author: &KeyId, sequence: u64) -> bool {
         self.keys.get(author).is_some_and(|key| key.sequences.usage(sequence) != SequenceUse::Free)

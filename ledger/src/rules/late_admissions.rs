@@ -86,7 +86,6 @@ pub(crate) struct LateRegister {
 
 impl State {
     /// Returns a unit's late admissions. All lists are empty if it has none.
-    #[doc(hidden)]
     #[must_use]
     pub fn late_admissions(&self, unit: UnitId) -> LateAdmissions<'_> {
         let Some(late) = self.late_register(unit) else { return LateAdmissions::default() };
@@ -97,7 +96,6 @@ impl State {
     }
 
     /// Returns whether identifications and phase reports with this scope are now judged as late.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_open_to_late_admissions(&self, scope: Scope) -> bool {
         self.seals.contains_key(&Stage::Voting)
@@ -114,7 +112,6 @@ impl State {
 
     /// Returns whether a late admission can still arrive that this state could not judge, because it was built without
     /// some confidential bodies.
-    #[doc(hidden)]
     #[must_use]
     pub fn lacks_tags_for_late_admissions(&self) -> bool {
         self.admitted_unseen > 0
@@ -122,7 +119,6 @@ impl State {
     }
 
     /// Returns the unit that made the admission at `leaf`. Late admissions are only searched for at `station`.
-    #[doc(hidden)]
     #[must_use]
     pub fn find_admitting_unit(&self, station: u32, leaf: u64) -> Option<UnitId> {
         if let Some(unit) = self.admitted_at(u32::try_from(leaf).ok()?) {

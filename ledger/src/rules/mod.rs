@@ -48,7 +48,6 @@ pub(crate) mod identification;
 pub(crate) mod keys;
 pub(crate) mod late_admissions;
 pub(crate) mod paper_audit;
-#[doc(hidden)]
 pub mod parallel;
 pub(crate) mod phases;
 pub(crate) mod policies;

@@ -21,7 +21,6 @@ use tamga_proof::governance::Governance;
 /// A human-readable reason for rejecting a new trust policy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("epoch_objection")]
-#[non_exhaustive]
 pub enum EpochObjection {
     /// Trust policies are numbered consecutively (by epoch), and this one's number is out of sequence.
     #[error("the next policy epoch is number {due}, not {number}")]

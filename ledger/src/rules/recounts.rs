@@ -21,7 +21,6 @@ use std::collections::BTreeMap;
 /// The protocol of a recount, with the act that ordered it. It is encoded as a Protocol record with body version 2.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct OrderedRecount {
     /// The protocol, which is a recount or a transcription.
     #[n(0)]
@@ -51,7 +50,6 @@ impl OrderedRecount {
     }
 
     /// Returns `record` with `order` named in its body. Only a recount or a transcription is changed.
-    #[doc(hidden)]
     #[must_use]
     pub fn attach(order: RecordId, record: Record) -> Record {
         match Content::from_record(&record) {
@@ -103,14 +101,12 @@ impl State {
     }
 
     /// Returns the latest order to recount `unit` that is in force at `time_ms`.
-    #[doc(hidden)]
     #[must_use]
     pub fn recount_order(&self, unit: UnitId, time_ms: u64) -> Option<&RecordedAct> {
         self.recount_orders(unit, time_ms).next_back()
     }
 
     /// Returns `record` with its order named, if it is an ordered recount and this ledger requires that.
-    #[doc(hidden)]
     #[must_use]
     pub fn name_recount_order(&self, record: Record, time_ms: u64) -> Record {
         let Scope::Unit(unit) = record.scope else { return record };
@@ -124,7 +120,6 @@ impl State {
     }
 
     /// Returns the unit's recounts that are newer than its protocol in force, because their orders were set aside.
-    #[doc(hidden)]
     #[must_use]
     pub fn set_aside_recounts(&self, unit: UnitId) -> Vec<&ProtocolInForce> {
         let in_force = self.hand_protocol(unit).map(|protocol| protocol.leaf);
@@ -190,7 +185,6 @@ impl State {
 
 impl RecordedAct {
     /// Returns whether this act orders a recount of `unit`.
-    #[doc(hidden)]
     #[must_use]
     pub fn orders_recount(&self, unit: UnitId) -> bool {
         self.act.effect == ActEffect::Recount && [Scope::Station(unit.station), Scope::Unit(unit)].contains(&self.scope)

@@ -26,7 +26,6 @@ impl State {
     }
 
     /// Returns whether a unit's scanner counts must stay hidden for now. `scanned` is the number of ballots in them.
-    #[doc(hidden)]
     #[must_use]
     pub fn withholds_scanner_counts(&self, id: UnitId, scanned: u64) -> bool {
         self.lacks_few_ballots(id, scanned) || self.reveals_small_box(id, scanned)

@@ -251,7 +251,6 @@ impl State {
     /// Returns the time at which acts are evaluated when the ledger's time is `time_ms`. It stops at the Archive seal,
     /// because statements keep moving the ledger's time when nobody can cancel an act any more. No record that is
     /// accepted after that seal depends on an act.
-    #[doc(hidden)]
     #[must_use]
     pub fn legal_time_ms(&self, time_ms: u64) -> u64 {
         let archived_ms = self.sealed.as_ref().and_then(|sealed| sealed.archived_ms);

@@ -19,7 +19,6 @@ pub const STATEMENT_TEXT_BYTES_MAX: usize = 256;
 pub const TOPICS_MAX: u8 = 8;
 
 /// The topic with which an organisation vouches for the record whose id is the subject. Only the assessment reads it.
-#[doc(hidden)]
 pub const ENDORSEMENT_TOPIC: u8 = 5;
 
 /// A general-purpose record that changes no result. Scope: the part of the election that it concerns; signed by any

@@ -15,7 +15,6 @@ use minicbor::{Decode, Encode};
 /// delegated key can take down.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct Takedown {
     /// The digest of the document's root, or of one page.
     #[n(0)]

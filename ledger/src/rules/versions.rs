@@ -20,7 +20,6 @@ macro_rules! guards {
     ($($(#[$doc:meta])* $guard:ident = $name:literal, since $version:literal;)+) => {
         /// A rule, or a measure outside the verdicts, that protects an invariant of docs/design/rules.md.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-        #[non_exhaustive]
         pub enum Guard {
             $($(#[$doc])* $guard,)+
         }
@@ -158,14 +157,12 @@ impl State {
     }
 
     /// Returns whether `guard` applies to this ledger.
-    #[doc(hidden)]
     #[must_use]
     pub fn enforces(&self, guard: Guard) -> bool {
         self.rules() >= guard.since() && !planted::is(guard.name())
     }
 
     /// Returns whether a unit that the commission closed can report admissions after the Voting seal.
-    #[doc(hidden)]
     #[must_use]
     pub fn takes_late_admissions(&self) -> bool {
         self.election.as_deref().is_some_and(takes_late_admissions)

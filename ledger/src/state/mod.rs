@@ -44,8 +44,6 @@ mod units;
 mod voters;
 
 pub use crate::balance::Collision;
-#[doc(hidden)]
-pub use crate::compat::state::*;
 pub use crate::rules::acts::{Legal, RecordedAct, in_force};
 pub use crate::rules::ballots::{CellSum, RemoteOpening};
 pub use crate::rules::capacity::{BlockReason, Reconciliation};
@@ -56,13 +54,11 @@ pub use crate::rules::keys::{DelegatedRights, KeyEntry};
 pub use crate::rules::paper_audit::{PaperAudit, RecordedAuditCount, RecordedSeed};
 pub use crate::rules::phases::ClosedByCommission;
 pub use crate::rules::protocols::ProtocolInForce;
-#[doc(hidden)]
 pub use crate::rules::publication::remote_totals::RemoteTotalInForce;
 pub use crate::rules::rolls::{OnTwoRolls, StationRoll};
 pub use crate::rules::statements::{RecordedRelease, RecordedStatement};
 pub use crate::rules::summary::{TableInForce, TerritorialTableInForce};
 pub use crate::tally::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
-#[doc(hidden)]
 pub use change_log::Changes;
 pub(crate) use change_log::{ChangeMark, Reach};
 pub(crate) use claim_log::{Document, DocumentKind, ReportedSizes, UnitClaims};
@@ -506,7 +502,6 @@ impl State {
     ///
     /// To save memory, in-memory rolls are sorted one sixteenth at a time. Sorting a whole country's voters at once
     /// would take 40 MB at the Voting seal, when memory use is already at its peak.
-    #[doc(hidden)]
     pub fn sorted_admissions(&self) -> impl Iterator<Item = (RollLeaf, u64)> {
         let rolls = || self.rolls.values().map(|roll| &roll.voters);
         let of_part = move |part| rolls().flat_map(move |voters| voters.marked_in_part(part)).sorted_unstable();

@@ -10,11 +10,9 @@ use crate::record::UnitId;
 
 impl Definition {
     /// The start of a spare station's code, which a number follows.
-    #[doc(hidden)]
     pub const SPARE_PREFIX: &str = "spare-";
 
     /// Returns whether a station is a spare.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_spare(&self, station: u32) -> bool {
         self.station_label(station).is_some_and(|label| {
@@ -26,7 +24,6 @@ impl Definition {
 
 impl State {
     /// Returns whether a station is a spare for which no ballots have been published.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_unused_spare(&self, station: u32) -> bool {
         let find_protocol = |basis| self.unit(UnitId { station, unit: 1 })?.protocol(basis);

@@ -50,8 +50,6 @@ mod journal;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
-pub use crate::compat::state_cache::*;
 pub use head::HEAD_BYTES_MAX;
 
 use crate::disk_index::{Catalogue, StateFolder, journal_name};
@@ -274,7 +272,6 @@ fn check(state: &State, stamp: &Stamp) -> Result<(), SavedError> {
 /// The reason why a saved state is discarded. No data is lost: a full replay of the entries rebuilds the same state.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("state_cache")]
-#[non_exhaustive]
 pub enum SavedError {
     /// The head file is malformed or damaged.
     #[error("the head of the saved state is {0}")]

@@ -141,8 +141,6 @@ use self::tiles::Edges;
 use self::tiles::TileFiles;
 use self::writer::{StoreWriter, check_batch, size_after};
 
-#[doc(hidden)]
-pub use crate::compat::store::*;
 pub use bodies::Bodies;
 pub use classes::stored_body;
 pub use error::StoreError;

@@ -25,7 +25,6 @@ pub struct Difference {
 
 impl Difference {
     /// Returns the number of ballots that the two counts treat differently. See [`ballots_counted_differently`].
-    #[doc(hidden)]
     #[must_use]
     pub fn ballots(&self) -> u64 {
         ballots_counted_differently(&self.machine, &self.hand)
@@ -34,7 +33,6 @@ impl Difference {
 
 /// Returns the smallest number of ballots that explains the difference between two counts. A ballot that moved from one
 /// candidate to another counts once, although it changes two figures.
-#[doc(hidden)]
 #[must_use]
 pub fn ballots_counted_differently(machine: &[u64], hand: &[u64]) -> u64 {
     let surplus = |more: &[u64], fewer: &[u64]| {
@@ -46,7 +44,6 @@ pub fn ballots_counted_differently(machine: &[u64], hand: &[u64]) -> u64 {
 impl UnitState {
     /// Returns the scanner's published counts for the unit's own constituency, whichever record carried them. The
     /// opening takes priority over a machine protocol, because it is checked against the scanner's commitments.
-    #[doc(hidden)]
     #[must_use]
     pub fn machine_counts(&self) -> Option<&[u64]> {
         let stated = || self.protocol(Basis::Machine).map(|protocol| &protocol.counts[..]);
@@ -57,7 +54,6 @@ impl UnitState {
 impl State {
     /// Returns whether a unit has filed its machine count, as a protocol or as an opening. If it has no counts that may
     /// be shown, its batches and its hand protocol are all that it has to file.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_machine_count(&self, id: UnitId) -> bool {
         let Some(unit) = self.unit(id) else { return false };

@@ -74,7 +74,6 @@ pub enum SampleStatus {
 
 /// A public sample, and what its copies say.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SampleEstimate {
     /// The leaf index of the statement that revealed the seed.
     pub leaf: u64,
@@ -91,7 +90,6 @@ pub struct SampleEstimate {
 
 /// The estimated shares in one constituency. They leave out ballots that were cast for it at other stations.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ConstituencyEstimate {
     /// The constituency's number.
     pub constituency: u32,
@@ -105,7 +103,6 @@ pub struct ConstituencyEstimate {
 
 /// One estimated share.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ShareEstimate {
     /// The share, in hundredths of a per cent.
     pub hundredths: u32,

@@ -8,7 +8,6 @@ use crate::state::{Legal, PaperAudit, ProtocolInForce, RecordedAuditCount, State
 
 impl CertainResult {
     /// Returns whether ballots have decided this result, by a rule that paper audits support.
-    #[doc(hidden)]
     #[must_use]
     pub const fn can_be_audited(&self) -> bool {
         self.is_decided() && !matches!(self.outcome, Outcome::Annulled | Outcome::NoVote) && self.calculation.is_none()
@@ -26,7 +25,6 @@ impl State {
     /// Like [`paper_audit_of`](Self::paper_audit_of), for a caller that has the acts in force. If the outcome has
     /// several plans, it prefers one in which the same candidates were in the running. But a plan that has found a
     /// discrepancy keeps applying, so that striking a minor candidate cannot buy another roll.
-    #[doc(hidden)]
     #[must_use]
     pub fn paper_audit_under(&self, result: &CertainResult, legal: &Legal) -> Option<&PaperAudit> {
         let is_current = |contest: &FrozenContest| contest.has_same_runners(&contest.under(legal));
@@ -40,7 +38,6 @@ impl State {
     }
 
     /// Returns the unit's hand protocol, if it is an unblocked recount that an act ordered, filed after entry `leaf`.
-    #[doc(hidden)]
     #[must_use]
     pub fn ordered_recount_after(&self, unit: UnitId, leaf: u64) -> Option<&ProtocolInForce> {
         self.hand_protocol(unit).filter(|protocol| protocol.rank > 1 && !protocol.blocked && protocol.leaf > leaf)
@@ -97,7 +94,6 @@ impl RecordedAuditCount {
 
 impl PaperAudit {
     /// Returns the size of a station's roll when the plan was accepted. Returns 0 if the plan has no method.
-    #[doc(hidden)]
     #[must_use]
     pub fn roll_of(&self, station: u32) -> u64 {
         self.frozen.roll_of(station)

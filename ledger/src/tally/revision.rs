@@ -85,7 +85,6 @@ pub fn outcome_digest(state: &State, time_ms: u64, revision: Revision) -> Digest
 
 impl CertainResult {
     /// Returns the positions of the certain winners and of those who advance, both ascending, and each list's seats.
-    #[doc(hidden)]
     #[must_use]
     pub fn list_named(&self) -> (Vec<u32>, Vec<u32>, Vec<u32>) {
         let sort = |named: &[ElectedCandidate]| named.iter().map(|one| one.position).sorted_unstable().collect();

@@ -36,7 +36,6 @@ impl State {
     }
 
     /// Returns the constituencies whose result in `results` is the very one that was sealed.
-    #[doc(hidden)]
     #[must_use]
     pub fn find_sealed<'a>(&self, results: impl Iterator<Item = &'a CertainResult>) -> BTreeSet<u32> {
         let Some(sealed) = &self.sealed else { return BTreeSet::new() };
@@ -92,7 +91,6 @@ impl State {
 
     /// Returns whether `result` gives the lists other seats than they had at the declaration in entry `leaf`. That is
     /// never so for a declaration that has only been proposed.
-    #[doc(hidden)]
     #[must_use]
     pub fn have_seats_changed(&self, leaf: u64, result: &CertainResult) -> bool {
         self.declared_seats(leaf).is_some_and(|seats| *seats != result.list_named().2)

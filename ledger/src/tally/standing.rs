@@ -86,7 +86,6 @@ impl LegalStatus {
 
 impl Legal {
     /// Returns the candidates who were disqualified, or who withdrew before the winners were declared.
-    #[doc(hidden)]
     #[must_use]
     pub fn without_seat(&self, constituency: u32) -> Vec<u32> {
         let declared_leaf = self.declared.get(&constituency).map_or(u64::MAX, |(leaf, _)| *leaf);

@@ -1,4 +1,4 @@
-//! Checks the outcomes that records state (since rules version 6). This module is not part of the API.
+//! Checks the outcomes that records state (since rules version 6).
 //!
 //! Signers, nodes and auditors all use this one check. Its result is kept in the state, because it needs the protocols
 //! as they were just before the record. No verdict depends on it.
@@ -47,7 +47,6 @@ pub enum StatementStatus {
 /// An accepted record that states an outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct CheckedStatement {
     /// The record's leaf index.
     #[n(0)]
@@ -73,7 +72,6 @@ pub(crate) struct PendingStatement {
 impl State {
     /// Adds a claim to a record that needs one on this ledger. Any other record is returned unchanged. This does not
     /// check the outcome: see [`outcome_refusal`](Self::outcome_refusal).
-    #[doc(hidden)]
     #[must_use]
     pub fn with_claim(&self, time_ms: u64, record: Record) -> Record {
         let content = self.has_rules_6().then(|| Content::from_record(&record)).flatten();
@@ -90,7 +88,6 @@ impl State {
     }
 
     /// Returns why nobody should sign or admit a record with a claim. Its signers and sequence number are not checked.
-    #[doc(hidden)]
     #[must_use]
     pub fn outcome_refusal(&self, time_ms: u64, record: &Record) -> Option<RefusalKind> {
         OutcomeClaim::from_record(record)?;
@@ -117,7 +114,6 @@ impl State {
     }
 
     /// Returns what an auditor would find if the record were accepted at `time_ms`, or `None` if it states no outcome.
-    #[doc(hidden)]
     #[must_use]
     pub fn statement_status(&self, time_ms: u64, record: &Record) -> Option<StatementStatus> {
         let pending = self.check_statement(self.sequenced_ms(time_ms), &Content::from_record(record)?, record)?;
@@ -125,7 +121,6 @@ impl State {
     }
 
     /// Returns the stated outcomes in leaf order, except the acts that are cancelled or suspended.
-    #[doc(hidden)]
     #[must_use]
     pub fn stated_outcomes(&self) -> Vec<CheckedStatement> {
         let Some(outcomes) = &self.outcomes else { return Vec::new() };

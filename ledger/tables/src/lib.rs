@@ -7,7 +7,6 @@
 //! detected. The `read` module has an example.
 
 #[cfg(feature = "read")]
-mod compat;
 #[cfg(feature = "read")]
 pub mod read;
 #[cfg(feature = "write")]

@@ -1,10 +1,9 @@
-//! The version that Tamga's programs report, such as `0.3.0+b40eb4a`. This crate is not part of the API.
+//! The version that Tamga's programs report, such as `0.3.0+b40eb4a`.
 //!
 //! This is a macro so that a new commit only recompiles the programs. A build script would also recompile their
 //! libraries and everything that depends on those. The `git-version` crate watches git's index too, which changes far
 //! more often than the commit.
 
-#![doc(hidden)]
 
 use std::fs;
 use std::path::{Path, PathBuf};

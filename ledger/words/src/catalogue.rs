@@ -1,6 +1,6 @@
 //! The tables that `build.rs` generates from the PO files, and the choice of a plural form.
 
-use crate::{Language, frozen};
+use crate::Language;
 use std::fmt::Display;
 
 include!("../slots.rs");
@@ -10,8 +10,6 @@ pub(crate) struct Entry {
     pub(crate) context: &'static str,
     /// The message's English text, as written in the source code.
     pub(crate) english: &'static str,
-    /// The original English text, if the source code has been reworded since (`frozen.po`).
-    pub(crate) frozen: Option<&'static str>,
     /// The placeholder whose value selects the plural form, or empty if there is none.
     count: &'static str,
     /// The plural forms for each language, in the order of [`Language::ALL`]. The list is empty for a language without
@@ -46,12 +44,6 @@ impl Entry {
         Some(&ENTRIES[CODES[found].1])
     }
 
-    /// Finds a message that has no context by its current text, or by the original one that programs send and store.
-    pub(crate) fn find_by_any_wording(english: &str) -> Option<&'static Self> {
-        let is_original = |entry: &&Self| entry.context.is_empty() && entry.frozen == Some(english);
-        Self::find("", english).or_else(|| ENTRIES.iter().find(is_original))
-    }
-
     /// Returns the translation (its last plural form, if it has several), or `None` if it is missing.
     pub(crate) const fn text(&self, language: Language) -> Option<&'static str> {
         match (self.forms[language as usize].last(), language) {
@@ -64,9 +56,6 @@ impl Entry {
     /// Selects the plural form for `values` and fills in its placeholders. A missing translation falls back to English.
     pub(crate) fn format(&self, language: Language, values: &[(&str, &dyn Display)]) -> String {
         let language = if self.text(language).is_some() { language } else { Language::En };
-        if frozen::is_requested(language) {
-            return crate::fill(self.frozen.unwrap_or(self.english), values);
-        }
         let forms = self.forms[language as usize];
         let count = values.iter().find(|(name, _)| *name == self.count).and_then(|(_, value)| parse_count(value));
         let form = count.and_then(|count| forms.get(plural_form(language, count))).or(forms.last());
@@ -111,12 +100,10 @@ const fn are_equal(left: &str, right: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::source_english;
 
     const VOTES: Entry = Entry {
         context: "",
         english: "{n} votes",
-        frozen: Some("{n} voices"),
         count: "n",
         forms: [&[], &["{n} голос", "{n} голоса", "{n} голосов"], &["{n} vote", "{n} votes"]],
     };
@@ -148,9 +135,4 @@ mod tests {
         assert_eq!(VOTES.format(Language::Ky, &[("n", &1)]), "1 vote");
     }
 
-    #[test]
-    fn source_english_formats_the_original_text_without_plural_forms() {
-        assert_eq!(source_english(|english| VOTES.format(english, &[("n", &1)])), "1 voices");
-        assert_eq!(VOTES.format(Language::En, &[("n", &1)]), "1 vote");
-    }
 }

@@ -1,8 +1,8 @@
 //! Looks up error messages by their code.
 //!
 //! Some errors exist only as formatted English: those of the operating system or another process, and those in the
-//! `String` fields of public types. Their code is first recovered by matching the text against the catalogue, in both
-//! the current and the original wording. The match only selects a wording and the code that is printed beside it.
+//! `String` fields of public types. Their code is first recovered by matching the text against the catalogue. The match
+//! only selects a wording and the code that is printed beside it.
 
 use crate::Language;
 use crate::catalogue::{CODES, ENTRIES, Entry};
@@ -131,11 +131,7 @@ struct Pattern {
 
 /// The message patterns of all errors. Those with the most literal text come first, because they are the most specific.
 static PATTERNS: LazyLock<Vec<Pattern>> = LazyLock::new(|| {
-    let mut patterns = Vec::new();
-    for (code, index) in CODES {
-        let entry = &ENTRIES[*index];
-        patterns.extend(entry.frozen.into_iter().chain([entry.english]).map(|template| Pattern::new(code, template)));
-    }
+    let mut patterns: Vec<_> = CODES.iter().map(|(code, index)| Pattern::new(code, ENTRIES[*index].english)).collect();
     patterns.sort_by_key(|pattern| std::cmp::Reverse(pattern.pieces.iter().map(|piece| piece.len()).sum::<usize>()));
     patterns
 });

@@ -4,8 +4,8 @@
 //! their code, and other messages by their English text. A missing or fuzzy translation is shown in English, and the
 //! `complete` test reports it.
 //!
-//! English is shown as written in the source code; `po/en.po` adds only error codes and plural forms. Output that
-//! programs compare keeps its original wording, which [`frozen`] provides.
+//! English is shown as written in the source code; `po/en.po` adds only error codes and plural forms. Programs compare
+//! codes, so any text may be reworded.
 //!
 //! ```
 //! use tamga_words::{Language, say};
@@ -17,13 +17,10 @@
 #[cfg(feature = "arguments")]
 pub mod arguments;
 mod catalogue;
-mod compat;
 mod errors;
-pub mod frozen;
 pub mod results;
 
 pub use errors::{SYSTEM, error_code};
-pub use frozen::{frozen_text, source_english};
 pub use tamga_message::template::{check, fill};
 pub use tamga_message::{Message, ToMessage, message};
 
@@ -102,16 +99,7 @@ impl Language {
         }
     }
 
-    /// Translates a text like [`say`](Self::say), but also accepts its original wording, and returns that inside
-    /// [`source_english`]. Use this for a text that is also part of the JSON output.
-    #[must_use]
-    pub fn localize(self, english: &str) -> &str {
-        let text = |entry: &Entry| if frozen::is_requested(self) { entry.frozen } else { entry.text(self) };
-        Entry::find_by_any_wording(english).and_then(text).unwrap_or(english)
-    }
-
     /// Implements [`say!`], which also checks the placeholders at compile time.
-    #[doc(hidden)]
     #[must_use]
     pub fn format(self, context: &str, english: &str, values: &[(&str, &dyn Display)]) -> String {
         Entry::find(context, english).map_or_else(|| fill(english, values), |entry| entry.format(self, values))

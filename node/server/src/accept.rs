@@ -140,7 +140,6 @@ pub(super) enum DetectedProtocol {
 }
 
 /// An accepted stream whose writes fail if the peer stops reading for too long.
-#[doc(hidden)]
 pub struct GuardedStream {
     inner: Box<dyn Stream>,
     seen: Vec<u8>,
@@ -151,6 +150,7 @@ pub struct GuardedStream {
 }
 
 impl GuardedStream {
+    /// Wraps a stream. A write fails once it has made no progress for `stall_max`.
     pub fn new(inner: Box<dyn Stream>, stall_max: Duration) -> Self {
         Self { inner, seen: Vec::new(), given: 0, stall_max, stalled: None, meter: None }
     }

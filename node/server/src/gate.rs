@@ -33,7 +33,6 @@ fn locked(inside: &Mutex<Inside>) -> MutexGuard<'_, Inside> {
 
 /// Returns the address that per-client limits apply to. For IPv4 it is the address itself. For IPv6 it is the /64
 /// prefix, because one subscriber controls a whole /64.
-#[doc(hidden)]
 pub fn caller_network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),

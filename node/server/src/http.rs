@@ -39,9 +39,10 @@ const KEEP_ALIVE: Duration = Duration::from_secs(20);
 
 /// The HTTP version of an accepted connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Version {
+    /// HTTP/1.1.
     One,
+    /// HTTP/2.
     Two,
 }
 
@@ -63,7 +64,6 @@ pub type Quick = Arc<dyn Fn(&Request<Incoming>) -> Option<Response<Body>> + Send
 
 /// A handler that bypasses the router for some requests. Unlike [`Quick`], it is asynchronous and can read the request
 /// body.
-#[doc(hidden)]
 pub trait Shortcut: Send + Sync {
     /// Returns whether this fast path handles the request instead of the router.
     fn takes(&self, request: &Request<Incoming>) -> bool;
@@ -104,7 +104,6 @@ impl HttpServer {
 
     /// Adds a handler that answers some requests directly, bypassing the router.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_shortcut(self, shortcut: impl Shortcut + 'static) -> Self {
         Self { shortcut: Some(Arc::new(shortcut)), ..self }
     }
@@ -126,7 +125,6 @@ impl HttpServer {
     /// Limits how many of a [`PublicListener`](super::PublicListener)'s connections may make `GET` or `HEAD` requests.
     /// Any further one gets the response of `refuse`, and is closed.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_reader_limit(self, connections_max: u32, refuse: fn() -> Response<Body>) -> Self {
         let places = Arc::new(Semaphore::new((connections_max as usize).min(Semaphore::MAX_PERMITS)));
         Self { readers: Some(ReaderPlaces { places, refuse }), ..self }
@@ -139,7 +137,6 @@ impl HttpServer {
 
     /// Serves a stream until it closes or, after `stop`, until the requests in flight are answered. `prepare` modifies
     /// each request before it is routed.
-    #[doc(hidden)]
     pub async fn serve<S, P>(&self, stream: S, version: Version, stop: &Stop, prepare: P) -> hyper::Result<()>
     where
         S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
@@ -237,7 +234,6 @@ impl HttpServer {
     }
 
     /// Serves a stream as plaintext HTTP/1.1, ignoring connection errors.
-    #[doc(hidden)]
     pub async fn serve_http1(&self, stream: Box<dyn Stream>, stop: &Stop) {
         let _peer_went_away = self.serve(stream, Version::One, stop, |_: &mut Request<Incoming>| {}).await;
     }

@@ -1,5 +1,5 @@
 //! The server of nodes and services: who may connect, with which protocol, and for how long. It knows nothing about
-//! elections. Only the items that `tamga-node` re-exports are part of the API.
+//! elections.
 //!
 //! | file | contents |
 //! |---|---|
@@ -19,14 +19,12 @@
 
 mod accept;
 mod activity;
-mod compat;
 mod gate;
 mod http;
 mod inbound;
 mod network;
 mod pacing;
 mod public;
-#[doc(hidden)]
 pub mod service;
 mod stop;
 pub mod tls;

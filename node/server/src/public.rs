@@ -36,22 +36,20 @@ pub struct Secure(pub bool);
 
 /// The certificate that the client presented, if the server asked for one. Every request has it as an extension.
 #[derive(Debug, Clone)]
-#[doc(hidden)]
 pub struct ClientCertificate(pub Option<CertificateDer<'static>>);
 
 /// Records whether a submission on this connection has been refused. It is stored in the extensions of every public
 /// request.
 #[derive(Debug, Clone, Default)]
-#[doc(hidden)]
 pub struct RefusalMark(Arc<AtomicBool>);
 
 impl RefusalMark {
-    #[doc(hidden)]
+    /// Records a refusal.
     pub fn set(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 
-    #[doc(hidden)]
+    /// Returns whether a submission has been refused.
     pub fn is_set(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }

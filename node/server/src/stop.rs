@@ -28,13 +28,11 @@ impl Stopper {
 
 impl Stop {
     /// Wraps a watch channel. The stop signal fires when the channel's value becomes true or the sender is dropped.
-    #[doc(hidden)]
     pub const fn from_watch(signal: watch::Receiver<bool>) -> Self {
         Self(signal)
     }
 
     /// Returns whether the stop signal has been sent.
-    #[doc(hidden)]
     pub fn is_signalled(&self) -> bool {
         *self.0.borrow() || self.0.has_changed().is_err()
     }

@@ -109,7 +109,6 @@ impl Buckets {
     }
 
     /// Returns the root of the admitted voters' Merkle tree.
-    #[doc(hidden)]
     #[must_use]
     pub fn root(&self) -> Digest {
         Digest(self.edge.root().to_bytes())

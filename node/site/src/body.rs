@@ -93,7 +93,6 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
         }
         RecordKind::OfficialFigures => read(body, official_figures),
         RecordKind::Takedown => read(body, |vote: &Takedown| json!({ "file": vote.file, "reason": vote.reason })),
-        _ => Value::Null,
     }
 }
 

@@ -7,7 +7,7 @@ use super::lang::Lang;
 
 /// Returns the translated reason why a record was rejected.
 pub fn refusal_text(lang: Lang, refusal: Refusal) -> &'static str {
-    lang.language().localize(refusal.text())
+    lang.language().say(refusal.text())
 }
 
 /// Returns a translated hint that names the invalid field in a record's body.

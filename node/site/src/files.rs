@@ -32,8 +32,6 @@ use super::stale_pages::{ChangedStations, RenderedPages, read_document_statuses}
 use super::view::{ProtocolView, Supplement};
 use super::{Lang, OPENAPI, Page, PublishedState, Request, ShownState, Site, assets, find, frame, json, pages};
 
-#[doc(hidden)]
-pub use crate::compat::files::*;
 
 /// The site sections that a mirror stores for every snapshot of earlier results. The downloadable tables are stored
 /// too, except the large table of stations. In a snapshot, links to any other section lead to its current version.
@@ -91,14 +89,12 @@ pub struct MirrorFiles {
 
 impl MirrorFiles {
     /// Makes the pages link to the site of the election's other round.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_other_round(self, other_round: Option<crate::RoundAddress>) -> Self {
         Self { other_round, ..self }
     }
 
     /// Makes the next call write all current pages, because an interrupted update may have replaced any of them.
-    #[doc(hidden)]
     pub fn distrust(&mut self) {
         self.rendered = None;
         self.written.values_mut().for_each(String::clear);

@@ -44,7 +44,6 @@ pub fn results(published: &PublishedState, supplement: &Supplement) -> Value {
 }
 
 /// Returns a station's definition, with its code, district and electorate if it has them.
-#[doc(hidden)]
 #[must_use]
 pub fn station(definition: &Definition, station: &Station) -> Value {
     let mut value = json!(station);
@@ -57,7 +56,6 @@ pub fn station(definition: &Definition, station: &Station) -> Value {
 }
 
 /// Returns a constituency's definition, with its ballot numbers and counting rule if it has them.
-#[doc(hidden)]
 #[must_use]
 pub fn constituency(definition: &Definition, constituency: &Constituency) -> Value {
     let mut value = json!(constituency);
@@ -75,7 +73,6 @@ pub fn constituency(definition: &Definition, constituency: &Constituency) -> Val
 }
 
 /// Returns the field `features` of `/api/v1/election`: what this election has and lacks.
-#[doc(hidden)]
 #[must_use]
 pub fn features(definition: &Definition) -> Value {
     json!({
@@ -91,14 +88,12 @@ pub fn features(definition: &Definition) -> Value {
 }
 
 /// Returns the field `balances` of `/api/v1/irregularities`, which only a ledger of protocols has.
-#[doc(hidden)]
 #[must_use]
 pub fn balances(supplement: &Supplement) -> Option<Value> {
     supplement.balances.as_ref().map(|balances| json!(balances))
 }
 
 /// Returns the response of `/api/v1/differences`: up to `limit` stations, after the first `from`.
-#[doc(hidden)]
 #[must_use]
 pub fn official_differences(published: &PublishedState, supplement: &Supplement, from: usize, limit: usize) -> Value {
     let report = supplement.parallel.as_deref();
@@ -109,7 +104,6 @@ pub fn official_differences(published: &PublishedState, supplement: &Supplement,
 }
 
 /// Returns the field `doubtful`: the constituencies whose outcome needs a warning.
-#[doc(hidden)]
 #[must_use]
 pub fn doubtful(supplement: &Supplement) -> Vec<u32> {
     let doubtful = supplement.certain.iter().filter(|result| !result.doubts.is_empty());
@@ -117,7 +111,6 @@ pub fn doubtful(supplement: &Supplement) -> Vec<u32> {
 }
 
 /// Returns the field `attention` of `/api/v1/irregularities`: the units that need a second look, largest first.
-#[doc(hidden)]
 #[must_use]
 pub fn attention(supplement: &Supplement) -> Value {
     let item = |one: &UnitAssessment| json!({ "unit": one.unit, "difference": one.difference });
@@ -125,14 +118,12 @@ pub fn attention(supplement: &Supplement) -> Value {
 }
 
 /// Returns the field `notes` of `/api/v1/stations/{number}`.
-#[doc(hidden)]
 #[must_use]
 pub fn station_notes(supplement: &Supplement, station: u32) -> Value {
     json!(supplement.notes.for_station(station).collect::<Vec<_>>())
 }
 
 /// Returns the field `machine_counts` of a station's responses: the published counts of each unit's scanner.
-#[doc(hidden)]
 #[must_use]
 pub fn machine_counts(view: &View, supplement: &Supplement, station: u32) -> Value {
     let item = |unit: &UnitView| {
@@ -144,7 +135,6 @@ pub fn machine_counts(view: &View, supplement: &Supplement, station: u32) -> Val
 }
 
 /// Returns the field `differences` of `/api/v1/irregularities`: the units whose machine and hand counts differ.
-#[doc(hidden)]
 #[must_use]
 pub fn differences(supplement: &Supplement) -> Value {
     let items = supplement.machine_differences().into_iter().map(|one| {

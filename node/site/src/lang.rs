@@ -76,7 +76,6 @@ impl Lang {
     }
 
     /// Converts to the `Language` type that all Tamga programs share.
-    #[doc(hidden)]
     #[must_use]
     pub const fn language(self) -> Language {
         match self {

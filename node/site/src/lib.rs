@@ -90,7 +90,6 @@ mod chart;
 mod check;
 mod closest;
 mod codes;
-mod compat;
 mod constituency;
 mod counting;
 mod decisions;
@@ -116,7 +115,6 @@ mod overview;
 mod paper;
 mod paper_audit;
 mod parallel;
-#[doc(hidden)]
 pub mod printed;
 #[cfg(test)]
 mod promises;
@@ -156,19 +154,12 @@ pub use codes::{field_hint, flag_text, refusal_text};
 pub use frame::{damaged, lost, not_kept, nothing_yet};
 pub use lang::Lang;
 pub use record::qr_svg;
-#[doc(hidden)]
 pub use rounds::RoundAddress;
-#[doc(hidden)]
 pub use shown_state::ShownState;
-#[doc(hidden)]
 pub use spares::is_unused_spare;
-#[doc(hidden)]
 pub use station_frame::{StationContent, StationFrame};
-#[doc(hidden)]
 pub use voter_counts::{GappedHtml, VoterCount};
 
-#[doc(hidden)]
-pub use compat::root::*;
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -377,7 +368,6 @@ pub trait Ledger: Debug + Send + Sync {
     fn is_roll_due(&self) -> bool;
     /// Returns the documents that records name, and which of their pages can be served. It may include records that
     /// are not published yet. May block on I/O.
-    #[doc(hidden)]
     fn documents(&self, _filter: DocumentFilter) -> Vec<ListedDocument> {
         Vec::new()
     }

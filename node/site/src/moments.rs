@@ -103,7 +103,6 @@ impl Moments {
     }
 
     /// Returns a number that changes whenever the list of snapshots, or the meaning of a time of day, may have changed.
-    #[doc(hidden)]
     pub fn revision(&self) -> u64 {
         self.index.read().revision
     }

@@ -1,4 +1,4 @@
-//! The QR codes that carry a signed protocol, and the pages that read them. Not part of the API.
+//! The QR codes that carry a signed protocol, and the pages that read them.
 //!
 //! ```text
 //! [site/lang/paper/station#]TAMGA2:station:short code:part:parts:digits

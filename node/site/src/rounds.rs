@@ -43,7 +43,6 @@ impl TryFrom<String> for RoundAddress {
 
 impl Scene {
     /// Makes the page link to the site of the election's other round.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_other_round(self, other_round: Option<RoundAddress>) -> Self {
         Self { other_round, ..self }

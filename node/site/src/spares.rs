@@ -7,7 +7,6 @@ use super::Scene;
 use crate::view::{ProtocolView, Supplement, UnitView, View};
 
 /// Returns whether a station is a spare that has no ballots in `view`.
-#[doc(hidden)]
 #[must_use]
 pub fn is_unused_spare(definition: &Definition, view: &View, supplement: &Supplement, station: u32) -> bool {
     let has_votes = |protocol: &ProtocolView| protocol.counts.iter().any(|votes| *votes > 0);

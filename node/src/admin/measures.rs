@@ -1,8 +1,7 @@
 //! The unit and help text of every metric, and an estimate of when the disk will be full.
 //!
-//! Names follow Prometheus conventions: base units as a suffix, and `_total` for counters. Names from earlier versions
-//! are kept, and their help text names the replacement. `packaging/prometheus/tamga.rules.yml` has alerts that use
-//! these names.
+//! Names follow Prometheus conventions: base units as a suffix, and `_total` for counters.
+//! `packaging/prometheus/tamga.rules.yml` has alerts that use these names.
 
 use std::collections::VecDeque;
 
@@ -15,17 +14,7 @@ const GAUGES: &Described = &[
     ("tamga_apply_lag", Unit::Count, "Raft log entries that are committed but not yet applied on this node."),
     ("tamga_build_info", Unit::Count, "Always 1. The label gives the running version."),
     ("tamga_certificate_expires_seconds", Unit::Seconds, "Time until the public certificate expires."),
-    (
-        "tamga_clock_off_ms",
-        Unit::Milliseconds,
-        "Same as tamga_clock_off_seconds, in milliseconds. Kept for compatibility.",
-    ),
     ("tamga_clock_off_seconds", Unit::Seconds, "This node's clock minus the time given by all nodes' clocks."),
-    (
-        "tamga_clock_skew_ms",
-        Unit::Milliseconds,
-        "Same as tamga_clock_skew_seconds, in milliseconds. Kept for compatibility.",
-    ),
     ("tamga_clock_skew_seconds", Unit::Seconds, "This node's clock minus the leader's, as of the latest batch."),
     ("tamga_connections", Unit::Count, "Open connections, by listener."),
     ("tamga_cosigned_size", Unit::Count, "Size of the largest checkpoint that this node's key has signed."),
@@ -239,8 +228,7 @@ mod tests {
         let unit = |(name, unit, _): &&(&str, Unit, &str)| match unit {
             Unit::Seconds => name.ends_with("_seconds"),
             Unit::Bytes => name.trim_end_matches("_total").ends_with("_bytes"),
-            // Kept from earlier versions.
-            Unit::Milliseconds => ["tamga_clock_off_ms", "tamga_clock_skew_ms"].contains(name),
+            Unit::Milliseconds => false,
             _ => true,
         };
         assert_eq!(tables.concat().iter().find(|one| !unit(one)), None);

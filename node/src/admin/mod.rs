@@ -30,12 +30,11 @@ use serde_json::json;
 use tamga_consensus::Stream;
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::calendar::iso_utc;
-use tamga_words::frozen_text;
 
 use self::measures::DiskUse;
 use crate::certificates::Certificates;
 use crate::core::{Core, MissingCosigner, NodeStatus, Stall};
-use crate::listeners::{Handler, HttpServer, Stop};
+use crate::server::{Handler, HttpServer, Stop};
 use crate::publish::PublicationStatus;
 use crate::witnesses::Witnesses;
 
@@ -192,10 +191,10 @@ const fn roll(status: &NodeStatus) -> &'static str {
 fn hindrances(StatusReport { status, stalled, .. }: &StatusReport) -> Vec<String> {
     let mut reasons = Vec::new();
     if let Some(fatal) = &status.fatal {
-        reasons.push(format!("must stop: {}", frozen_text(fatal)));
+        reasons.push(format!("must stop: {}", fatal.to_string()));
     }
     if let Some(damage) = &status.damaged {
-        reasons.push(frozen_text(&damage.to_string()));
+        reasons.push(damage.to_string());
     }
     if status.diverged {
         reasons.push("a quorum of organisations has other roots than this node".to_owned());

@@ -21,7 +21,6 @@ use super::problem::Problem;
 use super::{Site, SiteState, middleware, number, parameters};
 use crate::core::PublishedState;
 use tamga_platform::calendar::iso_utc;
-use tamga_words::frozen_text;
 
 /// The default number of items per page.
 const PAGE_DEFAULT: u64 = 50;
@@ -335,7 +334,7 @@ pub(super) fn line_json(line: &Line, remarks: impl Iterator<Item = u16>) -> Valu
         _ => Value::Null,
     };
     // A flag's details, such as the leaf of another record, are only in the entry itself.
-    let flag = |flag: FlagKind| json!({ "code": flag.number(), "name": flag.slug(), "text": frozen_text(flag.text()) });
+    let flag = |flag: FlagKind| json!({ "code": flag.number(), "name": flag.slug(), "text": flag.text().to_owned() });
     json!({
         "leaf": line.leaf,
         "time": iso_utc(line.time_ms),

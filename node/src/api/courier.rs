@@ -10,7 +10,6 @@ use bytes::Bytes;
 use tamga_ledger::courier::{COURIER_FILE_BYTES_MAX, CourierContent, CourierError, CourierFile};
 use tamga_ledger::documents::Document;
 use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_words::frozen_text;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -50,7 +49,7 @@ impl CourierService {
         for submission in submissions {
             let rejection = match submit(&self.site, submission).await {
                 Outcome::Judged(Verdict::Accepted(_)) => None,
-                Outcome::Judged(Verdict::Refused(refusal)) => Some(frozen_text(refusal.text())),
+                Outcome::Judged(Verdict::Refused(refusal)) => Some(refusal.text().to_owned()),
                 // The records that follow a protocol would be rejected for good without it.
                 Outcome::TurnedAway { code, text } if code != Refusal::Embargo.slug() && refusals < REFUSALS_MAX => {
                     refusals += 1;
@@ -88,7 +87,7 @@ impl Courier for CourierService {
             .read(move |core| core.decrypt_courier_file(&CourierFile::from_bytes(&file, core.trust().election_id())?));
         let CourierContent { submissions, documents } = decrypted.await.map_err(|error| match error {
             CourierError::NoKey => Status::failed_precondition(error.to_string()),
-            _ => Status::invalid_argument(frozen_text(&error.to_string())),
+            _ => Status::invalid_argument(error.to_string()),
         })?;
         let mut reply = self.submit_records(submissions.into_iter().map(|one| Vec::from(one).into()).collect()).await;
         if reply.accepted + reply.rejected < reply.records {
@@ -102,7 +101,7 @@ impl Courier for CourierService {
                 Err(error) => Err(error.to_string()),
             };
             if let Err(text) = stored {
-                reply.obstacle = frozen_text(&text);
+                reply.obstacle = text.to_string();
             }
         }
         Ok(Response::new(reply))

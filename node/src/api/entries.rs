@@ -18,7 +18,6 @@ use tamga_site::body::{self, scope_json};
 use super::problem::{self, Problem};
 use super::{SiteState, number};
 use tamga_platform::calendar::iso_utc;
-use tamga_words::frozen_text;
 
 /// `GET /api/v1/records/{id}` returns a record's leaf index. Record ids cannot be guessed, so callers can only look up
 /// records that they already know about.
@@ -69,7 +68,7 @@ pub(super) fn entry_json(leaf: LeafIndex, entry: &Entry, bytes: &[u8]) -> Value 
     let details = match &entry.payload {
         Payload::Full(signed) => match signed.parse() {
             Ok(record) => record_json(&record),
-            Err(error) => json!({ "form": "full", "unreadable": frozen_text(&error) }),
+            Err(error) => json!({ "form": "full", "unreadable": error.to_string() }),
         },
         Payload::Stub(stub) => json!({
             "form": "stub",
@@ -123,7 +122,7 @@ fn refusal_json(verdict: &Verdict) -> Value {
 
 /// Converts the reason for a record's rejection to JSON: its numeric code, machine-readable name and message.
 pub(super) fn code_json(refusal: Refusal) -> Value {
-    json!({ "code": refusal.number(), "name": refusal.slug(), "text": frozen_text(refusal.text()) })
+    json!({ "code": refusal.number(), "name": refusal.slug(), "text": refusal.text().to_owned() })
 }
 
 fn flags_json(verdict: &Verdict) -> Vec<Value> {
@@ -133,7 +132,7 @@ fn flags_json(verdict: &Verdict) -> Vec<Value> {
             "code": flag.code,
             "detail": flag.detail,
             "name": code.map(FlagKind::slug),
-            "text": code.map(|code| frozen_text(code.text())),
+            "text": code.map(|code| code.text().to_owned()),
         })
     };
     verdict.flags().iter().map(flag_json).collect()

@@ -15,7 +15,6 @@ use tamga_ledger::inquiry::InquiryError;
 use tamga_ledger::promise::BATCHED_PROMISES_HEADER;
 use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
-use tamga_words::frozen_text;
 use tokio_stream::wrappers::WatchStream;
 use tonic::{Request, Response, Status, Streaming};
 use tower::ServiceExt as _;
@@ -117,9 +116,9 @@ impl Submission for SubmissionService {
         match self.site.core.inquire(request.into_inner().inquiry).await {
             Ok(answer) => Ok(Response::new(InquireReply { answer: answer.into() })),
             Err(InquiryFailed::Refused(why @ (InquiryError::Codec(_) | InquiryError::Content))) => {
-                Err(Status::invalid_argument(frozen_text(&why)))
+                Err(Status::invalid_argument(why.to_string()))
             }
-            Err(InquiryFailed::Refused(why)) => Err(Status::permission_denied(frozen_text(&why))),
+            Err(InquiryFailed::Refused(why)) => Err(Status::permission_denied(why.to_string())),
             Err(unavailable) => Err(Status::unavailable(unavailable.to_string())),
         }
     }
@@ -311,7 +310,7 @@ impl Reading for ReadingService {
             let bundle = next_bundle(&site, next, end).await?;
             pay_for_bundle(&site, caller, &bundle).await?;
             let after = TreeSize::new(next.get() + bundle.entries.len() as u64);
-            let after = after.map_err(|error| Status::internal(frozen_text(&error.to_string())))?;
+            let after = after.map_err(|error| Status::internal(error.to_string()))?;
             Ok(Some((bundle, (site, after))))
         });
         Ok(Response::new(Box::pin(bundles.take_until(self.site.stop.stopped()))))

@@ -9,7 +9,6 @@ use http::{HeaderValue, Method, StatusCode, header};
 use serde_json::{Value, json};
 use tamga_ledger::store::StoreError;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
-use tamga_words::frozen_text;
 
 use super::middleware;
 use crate::core::ReceiptError;
@@ -29,7 +28,7 @@ pub(crate) struct Problem {
 impl Problem {
     /// Creates a problem. An error in `detail` gets its original wording, which clients may compare.
     fn new(status: StatusCode, slug: &'static str, title: &'static str, detail: impl Into<String>) -> Self {
-        Self { status, slug, title, detail: frozen_text(&detail.into()), retry_after_s: None }
+        Self { status, slug, title, detail: detail.into(), retry_after_s: None }
     }
 
     const fn retry(mut self, after_s: u32) -> Self {

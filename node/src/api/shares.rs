@@ -7,7 +7,6 @@ use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::share_request::{ShareRequestError, VerifiedShareRequest};
 use tamga_ledger::store::{Confidential, StoreError};
 use tamga_ledger::tree::TreeSize;
-use tamga_words::frozen_text;
 use tonic::{Request, Response, Status};
 
 use super::Site;
@@ -54,9 +53,9 @@ impl Shares for SharesService {
 fn refusal(error: &ShareRequestError) -> Status {
     match error {
         ShareRequestError::Codec(_) | ShareRequestError::Content => {
-            Status::invalid_argument(frozen_text(&error.to_string()))
+            Status::invalid_argument(error.to_string())
         }
-        _ => Status::permission_denied(frozen_text(&error.to_string())),
+        _ => Status::permission_denied(error.to_string()),
     }
 }
 

@@ -49,7 +49,7 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
 
 /// Explains the reason for a record's rejection in the caller's language, which defaults to English.
 pub(crate) fn refusal_text(headers: &HeaderMap, refusal: RefusalKind) -> &'static str {
-    preferred_language(headers).language().localize(refusal.text())
+    preferred_language(headers).language().say(refusal.text())
 }
 
 /// Returns a sentence in the caller's language that names the invalid field in a record's body.
@@ -59,7 +59,7 @@ pub(crate) fn field_hint(headers: &HeaderMap, field: &str) -> String {
 
 /// Returns the explanation of a flag in the caller's language, which defaults to English.
 pub(crate) fn flag_text(headers: &HeaderMap, code: FlagKind) -> &'static str {
-    preferred_language(headers).language().localize(code.text())
+    preferred_language(headers).language().say(code.text())
 }
 
 fn preferred_language(headers: &HeaderMap) -> Lang {

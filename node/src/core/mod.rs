@@ -80,8 +80,6 @@ pub use crate::shared::supervisor::FailedTask;
 use crate::shared::supervisor::Supervisor;
 pub use tamga_consensus::{Member, NodeId};
 
-#[doc(hidden)]
-pub use crate::compat::core::{CoreSeams, Drafted, Published};
 
 /// A handle to the running core of a node. The listeners, the site and the binaries all use it.
 pub struct Core {

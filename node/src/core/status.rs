@@ -91,7 +91,6 @@ pub struct NodeStatus {
     /// All nodes that have not been removed, including this one.
     pub nodes: Vec<NodeLine>,
     /// The fatal error that is forcing this node to stop, if any.
-    #[serde(serialize_with = "tamga_words::frozen::serialize_option")]
     pub fatal: Option<String>,
     /// Damage that was detected while reading this node's ledger, if any. Until the ledger is repaired, the node does
     /// not act as leader, cosign checkpoints or accept records.

@@ -34,7 +34,6 @@ use tamga_ledger::submission::{
 use tamga_ledger::verdict::{Refusal, RefusalKind, Verdict};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;
-use tamga_words::frozen_text;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
@@ -332,7 +331,7 @@ impl Intake {
         let submission = bytes.clone();
         self.context.deps.blocking.run(move || evidence.accuse_holder(author, refusal.general(), &submission)).await;
         let text =
-            format!("{} The record was not taken, so that it does not become public.", frozen_text(refusal.text()));
+            format!("{} The record was not taken, so that it does not become public.", refusal.text().to_owned());
         self.refuse(&bytes, author, refusal.slug(), text).await
     }
 
@@ -456,7 +455,7 @@ impl Intake {
             return AdmissionResult::HolderRecord(authentic.into());
         }
         if let Err((refusal, why)) = self.may_be_recorded(&authentic) {
-            let text = format!("{} {why}", frozen_text(refusal.text()));
+            let text = format!("{} {why}", refusal.text().to_owned());
             return AdmissionResult::Refused { author: authentic.record().author_key(), code: refusal.slug(), text };
         }
         let admitted = self.check_counts(&authentic);
@@ -604,5 +603,5 @@ fn advice(rejection: &Rejection) -> String {
         "secret-in-clear" => "put voter tags and salts into the confidential body only, and make a new record",
         _ => "correct the record and sign it again",
     };
-    format!("{}; {remedy}", frozen_text(rejection))
+    format!("{}; {remedy}", rejection.to_string())
 }

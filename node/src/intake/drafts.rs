@@ -49,7 +49,6 @@ pub(crate) struct RefusalDetail {
 
 /// Why a request to review a draft record failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum DraftFailed {
     /// The draft can never be a valid record of this ledger.
     #[error("this is not the draft of a record that the ledger could take: {0}")]

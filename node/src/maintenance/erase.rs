@@ -21,7 +21,6 @@ const STEP: u64 = 4_096;
 /// The reason erasure failed.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("erase")]
-#[non_exhaustive]
 pub enum EraseError {
     /// The node is running.
     #[error("{0} is in use: stop the node first")]

@@ -7,7 +7,6 @@
 //!
 //! Nothing else can construct [`Startable`] or [`Healthy`]. Like `run`, the diagnosis does not read every byte, and
 //! learns nothing from a node that is down.
-#![doc(hidden)]
 
 use std::net::SocketAddr;
 use std::path::Path;

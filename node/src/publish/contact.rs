@@ -59,10 +59,9 @@ impl ContactTracker {
     }
 }
 
-/// Sets the metrics for clock skew (the local clock minus the leader's).
+/// Sets the metric for clock skew (the local clock minus the leader's).
 #[expect(clippy::cast_precision_loss, reason = "a gauge is a float")]
 pub(crate) fn record_skew(skew_ms: i64) {
-    metrics::gauge!("tamga_clock_skew_ms").set(skew_ms as f64);
     metrics::gauge!("tamga_clock_skew_seconds").set(skew_ms as f64 / 1_000.0);
 }
 

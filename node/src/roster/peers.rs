@@ -172,23 +172,14 @@ impl Peers {
         self.limited(to, client.birth(request)).await
     }
 
-    /// Asks node `to` for a page of the records that a recovery took out of its ledger. A node of an earlier version
-    /// has none to offer.
+    /// Asks node `to` for a page of the records that a recovery took out of its ledger.
     pub(crate) async fn unpublished(
         &self,
         to: u32,
         request: GetUnpublishedRequest,
     ) -> Result<GetUnpublishedReply, String> {
         let mut client = RecoveryClient::new(self.channel(to)?).max_decoding_message_size(PART_MESSAGE_BYTES);
-        let call = async {
-            match client.get_unpublished(request).await {
-                Err(status) if status.code() == tonic::Code::Unimplemented => {
-                    Ok(tonic::Response::new(GetUnpublishedReply::default()))
-                }
-                reply => reply,
-            }
-        };
-        self.limited(to, call).await
+        self.limited(to, client.get_unpublished(request)).await
     }
 
     /// Asks node `to` for the encoded receipt of a stage's seal.

@@ -42,8 +42,6 @@ use crate::server::{Network, Stop, Stopper};
 use crate::shared::supervisor::Supervisor;
 use crate::witnesses::WitnessesError;
 
-#[doc(hidden)]
-pub use crate::compat::run::Seams;
 
 /// The name of the file in the data folder that lists the node's listening addresses.
 pub const ADDRESSES_FILE: &str = "addresses.json";
@@ -77,7 +75,7 @@ pub struct NodeDeps {
 
 impl std::fmt::Debug for NodeDeps {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Seams").field("disk", &self.disk).field("network", &self.network).finish_non_exhaustive()
+        f.debug_struct("NodeDeps").field("disk", &self.disk).field("network", &self.network).finish_non_exhaustive()
     }
 }
 
@@ -97,7 +95,6 @@ pub struct Addresses {
 /// Why a node did not start, or had to stop.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("node_start")]
-#[non_exhaustive]
 pub enum RunError {
     /// The genesis file cannot be read.
     #[error(transparent)]
@@ -161,7 +158,6 @@ pub enum RunError {
 
 impl RunError {
     /// Returns whether the node must be set up again under a new id.
-    #[doc(hidden)]
     #[must_use]
     pub const fn needs_new_id(&self) -> bool {
         matches!(self, Self::LivedBefore(_) | Self::Core(CoreError::LivedBefore { .. } | CoreError::Irreparable { .. }))

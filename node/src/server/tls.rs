@@ -31,8 +31,6 @@ pub use tamga_server::tls::{
     NODE_NAME, ReloadableCertificate, TlsError, TlsIdentity, not_after_s, public_server, public_server_by_name,
 };
 
-#[doc(hidden)]
-pub use crate::compat::tls::Shown;
 
 /// Maps each pinned certificate key to its node.
 #[derive(Debug, Clone, PartialEq, Eq)]

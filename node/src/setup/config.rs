@@ -16,7 +16,6 @@ use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
 
 pub use crate::config::address::PublicAddress;
-#[doc(hidden)]
 pub use crate::config::check::Settings;
 use crate::core::Tuning;
 
@@ -334,7 +333,6 @@ pub struct Peer {
 /// Why a configuration cannot be used.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("config")]
-#[non_exhaustive]
 pub enum ConfigError {
     /// The file cannot be read.
     #[error("cannot read the configuration {path}: {source}")]

@@ -20,7 +20,6 @@ use std::path::{Path, PathBuf};
 
 use ed25519_dalek::SigningKey;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 use tamga_keys::{
     Key, KeyFile, NodeCard, Passphrase, TokenUri, check_mode, is_encrypted, protect_pem, read_text, rewrite_key,
     unprotect_pem, write_key, write_new,
@@ -42,7 +41,6 @@ const SECRET_FILES: [&str; 5] = ["cosigner.key", "log.key", "promise.key", "batc
 /// Why keys cannot be used.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("node_key")]
-#[non_exhaustive]
 pub enum KeyError {
     /// A key file cannot be used.
     #[error(transparent)]
@@ -430,20 +428,11 @@ impl PublicNode {
     }
 
     /// Creates the node's card for the founding ceremony: its public description, with a proof of possession for each
-    /// key.
+    /// key. `address` is the `host:port` at which other nodes reach this one.
     ///
     /// # Errors
     /// Returns a [`KeyError`] in the same cases as [`of_folder`](Self::of_folder), or if a device fails to sign.
-    pub fn card_of_folder(disk: &dyn Disk, folder: &Path, passphrases: &Passphrases) -> Result<NodeCard, KeyError> {
-        Self::card_of_folder_at(disk, folder, passphrases, None)
-    }
-
-    /// Like [`card_of_folder`](Self::card_of_folder), but the card also gives the `host:port` at which other nodes
-    /// reach this one.
-    ///
-    /// # Errors
-    /// As [`card_of_folder`](Self::card_of_folder).
-    pub fn card_of_folder_at(
+    pub fn card_of_folder(
         disk: &dyn Disk,
         folder: &Path,
         passphrases: &Passphrases,
@@ -497,12 +486,6 @@ fn other_keys(path: &Path, what: &str) -> KeyError {
 /// Returns a [`KeyFileError`] if a file's permissions are too wide.
 pub fn check_modes(folder: &Path) -> Result<(), KeyFileError> {
     SECRET_FILES.iter().try_for_each(|name| check_mode(&folder.join(name)))
-}
-
-/// Returns the SHA-256 of a certificate's SubjectPublicKeyInfo, which the genesis record pins.
-#[must_use]
-pub fn spki_pin(spki: &[u8]) -> Digest {
-    Digest(Sha256::digest(spki).into())
 }
 
 pub(crate) fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> KeyError {

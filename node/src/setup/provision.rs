@@ -33,7 +33,6 @@ use crate::tls::{TlsError, TlsIdentity};
 /// The reason provisioning failed.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("provision")]
-#[non_exhaustive]
 pub enum ProvisionError {
     /// A TLS key or certificate could not be generated.
     #[error(transparent)]

@@ -48,7 +48,6 @@ pub struct MissingCosigner {
 /// The reason why a receipt cannot be provided, either for now or at all.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("node_receipt")]
-#[non_exhaustive]
 pub enum ReceiptError {
     /// No published checkpoint covers the leaf yet.
     #[error("entry {leaf} is not covered by a published checkpoint yet (the latest has size {published}); try again")]
@@ -74,7 +73,6 @@ pub struct BarrierError(pub String);
 
 /// Why the node did not answer a signed inquiry.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum InquiryFailed {
     /// The inquiry was refused, for example because its key is not authorised.
     #[error(transparent)]
@@ -87,7 +85,6 @@ pub enum InquiryFailed {
 /// Why a node's core failed to start.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("core")]
-#[non_exhaustive]
 pub enum CoreError {
     /// The configuration contradicts the genesis record.
     #[error("configuration: {0}")]

@@ -190,7 +190,6 @@ impl TimeKeeper {
         let time = self.cluster_time(own_ms);
         let off_ms = i64::try_from(i128::from(own_ms) - i128::from(time.now_ms)).unwrap_or(i64::MAX);
         self.clocks.off_ms.store(off_ms, Ordering::Relaxed);
-        metrics::gauge!("tamga_clock_off_ms").set(off_ms as f64);
         let was_far = self.clocks.far_off.load(Ordering::Relaxed);
         let near_ms = self.context.tuning.skew_withhold_ms / NEAR_AGAIN.1 * NEAR_AGAIN.0;
         let far = self.is_far(own_ms, time) || (was_far && off_ms.unsigned_abs() > near_ms);

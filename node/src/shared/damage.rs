@@ -26,11 +26,10 @@ use super::settings::CoreDeps;
 const FILE: &str = "damaged";
 const FILE_BYTES_MAX: u64 = 64 << 10;
 const REPAIR: &str = "stop this node, run `tamga-node repair --config FILE` while the other nodes run, then start it again \
-                      (docs/OPERATIONS.md, \"A disk is damaged\")";
+                      (docs/guides/operations.md, \"A disk is damaged\")";
 
 /// An operator-facing description of damage found by a read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LedgerDamage {
     /// The damaged file.
     pub file: PathBuf,
@@ -39,7 +38,6 @@ pub struct LedgerDamage {
     /// The first affected leaf, if known.
     pub leaf: Option<u64>,
     /// A description of the damage.
-    #[serde(serialize_with = "tamga_words::frozen::serialize")]
     pub what: String,
     /// Instructions for repairing the damage.
     pub repair: String,

@@ -8,7 +8,6 @@ use tamga_platform::planted;
 /// The reason why a running node cannot do its work. A stall clears automatically once its cause is gone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Stall {
     /// A write to the data folder is hanging.
     Disk,

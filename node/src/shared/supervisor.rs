@@ -82,14 +82,12 @@ struct FailureHistory {
 
 /// A report for operators on a non-essential task that has failed since the node started.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct FailedTask {
     /// The task's name.
     pub name: &'static str,
     /// How many times the task has failed.
     pub failures: u64,
     /// The most recent error.
-    #[serde(serialize_with = "tamga_words::frozen::serialize")]
     pub last_failure: String,
     /// Milliseconds since the most recent failure.
     pub failed_ms: u64,

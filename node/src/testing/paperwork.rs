@@ -21,7 +21,6 @@ use crate::documents::Origin;
 
 /// A signed record, with the document that it names.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct RecordWithDocument {
     /// The record, and its shares if it is a cell proof.
     pub submission: Submission,

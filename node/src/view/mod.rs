@@ -13,5 +13,3 @@ pub use tamga_site::view::{
 };
 pub(crate) use tamga_site::view::{Supplement, UnitDetailsView, Views};
 
-#[doc(hidden)]
-pub use crate::compat::view::About;

@@ -24,7 +24,7 @@ pub(crate) use tamga_ledger::tree::{LeafIndex, TreeSize};
 pub(crate) use tamga_ledger::verdict::{Refusal, Verdict};
 pub(crate) use tamga_node::config::Limits;
 pub(crate) use tamga_node::core::{Answer, Core, CoreError, Tuning};
-pub(crate) use tamga_node::listeners::Stopper;
+pub(crate) use tamga_node::server::Stopper;
 pub(crate) use tamga_node::peer;
 pub(crate) use tamga_node::proto::EntriesPart;
 pub(crate) use tamga_node::testing::{

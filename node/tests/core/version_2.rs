@@ -6,8 +6,8 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Statement, Topic};
 use tamga_ledger::tree::TreeHead;
 use tamga_node::admin::Admin;
-use tamga_node::public;
-use tamga_node::public::Site;
+use tamga_node::api;
+use tamga_node::api::Site;
 
 const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -81,7 +81,7 @@ async fn overdue_roll_seal_is_reported_until_the_roll_is_sealed() {
     let (_stopper, stop) = Stopper::new();
     let blocking = Arc::new(ThreadPool);
     let clock = Arc::new(SystemClock);
-    let site = public::router(&Site::new(Arc::clone(&alone.core), blocking, clock, Limits::default(), stop));
+    let site = api::router(&Site::new(Arc::clone(&alone.core), blocking, clock, Limits::default(), stop));
     let admin = Admin::new(None);
     admin.started(&alone.core);
     let says = async |path: &str, words: &str| {

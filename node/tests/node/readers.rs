@@ -8,7 +8,7 @@ use http::Request;
 use http_body_util::BodyExt as _;
 use tamga_ledger::tree::TilePath;
 use tamga_node::api::{Site, router};
-use tamga_node::listeners::Caller;
+use tamga_node::server::Caller;
 use tamga_node::proto::{GetCheckpointRequest, GetDocumentRequest};
 use tamga_platform::clock::Clock as _;
 use tonic::Code;

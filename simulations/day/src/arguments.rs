@@ -13,7 +13,6 @@ const EXIT_CODES: &str = "Exit codes: 0 all nodes agree, the audit passes, every
 #[derive(Debug, Clone, Parser)]
 #[command(name = "election-day", bin_name = "election-day", version)]
 #[command(about = ABOUT, long_about = None, after_help = EXIT_CODES)]
-#[non_exhaustive]
 pub struct Options {
     /// The election to run.
     #[arg(long, value_enum, default_value_t = ElectionKind::Parliament)]
@@ -66,7 +65,6 @@ impl From<Arguments> for Options {
 /// An election that the program can run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum ElectionKind {
     /// A parliamentary election: 30 constituencies with three seats each.
     Parliament,

@@ -35,7 +35,6 @@ fn shipped_president(rules: u32) -> &'static ElectionPlan {
 
 /// The inputs for founding an election, except the organisations' keys.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Blueprint {
     /// The rules version.
     pub rules: u32,
@@ -52,7 +51,6 @@ impl Blueprint {
     ///
     /// # Errors
     /// [`AuthorError`] if the ledger would reject the definition.
-    #[doc(hidden)]
     pub fn new(rules: u32, plan: DefinitionPlan, genesis: GenesisPlan) -> Result<Self, AuthorError> {
         let (parts, definition) = plan.into_parts()?;
         Ok(Self { rules, parts, definition, genesis })

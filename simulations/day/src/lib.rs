@@ -41,12 +41,10 @@ pub mod command;
 pub mod console;
 pub mod day;
 pub mod definition;
-#[doc(hidden)]
 pub mod device_disk;
 pub mod devices;
 pub mod election_day;
 pub mod error;
-#[doc(hidden)]
 pub mod folder;
 mod holders;
 pub mod keys;

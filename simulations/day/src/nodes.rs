@@ -26,7 +26,6 @@ const RECEIPT_WITHIN: Duration = Duration::from_secs(60);
 
 /// The reason why a record got no verdict, or not the expected one.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum NodesError {
     /// A node promised to add the record to the ledger, but gave no verdict in time.
     #[error("{what} was promised, but there was no verdict within {} s", VERDICT_WITHIN.as_secs())]

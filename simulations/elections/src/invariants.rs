@@ -18,7 +18,6 @@ use tamga_paper_audit::{Decision, status_from_certain};
 
 /// How an invariant failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Symptom {
     /// The ledger names an outcome that is not the lawful one, without a warning.
     WrongWinner,
@@ -106,7 +105,6 @@ impl Symptom {
 
 /// A failed invariant.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Violation {
     /// How it failed.
     pub symptom: Symptom,

@@ -15,7 +15,6 @@
 //! | `replay` | gives the entries of a story to tests that follow a ledger |
 //! | `self_test` | the events that a run must reach, and the planted bugs that it must find |
 #![cfg(feature = "planted-bugs")]
-#![doc(hidden)]
 #![allow(clippy::unwrap_used, reason = "a failed step of the set-up is a bug in the simulator")]
 
 mod boards;

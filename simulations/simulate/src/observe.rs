@@ -8,7 +8,7 @@ use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::tree::{LeafIndex, Roots, TreeSize};
 use tamga_ledger::verdict::Verdict;
-use tamga_node::core::{Core, Published};
+use tamga_node::core::{Core, PublishedState};
 
 use crate::cluster::{Node, Nodes};
 use crate::trace::Trace;
@@ -49,7 +49,7 @@ pub struct NodeSeen {
     /// The leaves that are new since the previous observation, with their indices.
     pub new_leaves: Vec<(u64, LeafSeen)>,
     /// The node's latest published checkpoint.
-    pub published: Option<Arc<Published>>,
+    pub published: Option<Arc<PublishedState>>,
     /// Whether the node's latest published checkpoint or its signatures have changed since the previous observation.
     pub published_changed: bool,
     /// The history of governance decisions that the node serves. A reader follows it from the genesis record to learn

@@ -96,7 +96,6 @@ pub struct TimedFault {
 /// A fault to inject. A temporary fault carries its own duration, so no fault depends on another to end it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "fault", rename_all = "kebab-case", deny_unknown_fields)]
-#[non_exhaustive]
 pub enum Fault {
     /// The process dies. Its writes survive, whether or not they were synced.
     Crash {
@@ -281,7 +280,6 @@ pub enum Fault {
 /// A node, given by its id or by its role at the moment when the fault begins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Target {
     /// The leader, or the node with the lowest id if there is none.
     Leader,
@@ -318,7 +316,6 @@ pub enum Remains {
 
 /// The reason why a plan cannot be run.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum PlanError {
     /// The scenario file cannot be read.
     #[error("cannot read {path}: {source}")]

@@ -1,6 +1,6 @@
 //! Runs a whole election day without a cluster: each record goes straight to the rules.
 //!
-//! This is a fixture for tests and benchmarks, and not part of the API. It panics if a verdict is not the expected one.
+//! This is a fixture for tests and benchmarks. It panics if a verdict is not the expected one.
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a test fixture")]
 

@@ -61,7 +61,6 @@ pub struct Arguments {
 /// An error that prevents a measurement from running.
 #[derive(Debug, thiserror::Error)]
 #[expect(missing_docs, reason = "each variant is the part that failed")]
-#[non_exhaustive]
 pub enum RecoveryError {
     #[error(transparent)]
     Scale(#[from] ScaleError),

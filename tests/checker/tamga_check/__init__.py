@@ -1,4 +1,4 @@
-"""An independent verifier of Tamga ledgers, written from FORMAT.md, docs/RULES.md and docs/tamga.cddl alone."""
+"""An independent verifier of Tamga ledgers, written from FORMAT.md, RULES.md and docs/tamga.cddl alone."""
 
 
 class Fault(Exception):

@@ -2,7 +2,7 @@
 | findings FOLDER | results FOLDER DIGEST | paper-audit FOLDER DIGEST | simulated FILE
 
 DIGEST is the pinned one of the genesis record; FOLDER a copy of the ledger, for evidence that refers to one; for findings a folder of
-copies with planted errors (docs/AUDITORS.md)."""
+copies with planted errors (docs/guides/test-an-auditor.md)."""
 
 import json
 import sys

@@ -30,15 +30,11 @@ mod delegation;
 pub mod disk_index;
 pub mod doubts;
 pub mod founding;
-#[doc(hidden)]
 pub mod late;
-#[doc(hidden)]
 pub mod mobile_box;
 pub mod parallel;
-#[doc(hidden)]
 pub mod protocols;
 pub mod remote;
-#[doc(hidden)]
 pub mod tools;
 pub mod version_2;
 pub mod version_4;

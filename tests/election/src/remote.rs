@@ -151,7 +151,6 @@ impl World {
     }
 
     /// Like [`complaint`](Self::complaint), against the cell proof at this leaf.
-    #[doc(hidden)]
     pub fn complaint_about(&self, holder: u8, unit: UnitId, leaf: u64) -> ShareComplaint {
         let proof = self.state.cell_proof(unit, leaf).unwrap();
         let (body, ciphertext) = self.proof_at(leaf, holder);

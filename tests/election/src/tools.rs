@@ -1,4 +1,4 @@
-//! Finds the outside programs that ignored tests need. `.ci/tools` installs them. Not part of the API.
+//! Finds the outside programs that ignored tests need. `.ci/tools` installs them.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -30,7 +30,6 @@ const RECOVERY_NODES: u32 = 5;
 
 /// A machine that can break.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Part {
     /// A node, by its id.
     Node(u32),
@@ -52,7 +51,6 @@ impl fmt::Display for Part {
 
 /// A way in which a part breaks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Fault {
     /// The process is killed.
     Dead,
@@ -88,7 +86,6 @@ impl Fault {
 
 /// A stretch of the day. Every part is healthy before it, and is repaired at its end.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Episode {
     /// These parts are broken at the same time.
     Outage(Vec<(Part, Fault)>),

@@ -20,5 +20,4 @@ pub mod program;
 pub mod snapshot;
 pub mod wait;
 
-#[doc(hidden)]
 pub use insta;

@@ -16,7 +16,6 @@ mod error;
 mod weaknesses;
 
 pub use error::CeremonyError;
-#[doc(hidden)]
 pub use weaknesses::describe_weaknesses;
 
 use super::definition;
@@ -235,10 +234,8 @@ pub fn review(
         real: election.real != 0,
         quorum,
         organisations: election.organisations.iter().map(fingerprint).collect(),
-        lines: tamga_words::source_english(|english| {
-            description::describe_draft(election, &definition, quorum, english)
-        }),
-        weaknesses: tamga_words::source_english(|english| description::weaknesses(election, english)),
+        lines: description::describe_draft(election, &definition, quorum, Language::En),
+        weaknesses: description::weaknesses(election, Language::En),
         translated: Language::ALL.map(|language| description::describe_draft(election, &definition, quorum, language)),
     })
 }

@@ -50,7 +50,6 @@ impl Draft {
     }
 
     /// Decodes a draft, and attaches its confidential body. That body is empty if the record has none.
-    #[doc(hidden)]
     pub fn from_parts(bytes: &[u8], confidential: Vec<u8>) -> Result<Self, AuthorError> {
         let malformed = |error: &dyn std::fmt::Display| AuthorError::Malformed(error.to_string());
         let record: Record = codec::decode(bytes, RECORD_BYTES_MAX).map_err(|error| malformed(&error))?;
@@ -149,7 +148,6 @@ impl Draft {
     }
 
     /// Returns the confidential body, which is empty if the record has none.
-    #[doc(hidden)]
     pub fn confidential(&self) -> &[u8] {
         &self.confidential
     }

@@ -9,7 +9,6 @@ use tamga_ledger::record::{RECORD_BYTES_MAX, SIGNERS_MAX};
 /// The reason a record cannot be built or signed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("author")]
-#[non_exhaustive]
 pub enum AuthorError {
     /// The record exceeds the size limit.
     #[error("the record is {bytes} bytes long, and the limit is {RECORD_BYTES_MAX}: split it")]

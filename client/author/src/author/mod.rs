@@ -45,8 +45,6 @@ mod set;
 mod station;
 mod time;
 
-#[doc(hidden)]
-pub use crate::compat::author::*;
 pub use definition::{DefinitionPlan, PART_CONTENT_BYTES_MAX};
 pub use delegation::{is_delegated_key_proven, prove_delegated_key};
 pub use draft::{Draft, Share};
@@ -69,7 +67,7 @@ pub use tamga_verify::words::{
     custody_word, item_word, phase_word, place_in_words, record_in_words, role_word, rotation_word, sealed_in_words,
     stage_word,
 };
-pub use time::{CLOCK_OFFSET_MINUTES, DateError, TimeError, TypedTime, iso_date, time_in_words};
+pub use time::{DateError, TimeError, TypedTime, iso_date, time_in_words};
 
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;

@@ -59,7 +59,6 @@ impl RecordBuilder {
 
     /// Creates the cell proofs for a unit's hidden cells and encrypts the holders' shares. It does not draft any
     /// records.
-    #[doc(hidden)]
     pub fn prove_cells(
         &self,
         unit: UnitId,

@@ -4,7 +4,6 @@ use tamga_ledger::state::{Legal, State};
 use tamga_ledger::tally::{Outcome, Revision, certain_result_by};
 
 /// Returns whether honest holders would start a release for this constituency, once voting is over.
-#[doc(hidden)]
 #[must_use]
 pub fn is_release_due(state: &State, constituency: u32, legal: &Legal) -> bool {
     let next = state.next_release(constituency, legal);

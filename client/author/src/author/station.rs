@@ -164,7 +164,6 @@ impl RecordBuilder {
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].
-    #[doc(hidden)]
     pub fn refile_identification(
         &self,
         device: &SigningKey,

@@ -3,8 +3,6 @@
 use std::str::FromStr;
 use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, BISHKEK_OFFSET_MS, instant};
 
-/// The offset of the election's local time from UTC, in minutes.
-pub const CLOCK_OFFSET_MINUTES: i64 = BISHKEK_OFFSET_MINUTES;
 const DAY_MS: u64 = 86_400_000;
 /// 2000-01-01 in Unix milliseconds. A smaller timestamp is probably a duration, or in seconds rather than milliseconds.
 const PLAUSIBLE_FROM_MS: u64 = 946_684_800_000;
@@ -75,7 +73,6 @@ impl FromStr for TypedTime {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("date")]
 #[error("write the date as 2025-12-05 or 05.12.2025")]
-#[non_exhaustive]
 pub struct DateError;
 
 /// Converts a date as people type it, such as `05.12.2025` or `5.12.2025 г.`, to `2025-12-05`.

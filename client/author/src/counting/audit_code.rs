@@ -65,7 +65,6 @@ impl AuditCode {
     ///
     /// # Errors
     /// Same as [`hide_cells`](super::hide_cells).
-    #[doc(hidden)]
     pub fn hide_cells(
         &self,
         definition: &Definition,

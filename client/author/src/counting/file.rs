@@ -66,7 +66,6 @@ pub fn read_counts(
 }
 
 /// Like [`read_counts`], but obeys the user's corrections and logs how the table was read.
-#[doc(hidden)]
 pub fn import_counts(
     bytes: &[u8],
     input: &TableInput,

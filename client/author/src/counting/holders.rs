@@ -36,7 +36,6 @@ const INFO: &[u8] = b"tamga/holders/v1";
 /// holder's answer to a drill. A drill is a test of the holder's decryption key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("holder")]
-#[non_exhaustive]
 pub enum HolderError {
     /// The file is not of the expected type, or its content is invalid.
     #[error("{0}")]
@@ -91,7 +90,6 @@ impl OpeningKey {
     ///
     /// # Errors
     /// [`HolderError::NotOpened`] if the key or `associated_data` is wrong, or the data was altered.
-    #[doc(hidden)]
     pub fn decrypt(&self, sealed: &[u8], associated_data: &[u8]) -> Result<Zeroizing<Vec<u8>>, HolderError> {
         hpke::decrypt(&self.secret, INFO, associated_data, sealed).ok_or(HolderError::NotOpened)
     }
@@ -104,7 +102,6 @@ impl fmt::Debug for OpeningKey {
 }
 
 /// Encrypts data to a holder's public key. `associated_data` is not encrypted, and must match when decrypting.
-#[doc(hidden)]
 pub fn encrypt_to(
     to: &Digest,
     plain: &[u8],

@@ -28,16 +28,12 @@ mod part;
 mod recipients;
 mod sealed;
 
-#[doc(hidden)]
-pub use crate::compat::counting::*;
 pub use aggregate::Aggregator;
 pub use audit_code::AuditCode;
 pub use batch::{BatchBuilder, UnitSeed};
 pub use cells::{commit_cells, hide_cells, protocol_number};
-#[doc(hidden)]
 pub use file::import_counts;
 pub use file::{BATCHES_MAX, COUNTS_BYTES_MAX, CountsFault, read_counts};
-#[doc(hidden)]
 pub use holders::encrypt_to;
 pub use holders::{ConfirmedHolders, DrillAnswer, HOLDERS, HolderCard, HolderError, HolderList, OpeningKey};
 pub use part::{PART_BYTES_MAX, Part, PartError};
@@ -88,7 +84,6 @@ impl Opening {
 /// The reason a commitment to counts cannot be made, or counts cannot be added up.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("counting")]
-#[non_exhaustive]
 pub enum CountingError {
     /// The election has no such constituency.
     #[error("constituency {0} does not exist in this election")]

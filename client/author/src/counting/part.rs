@@ -45,7 +45,6 @@ pub struct Part {
 /// The reason a part (a unit's secret counts and blinding factors) could not be read, extended or checked.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("part")]
-#[non_exhaustive]
 pub enum PartError {
     /// The file does not hold valid secret counts for this unit.
     #[error("this is not a unit's part: {0}")]

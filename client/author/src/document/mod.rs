@@ -11,7 +11,5 @@
 mod problem;
 mod section;
 
-#[doc(hidden)]
-pub use crate::compat::document::*;
 pub use problem::{FileLocation, PROBLEMS_LISTED_MAX, Problem, Problems};
 pub use section::{DOCUMENT_BYTES_MAX, Document, Section, TextOrNumber, WithSpan};

@@ -41,7 +41,6 @@ pub struct Problem {
     /// The one-based column, in characters.
     pub column: usize,
     /// A message that describes the error and how to fix it.
-    #[serde(serialize_with = "tamga_words::frozen::serialize")]
     pub what: String,
 }
 

@@ -84,7 +84,6 @@ pub fn act_effective_ms(election: &Election, time: TypedTime, now_ms: u64) -> Re
 #[error(
     "an act number must be at most {ACT_NUMBER_BYTES_MAX} bytes of letters, digits, spaces and the characters - / . №"
 )]
-#[non_exhaustive]
 pub struct ActNumberError;
 
 /// Validates a legal act's official number, as assigned by its issuer.

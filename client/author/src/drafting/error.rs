@@ -12,7 +12,6 @@ use tamga_words::{Language, error_code, say};
 
 /// The reason why a record should not be drafted. `Display` gives the English message.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum DraftError {
     /// The ledger could not be read or verified.
     Verify(Box<VerifyError>),
@@ -200,13 +199,13 @@ impl DraftError {
             Self::Record(error) => translate(error),
             Self::WouldBeRejected { refusal, waiting_for } => describe_rejection(*refusal, waiting_for, language),
             Self::DefinitionMissing => {
-                language.localize("the ledger does not have the complete election definition").to_owned()
+                language.say("the ledger does not have the complete election definition").to_owned()
             }
             Self::Embargo { ends_ms } => {
                 say!(language, "counts are not shown before the embargo ends: {ends}", ends = time(ends_ms))
             }
             Self::LastBatchRecorded => language
-                .localize(
+                .say(
                     "the unit's last batch is already in the ledger: nothing was drafted, and only the part was \
                      recreated",
                 )
@@ -222,7 +221,7 @@ impl DraftError {
             Self::PartsMissing { units } => {
                 say!(language, "the parts of these units are missing: {units}", units = join(units))
             }
-            Self::NothingToSum => language.localize("no unit has a cell to add to the total").to_owned(),
+            Self::NothingToSum => language.say("no unit has a cell to add to the total").to_owned(),
             Self::UnknownLine { code } => say!(language, "the form has no line \"{code}\"", code = translate(code)),
             Self::RepeatedLine { code } => say!(language, "line \"{code}\" is given twice", code = translate(code)),
             Self::MissingLine { code, title } => say!(
@@ -274,7 +273,7 @@ impl DraftError {
                 voting = time(voting_ends_ms)
             ),
             Self::HoldersMissing => language
-                .localize(
+                .say(
                     "the Roll seal needs holders: appoint them with tamga record draft holders \
                      (docs/guides/holders.md)",
                 )
@@ -308,7 +307,6 @@ impl std::error::Error for DraftError {}
 
 /// The reason a part (a unit's secret counts and blinding factors) does not open the unit's cells in the ledger.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum PartProblem {
     /// The file of secret counts is for another unit or the wrong kind of count (machine or hand), or it lacks some
     /// batches. The string describes the file without revealing its secrets.
@@ -374,7 +372,7 @@ impl PartProblem {
 
 fn describe_rejection(refusal: Refusal, waiting_for: &[UnitId], language: Language) -> String {
     let code = refusal.slug();
-    let text = language.localize(refusal.text());
+    let text = language.say(refusal.text());
     let message = say!(language, "the ledger would reject the record ({code}): {text}", code, text);
     if waiting_for.is_empty() {
         return message;

@@ -10,7 +10,6 @@ use tamga_words::Language;
 
 /// Why the ledger would reject a request to register a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum KeyRequestProblem {
     /// A key of this class cannot have this scope.
     Scope,

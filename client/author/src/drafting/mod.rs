@@ -21,7 +21,6 @@ mod batch;
 mod error;
 mod keys;
 mod opening;
-#[doc(hidden)]
 pub mod paper_audit;
 mod preview;
 mod protocol;

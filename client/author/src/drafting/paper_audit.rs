@@ -1,4 +1,4 @@
-//! Decides what a paper audit's plan may cover, and when its dice may be rolled. These items are not part of the API.
+//! Decides what a paper audit's plan may cover, and when its dice may be rolled.
 
 use tamga_ledger::kinds::AuditMethod;
 use tamga_ledger::state::{FrozenResults, State};

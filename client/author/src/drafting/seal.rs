@@ -80,11 +80,11 @@ fn check_holders_ready(state: &State) -> Result<(), DraftError> {
 pub fn describe_prerequisite(lack: &Lack, language: Language) -> String {
     match lack {
         Lack::Stage { due } => {
-            let seal = language.localize(stage_word(*due, Language::En));
+            let seal = language.say(stage_word(*due, Language::En));
             say!(language, "the {seal} must come first", seal)
         }
         Lack::RollParts { stations } => {
-            let what = language.localize("stations with an incomplete roll").to_owned();
+            let what = language.say("stations with an incomplete roll").to_owned();
             format!("{what}: {}", abbreviate(stations))
         }
         Lack::Hours { until_ms } => {
@@ -105,14 +105,14 @@ pub fn describe_prerequisite(lack: &Lack, language: Language) -> String {
             format!("{}: {}", language.say("units that never opened").to_owned(), abbreviate(units))
         }
         Lack::Protocols { units } => {
-            let what = language.localize("units without a hand protocol").to_owned();
+            let what = language.say("units without a hand protocol").to_owned();
             format!("{what}: {}", abbreviate(units))
         }
         Lack::Recounts { units } => {
-            format!("{}: {}", language.localize("units awaiting a recount").to_owned(), abbreviate(units))
+            format!("{}: {}", language.say("units awaiting a recount").to_owned(), abbreviate(units))
         }
         Lack::Totals { constituencies } => {
-            let what = language.localize("constituencies whose remote ballots have not been opened").to_owned();
+            let what = language.say("constituencies whose remote ballots have not been opened").to_owned();
             format!("{what}: {}", abbreviate(constituencies))
         }
         Lack::Cases { open } => {

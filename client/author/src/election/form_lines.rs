@@ -1,4 +1,4 @@
-//! Works out what the lines of a protocol form count. Not part of the API.
+//! Works out what the lines of a protocol form count.
 //!
 //! A form has no field that says so, and forms in the ledger cannot change. The evidence is a line's control relations,
 //! and its title in any of the three languages. The known titles are in `client/data/known-lines.txt`.

@@ -41,7 +41,6 @@ mod extras;
 mod file;
 mod follows;
 mod form;
-#[doc(hidden)]
 pub mod form_lines;
 mod genesis_values;
 mod hours;
@@ -64,28 +63,22 @@ mod version_4;
 mod version_6;
 mod version_6_description;
 
-#[doc(hidden)]
-pub use crate::compat::election::*;
 pub use another_day::{AnotherDay, on_another_day};
 pub use file::{ElectionFile, REHEARSAL_TITLES, Rules};
 pub use follows::Follows;
 pub use form::{FORM_LINES_MAX, FormFile, NamedRelation};
 pub use genesis_values::{Contradiction, GenesisField, GenesisValues};
 pub use hours::PollingHours;
-#[doc(hidden)]
 pub use instant::offset_minutes as parse_utc_offset;
 pub use law_description::{describe_choices, describe_extras};
 pub use lists::{NotOnBallot, STATIONS_MAX};
-#[doc(hidden)]
 pub use placeholders::Placeholder;
 pub(crate) use placeholders::is_whole_country;
 pub use plan::ElectionPlan;
-#[doc(hidden)]
 pub use second_round::write::{quoted as format_toml_text, title as format_toml_title};
 pub use second_round::{
     Discrepancy, SecondRound, SecondRoundDecree, SecondRoundError, SecondRoundFile, discrepancies, second_round,
 };
-#[doc(hidden)]
 pub use second_round::{imposed_keys, later_discrepancy};
 pub use shipped::{ShippedElection, ShippedForm, shipped_election, shipped_elections, shipped_form, shipped_forms};
 pub use sources::{DefinitionFolder, DefinitionSource};

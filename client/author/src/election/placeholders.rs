@@ -11,10 +11,8 @@ use toml_edit::{DocumentMut, Item, TomlError};
 const KEY: &str = "placeholders";
 
 /// A part of a definition that is still an example. Its message says how to fill it in.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("placeholder")]
-#[non_exhaustive]
 pub enum Placeholder {
     #[error("the origin is a placeholder: set a name under your own domain, and delete \"origin\" from this list")]
     Origin,

@@ -18,7 +18,6 @@ const CARRIED_AWAY_MAX: u64 = 2;
 /// A risk, such as missing protocols, that the holder's operator must acknowledge before a total is released.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "concern", rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Concern {
     /// Some units may still add or change hidden cells. A release made now would not include those changes.
     Outstanding {
@@ -65,7 +64,6 @@ pub enum Concern {
         removed: Vec<UnitId>,
     },
     /// An act orders a further sum. Its difference from an earlier total may be a single station's counts.
-    #[non_exhaustive]
     FurtherSum {
         /// The constituency that the order names.
         constituency: u32,
@@ -98,7 +96,6 @@ pub(super) fn outstanding(state: &State, legal: &Legal) -> Option<Concern> {
 
 /// Returns the unconfirmed units whose hidden cells have clearly fewer ballots than they admitted voters, as when a
 /// pile was left blank. Ballots that are found after the release may never enter the total.
-#[doc(hidden)]
 #[must_use]
 pub fn list_short_units(state: &State, legal: &Legal) -> Vec<UnitId> {
     let is_short = |unit: &UnitId| {

@@ -47,7 +47,6 @@ use zeroize::Zeroizing;
 /// The reason a holder cannot continue.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("share_holder")]
-#[non_exhaustive]
 pub enum ShareHolderError {
     /// The ledger has no Holders record.
     #[error("the ledger has not named any holders yet")]

@@ -20,7 +20,6 @@ const ITEM_OVERHEAD_BYTES: usize = 48;
 
 /// The records that a holder should submit now, and the progress of every total.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Round {
     /// The signed records that the holder should submit now. After submitting them, wait for a checkpoint that covers
     /// them, audit the ledger, and call `next_round` again.
@@ -54,7 +53,6 @@ impl Round {
 
 /// How far the holders have got with opening one constituency's total.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct TotalStatus {
     /// The constituency's number.
     pub constituency: u32,
@@ -68,7 +66,6 @@ pub struct TotalStatus {
 /// The progress of opening a constituency's total, as one holder sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "stage", rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum TotalStage {
     /// Voting is not sealed, or the embargo has not ended.
     Premature,

@@ -17,7 +17,6 @@ use tamga_verify::verify::{VerifiedSource, VerifyError};
 
 /// A CellProof whose shares a holder needs and has not checked yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct WantedProof {
     /// The record's id.
     pub record: RecordId,
@@ -31,7 +30,6 @@ pub struct WantedProof {
 
 /// A CellProof that gave this holder an invalid share. The unit that signed it is at fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct ShareFault {
     /// The unit that filed the cell proof with the invalid share.
     pub unit: UnitId,

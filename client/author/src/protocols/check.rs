@@ -34,7 +34,6 @@ const PROGRESS_ROWS: u64 = 1_024;
 /// Why a table could not be checked.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("protocol_check")]
-#[non_exhaustive]
 pub enum CheckError {
     /// The table cannot be read.
     #[error("the table cannot be read after line {line}: {error}")]
@@ -96,7 +95,6 @@ pub fn check(
 }
 
 /// Like [`check`], but obeys the user's corrections and logs the columns. Any question comes before the first finding.
-#[doc(hidden)]
 pub fn check_corrected(
     table: impl Read,
     input: &TableInput,
@@ -122,7 +120,6 @@ pub fn read(
 }
 
 /// Like [`read`], but obeys the user's corrections and logs the columns.
-#[doc(hidden)]
 pub fn read_corrected(
     table: impl Read,
     input: &TableInput,

@@ -103,7 +103,7 @@ impl MalformedReason {
             Self::Negative(text) => say!(language, "{text} is negative", text),
             Self::NotANumber(text) => say!(language, "{text} is not a whole number", text = format_args!("{text:?}")),
             Self::TooLarge => say!(language, "larger than {max}, the maximum for a form line", max = u32::MAX),
-            Self::NoPrecinct => language.localize("the polling station is missing").to_owned(),
+            Self::NoPrecinct => language.say("the polling station is missing").to_owned(),
             Self::DuplicatePrecinct { first } => say!(
                 language,
                 "the same polling station as in line {first}; the comparison ignores leading zeros, case and \
@@ -123,6 +123,6 @@ impl fmt::Display for MalformedReason {
 /// Serialises as the original English message, regardless of the output language.
 impl Serialize for MalformedReason {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&tamga_words::source_english(|english| self.in_words(english)))
+        serializer.serialize_str(&self.in_words(Language::En))
     }
 }

@@ -96,13 +96,6 @@ impl Mapping {
         if problems.is_empty() { Ok(mapping) } else { Err(problems.sorted()) }
     }
 
-    /// Overrides which sheet of a workbook is read.
-    #[must_use]
-    pub fn with_sheet(mut self, name: Option<&str>) -> Self {
-        self.format.sheet = name.map(ToOwned::to_owned).or(self.format.sheet);
-        self
-    }
-
     fn read(name: &str, text: &str, file: &Section<'_, '_>, form: &Form) -> Self {
         let mut mapping = Self {
             file: (name.to_owned(), text.to_owned()),

@@ -26,10 +26,7 @@ mod neighbours;
 mod notice;
 mod rows;
 
-#[doc(hidden)]
-pub use crate::compat::protocols::*;
 pub use check::{CheckError, check, read};
-#[doc(hidden)]
 pub use check::{check_corrected, read_corrected};
 pub use draft::{draft, draft_of};
 pub use finding::{Broken, CheckReport, FaultKind, RelationReport, RowFault, RowLocation, TableFinding};

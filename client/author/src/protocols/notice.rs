@@ -11,7 +11,6 @@ const PLACES_MAX: usize = 100;
 /// The reason why a row in a table of protocols gets a warning.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Unlikely {
     /// The row is a total of other rows, and was skipped.
     Sum,

@@ -12,7 +12,6 @@ pub const KEPT_FIGURES_MAX: usize = 20_000_000;
 
 /// The protocols that were read from a table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ProtocolTable {
     /// The heading of each candidate's column. If the table has no header row, each heading is an empty string.
     pub candidates: Vec<String>,
@@ -21,7 +20,6 @@ pub struct ProtocolTable {
     /// Whether the mapping names a column of invalid ballots under `[votes]`.
     pub has_invalid: bool,
     /// Whether the table has a column of votes "against all".
-    #[doc(hidden)]
     pub has_against_all: bool,
     /// Three flags that say whether the region, the constituency and the commission are needed to identify a station.
     pub is_identifying: [bool; 3],
@@ -32,13 +30,11 @@ pub struct ProtocolTable {
     /// Counts of the rows and of the violated control relations. The report omits warnings about implausible figures.
     pub report: CheckReport,
     /// The number of rows whose empty region, constituency or commission was taken from the row above.
-    #[doc(hidden)]
     pub filled_rows: u64,
 }
 
 /// A table row, which holds one protocol.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ProtocolRow {
     /// The index of the row's area in [`ProtocolTable::areas`].
     pub area: usize,
@@ -51,7 +47,6 @@ pub struct ProtocolRow {
     /// ballots. A figure that is not mapped to a column is 0.
     pub figures: Result<Vec<u64>, FaultKind>,
     /// Whether the figures break a hard control relation.
-    #[doc(hidden)]
     pub breaks_hard_relation: bool,
 }
 

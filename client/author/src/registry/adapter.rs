@@ -22,7 +22,6 @@ pub struct RollEntry {
 /// Why a registry cannot answer.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("registry")]
-#[non_exhaustive]
 pub enum RegistryError {
     /// The roll file is unreadable or invalid.
     #[error(transparent)]

@@ -55,7 +55,6 @@ impl Registry {
         }
     }
 
-    #[doc(hidden)]
     pub fn into_signer(self) -> AttestationSigner {
         AttestationSigner::new(self.election, Arc::new(self.key), self.entropy)
     }
@@ -89,29 +88,24 @@ impl AttestationSigner {
         self.key_id
     }
 
-    #[doc(hidden)]
     pub const fn election(&self) -> &ElectionId {
         &self.election
     }
 
-    #[doc(hidden)]
     pub fn key(&self) -> Arc<dyn Signer> {
         Arc::clone(&self.key)
     }
 
-    #[doc(hidden)]
     pub fn entropy(&self) -> Arc<dyn Entropy> {
         Arc::clone(&self.entropy)
     }
 
     /// Returns whether the last attempt to sign failed, or the hardware key device is too busy to take another request.
-    #[doc(hidden)]
     pub fn is_failing(&self) -> bool {
         self.has_failed.load(Ordering::Relaxed) || self.device_calls.available_permits() == 0
     }
 
     /// Attests that the voter is present at the given unit and device at `now_ms`.
-    #[doc(hidden)]
     pub async fn attest(&self, voter: &AttestedVoter, now_ms: u64) -> Result<Attestation, SignerError> {
         let nonce = Nonce(random_bytes(&*self.entropy));
         let message = Attestation::message(&self.election, voter, now_ms, &nonce);

@@ -26,7 +26,6 @@ const LEAF_BYTES: usize = 16;
 /// Why an imported roll cannot be used.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("imported_roll")]
-#[non_exhaustive]
 pub enum ImportedRollError {
     /// An I/O error.
     #[error("the imported roll cannot be read: {0}")]

@@ -17,7 +17,6 @@ use tamga_verify::verify::{VerifiedSource, VerifyError, definition, prove_entry}
 
 /// A key that a Key record registered, or that the definition carried over from the first round.
 #[derive(Debug, Clone, Copy)]
-#[doc(hidden)]
 pub struct RegisteredKey {
     pub key: PublicKey,
     pub class: HolderClass,
@@ -27,14 +26,12 @@ pub struct RegisteredKey {
 }
 
 impl RegisteredKey {
-    #[doc(hidden)]
     pub const fn is_valid_at(&self, time_ms: u64) -> bool {
         self.valid_from_ms <= time_ms && time_ms <= self.valid_until_ms
     }
 }
 
 /// Returns the keys that an accepted record registers, if any.
-#[doc(hidden)]
 pub fn granted_keys(record: &Record) -> Vec<RegisteredKey> {
     let registration = (record.kind == Kind::Key as u16).then(|| KeyRegistration::from_bytes(&record.body).ok());
     let register = |KeyGrant { key, class, scope, valid_from_ms, valid_until_ms, .. }| {
@@ -45,7 +42,6 @@ pub fn granted_keys(record: &Record) -> Vec<RegisteredKey> {
 
 /// Returns the keys that an accepted record revokes, if any. This includes replaced keys, and revocations copied from
 /// the first round.
-#[doc(hidden)]
 pub fn revoked_keys(record: &Record) -> Vec<KeyId> {
     KeyRevocation::from_record(record).map(|revocation| revocation.keys).unwrap_or_default()
 }
@@ -176,7 +172,6 @@ fn visit_accepted<T>(
 ///
 /// A node can list records by kind, so only the entry bundles that contain them are fetched. A local copy or a mirror
 /// has no such lists and is read in full.
-#[doc(hidden)]
 pub fn scan_accepted(
     opened: &VerifiedSource<'_>,
     kinds: &[Kind],

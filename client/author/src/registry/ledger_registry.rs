@@ -45,7 +45,6 @@ struct FollowedState {
 
 /// Statistics about a [`LedgerRegistry`]'s current state. They contain no data about individual voters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RegistrySummary {
     /// The number of voters, after amendments.
     pub voters: u64,
@@ -61,7 +60,6 @@ pub struct RegistrySummary {
 
 /// Counts of the voters on whom an imported roll and the ledger's rolls disagree, taking roll amendments into account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RollDifference {
     /// The number of voters who are on a roll in the ledger but not in the imported roll. The registry would turn them
     /// away.
@@ -187,22 +185,18 @@ impl LedgerRegistry {
     }
 
     /// Returns a registered key of a device or of the registry, even if it has been revoked.
-    #[doc(hidden)]
     pub fn key(&self, id: &KeyId) -> Option<RegisteredKey> {
         self.read().keys.get(id).copied()
     }
 
-    #[doc(hidden)]
     pub fn is_revoked(&self, id: &KeyId) -> bool {
         self.read().revoked.contains(id)
     }
 
-    #[doc(hidden)]
     pub fn tag_keys(&self) -> &TagKeys {
         &self.tags
     }
 
-    #[doc(hidden)]
     pub fn clock(&self) -> Arc<dyn Clock> {
         Arc::clone(&self.clock)
     }

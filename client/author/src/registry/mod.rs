@@ -30,7 +30,6 @@ mod tag;
 pub use adapter::{FileRegistry, RegistryAdapter, RegistryError, RollEntry};
 pub use attest::{AttestationSigner, Registry};
 pub use import::{ImportedRegistry, ImportedRoll, ImportedRollError};
-#[doc(hidden)]
 pub use ledger_keys::{RegisteredKey, granted_keys, revoked_keys, scan_accepted};
 pub use ledger_keys::{RevokedKeys, is_registry_key};
 pub use ledger_registry::{LedgerRegistry, RegistrySummary, RollDifference};
@@ -39,6 +38,5 @@ pub use roll_fault::{RollFault, RollFaultKind};
 pub use roll_file::{
     FAULTS_LISTED_MAX, LINE_BYTES_MAX, RollColumns, RollFile, RollFileError, RollLine, RollRead, VOTERS_MAX, read_roll,
 };
-#[doc(hidden)]
 pub use roll_file::{find_name_columns, find_optional_name_columns, parse_number_cell};
 pub use tag::{CommissionKey, RegistryKey, TagKeys};

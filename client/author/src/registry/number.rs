@@ -32,13 +32,11 @@ impl PersonalNumber {
     }
 
     /// Returns the digits, for sending to the registry over an encrypted connection. The caller must zero the string.
-    #[doc(hidden)]
     pub fn to_text(&self) -> String {
         self.0.iter().copied().map(char::from).collect()
     }
 
     /// Returns a keyed hash of the number, which a station's offline voter list uses for lookups.
-    #[doc(hidden)]
     pub fn keyed_hash(&self, key: &[u8; 32], domain: &[u8]) -> [u8; 32] {
         *blake3::Hasher::new_keyed(key).update(domain).update(&self.0).finalize().as_bytes()
     }

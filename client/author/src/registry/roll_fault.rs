@@ -78,8 +78,8 @@ impl RollFaultKind {
             Self::NotUtf8 => language.say("not UTF-8").to_owned(),
             Self::OneField => language.say("expected two fields: personal number, station").to_owned(),
             Self::MoreFields => language.say("more than two fields").to_owned(),
-            Self::Number => language.localize("the personal number does not have 14 digits").to_owned(),
-            Self::Station => language.localize("the station is not a positive number").to_owned(),
+            Self::Number => language.say("the personal number does not have 14 digits").to_owned(),
+            Self::Station => language.say("the station is not a positive number").to_owned(),
             Self::UnknownStation(station) => {
                 say!(language, "station {station} has no roll in the definition", station)
             }
@@ -102,17 +102,17 @@ impl RollFaultKind {
                 HEADER
             ),
             Self::NoColumns => {
-                language.localize("each of the specified columns must appear exactly once in the heading").to_owned()
+                language.say("each of the specified columns must appear exactly once in the heading").to_owned()
             }
             Self::Short => language
-                .localize(
+                .say(
                     "the personal number has fewer than 14 digits: spreadsheets drop leading zeros. Use the original \
                      table, with the numbers stored as text",
                 )
                 .to_owned(),
-            Self::Date => language.localize("a spreadsheet has converted the station number to a date").to_owned(),
+            Self::Date => language.say("a spreadsheet has converted the station number to a date").to_owned(),
             Self::Rounded => language
-                .localize(
+                .say(
                     "a spreadsheet has truncated the number's digits: use the original table, with the numbers stored \
                      as text",
                 )

@@ -43,7 +43,6 @@ pub struct RollLine {
 /// The reason a roll file could not be imported.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("roll_file")]
-#[non_exhaustive]
 pub enum RollFileError {
     /// The file cannot be read.
     #[error("the roll file cannot be read after line {line}: {error}")]
@@ -85,7 +84,6 @@ pub struct RollColumns {
 
 impl RollColumns {
     /// Returns the same selection as choices for the import step.
-    #[doc(hidden)]
     #[must_use]
     pub fn to_choices(&self) -> [ColumnChoice; 2] {
         // A number always selects a column by position, whatever the heading says.
@@ -161,7 +159,6 @@ impl<R: Read> RollFile<R> {
     }
 
     /// Starts reading a table with the user's corrections, and logs how it is read.
-    #[doc(hidden)]
     pub fn with_input(reader: R, input: &TableInput) -> Self {
         Self { input: Some(input.clone()), ..Self::new(reader) }
     }
@@ -177,7 +174,6 @@ impl<R: Read> RollFile<R> {
     ///
     /// # Errors
     /// The first error in the table, or that `add` returns.
-    #[doc(hidden)]
     pub fn for_each_voter<E: From<RollFileError>>(
         mut self,
         mut add: impl FnMut(RollLine) -> Result<(), E>,
@@ -286,7 +282,6 @@ impl<R: Read> RollFile<R> {
 
 /// Returns the heading, the index of the personal-number column and the indexes of the name columns. The table may have
 /// one column for the full name, or separate ones for the surname, given name and patronymic.
-#[doc(hidden)]
 pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize, Vec<usize>), TableError> {
     // A failed search consumes no rows. The last one repeats the first, so that the user is asked for the full name.
     let mut found = Err(TableError::Empty);
@@ -306,7 +301,6 @@ pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize
 }
 
 /// Like [`find_name_columns`], but also accepts a table without names.
-#[doc(hidden)]
 pub fn find_optional_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize, Vec<usize>), TableError> {
     match find_name_columns(table) {
         Err(TableError::Columns { .. }) => {
@@ -351,7 +345,6 @@ fn parse(row: &Row<'_>, [pin, station]: [usize; 2], mapped: bool) -> Result<Roll
 
 /// Parses a personal number that is written plainly, in groups (`1 0101 1990 00001`), or in a spreadsheet's number
 /// format.
-#[doc(hidden)]
 pub fn parse_number_cell(text: &str) -> Result<PersonalNumber, RollFaultKind> {
     if let Ok(number) = PersonalNumber::parse_grouped(text) {
         return Ok(number);

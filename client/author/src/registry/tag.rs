@@ -111,7 +111,6 @@ impl TagKeys {
 
     /// Derives the secret key of a station's offline voter list. It reveals nothing about the tag keys, and every
     /// instance of the registry derives the same one.
-    #[doc(hidden)]
     #[must_use]
     pub fn offline_list_key(&self, station: u32) -> [u8; 32] {
         let first = keyed_hash(&self.registry.0, LIST_KEY_DOMAIN, &self.election, &station.to_be_bytes());

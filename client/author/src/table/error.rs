@@ -9,7 +9,6 @@ use tamga_verify::stored::StoredError;
 /// The reason a table was not read. Where the user has to decide something, the message names the option.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("workflow")]
-#[non_exhaustive]
 pub enum ReadingError {
     #[error("write ROLE=COLUMN, where the role is one of: {roles}")]
     UnknownRole { roles: String },

@@ -1,4 +1,4 @@
-//! The import step: reads a table, works out what each column holds, and accounts for it. Not part of the API.
+//! The import step: reads a table, works out what each column holds, and accounts for it.
 //!
 //! A column gets its [`Role`] from the first of: the user's choice, a saved [`Mapping`], the election's candidates, and
 //! the vocabulary of headings in `tamga_tables`. Any other column of figures needs support to become a candidate.

@@ -11,7 +11,6 @@ const PROBLEMS_SHOWN_MAX: usize = 50;
 /// Something that the user should check, although the step has gone ahead.
 #[derive(Debug, Clone, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("workflow_notice")]
-#[non_exhaustive]
 pub enum Notice {
     #[error("the column “{heading}” has notes such as “annulled” or “draft”, which were not applied")]
     StatusColumn { heading: String },
@@ -90,7 +89,6 @@ pub enum Notice {
 /// An error in a row or a scan.
 #[derive(Debug, Clone, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("workflow_problem")]
-#[non_exhaustive]
 pub enum Problem {
     #[error(transparent)]
     Defect(Defect),

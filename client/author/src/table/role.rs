@@ -9,7 +9,6 @@ use tamga_words::{Language, say};
 /// The meaning of a column.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
-#[non_exhaustive]
 pub enum Role {
     Station,
     StationName,

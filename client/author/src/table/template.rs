@@ -50,7 +50,6 @@ fn line_heading(line: &FormLine, language: Language) -> String {
 /// Returns the headings of an empty table of protocols. They name the `candidates` of one ballot if these are given,
 /// and otherwise number the positions of the election's longest ballot. With several constituencies, such a
 /// table also has the columns that hidden counts need.
-#[doc(hidden)]
 #[must_use]
 pub fn protocol_headings(
     known: &Definition,

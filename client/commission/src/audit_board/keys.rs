@@ -1,5 +1,4 @@
-//! The keys of an audit board's members, and the requests with which their organisations register them. These items
-//! are not part of the API.
+//! The keys of an audit board's members, and the requests with which their organisations register them.
 //!
 //! A board's folder holds `ID/record.key` and `ID.request` for each member. The request is written last, so a crash
 //! leaves at most a key that nobody has heard of.
@@ -30,7 +29,6 @@ const REQUEST_EXTENSION: &str = ".request";
 /// Why a member's key cannot be created, read or assigned.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("board_key")]
-#[non_exhaustive]
 pub enum BoardKeyError {
     /// The file is something else, or its proof of possession does not verify.
     #[error("this is not a request file from an audit board's page, or it is damaged")]
@@ -57,7 +55,6 @@ pub enum BoardKeyError {
 
 /// A member's request that their organisation register their key. It holds no secret.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct KeyRequest {
     election: ElectionId,
     /// The name of the member's organisation.

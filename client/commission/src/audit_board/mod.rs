@@ -10,7 +10,6 @@
 //! | `pages` | the list of units, the form, the review and the finding |
 //! | `keys`, `members` | the members' own keys, and the page that creates them |
 
-#[doc(hidden)]
 pub mod keys;
 mod members;
 mod pages;
@@ -91,7 +90,6 @@ pub fn board_pages(ledger: Box<dyn BoardLedger>, state: State, members: Vec<Boar
 ///
 /// # Errors
 /// Fails if the folder or one of its keys cannot be read.
-#[doc(hidden)]
 pub fn board_pages_with_folder(
     ledger: Box<dyn BoardLedger>,
     state: State,

@@ -7,14 +7,12 @@ use tamga_web::admin::MonitoredService;
 
 impl Console {
     /// Returns the warnings about the console's folder that have come up since the last call.
-    #[doc(hidden)]
     #[must_use]
     pub fn take_warnings(&self) -> Vec<FolderWarning> {
         self.folder.take_warnings()
     }
 
     /// Returns whether the first audit of the ledger has neither finished nor failed yet.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_starting(&self) -> bool {
         let view = self.view();
@@ -22,7 +20,6 @@ impl Console {
     }
 }
 
-#[doc(hidden)]
 impl MonitoredService for Console {
     fn check_readiness(&self) -> Result<(), &'static str> {
         let view = self.view();

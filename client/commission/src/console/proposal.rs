@@ -35,8 +35,8 @@ pub(super) enum Objection {
 impl Objection {
     pub(super) fn describe(self, language: Language) -> &'static str {
         match self {
-            Self::Refused(refusal) => language.localize(refusal.text()),
-            Self::Outcome(refusal) => language.localize(refusal.text()),
+            Self::Refused(refusal) => language.say(refusal.text()),
+            Self::Outcome(refusal) => language.say(refusal.text()),
             Self::Invalid => language.say("The record is malformed, or one of its signers is not registered."),
             Self::RepeatedAct => language.say("This act is already in the ledger."),
             Self::TurnedAway(refusal) => describe_admission_refusal(refusal, language),

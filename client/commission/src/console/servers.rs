@@ -67,7 +67,6 @@ pub(super) struct Servers {
 
 impl Console {
     /// Sets the nodes whose health the overview shows.
-    #[doc(hidden)]
     pub fn watch_nodes(&self, nodes: Vec<Arc<dyn Source>>) {
         *self.servers.nodes.lock() = nodes;
     }

@@ -166,7 +166,6 @@ impl Console {
     ///
     /// # Errors
     /// Fails in a real election, if the passphrase is wrong, or if the queue cannot be saved.
-    #[doc(hidden)]
     pub async fn play_signer(self: &Arc<Self>, passphrase: &str) -> Result<usize, String> {
         let console = Arc::clone(self);
         let passphrases = Passphrases::fixed(passphrase);
@@ -178,7 +177,6 @@ impl Console {
     ///
     /// # Errors
     /// Also fails if the ledger would reject a draft, or if no node can be reached.
-    #[doc(hidden)]
     pub async fn play_proposal(self: &Arc<Self>, drafts: Vec<Draft>, passphrase: &str) -> Result<(), String> {
         let console = Arc::clone(self);
         let passphrases = Passphrases::fixed(passphrase);

@@ -11,28 +11,24 @@ const CONTACT_WITHIN_MS: u64 = 120_000;
 
 impl EnrolmentService {
     /// Returns the warnings about the service's folder that have come up since the last call.
-    #[doc(hidden)]
     #[must_use]
     pub fn take_warnings(&self) -> Vec<FolderWarning> {
         self.folder.take_warnings()
     }
 
     /// Returns the addresses of the registry instances whose key is revoked.
-    #[doc(hidden)]
     #[must_use]
     pub fn revoked_registries(&self) -> Vec<&str> {
         self.find_registries(|status| status == KeyStatus::Revoked)
     }
 
     /// Returns the address of a registry instance whose TLS key no registry key has signed, not even a revoked one.
-    #[doc(hidden)]
     #[must_use]
     pub fn find_unknown_registry(&self) -> Option<&str> {
         self.find_registries(|status| status == KeyStatus::Unregistered).first().copied()
     }
 }
 
-#[doc(hidden)]
 impl MonitoredService for EnrolmentService {
     fn check_readiness(&self) -> Result<(), &'static str> {
         self.folder.check_readiness(self.ledger_read_ms.load(Ordering::Relaxed))?;

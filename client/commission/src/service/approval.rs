@@ -82,7 +82,6 @@ impl PendingRequest {
     }
 
     /// Returns the number of the desk that the computer serves in its unit, from 1.
-    #[doc(hidden)]
     #[must_use]
     pub fn desk(&self) -> u32 {
         self.request.card.desk()
@@ -141,7 +140,6 @@ impl PendingRequest {
 /// The reason a typed form code did not lead to an approval.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("approval")]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ApprovalProblem {
     #[error("line {line}: a form code has 20 Latin letters and digits")]

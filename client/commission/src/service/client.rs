@@ -61,7 +61,6 @@ impl ServiceClient {
     }
 
     /// Returns the facts against which a table of members is checked, or `None` if the service is too old to give them.
-    #[doc(hidden)]
     pub async fn appointments(&self) -> Result<Option<Appointments>, EnrolmentError> {
         match self.call(&CommissionCall::Appointments).await {
             Err(EnrolmentError::Rejected(Rejection::RequestInvalid)) => Ok(None),

@@ -48,13 +48,11 @@ pub use approval::{Approval, ApprovalProblem, PendingRequest, RequestRow, approv
 pub use calls::{Board, Contact, EnrolmentState, StationStatus};
 pub use client::ServiceClient;
 pub use mailbox::LETTER_BYTES_MAX;
-#[doc(hidden)]
 pub use neighbours::link_rounds;
 pub use server::{EnrolmentService, ServicePlan};
 pub use sheets::{SHEET_CSS, Sheet, render_sheets, render_sheets_page};
 #[doc(inline)]
 pub use tamga_author::table::members::{Appointee, MemberTable, TABLE_BYTES_MAX};
-#[doc(hidden)]
 pub use tamga_author::table::members::{Appointments, MemberImport, MemberWarning};
 #[doc(inline)]
 pub use tamga_author::table::people::TableProblem;

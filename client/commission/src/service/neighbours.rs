@@ -40,7 +40,6 @@ pub(super) fn routes() -> Router<Arc<EnrolmentService>> {
 ///
 /// # Errors
 /// Fails if `first` is not a service's folder, or if a file cannot be written.
-#[doc(hidden)]
 pub fn link_rounds(disk: &dyn Disk, first: &Path, second: &Path) -> Result<(), EnrolmentError> {
     ServiceSettings::read_existing(disk, first)?;
     disk.create_dir_all(second).map_err(EnrolmentError::in_file(second))?;

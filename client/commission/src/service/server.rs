@@ -178,13 +178,6 @@ impl EnrolmentService {
         Ok(next)
     }
 
-    /// Returns the address of a registry instance whose TLS key is not signed by any valid registry key. Stations would
-    /// refuse to use such an instance. Call this after [`update`](Self::update).
-    #[must_use]
-    pub fn find_unsigned_registry(&self) -> Option<&str> {
-        self.find_registries(|status| status != KeyStatus::Valid).first().copied()
-    }
-
     /// Returns the addresses of the registry instances whose signing key has a status that `is_wanted` accepts.
     pub(super) fn find_registries(&self, is_wanted: impl Fn(KeyStatus) -> bool) -> Vec<&str> {
         let keys = self.keys.read();

@@ -1,4 +1,4 @@
-//! Sends documents to the nodes and fetches them. Only Tamga's own crates use this module; it is not part of the API.
+//! Sends documents to the nodes and fetches them.
 //!
 //! A file goes to one node, which passes it on. That node is not trusted to have done so: it must return signed
 //! acknowledgements from a majority of the voting nodes.
@@ -64,7 +64,6 @@ impl DeviceClient {
     ///
     /// # Errors
     /// Returns an [`UploadError`] after each node has been tried, and any rate limit has had time to pass.
-    #[doc(hidden)]
     pub async fn upload_document(
         &self,
         record: RecordId,
@@ -86,7 +85,6 @@ impl DeviceClient {
     ///
     /// # Errors
     /// [`DeviceError::Deadline`] if no node supplies the file.
-    #[doc(hidden)]
     pub async fn fetch_file(&self, digest: Digest, access: Option<&AccessToken>) -> Result<Vec<u8>, DeviceError> {
         let request = DownloadFileRequest {
             digest: to_bytes(&digest),

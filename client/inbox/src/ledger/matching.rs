@@ -10,7 +10,6 @@ use tamga_tables::read::same_heading;
 /// The reason why a unit's copy does not fit the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("mismatch")]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum Mismatch {
     #[error("the ledger has no such station or unit")]

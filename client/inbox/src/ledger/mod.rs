@@ -63,7 +63,6 @@ use tamga_verify::verify::VerifyError;
 /// The reason why an inbox cannot use its ledger.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("filing")]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum FilingError {
     #[error("the inbox is not connected to a ledger: run tamga inbox connect")]

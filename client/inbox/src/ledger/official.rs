@@ -170,7 +170,7 @@ impl LedgerSession {
             if let Some(Verdict::Refused(refusal)) = verdict {
                 report.rejected += 1;
                 report.held.add(Some(unit), refusal.slug(), |language| {
-                    say!(language, "Not filed: {reason}", reason = language.localize(refusal.text()))
+                    say!(language, "Not filed: {reason}", reason = language.say(refusal.text()))
                 });
             } else {
                 units.push(unit);

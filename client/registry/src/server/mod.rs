@@ -55,7 +55,6 @@ const COMPACT_METRICS_EVERY: Duration = Duration::from_secs(5);
 /// Why the server cannot be created.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("registry_server")]
-#[non_exhaustive]
 pub enum ServerError {
     /// The election is not a rehearsal, so the server must be created with [`RegistryServer::from_ledger`].
     #[error("this is a real election: its registry must follow the ledger")]
@@ -79,9 +78,6 @@ pub struct RegistryServer<A> {
     clock_check: ClockCheck,
     is_stopping: AtomicBool,
 }
-
-// Earlier versions were `Unpin` for every adapter. The server never pins its adapter.
-impl<A> Unpin for RegistryServer<A> {}
 
 impl RegistryServer<LedgerRegistry> {
     /// Creates a server for a real election or a rehearsal. The caller must keep `registry` up to date with
@@ -193,7 +189,6 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
 
     /// Makes the server report that it is not ready while `check` finds its clock wrong. The caller keeps the check up
     /// to date.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_clock_check(mut self, check: ClockCheck) -> Self {
         self.clock_check = check;

@@ -6,7 +6,6 @@ use tamga_words::{Language, say};
 
 /// The instruction that the identification desk shows to the clerk for one voter.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum DeskAnswer {
     /// The voter has just been admitted. Give them the ballot for the specified constituency.
     Ballot {
@@ -81,7 +80,6 @@ pub enum DeskAnswer {
     /// The device's disk has failed or is full. Holds the error message.
     Disk(String),
     /// Another computer has taken over from this one.
-    #[doc(hidden)]
     Replaced,
 }
 
@@ -253,7 +251,7 @@ impl DeskAnswer {
                     limit
                 )
             }
-            Self::Refused(refusal) => language.localize(refusal.text()).to_owned(),
+            Self::Refused(refusal) => language.say(refusal.text()).to_owned(),
             Self::NotTaken(text) | Self::Disk(text) => language.translate_error(text),
         }
     }

@@ -9,7 +9,6 @@ use tamga_ledger::verdict::Refusal;
 /// The reason a desk could not be opened or a report could not be signed.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("desk")]
-#[non_exhaustive]
 pub enum DeskError {
     /// The definition has no such unit.
     #[error("the election has no unit {0}")]

@@ -1,7 +1,7 @@
 //! Decides what a unit files after voting: its scanner's batch and opening, and its hand protocol.
 //!
 //! Nothing here reads a disk, a clock or the network. A [`Desk`](crate::Desk) calls it with the figures from its
-//! journal, and the demo with those of its simulated voters, so both file the same records. Not part of the API.
+//! journal, and the demo with those of its simulated voters, so both file the same records.
 
 use super::Sheet;
 use super::known_lines::{LineQuantity, line_quantity};

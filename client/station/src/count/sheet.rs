@@ -150,7 +150,6 @@ impl Remark<'_> {
 }
 
 /// Describes a violated control relation whose left and right sides have these sums.
-#[doc(hidden)]
 #[must_use]
 pub fn describe_relation(relation: &Relation, sums: [&dyn Display; 2], language: Language) -> String {
     let side = |terms: &[Term], sum: &dyn Display| {

@@ -28,7 +28,6 @@ pub struct ElectionData {
 
 /// An election's keys, trust policy and definition, verified against its genesis digest.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct VerifiedElection {
     /// The keys and the trust policy at genesis.
     pub trust: Trust,
@@ -98,7 +97,6 @@ pub struct Answer {
 
 /// The keys whose registration an [`Answer`] proves.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct ProvenKeys {
     /// All keys that are registered or carried over, and not known to be revoked, regardless of their role.
     pub all: BTreeSet<PublicKey>,

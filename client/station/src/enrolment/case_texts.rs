@@ -18,14 +18,11 @@ use tamga_ledger::record::UnitId;
 use tokio::time::sleep;
 
 /// The path to which stations send a signed [`CaseText`].
-#[doc(hidden)]
 pub const CASE_TEXT_PATH: &str = "/v1/case";
 const CHECK_EVERY: Duration = Duration::from_secs(2);
 
 /// The document of a case.
-#[doc(hidden)]
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CaseText {
     /// The unit at which the case was filed.
     pub unit: UnitId,
@@ -37,7 +34,6 @@ pub struct CaseText {
 
 impl CaseText {
     /// Sends the text of each of the desk's cases once, through the service that `connect` returns. Never returns.
-    #[doc(hidden)]
     pub async fn keep_sending(desk: &Desk, connect: impl Fn() -> Option<ServiceConnection>) {
         let mut sent = 0;
         loop {

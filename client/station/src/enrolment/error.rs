@@ -12,7 +12,6 @@ use tamga_verify::stored::StoredError;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error, tamga_message::ToMessage)]
 #[serde(rename_all = "kebab-case")]
 #[error_code("enrolment_rejection")]
-#[non_exhaustive]
 pub enum Rejection {
     /// The code is not the station's current one.
     #[error("this code is no longer valid; ask the commission for a new one")]
@@ -90,7 +89,6 @@ pub enum Rejection {
 /// The reason a step of enrolment failed.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("enrolment")]
-#[non_exhaustive]
 pub enum EnrolmentError {
     /// The enrolment service refused the request.
     #[error(transparent)]

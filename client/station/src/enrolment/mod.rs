@@ -48,7 +48,6 @@ mod sync;
 
 pub use answer::{Addresses, Answer, AnswerFile, ElectionData, ProvenKeys, VerifiedElection};
 pub use app::{StationApp, StationPlan};
-#[doc(hidden)]
 pub use case_texts::{CASE_TEXT_PATH, CaseText};
 pub use code::{EnrolmentCode, FormCode, fingerprint};
 pub use connection::{RESPONSE_BYTES_MAX, ServiceConnection};
@@ -57,7 +56,6 @@ pub use messages::{
     DayStage, HEARTBEAT_EVERY, Heartbeat, HexBytes, Poll, Progress, Role, STATION_PATH, Seat, SignedMessage,
     StationCall, Welcome,
 };
-#[doc(hidden)]
 pub use pages::NEXT_ROUND_PATH;
 pub use registry_pin::RegistryPin;
 pub use request::{EnrolmentRequest, MEMBERS_MAX, NAME_BYTES_MAX, REQUEST_BYTES_MAX, RequestedMember, member_scope};

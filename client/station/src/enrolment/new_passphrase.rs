@@ -1,5 +1,4 @@
 //! The two fields in which somebody chooses a new key's passphrase. Every page that creates a key checks it here.
-#![doc(hidden)]
 
 use crate::pages::kit::{FormData, FormField};
 use maud::{Markup, html};

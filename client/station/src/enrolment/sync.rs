@@ -95,7 +95,6 @@ pub(super) async fn exchange(app: &App, wants_answer: bool) -> Result<(), Enrolm
 
 impl Heartbeat {
     /// Reads a desk's state.
-    #[doc(hidden)]
     #[must_use]
     pub fn from_desk(desk: &Desk) -> Self {
         let day = desk.day();

@@ -19,7 +19,6 @@ pub enum Severity {
 
 /// Something that is wrong with a protocol's figures.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Finding {
     /// How serious it is.
     pub severity: Severity,

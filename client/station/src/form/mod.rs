@@ -1,5 +1,5 @@
 //! The form in which people type a paper protocol: at a station, in the commission's console and in an observers'
-//! inbox. Only Tamga's own crates use this module; it is not part of the API.
+//! inbox.
 //!
 //! | module | purpose |
 //! |---|---|
@@ -39,7 +39,6 @@ pub enum FieldNames {
 
 /// A section of the paper form: its lines, or one constituency's votes.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct FieldGroup {
     /// The constituency whose votes these are, or 0 for the lines of the form.
     pub constituency: u32,

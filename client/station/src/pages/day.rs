@@ -241,7 +241,7 @@ pub(super) fn describe_conflict(conflict: &Conflict, language: Language) -> Stri
             leaf
         ),
         (None, refusal) => {
-            let reason = refusal.map_or("", |refusal| language.localize(refusal.text()));
+            let reason = refusal.map_or("", |refusal| language.say(refusal.text()));
             say!(
                 language,
                 "The voter identified at {time} received a ballot, but the identification was rejected (entry \
@@ -270,7 +270,7 @@ fn render_reports(day: &Day, language: Language) -> Markup {
                     }
                     td {
                         @match (report.leaf, Refusal::from_number(report.refusal)) {
-                            (_, Some(refusal)) => (language.localize(refusal.text())),
+                            (_, Some(refusal)) => (language.say(refusal.text())),
                             (Some(leaf), None) if report.elsewhere == Some(true) => {
                                 (say!(language, "entry {leaf}, signed elsewhere", leaf))
                             }

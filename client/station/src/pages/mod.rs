@@ -50,11 +50,8 @@ mod scanner;
 pub(crate) mod seats;
 mod spare;
 
-#[doc(hidden)]
-pub use crate::compat::pages::*;
 pub(crate) use layout::{place_title, place_title_of_desk, render_unusable_file};
 pub use members::{MemberRole, SigningMember};
-#[doc(hidden)]
 pub use tamga_web as kit;
 
 use crate::{Desk, ReportOutcome};

@@ -65,7 +65,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
         @if let Some(scan) = desk.delivery().current_scan() {
             @match &scan.record.rejection {
                 Some(reason) => {
-                    @let reason = language.translate_error(language.localize(reason));
+                    @let reason = language.translate_error(language.say(reason));
                     (error_notice(&say!(language, "The scan was rejected: {reason}", reason)))
                 },
                 None if scan.is_stored => {

@@ -95,7 +95,7 @@ pub(super) fn describe_rejection(reason: &str, language: Language) -> String {
     say!(
         language,
         "The scanner's counts were rejected: {reason}",
-        reason = language.translate_error(language.localize(reason))
+        reason = language.translate_error(language.say(reason))
     )
 }
 

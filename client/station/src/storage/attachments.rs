@@ -14,7 +14,6 @@ use tamga_ledger::record::Record;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::Verdict;
-use tamga_words::frozen_text;
 
 /// The maximum number of times that a protocol notice or cell proof is sent if nodes keep rejecting it. Retrying can
 /// help, because a node that has not yet applied a protocol rejects its cell proofs.
@@ -107,7 +106,6 @@ impl Attachment {
 
 /// The status of the cell proofs for a protocol's hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ProofStatus {
     /// The protocol has no hidden ballots.
     NotNeeded,
@@ -224,7 +222,7 @@ impl Count {
                 // A cluster recovery can reverse a verdict that has no receipt yet.
                 attachment.is_accepted = false;
                 attachment.rejections = REJECTIONS_MAX;
-                attachment.reason = frozen_text(refusal.text());
+                attachment.reason = refusal.text().to_owned();
             }
         }
         attachment.record = Vec::new();

@@ -4,7 +4,6 @@ use minicbor::{Decode, Encode};
 use tamga_ledger::ids::{RecordId, Signature};
 use tamga_ledger::record::SignedRecord;
 use tamga_ledger::submission::Submission;
-use tamga_words::frozen_text;
 
 /// A signed record, and whether the ledger has accepted or rejected it.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
@@ -48,7 +47,7 @@ impl TrackedRecord {
     pub(crate) fn reject(&mut self, reason: &str, refusal: Option<u16>) {
         // A cluster recovery can reverse a verdict that has no receipt yet.
         self.leaf = None;
-        self.rejection = Some(frozen_text(reason));
+        self.rejection = Some(reason.to_string());
         self.refusal = refusal;
     }
 

@@ -339,7 +339,7 @@ fn revocation_rows(verified: &VerifiedCourt, language: Language) -> Vec<Vec<Stri
     let signers = Signers::new(verified);
     let to_row = |(item, revocation): (&VerifiedItem, KeyRevocation)| {
         let keys = revocation.keys.iter().map(|key| format!("{} ({key})", signers.name(key, language)));
-        let why = language.localize(rotation_word(RotationReason::from_number(revocation.reason), Language::En));
+        let why = language.say(rotation_word(RotationReason::from_number(revocation.reason), Language::En));
         let what = format!("{}: {why}", keys.collect::<Vec<_>>().join("; "));
         vec![format!("№ {}", item.leaf), local_time(Zone::new(&verified.definition), item.entry.time_ms), what]
     };
@@ -377,7 +377,7 @@ fn describe_body(item: &VerifiedItem, language: Language) -> Option<String> {
 pub fn verdict_in_words(verdict: &Verdict, language: Language) -> String {
     match verdict {
         Verdict::Refused(refusal) => {
-            say!(language, "rejected: {why} ({code})", why = language.localize(refusal.text()), code = refusal.slug())
+            say!(language, "rejected: {why} ({code})", why = language.say(refusal.text()), code = refusal.slug())
         }
         verdict if verdict.flags().is_empty() => language.say("accepted").to_owned(),
         verdict => {

@@ -179,14 +179,12 @@ impl LedgerFindings {
     }
 
     /// Returns the standing of the result that the bundle concerns.
-    #[doc(hidden)]
     #[must_use]
     pub fn standing(&self) -> Standing {
         self.assessment.as_ref().map_or(Standing::Incomplete, |contest| contest.standing)
     }
 
     /// Returns the status of the result that the bundle concerns, if there is one.
-    #[doc(hidden)]
     #[must_use]
     pub fn statuses(&self) -> &[ContestStatus] {
         self.status.as_slice()

@@ -17,7 +17,7 @@ use tamga_ledger::kinds::{
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::{
-    Blake3Tree, LeafIndex, SeveralProof, Sha256Tree, TILE_WIDTH, TileHashReader, TilePath, TreeHash, TreeSize,
+    Blake3Tree, LeafIndex, MultiProof, Sha256Tree, TILE_WIDTH, TileHashReader, TilePath, TreeHash, TreeSize,
     TwinConsistencyProof,
 };
 
@@ -40,7 +40,6 @@ pub struct BundleRequest<'a> {
 /// Why a court bundle cannot be made.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("court_bundle")]
-#[non_exhaustive]
 pub enum MakeError {
     /// The source could not be read, or its data failed verification.
     #[error(transparent)]
@@ -348,10 +347,10 @@ fn prove_leaves<H: TreeHash>(
     ledger: &VerifiedSource<'_>,
     tree: Tree,
     leaves: &[LeafIndex],
-) -> Result<SeveralProof<H>, MakeError> {
+) -> Result<MultiProof<H>, MakeError> {
     let read = |path: &TilePath| -> Result<Vec<u8>, SourceError> { ledger.files.tile(tree, path) };
     let mut reader = TileHashReader::<H, _>::new(ledger.size(), read);
-    Ok(SeveralProof::prove(&mut reader, leaves, ledger.size()).map_err(VerifyError::from)?)
+    Ok(MultiProof::prove(&mut reader, leaves, ledger.size()).map_err(VerifyError::from)?)
 }
 
 #[cfg(test)]

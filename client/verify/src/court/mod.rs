@@ -32,13 +32,8 @@ pub use ledger::LedgerFindings;
 pub use make::{BundleRequest, MakeError, make};
 pub use report::{court_page, court_report, court_summary};
 
-#[doc(hidden)]
-pub use crate::compat::court::*;
-#[doc(hidden)]
 pub use describe::subject as describe_subject;
-#[doc(hidden)]
 pub use documents::{
     AlteredAttachment, CourtDocument, GatheredFiles, describe_naming_record, gather_files, read_documents,
 };
-#[doc(hidden)]
 pub use report::court_report_with_documents;

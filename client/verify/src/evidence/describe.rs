@@ -193,7 +193,7 @@ fn conclusions(evidence: &VerifiedEvidence, language: Language) -> Vec<String> {
 /// Lists the keys in the evidence that were later replaced, since they may have been compromised.
 fn replaced_keys(evidence: &VerifiedEvidence, language: Language) -> impl Iterator<Item = String> {
     evidence.replaced().iter().map(move |ReplacedKey { key, leaf, reason }| {
-        let reason = language.localize(rotation_word(*reason, Language::En));
+        let reason = language.say(rotation_word(*reason, Language::En));
         say!(
             language,
             "key {key} was replaced by a decision of the organisations (entry {leaf}): {reason}",

@@ -11,5 +11,3 @@ mod describe;
 pub use copy::SourceCopy;
 pub use describe::{Language, describe_evidence};
 
-#[doc(hidden)]
-pub use crate::compat::evidence::*;

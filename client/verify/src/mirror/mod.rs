@@ -12,7 +12,6 @@
 //! | `publish` | moves files into place and cleans up |
 //! | `site` | [`SiteGenerator`]: generates the HTML pages; `tamga` uses it to write the same site as nodes |
 //! | `tables` | writes the result tables |
-//! | `pages` | superseded: the plain pages that [`Mirror::update`] still writes |
 //!
 //! ```text
 //! download into WORK/incoming ─► verify genesis, decisions and checkpoint ─► check that it extends the mirror
@@ -31,19 +30,14 @@ mod damage;
 mod documents;
 mod layered;
 mod page_writer;
-pub(crate) mod pages;
 mod publish;
 mod site;
 mod tables;
 
 use batch::FileBatch;
-#[doc(hidden)]
 pub use page_writer::PageWriter;
-use site::PlainSite;
 pub use site::{Put, SiteGenerator};
 
-#[doc(hidden)]
-pub use crate::compat::mirror::*;
 
 use crate::source::{
     BaseCopy, DirectorySource, Resource, Source, SourceError, bodies_are_erased, bodies_belong, download_with_base,
@@ -81,7 +75,6 @@ pub enum UpdateStep {
 /// The reason a mirror was not updated. The published copy is unchanged.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("mirror")]
-#[non_exhaustive]
 pub enum MirrorError {
     /// The source could not be read, or its data failed verification.
     #[error(transparent)]
@@ -223,24 +216,11 @@ impl Mirror {
     /// Brings the mirror up to date with the source's checkpoint. `progress` is called with the current stage, the work
     /// done and the total work.
     ///
-    /// This method generates only basic pages. To publish the same site as the nodes, call
-    /// [`update_with`](Self::update_with) with `tamga_client::site::MirrorSite`.
+    /// `site` generates the pages.
     ///
     /// # Errors
     /// Returns [`MirrorError`] if the source is unreadable, lags or fails verification, or if the mirror is locked or
     /// cannot be written. The mirror then still shows its previous contents.
-    pub fn update(
-        &self,
-        source: &dyn Source,
-        progress: impl FnMut(UpdateStep, u64, u64) + Send,
-    ) -> Result<Update, MirrorError> {
-        self.update_with(source, &mut PlainSite, progress)
-    }
-
-    /// Like [`Mirror::update`], but generates the pages with `site`.
-    ///
-    /// # Errors
-    /// Fails in the same cases as [`Mirror::update`].
     pub fn update_with(
         &self,
         source: &dyn Source,

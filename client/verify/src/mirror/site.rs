@@ -1,8 +1,7 @@
 //! The interface for generating a mirror's pages.
 
-use super::pages::{PageContext, pages_with};
 use super::{MirrorError, PageWriter};
-use crate::verify::{CertainView, VerifiedSource, cited_checkpoint, results};
+use crate::verify::VerifiedSource;
 use tamga_ledger::documents::ListedDocument;
 use tamga_ledger::state::State;
 use tamga_ledger::tree::TreeSize;
@@ -35,7 +34,6 @@ pub trait SiteGenerator {
     }
 
     /// Called before `write`, with every named document and the status of its pages on the mirror.
-    #[doc(hidden)]
     fn set_documents(&mut self, documents: Vec<ListedDocument>) {
         let _ = documents;
     }
@@ -51,7 +49,6 @@ pub trait SiteGenerator {
     ///
     /// # Errors
     /// Same as [`write`](Self::write).
-    #[doc(hidden)]
     fn write_batched(
         &mut self,
         ledger: &VerifiedSource<'_>,
@@ -66,25 +63,3 @@ pub trait SiteGenerator {
     fn forget(&mut self) {}
 }
 
-/// The legacy site generator, which produces only a minimal set of pages for a mirror. It has been superseded by the
-/// generator that produces the same full site as the nodes.
-pub(super) struct PlainSite;
-
-impl SiteGenerator for PlainSite {
-    fn write(&mut self, ledger: &VerifiedSource<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError> {
-        let shown = results(state);
-        let checkpoint = cited_checkpoint(ledger, state)?;
-        let about = PageContext {
-            election: ledger.trust.election(),
-            id: &ledger.trust.election_id().to_string(),
-            checkpoint: &checkpoint,
-            organisations_of: ledger.trust.policy_at(checkpoint.checkpoint().size).organisations().len(),
-            sequenced_ms: state.time_ms(),
-        };
-        let files = pages_with(&about, &shown, Some(&CertainView::new(state)), state.definition());
-        for (address, bytes) in &files {
-            put(address, bytes)?;
-        }
-        Ok(files.len() as u64)
-    }
-}

@@ -73,7 +73,6 @@ pub struct Alarm {
     /// The ledger source or the organisation that the alarm is about.
     pub about: String,
     /// A human-readable description.
-    #[serde(serialize_with = "tamga_words::frozen::serialize")]
     pub text: String,
     /// The evidence file that proves the problem, if there is one.
     pub evidence: Option<PathBuf>,

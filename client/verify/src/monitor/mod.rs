@@ -29,7 +29,6 @@ mod round;
 mod state;
 
 pub use alarm::{Alarm, AlarmKind, Event};
-#[doc(hidden)]
 pub use promises::is_damaged_promise;
 pub use promises::{PromiseStatus, check_promise};
 pub use round::{Round, SourceView};

@@ -111,7 +111,6 @@ fn entries_without(ledger: &VerifiedSource<'_>, record: &RecordId) -> Result<Opt
 
 /// Returns whether a file that failed verification with `error` is a damaged promise of this election. A folder of
 /// promises may also hold other files, such as receipts and the promises of other elections.
-#[doc(hidden)]
 #[must_use]
 pub fn is_damaged_promise(path: &Path, bytes: &[u8], error: &PromiseError, election: &ElectionId) -> bool {
     if matches!(error, PromiseError::Codec(_)) {

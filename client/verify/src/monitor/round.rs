@@ -44,7 +44,6 @@ pub struct SourceView {
     /// The size of the source's checkpoint, or `None` if there is no valid checkpoint.
     pub size: Option<u64>,
     /// A description of the problem with this source, if any.
-    #[serde(serialize_with = "tamga_words::frozen::serialize_option")]
     pub problem: Option<String>,
 }
 

@@ -24,7 +24,6 @@ const HISTORY_FILE: &str = "history";
 /// An error that stops the monitor.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("monitor")]
-#[non_exhaustive]
 pub enum MonitorError {
     /// One of the monitor's own files cannot be read or written.
     #[error("{path}: {error}; the monitor's saved state is never replaced automatically")]

@@ -15,7 +15,6 @@ use tamga_ledger::state::{RecordedAct, in_force};
 /// A legal act that was recorded more than once, and is still in force although one of its copies has been cancelled or
 /// suspended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct SurvivingCopy {
     /// The act's number.
     pub number: String,

@@ -76,7 +76,6 @@ pub(super) const fn outcome(row: &ConstituencyResult, language: Language) -> (&'
 }
 
 /// Says why a unit's counts are not shown, in the terms of its ledger.
-#[doc(hidden)]
 #[must_use]
 pub const fn explain_withheld(
     definition: &Definition,

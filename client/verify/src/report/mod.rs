@@ -25,7 +25,6 @@ mod custody;
 mod export;
 mod labels;
 mod nist;
-#[doc(hidden)]
 pub mod notes;
 mod outcome;
 mod programs;
@@ -38,19 +37,14 @@ pub use act_copies::{SurvivingCopy, copies_left_by, earlier_copy, surviving_copi
 pub use anomalies::{Anomalies, AnomalyFinding, AnomalyGroup, AnomalyKind, anomalies};
 pub use custody::{Event, Inventory, PieceLine, history, inventory};
 pub(crate) use export::TableBuilder;
-#[doc(hidden)]
 pub use export::assessment::remove_resolved_tables;
 pub use export::{CsvExport, Stamp, WORKBOOK_FILE, all_result_tables, result_tables, tables};
-#[doc(hidden)]
 pub use labels::explain_withheld;
 pub use labels::{about_word, describe_act_subject, effect_word, issuer_word, withheld_word, withheld_word_v4};
 pub use nist::{NIST_FILE, nist_report, nist_report_with};
-pub use outcome::{advisory_note, is_single_office, majority_in_words, outcome_lines, summary_lines};
+pub use outcome::{advisory_note, is_single_office, summary_lines};
 pub use programs::{Program, programs};
-#[doc(hidden)]
-pub use receipt::render_receipt_with_evidence;
-pub use receipt::{receipt_page, render_receipt};
-#[doc(hidden)]
+pub use receipt::render_receipt;
 pub use sheet::local_time;
 pub use sheet::text_page;
 pub use tamga_tables::write::no_formula;
@@ -58,8 +52,5 @@ pub use unit::{
     CountersignLine, FigureChange, PhaseLine, ProtocolFigure, TableReport, UnitReport, Version, changes,
     correction_reason_word, table_reports, unit_report,
 };
-#[doc(hidden)]
 pub use unit_evidence::UnitEvidence;
 
-#[doc(hidden)]
-pub use crate::compat::report::*;

@@ -1,6 +1,6 @@
 //! Reports what is worth checking although no verdict flags it: unusual figures, keys and signers.
 //!
-//! These notes are never audit findings. An honest ledger can have any of them. This module is not part of the API.
+//! These notes are never audit findings. An honest ledger can have any of them.
 
 use super::corrections::{OtherSigners, find_other_signers};
 use crate::verify::VerifiedSource;
@@ -180,7 +180,6 @@ pub fn hides_large_cell(state: &State, unit: UnitId) -> bool {
 /// Why a scanner's counts are not public, although its unit has enough ballots to show them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum ScannerHold {
     /// The counts would reveal a few ballots if they were subtracted from the hand count.
     Withheld,

@@ -7,8 +7,7 @@ use tamga_labels::parallel::words as parallel;
 use tamga_labels::status::{ContestStage, ContestStatus};
 use tamga_labels::{ballot, counting, outcome, places, publication};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::Constituency;
-use tamga_ledger::tally::{CertainResult, ConstituencyResult, Outcome};
+use tamga_ledger::tally::{CertainResult, Outcome};
 
 /// The maximum number of units listed in one sentence. The exports and the JSON output list all of them.
 const UNITS_NAMED_MAX: usize = 10;
@@ -17,12 +16,6 @@ const UNITS_NAMED_MAX: usize = 10;
 #[must_use]
 pub fn is_single_office(definition: &Definition) -> bool {
     ballot::is_single_contest(definition)
-}
-
-/// Describes one constituency's outcome and its uncounted ballots, one statement per line.
-#[must_use]
-pub fn outcome_lines(known: &Constituency, result: &CertainResult, language: Language) -> Vec<String> {
-    outcome::describe(&Definition::default(), known, result, None, language)
 }
 
 /// Summarises the election's results for the audit report. Returns no lines before the Voting seal.
@@ -98,9 +91,3 @@ pub const fn advisory_note(language: Language) -> &'static str {
     outcome::advisory_note(language)
 }
 
-/// Explains either why the winner is elected, or who advances to a second round and why. Returns `None` if the outcome
-/// is undetermined. Only call this for elections that require a majority.
-#[must_use]
-pub fn majority_in_words(known: &Constituency, row: &ConstituencyResult, language: Language) -> Option<String> {
-    outcome::describe_majority(known, row, language)
-}

@@ -7,7 +7,6 @@ use tamga_ledger::state::State;
 /// The software that a node reports running. The report cannot be verified, but the node's organisation is accountable
 /// for it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Program {
     /// The node's id.
     pub node: u32,

@@ -16,22 +16,12 @@ use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::trust::Trust;
 
-/// Renders the HTML page for a receipt that was verified under `trust`.
+/// Renders the page for a receipt that was verified under `trust`, with what the whole ledger says about its unit.
+///
+/// `is_single_office` leaves out the only constituency. A receipt does not include the election's definition, so the
+/// caller has to know this from elsewhere.
 #[must_use]
-pub fn receipt_page(receipt: &VerifiedReceipt, trust: &Trust) -> String {
-    render_receipt(receipt, trust, false)
-}
-
-/// Like [`receipt_page`], but leaves out the only constituency if `is_single_office` is set. A receipt does not include
-/// the election's definition, so the caller has to know this from elsewhere.
-#[must_use]
-pub fn render_receipt(receipt: &VerifiedReceipt, trust: &Trust, is_single_office: bool) -> String {
-    render_receipt_with_evidence(receipt, trust, is_single_office, None)
-}
-
-/// Like [`render_receipt`], with what the whole ledger says about the record's unit.
-#[must_use]
-pub fn render_receipt_with_evidence(
+pub fn render_receipt(
     receipt: &VerifiedReceipt,
     trust: &Trust,
     is_single_office: bool,

@@ -128,7 +128,6 @@ pub enum ProtocolFigure {
 
 impl ProtocolFigure {
     /// Names this figure of a protocol that shows the counts of `constituency`.
-    #[doc(hidden)]
     #[must_use]
     pub fn label(&self, definition: &Definition, constituency: u32, language: Language) -> String {
         match self {

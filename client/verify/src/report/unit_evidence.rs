@@ -1,5 +1,4 @@
 //! A unit's assessment and table of accounts, for every output that shows the unit or one of its protocols.
-#![doc(hidden)]
 
 use tamga_labels::assessment::table::AccountTable;
 use tamga_labels::assessment::{EvidenceFormatter, terms};

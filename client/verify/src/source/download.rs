@@ -21,7 +21,6 @@ use tamga_platform::disk::{Disk, Open};
 /// The reason a download failed.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("download")]
-#[non_exhaustive]
 pub enum DownloadError {
     /// The source could not be read.
     #[error(transparent)]

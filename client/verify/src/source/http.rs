@@ -85,7 +85,6 @@ impl HttpSource {
 
     /// Returns the server's time from the `Date` header of a response, in Unix milliseconds. The time is not signed,
     /// and is rounded down to a second. Returns `None` if the server does not answer, or a cache answers for it.
-    #[doc(hidden)]
     #[must_use]
     pub fn fetch_time_ms(&self) -> Option<u64> {
         let response = self.reading.head(format!("{}/{}", self.base, Resource::Checkpoint)).call().ok()?;

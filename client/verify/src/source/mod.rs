@@ -67,12 +67,9 @@ pub(crate) use intact::{bodies_are_erased, bodies_belong, merge_signatures};
 pub(crate) use narrow::{remove_partial_tiles, write_partial_tiles};
 pub use page::is_page;
 #[cfg(feature = "http")]
-#[doc(hidden)]
 pub use proxy::{Proxy, ProxyProtocol, describe_proxy, find_proxy};
 pub(crate) use zeros::{is_zero_filled, looks_zero_filled};
 
-#[doc(hidden)]
-pub use crate::compat::source::*;
 
 use std::fmt;
 use std::sync::Arc;
@@ -246,14 +243,12 @@ pub trait Source: Send + Sync {
     ///
     /// # Errors
     /// [`SourceError`] if the source cannot be read or the file has more than `bytes_max` bytes.
-    #[doc(hidden)]
     fn document(&self, digest: &Digest, bytes_max: usize) -> Result<FetchOutcome, SourceError> {
         let _ = (digest, bytes_max);
         Ok(FetchOutcome::Absent)
     }
 
     /// Returns whether the last file that was requested failed because the node has not published a checkpoint yet.
-    #[doc(hidden)]
     fn awaits_first_checkpoint(&self) -> bool {
         false
     }
@@ -324,7 +319,6 @@ impl<S: Source + ?Sized> Source for Arc<S> {
 /// An error from reading a source.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("source")]
-#[non_exhaustive]
 pub enum SourceError {
     /// The source is unreachable, or an I/O error occurred.
     #[error("{place}: {what}")]

@@ -1,4 +1,4 @@
-//! Files that a program keeps for its own later use. This module is not part of the API.
+//! Files that a program keeps for its own later use.
 //!
 //! Only a file that does not exist is absent. A damaged or unreadable one is an error that names it, so that no caller
 //! mistakes it for a fresh start and overwrites it.

@@ -55,7 +55,6 @@ pub struct ProofBundle {
 /// The reason a file is not a valid proof bundle.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("bundle_file")]
-#[non_exhaustive]
 pub enum BundleFileError {
     /// The encoding is not canonical.
     #[error("not a proof bundle: {0}")]

@@ -12,30 +12,24 @@ use tamga_paper_audit::AuditStatus;
 
 /// The certain results, which uncounted ballots cannot change, and each territory's published vote counts.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct CertainView {
     /// The certain result of each constituency, in ascending order of number.
     pub constituencies: Vec<CertainResult>,
     /// The result of each territory, sorted by territory number. Empty if the definition has no territories.
     pub territories: Vec<TerritoryResult>,
     /// The assessment of those results.
-    #[doc(hidden)]
     #[serde(skip)]
     pub assessment: EvidenceSummary,
     /// The stage, standing and outcome of each of those results.
-    #[doc(hidden)]
     #[serde(skip)]
     pub statuses: Vec<ContestStatus>,
     /// The status of the paper audit, for the exported tables.
-    #[doc(hidden)]
     #[serde(skip)]
     pub paper_audit: Option<AuditStatus>,
     /// The figures of a parallel count. It elects nobody, so the other fields are then empty.
-    #[doc(hidden)]
     #[serde(skip)]
     pub parallel: Option<ParallelReport>,
     /// The stations whose ballots differ from their voters, on a ledger of protocols.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub balances: Option<BallotBalances>,
 }
@@ -80,7 +74,6 @@ impl CertainView {
     }
 
     /// Returns whether any constituency's outcome needs a warning.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_doubts(&self) -> bool {
         self.constituencies.iter().any(|result| !result.doubts.is_empty())
@@ -93,7 +86,6 @@ impl CertainView {
     }
 
     /// Looks up a constituency's status.
-    #[doc(hidden)]
     #[must_use]
     pub fn status(&self, number: u32) -> Option<&ContestStatus> {
         self.statuses.iter().find(|status| status.constituency == number)

@@ -98,7 +98,6 @@ impl Refutation {
     /// Returns the contradiction in a file that is presented as a recorded document, if any. Without its page list, a
     /// genuine page looks the same as a false one. If the file `is_converted` before it is published, another version
     /// may have converted it to other bytes.
-    #[doc(hidden)]
     #[must_use]
     pub fn from_file_search(search: &FileSearch, is_converted: bool) -> Option<Self> {
         (search.matches.is_empty() && search.unread == 0 && !is_converted).then_some(Self::FALSE_COPY)
@@ -123,7 +122,6 @@ impl Refutation {
 
 impl FailureKind {
     /// Returns `Refuted` exactly if there is a refutation.
-    #[doc(hidden)]
     #[must_use]
     pub const fn from_refutation(refutation: Option<Refutation>) -> Self {
         if refutation.is_some() { Self::Refuted } else { Self::Unchecked }
@@ -132,7 +130,6 @@ impl FailureKind {
 
 impl VerifyError {
     /// Replaces a refutation of the file at `place` with a report of damage, if zeros in `bytes` may have caused it.
-    #[doc(hidden)]
     #[must_use]
     pub fn unless_zero_filled(self, bytes: &[u8], place: &str) -> Self {
         if Refutation::from_error(&self).is_some() && looks_zero_filled(bytes) {

@@ -29,7 +29,6 @@ pub enum FailureKind {
 /// An error from verifying a ledger or a proof. The data is either invalid or could not be checked.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("verify")]
-#[non_exhaustive]
 pub enum VerifyError {
     /// The source could not be read, or a file is missing or malformed.
     #[error(transparent)]
@@ -133,7 +132,6 @@ pub enum VerifyError {
         asked: RecordId,
     },
     /// One of the program's own files is damaged or unreadable.
-    #[doc(hidden)]
     #[error(transparent)]
     Stored(StoredError),
     /// The record of what earlier audits saw is damaged, so a rewritten history could go unnoticed.

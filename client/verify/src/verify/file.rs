@@ -22,7 +22,6 @@ const REPLACED: &[u8] = b"\xef\xbf\xbd";
 
 /// A decoded but unverified proof.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ProofFile {
     /// A receipt bundled with the ledger's genesis entry.
     Bundle(ProofBundle),
@@ -37,7 +36,6 @@ pub enum ProofFile {
 /// A modification that a file underwent in transit, such as an added byte order mark, and that was reversed when the
 /// file was read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum TransitChange {
     /// A UTF-8 byte order mark was prepended.
     Mark,
@@ -50,7 +48,6 @@ pub enum TransitChange {
 /// The reason a file is not a proof.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("no_receipt")]
-#[non_exhaustive]
 pub enum NoReceipt {
     /// The file is empty.
     #[error("this is not a receipt: the file is empty")]
@@ -74,7 +71,7 @@ pub enum NoReceipt {
     #[error("this is a checkpoint, not a receipt: compare it with a ledger using tamga checkpoint --since-file")]
     Checkpoint,
     /// The file is an evidence file.
-    #[error("this is an evidence file, not a receipt: check it with tamga evidence verify")]
+    #[error("this is an evidence file, not a receipt: check it with tamga verify")]
     Evidence,
     /// The file is a ledger entry, usually the genesis record.
     #[error("this is a ledger entry, not a receipt: pass it with --genesis-file")]
@@ -98,7 +95,6 @@ pub enum NoReceipt {
 /// A common file type, recognised by its first bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("verify_file")]
-#[non_exhaustive]
 pub enum Everyday {
     /// An email, which may have the receipt attached.
     #[error("an email: save the attached file and verify that")]

@@ -42,7 +42,6 @@ pub use bundle::{BUNDLE_BYTES_MAX, BundleFileError, ProofBundle};
 pub use certain::CertainView;
 pub use cited::cited_checkpoint;
 pub(crate) use cited::first_covering;
-#[doc(hidden)]
 pub use classify::Refutation;
 pub use definition::definition;
 pub use entries::over_entries;
@@ -51,16 +50,11 @@ pub use extends::check_extends;
 use extends::extends_head;
 pub(crate) use extends::{prove_heads_consistent, prove_root_at};
 pub use file::{Everyday, NoReceipt, ProofFile, TransitChange, read_proof};
-#[doc(hidden)]
 pub use open::follow_history;
 pub use open::{VerifiedSource, trust_of};
 pub use prove::{find_record, last_sequence, prove, prove_entry};
 pub use results::{ActSubject, ActView, ConstituencyView, HourTurnout, ResultsView, results};
 pub use rolls::{RecordedRoll, rolls, rolls_and_seal};
-#[doc(hidden)]
 pub use undersigned::open_for_audit;
-#[doc(hidden)]
 pub use unsigned::UnsignedProof;
 
-#[doc(hidden)]
-pub use crate::compat::verify::*;

@@ -4,7 +4,7 @@ use super::entries::over_entries;
 use super::error::VerifyError;
 use super::open::VerifiedSource;
 use super::tiles::check_tile_ends;
-use crate::source::{Bundle, SourceError, Tree, bundle_count};
+use crate::source::{BundleContents, SourceError, Tree, bundle_count};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::receipt::{Receipt, VerifiedReceipt};
@@ -98,7 +98,7 @@ pub fn find_record(
     let mut seen = TwinFrontier::new();
     let mut cut_off = None;
     for index in 0..bundles {
-        let Bundle { entries, whole, fault } = ledger.files.entries(index, size)?;
+        let BundleContents { entries, whole, fault } = ledger.files.entries(index, size)?;
         if let Some(place) = entries.iter().position(|entry| record_in(entry) == Some(*record)) {
             return LeafIndex::new(index * TILE_WIDTH + place as u64)
                 .map_err(|_| VerifyError::NoSuchRecord { record: *record, size });

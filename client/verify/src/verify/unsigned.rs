@@ -1,4 +1,4 @@
-//! Checks a node's answer to `/api/v1/proofs/inclusion` against a ledger. Not part of the API.
+//! Checks a node's answer to `/api/v1/proofs/inclusion` against a ledger.
 
 use super::error::VerifyError;
 use super::file::NoReceipt;

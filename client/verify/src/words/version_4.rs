@@ -203,7 +203,7 @@ fn describe_audit_count(body: &AuditCount, piles: Option<&[u32]>, wording: TextO
 
 fn describe_replacement(body: &KeyReplacement, wording: TextOptions) -> String {
     let language = wording.language;
-    let reason = language.localize(rotation_word(RotationReason::from_number(body.reason), Language::En));
+    let reason = language.say(rotation_word(RotationReason::from_number(body.reason), Language::En));
     let mut text = format!("{} ({reason})", language.say("replacement of keys"));
     for new in &body.keys {
         let class = class_word(HolderClass::from_number(new.class), language);

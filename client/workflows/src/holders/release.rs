@@ -245,7 +245,7 @@ fn describe_concern(concern: &Concern, wording: TextOptions) -> String {
             language.say("Some units may still add or change hidden counts.").to_owned(),
             &[
                 (language.say("protocol missing or blocked"), abbreviate_list(protocols)),
-                (language.localize("units awaiting a recount"), abbreviate_list(recounts)),
+                (language.say("units awaiting a recount"), abbreviate_list(recounts)),
                 (language.say("proof missing"), abbreviate_list(proofs)),
             ],
         ),

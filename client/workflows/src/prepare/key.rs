@@ -2,8 +2,6 @@
 
 use super::key_args::{ClassName, KeyCommand, KeyNewArgs, KeyRequestArgs};
 use super::organisation_keys::renew_standby_key;
-use crate::record::draft::keys::draft_keys;
-use crate::record::family::CommandFamily;
 use crate::support::args::ScopeArgs;
 use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error};
 use crate::support::files::write_file;
@@ -34,7 +32,6 @@ pub fn run(arguments: &KeyCommand, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         KeyCommand::New(arguments) => new_key(arguments, disk, output),
         KeyCommand::Request(arguments) => request(arguments, disk, output),
         KeyCommand::Standby(arguments) => renew_standby_key(arguments, disk, output),
-        KeyCommand::Draft(arguments) => draft_keys(CommandFamily::Day, arguments, disk, output),
     }
 }
 
@@ -161,21 +158,21 @@ impl RequestedGrant {
 fn wrong_scope_error(class: ClassName) -> Failure {
     localized_error("cli.invalid_key_scope", |language| {
         let (options, why) = match class {
-            ClassName::Registry => ("", language.localize("a registry key covers the whole election")),
+            ClassName::Registry => ("", language.say("a registry key covers the whole election")),
             ClassName::Device | ClassName::Scanner => {
-                ("--station N --unit N", language.localize("a machine belongs to one unit"))
+                ("--station N --unit N", language.say("a machine belongs to one unit"))
             }
             ClassName::Member => ("--station N", language.say("a member signs at one station or unit")),
             ClassName::Observer => {
-                ("--station N", language.localize("an observer's key covers the country, a station or a unit"))
+                ("--station N", language.say("an observer's key covers the country, a station or a unit"))
             }
             ClassName::Territorial => ("--territory N", language.say("a territorial commission has one territory")),
             ClassName::Custodian => {
-                ("--station N", language.localize("a custodian's key covers the country or a station"))
+                ("--station N", language.say("a custodian's key covers the country or a station"))
             }
         };
         match options {
-            "" => format!("{why}: {}", language.localize("do not give a station or a constituency")),
+            "" => format!("{why}: {}", language.say("do not give a station or a constituency")),
             options => format!("{why}: {}", say!(language, "give {options}", options)),
         }
     })

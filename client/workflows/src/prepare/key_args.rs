@@ -17,9 +17,6 @@ pub enum KeyCommand {
     Request(KeyRequestArgs),
     /// Replace an organisation's standby key, for `tamga record draft governance node --standby`. Works offline.
     Standby(KeyStandbyArgs),
-    /// Draft a registration of up to 64 keys for the commission to sign. Same as `tamga record draft keys`.
-    #[command(hide = true)]
-    Draft(KeyDraftArgs),
 }
 
 #[derive(Debug, Args)]

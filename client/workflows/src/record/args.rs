@@ -28,7 +28,6 @@ pub enum RecordCommand {
     /// Create the secret seed file for a unit's commitments. Works offline.
     Seed(SeedArgs),
     /// Generate a trust policy from the currently registered nodes and keys.
-    #[command(hide = true)]
     Policy(PolicyArgs),
 }
 
@@ -50,8 +49,7 @@ pub enum RecordKind {
     Governance(KindFirst<DecisionCommonArgs, DecisionKind>),
 }
 
-/// A subcommand that takes the record kind `K` first and the shared options `C` after it. The older commands reuse the
-/// same definitions, but take the shared options first.
+/// A subcommand that takes the record kind `K` first and the shared options `C` after it.
 #[derive(Debug)]
 pub struct KindFirst<C, K> {
     /// Options common to all kinds of record.

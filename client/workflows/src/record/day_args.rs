@@ -1,6 +1,6 @@
 //! Arguments for the records of election day, from a unit's opening to the stage seals.
 
-use super::signing_args::{MergeArgs, NumberingArgs, SignArgs, SubmitArgs};
+use super::signing_args::NumberingArgs;
 use crate::support::args::{ScopeArgs, SourceArgs};
 use crate::support::table_args::TableArgs;
 use clap::{Args, Subcommand, ValueEnum};
@@ -8,33 +8,11 @@ use std::path::PathBuf;
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::kinds::{ClosureReason, CustodyEvent, EquipmentKind, MEMBER_ROLES, Setup, Stage};
 
-#[derive(Debug, Subcommand)]
-pub enum DayCommand {
-    /// Create the secret seed file for a unit's commitments. Works offline.
-    Seed(SeedArgs),
-    /// Draft a record for signing: a phase, void, batch, opening, protocol, countersignature, table or custody event.
-    Draft(Box<DayDraftArgs>),
-    /// Show a draft and sign it with one key. Works offline.
-    Sign(SignArgs),
-    /// Combine the signatures of all signers.
-    Merge(MergeArgs),
-    /// Submit the signed record and wait for the verdict.
-    Submit(SubmitArgs),
-}
-
 #[derive(Debug, Args)]
 pub struct SeedArgs {
     /// The output file. An existing file is never replaced.
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-}
-
-#[derive(Debug, Args)]
-pub struct DayDraftArgs {
-    #[command(flatten)]
-    pub common: DayCommonArgs,
-    #[command(subcommand)]
-    pub what: DayRecord,
 }
 
 /// The options that all records of election day share.

@@ -1,6 +1,5 @@
 //! Describes a record in plain language, for its signers to read before they sign.
 
-use super::family::CommandFamily;
 use crate::support::error::{Failure, usage_error};
 use crate::support::preview::DraftOutlook;
 use crate::warnings::{confirmation_notice, late_admissions_notice};
@@ -41,11 +40,11 @@ fn describe_act(scope: Scope, act: &LegalAct, wording: TextOptions) -> String {
         }
         ActEffect::Recount => say!(language, "orders a recount in {place}", place),
         ActEffect::Lot { order } => {
-            let drawn = language.localize("order decided by lot:");
+            let drawn = language.say("order decided by lot:");
             format!("{place}: {drawn} {order:?}")
         }
         ActEffect::Extend { until_ms } => {
-            let longer = language.localize("extends voting until");
+            let longer = language.say("extends voting until");
             format!("{place}: {longer} {}", time_in_words(*until_ms))
         }
         ActEffect::Elect { positions } => {
@@ -83,7 +82,7 @@ fn describe_act(scope: Scope, act: &LegalAct, wording: TextOptions) -> String {
     let issuer = name_issuer(Issuer::from_number(act.issuer), act.issuer_number, language);
     let appeal = match act.final_act {
         1 => language.say_as("act", "final"),
-        _ => language.localize("open to appeal"),
+        _ => language.say("open to appeal"),
     };
     let number = &act.number;
     let date = &act.date;
@@ -112,12 +111,12 @@ fn describe_node_keys(keys: &NodeKeys) -> String {
 }
 
 fn rotation_reason_label(reason: u8, language: Language) -> &'static str {
-    language.localize(rotation_word(RotationReason::from_number(reason), Language::En))
+    language.say(rotation_word(RotationReason::from_number(reason), Language::En))
 }
 
 fn describe_revocation(revocation: &KeyRevocation, language: Language) -> String {
     let keys: Vec<String> = revocation.keys.iter().map(ToString::to_string).collect();
-    let what = language.localize("these keys can no longer sign anything");
+    let what = language.say("these keys can no longer sign anything");
     format!("{what} ({}): {}", rotation_reason_label(revocation.reason, language), keys.join(", "))
 }
 
@@ -125,12 +124,12 @@ fn removal_reason_label(reason: u8, language: Language) -> &'static str {
     match RemovalReason::from_number(reason) {
         Some(RemovalReason::Replaced) => language.say("another node takes its place"),
         Some(RemovalReason::Lost) => language.say("its machine or its disk is lost"),
-        Some(RemovalReason::KeyCompromised) => language.localize("one of its keys may be compromised"),
+        Some(RemovalReason::KeyCompromised) => language.say("one of its keys may be compromised"),
         Some(RemovalReason::Withdrawn) => language.say("its organisation withdraws it"),
         Some(RemovalReason::Misbehaved) => {
-            language.localize("it has signed contradictory statements or broken promises")
+            language.say("it has signed contradictory statements or broken promises")
         }
-        None => language.localize("a reason unknown to this program"),
+        None => language.say("a reason unknown to this program"),
     }
 }
 
@@ -173,7 +172,7 @@ fn describe_decision(decision: &Decision, language: Language) -> String {
             let list = |ids: &[u32]| ids.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
             let head = say!(language, "cluster epoch {number}: the cluster restarts from size {size}", number, size);
             let rest = language
-                .localize("all other nodes are removed permanently; records beyond that size are submitted again");
+                .say("all other nodes are removed permanently; records beyond that size are submitted again");
             let voting = language.say("voters");
             let learning = language.say("learners");
             let voters = list(voters);
@@ -201,14 +200,10 @@ fn describe_decision(decision: &Decision, language: Language) -> String {
 pub(crate) struct RecordSummary<'a> {
     record: String,
     election: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    says: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    decision: Option<String>,
+    says: String,
     signers: Vec<String>,
     /// The soft (advisory) control relations that the protocol breaks, which members must see before they sign.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    soft_relations_broken: Option<&'a [BrokenRelation]>,
+    soft_relations_broken: &'a [BrokenRelation],
     /// The description of the protocol that the record confirms.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) confirmed_protocol: Option<String>,
@@ -224,7 +219,6 @@ pub(crate) struct RecordSummary<'a> {
 
 impl<'a> RecordSummary<'a> {
     pub(super) fn new(
-        family: CommandFamily,
         draft: &Draft,
         soft: &'a [BrokenRelation],
         wording: TextOptions,
@@ -234,19 +228,13 @@ impl<'a> RecordSummary<'a> {
         // Programs read the JSON fields, so those always name the constituency.
         let says = describe_record(record, TextOptions::new(wording.language))?;
         let signers: Vec<String> = record.signers.iter().map(ToString::to_string).collect();
-        let decision = if family.has_translated_json() {
-            None
-        } else {
-            Some(tamga_words::source_english(|english| describe_record(record, TextOptions::new(english)))?)
-        };
         Ok(Self {
             record: draft.id().to_string(),
             election: record.election.to_string(),
-            says: family.has_translated_json().then_some(says),
-            decision,
+            says,
             names: signers.clone(),
             signers,
-            soft_relations_broken: family.has_translated_json().then_some(soft),
+            soft_relations_broken: soft,
             confirmed_protocol: None,
             outlook: None,
             description,
@@ -351,9 +339,9 @@ pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option
     match RecordKind::from_number(record.kind)? {
         RecordKind::Seal => {
             let seal = VotingSeal::of_record(record).ok()?.seal;
-            Some(language.localize(sealed_in_words(Stage::from_number(seal.stage)?, Language::En)))
+            Some(language.say(sealed_in_words(Stage::from_number(seal.stage)?, Language::En)))
         }
-        RecordKind::TotalOpening => Some(language.localize("everyone will see these counts")),
+        RecordKind::TotalOpening => Some(language.say("everyone will see these counts")),
         RecordKind::KeyRevocation => Some(language.say("these keys will never sign anything again")),
         RecordKind::KeyReplacement => Some(language.say("the old keys will never sign anything again")),
         RecordKind::Statement | RecordKind::Takedown => {
@@ -363,7 +351,7 @@ pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option
         RecordKind::AuditCount => Some(language.say("an audit count cannot be withdrawn")),
         RecordKind::Governance => match Decision::from_bytes(&record.body).ok()? {
             Decision::NodeRemove { .. } => {
-                Some(language.localize("the node is removed permanently, and its id and keys will never be used again"))
+                Some(language.say("the node is removed permanently, and its id and keys will never be used again"))
             }
             _ => None,
         },

@@ -1,7 +1,6 @@
 //! `tamga documents` sends, fetches and takes down the files that records name.
 
 use super::documents_args::{DocumentsCommand, GetDocumentArgs, SendDocumentsArgs, TakeDownArgs};
-use super::family::CommandFamily;
 use super::propose::write_draft;
 use super::sets::{SetFile, read_set};
 use crate::support::documents::{DocumentSender, SentDocument};
@@ -142,5 +141,5 @@ fn draft_takedown(arguments: &TakeDownArgs, disk: &Arc<dyn Disk>, output: &Outpu
         false => builder.draft(Scope::Election, &signers, &statement),
     };
     let draft = draft.map_err(library_error)?;
-    write_draft(CommandFamily::Record, &opened, (draft, &arguments.numbering), &arguments.out, disk, output)
+    write_draft(&opened, (draft, &arguments.numbering), &arguments.out, disk, output)
 }

@@ -1,6 +1,6 @@
 //! Arguments for legal acts and cases.
 
-use super::signing_args::{DuplicateArgs, MergeArgs, NumberingArgs, SignArgs, SubmitArgs};
+use super::signing_args::{DuplicateArgs, NumberingArgs};
 use crate::support::args::{ScopeArgs, SourceArgs};
 use clap::{Args, Subcommand, ValueEnum};
 use std::path::PathBuf;
@@ -8,41 +8,9 @@ use tamga_author::author::{TimeError, TypedTime};
 use tamga_author::drafting::parse_act_number;
 use tamga_ledger::ids::RecordId;
 
-#[derive(Debug, Subcommand)]
-pub enum ActCommand {
-    /// Draft a legal act for signing.
-    Draft(Box<ActDraftArgs>),
-    /// Show an act and sign it with one organisation's record key. Works offline.
-    Sign(SignArgs),
-    /// Combine the signatures of all signers.
-    Merge(MergeArgs),
-    /// Submit the signed act and wait for the verdict.
-    Submit(SubmitArgs),
-}
-
-#[derive(Debug, Subcommand)]
-pub enum CaseCommand {
-    /// Draft a step in a case for signing.
-    Draft(Box<CaseDraftArgs>),
-    /// Show a step in a case and sign it. Works offline.
-    Sign(SignArgs),
-    /// Attach the signature to the draft.
-    Merge(MergeArgs),
-    /// Submit the signed step and wait for the verdict.
-    Submit(SubmitArgs),
-}
-
 /// Parses a time. It also accepts 0, which the ledger uses for "no time" and scripts may pass on.
 fn parse_time_or_zero(text: &str) -> Result<TypedTime, TimeError> {
     if text == "0" { Ok(TypedTime::At(0)) } else { text.parse() }
-}
-
-#[derive(Debug, Args)]
-pub struct ActDraftArgs {
-    #[command(flatten)]
-    pub common: ActCommonArgs,
-    #[command(subcommand)]
-    pub effect: ActKind,
 }
 
 /// The options that all legal acts share.
@@ -80,7 +48,7 @@ pub struct ActCommonArgs {
     pub encrypt: bool,
     /// The time at which the act takes effect, in Bishkek time: 20:45 (today) or 2026-12-18 20:45. Default: when it is
     /// recorded.
-    #[arg(long, value_name = "TIME", alias = "effective-ms", value_parser = parse_time_or_zero)]
+    #[arg(long, value_name = "TIME", value_parser = parse_time_or_zero)]
     pub effective: Option<TypedTime>,
     /// Mark the act as final, with no further appeal.
     #[arg(long = "final")]
@@ -221,7 +189,7 @@ pub struct CaseDraftArgs {
     #[arg(long, value_name = "RECORD")]
     pub opened_by: Option<RecordId>,
     /// The deadline for a decision, in Bishkek time, such as 2026-12-18 20:45.
-    #[arg(long, value_name = "TIME", alias = "deadline-ms", value_parser = parse_time_or_zero)]
+    #[arg(long, value_name = "TIME", value_parser = parse_time_or_zero)]
     pub deadline: Option<TypedTime>,
     /// Id of the record that the case concerns.
     #[arg(long, value_name = "RECORD")]

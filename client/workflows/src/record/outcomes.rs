@@ -94,5 +94,5 @@ pub(crate) fn warn_of_evidence(draft: &Draft, state: &State, output: &Output) {
 
 /// Reports why an outcome cannot be stated or audited.
 pub fn outcome_error(refusal: RefusalKind) -> Failure {
-    localized_error("cli.outcome_refused", |language| format!("{} ({refusal})", language.localize(refusal.text())))
+    localized_error("cli.outcome_refused", |language| format!("{} ({refusal})", language.say(refusal.text())))
 }

@@ -1,7 +1,6 @@
 //! The last step of every `draft` command: it numbers the draft, writes it, and submits it if all keys were given.
 
 use super::describe::{RecordSummary, read_wording};
-use super::family::CommandFamily;
 use super::proposal::{DraftKeys, Proposal};
 use super::signatures::sign_with_keys;
 use super::signing_args::NumberingArgs;
@@ -22,7 +21,6 @@ use tamga_verify::verify::VerifiedSource;
 
 /// Assigns a sequence number to a draft, writes it and prints what is to be signed.
 pub fn write_draft(
-    family: CommandFamily,
     opened: &VerifiedSource<'_>,
     (draft, numbering): (Draft, &NumberingArgs),
     out: &Path,
@@ -30,12 +28,11 @@ pub fn write_draft(
     output: &Output,
 ) -> CliResult {
     let keys = DraftKeys::load(numbering, disk, output)?;
-    propose(family, opened, keys.propose(draft), out, disk, output)
+    propose(opened, keys.propose(draft), out, disk, output)
 }
 
 /// Like [`write_draft`], but also prints warnings for the signing members, and takes keys that are already unlocked.
 pub(super) fn propose(
-    family: CommandFamily,
     opened: &VerifiedSource<'_>,
     proposal: Proposal<'_>,
     out: &Path,
@@ -47,7 +44,7 @@ pub(super) fn propose(
     let (draft, outlook) = number_draft(opened, draft, (sequence, key), output)?;
     write_file(disk, out, draft.bytes())?;
     let wording = read_wording(opened, std::slice::from_ref(&draft), language);
-    let mut content = RecordSummary::new(family, &draft, soft, wording)?.with_confirmed(&draft, out, &**disk, wording);
+    let mut content = RecordSummary::new(&draft, soft, wording)?.with_confirmed(&draft, out, &**disk, wording);
     content.names = signer_names(opened, &draft, labels);
     if draft.record().scope != tamga_ledger::record::Scope::Election {
         content.add_labels(draft.record(), &read_labels(opened)?, language);
@@ -63,15 +60,15 @@ pub(super) fn propose(
         }
         let record = draft.record().clone();
         let submission = sign_with_keys(draft, signers)?;
-        confirm_if_irreversible(family, &submission, yes, output)?;
-        submit_to_source(family, &submission, opened, output)?;
+        confirm_if_irreversible(&submission, yes, output)?;
+        submit_to_source(&submission, opened, output)?;
         let nodes = &NodeArgs { nodes: Vec::new() };
         DocumentSender { file: out, opened, nodes, disk, output }.send_after_submitting([&record]);
         return Ok(());
     }
     let next = language.say("each signer runs:");
     let path = out.display();
-    let name = family.name();
+    let name = "record";
     let done = format!("→ {path}; {next} tamga {name} sign {path} --key record.key");
     output.print_verified(name, &content, || content.text(&done, language));
     Ok(())

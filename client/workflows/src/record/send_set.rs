@@ -1,6 +1,5 @@
 //! Submits the signed records of a file that has several, and reports their verdicts.
 
-use super::family::CommandFamily;
 use crate::support::concurrent::map_in_rounds;
 use crate::support::documents::DocumentSender;
 use crate::support::embargo::{embargo_end_ms, is_held_by_embargo, suggest_notice};
@@ -50,7 +49,7 @@ struct RecordOutcome {
 
 /// Submits the records. Those of one unit are sent in order, and several units are sent at once. Running this again
 /// creates no duplicates. The documents of the accepted records follow once those are published.
-pub(super) fn send_set(family: CommandFamily, set: &SignedSet, documents: &DocumentSender<'_>) -> CliResult {
+pub(super) fn send_set(set: &SignedSet, documents: &DocumentSender<'_>) -> CliResult {
     let DocumentSender { opened, nodes, output, .. } = *documents;
     let language = output.language();
     let sender = NodeClient::new(opened.trust.clone(), nodes, opened.files.source())?;
@@ -71,7 +70,7 @@ pub(super) fn send_set(family: CommandFamily, set: &SignedSet, documents: &Docum
         held_until = held_until.max(Some(embargo_end_ms(opened, held.scope)?));
     }
     let outcome = SetOutcome { accepted: records.iter().all(|one| one.accepted), records, published };
-    outcome.report(family, held_until, output)
+    outcome.report(held_until, output)
 }
 
 /// Submits one unit's records in order. If its protocol is not accepted, the cell proofs are skipped. A notice is only
@@ -154,7 +153,7 @@ impl RecordOutcome {
 impl SetOutcome {
     /// Prints the outcome of submitting the records. `held_until` is the end of the embargo, if a protocol has to wait
     /// for it.
-    fn report(&self, family: CommandFamily, held_until: Option<u64>, output: &Output) -> CliResult {
+    fn report(&self, held_until: Option<u64>, output: &Output) -> CliResult {
         let language = output.language();
         let text = || match (held_until, self.published) {
             (Some(end_ms), _) => {
@@ -166,8 +165,8 @@ impl SetOutcome {
         };
         let is_rejected = self.records.iter().any(|one| !one.accepted && one.verdict.is_some());
         if !self.accepted && !is_rejected {
-            return Err(output.report_failed_check(family.name(), None, self, text));
+            return Err(output.report_failed_check("record", None, self, text));
         }
-        output.report_check(family.name(), self.accepted, self, text)
+        output.report_check("record", self.accepted, self, text)
     }
 }

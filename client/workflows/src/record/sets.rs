@@ -4,7 +4,6 @@
 use super::change::read_decision;
 use super::change::submit::{is_change, submit_change};
 use super::describe::{describe_record, read_wording};
-use super::family::CommandFamily;
 use super::proposal::Proposal;
 use super::send_set::send_set;
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
@@ -119,7 +118,6 @@ pub struct FollowUpRecords<'a> {
 /// Assigns sequence numbers to a draft and its follow-up records, writes them to one file, and submits them if the
 /// signers' keys were given.
 pub(super) fn propose_set(
-    family: CommandFamily,
     opened: &VerifiedSource<'_>,
     (proposal, followers): (Proposal<'_>, FollowUpRecords<'_>),
     out: &Path,
@@ -145,7 +143,7 @@ pub(super) fn propose_set(
     let content = SetSummary::new(&set, read_wording(opened, set.drafts(), language))?;
     let path = out.display();
     if signers.is_empty() {
-        let name = family.name();
+        let name = "record";
         let done = format!("→ {path}; {} tamga {name} sign {path} --key record.key", language.say("each signer runs:"));
         output.print_verified(name, &content, || content.text(&names, &done, language));
         return Ok(());
@@ -154,14 +152,13 @@ pub(super) fn propose_set(
     if is_change(&set) {
         let signatures = sign_locally(&set, signers)?;
         let signed = merge_signatures(set, &signatures)?;
-        return submit_change(family, (&signed, yes), opened, &NodeArgs { nodes: Vec::new() }, output);
+        return submit_change((&signed, yes), opened, &NodeArgs { nodes: Vec::new() }, output);
     }
-    sign_and_send(family, (set, out), signers, opened, disk, output)
+    sign_and_send((set, out), signers, opened, disk, output)
 }
 
 /// Signs the drafts with the keys of all their signers, and submits them. `file` is where the set was written.
 pub fn sign_and_send(
-    family: CommandFamily,
     (set, file): (DraftSet, &Path),
     signers: &[Key],
     opened: &VerifiedSource<'_>,
@@ -170,7 +167,7 @@ pub fn sign_and_send(
 ) -> CliResult {
     let signatures = sign_locally(&set, signers)?;
     let nodes = &NodeArgs { nodes: Vec::new() };
-    send_set(family, &merge_signatures(set, &signatures)?, &DocumentSender { file, opened, nodes, disk, output })
+    send_set(&merge_signatures(set, &signatures)?, &DocumentSender { file, opened, nodes, disk, output })
 }
 
 pub(super) fn show_set(file: &SetFile, disk: &dyn Disk, output: &Output) -> CliResult {
@@ -182,12 +179,11 @@ pub(super) fn show_set(file: &SetFile, disk: &dyn Disk, output: &Output) -> CliR
             language.say("signed by all"),
         ),
     };
-    output.print(CommandFamily::Record.name(), "shown", &content, || content.text(&content.signers, done, language));
+    output.print("record", "shown", &content, || content.text(&content.signers, done, language));
     Ok(())
 }
 
 pub(super) fn sign_set(
-    family: CommandFamily,
     set: &DraftSet,
     arguments: &SignArgs,
     disk: &Arc<dyn Disk>,
@@ -200,12 +196,11 @@ pub(super) fn sign_set(
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &id));
     write_json(disk, &out, &set.sign_with(key.signer()).map_err(library_error)?)?;
     let done = format!("{} {id}\n→ {}", language.say("signed with key"), out.display());
-    output.print_verified(family.name(), &content, || content.text(&content.signers, &done, language));
+    output.print_verified("record", &content, || content.text(&content.signers, &done, language));
     Ok(())
 }
 
 pub(super) fn merge_set(
-    family: CommandFamily,
     set: DraftSet,
     arguments: &MergeArgs,
     disk: &Arc<dyn Disk>,
@@ -222,14 +217,13 @@ pub(super) fn merge_set(
     let out = arguments.out.clone().unwrap_or_else(|| signed_path(&arguments.draft));
     write_file(disk, &out, &signed.to_bytes())?;
     let done = format!("{}\n→ {}", language.say("signed by all"), out.display());
-    output.print_verified(family.name(), &content, || content.text(&content.signers, &done, language));
+    output.print_verified("record", &content, || content.text(&content.signers, &done, language));
     Ok(())
 }
 
 /// Submits a file that contains several records. If they are drafts, they are first signed with the given keys. Any
 /// remaining signatures are read from signature files in the same folder.
 pub(super) fn submit_set(
-    family: CommandFamily,
     file: SetFile,
     arguments: &SubmitArgs,
     disk: &Arc<dyn Disk>,
@@ -251,9 +245,9 @@ pub(super) fn submit_set(
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let nodes = &arguments.nodes;
     if is_change(&signed.to_drafts().map_err(library_error)?) {
-        return submit_change(family, (&signed, arguments.yes), &opened, nodes, output);
+        return submit_change((&signed, arguments.yes), &opened, nodes, output);
     }
-    send_set(family, &signed, &DocumentSender { file: &arguments.record, opened: &opened, nodes, disk, output })
+    send_set(&signed, &DocumentSender { file: &arguments.record, opened: &opened, nodes, disk, output })
 }
 
 fn sign_locally(set: &DraftSet, keys: &[Key]) -> Result<Vec<Vec<Share>>, Failure> {

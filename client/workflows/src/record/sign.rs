@@ -1,7 +1,6 @@
 //! `tamga record show`, `sign` and `merge`. They need no network.
 
 use super::describe::RecordSummary;
-use super::family::CommandFamily;
 use super::outcomes::check_before_signing;
 use super::sets::{SetFile, merge_set, read_set, show_set, sign_set};
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
@@ -42,13 +41,13 @@ pub(super) fn show_record(path: &Path, disk: &Arc<dyn Disk>, output: &Output) ->
         Err(_) => (Draft::from_bytes(&bytes).map_err(library_error)?, false),
     };
     let wording = pinned_wording(&draft.record().election, &**disk, language);
-    let summary = RecordSummary::new(CommandFamily::Record, &draft, &[], wording)?;
+    let summary = RecordSummary::new(&draft, &[], wording)?;
     let content = ShowOutput { content: summary.with_confirmed(&draft, path, &**disk, wording), signed };
     let done = match signed {
         true => language.say("signed by all"),
         false => language.say("a draft, not signed yet"),
     };
-    output.print(CommandFamily::Record.name(), "shown", &content, || content.content.text(done, language));
+    output.print("record", "shown", &content, || content.content.text(done, language));
     Ok(())
 }
 
@@ -59,7 +58,6 @@ fn to_unsigned_draft(submission: &Submission) -> Result<Draft, Failure> {
 }
 
 pub(super) fn sign_record(
-    family: CommandFamily,
     arguments: &SignArgs,
     disk: &Arc<dyn Disk>,
     output: &Output,
@@ -68,7 +66,7 @@ pub(super) fn sign_record(
         warn_of_unchecked_keys(set.drafts(), output);
         warn_of_hidden_votes(set.drafts(), output);
         check_before_signing(set.drafts(), arguments.ledger.as_deref(), disk, output)?;
-        return sign_set(family, &set, arguments, disk, output);
+        return sign_set(&set, arguments, disk, output);
     }
     let draft = read_draft(disk, &arguments.draft)?;
     warn_of_unchecked_keys(std::slice::from_ref(&draft), output);
@@ -77,14 +75,14 @@ pub(super) fn sign_record(
     let language = output.language();
     let wording = pinned_wording(&draft.record().election, &**disk, language);
     let content =
-        RecordSummary::new(family, &draft, &[], wording)?.with_confirmed(&draft, &arguments.draft, &**disk, wording);
+        RecordSummary::new(&draft, &[], wording)?.with_confirmed(&draft, &arguments.draft, &**disk, wording);
     let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
     let share = draft.share_with(key.signer()).map_err(library_error)?;
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &share.key.id()));
     write_json(disk, &out, &share)?;
     let signed = language.say("signed with key");
     let done = format!("{signed} {}\n→ {}", share.key.id(), out.display());
-    output.print_verified(family.name(), &content, || content.text(&done, language));
+    output.print_verified("record", &content, || content.text(&done, language));
     Ok(())
 }
 
@@ -119,20 +117,17 @@ fn warn_of_hidden_votes(drafts: &[Draft], output: &Output) {
 }
 
 pub(super) fn merge_record(
-    family: CommandFamily,
     arguments: &MergeArgs,
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
     if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, disk)? {
-        return merge_set(family, set, arguments, disk, output);
+        return merge_set(set, arguments, disk, output);
     }
     let draft = read_draft(disk, &arguments.draft)?;
-    // Under the older commands, `merge` outputs a `decision` field, even for `day` records.
-    let shape = if family == CommandFamily::Day { CommandFamily::Governance } else { family };
     let language = output.language();
     let wording = pinned_wording(&draft.record().election, &**disk, language);
-    let content = RecordSummary::new(shape, &draft, &[], wording)?;
+    let content = RecordSummary::new(&draft, &[], wording)?;
     let beside = arguments.shares.is_empty();
     let paths = if beside { find_signature_files(&arguments.draft, disk)? } else { arguments.shares.clone() };
     let mut shares: Vec<Share> = Vec::new();
@@ -152,6 +147,6 @@ pub(super) fn merge_record(
     write_file(disk, &out, &submission.to_bytes())?;
     let signed = language.say("signed by all");
     let done = format!("{signed}\n→ {}", out.display());
-    output.print_verified(family.name(), &content, || content.text(&done, language));
+    output.print_verified("record", &content, || content.text(&done, language));
     Ok(())
 }

@@ -2,7 +2,6 @@
 
 use super::describe::irreversible_effect;
 use super::duplicates::ensure_new;
-use super::family::CommandFamily;
 use super::sets::{read_set, submit_set};
 use super::signatures::sign_with_keys;
 use super::signing_args::SubmitArgs;
@@ -50,13 +49,12 @@ struct SubmitOutput {
 
 /// Submits one record and prints its verdict. The file is either fully signed, or a draft to sign with the given keys.
 pub(super) fn submit_record(
-    family: CommandFamily,
     arguments: &SubmitArgs,
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
     if let Some(set) = read_set(&arguments.record, disk)? {
-        return submit_set(family, set, arguments, disk, output);
+        return submit_set(set, arguments, disk, output);
     }
     let bytes = read_file(disk, &arguments.record, LARGE_SUBMISSION_BYTES_MAX as u64)?;
     let submission = if arguments.keys.is_empty() {
@@ -66,14 +64,14 @@ pub(super) fn submit_record(
         let keys = arguments.keys.iter().map(open).collect::<Result<Vec<_>, _>>()?;
         sign_with_keys(Draft::from_bytes(&bytes).map_err(library_error)?, &keys)?
     };
-    confirm_if_irreversible(family, &submission, arguments.yes, output)?;
+    confirm_if_irreversible(&submission, arguments.yes, output)?;
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let record = submission.signed.parse().map_err(library_error)?;
     if !arguments.duplicates.allow_duplicate {
         ensure_new(&opened, &record, output)?;
     }
-    submit_to_nodes(family, &submission, &opened, &arguments.nodes, output)?;
+    submit_to_nodes(&submission, &opened, &arguments.nodes, output)?;
     let documents = DocumentSender { file: &arguments.record, opened: &opened, nodes: &arguments.nodes, disk, output };
     documents.send_after_submitting([&record]);
     Ok(())
@@ -81,16 +79,14 @@ pub(super) fn submit_record(
 
 /// Submits a record to the node that was consulted when it was drafted.
 pub(super) fn submit_to_source(
-    family: CommandFamily,
     submission: &Submission,
     opened: &VerifiedSource<'_>,
     output: &Output,
 ) -> CliResult {
-    submit_to_nodes(family, submission, opened, &NodeArgs { nodes: Vec::new() }, output)
+    submit_to_nodes(submission, opened, &NodeArgs { nodes: Vec::new() }, output)
 }
 
 fn submit_to_nodes(
-    family: CommandFamily,
     submission: &Submission,
     opened: &VerifiedSource<'_>,
     nodes: &NodeArgs,
@@ -102,7 +98,7 @@ fn submit_to_nodes(
         return Err(embargo_error(embargo_end_ms(opened, parsed.scope)?));
     }
     if discloses_counts(opened, &parsed).map_err(draft_error)? {
-        ensure_acceptable(family, submission.signed.id(), &parsed, opened, output)?;
+        ensure_acceptable(submission.signed.id(), &parsed, opened, output)?;
     }
     let sender = NodeClient::new(opened.trust.clone(), nodes, opened.files.source())?;
     let record = submission.signed.id();
@@ -124,12 +120,12 @@ fn submit_to_nodes(
     }
     // The entry only says that the record expired, although it has no deadline.
     if content.verdict.is_refused_as(Refusal::Expired) && parsed.not_after_ms == 0 {
-        output.print_notice(&format!("tamga: {}", language.localize(RefusalKind::OutcomeOutdated.text())));
+        output.print_notice(&format!("tamga: {}", language.say(RefusalKind::OutcomeOutdated.text())));
     }
     let Publication { size, waits_for } = sender.wait_for_publication(&record, leaf, output);
     content.published = size;
     content.waits_for = waits_for;
-    output.report_check(family.name(), accepted, &content, || format_publication(&content, language))
+    output.report_check("record", accepted, &content, || format_publication(&content, language))
 }
 
 /// Asks the node whether the ledger would reject the record now. If so, fails as if the record had been rejected.
@@ -137,7 +133,6 @@ fn submit_to_nodes(
 /// The check is needed because the ledger may have changed since the record was drafted. Even a rejected record can be
 /// published, and comparing its counts with those of an accepted version could reveal how a single ballot was marked.
 fn ensure_acceptable(
-    family: CommandFamily,
     id: RecordId,
     record: &Record,
     opened: &VerifiedSource<'_>,
@@ -158,7 +153,7 @@ fn ensure_acceptable(
     };
     let why = language.say("not sent: the ledger would reject the record, which could make its counts public");
     Err(output
-        .report_refutation(family.name(), &content, || format!("{}\n  {why}", format_verdict(&content, language))))
+        .report_refutation("record", &content, || format!("{}\n  {why}", format_verdict(&content, language))))
 }
 
 /// Returns the error for a file that is not a signed record, with a hint if it is an unsigned draft.
@@ -195,18 +190,13 @@ fn format_publication(content: &SubmitOutput, language: Language) -> String {
     format!("  {text}")
 }
 
-/// Asks for confirmation before submitting an irreversible record. The older aliases of `tamga record` only ask about
-/// stage seals, so as not to break existing scripts that submit other kinds of record.
+/// Asks for confirmation before submitting an irreversible record.
 pub(super) fn confirm_if_irreversible(
-    family: CommandFamily,
     submission: &Submission,
     yes: bool,
     output: &Output,
 ) -> CliResult {
     let language = output.language();
     let record = submission.signed.parse().map_err(library_error)?;
-    match irreversible_effect(&record, language) {
-        Some(what) if family == CommandFamily::Record || record.kind == Kind::Seal as u16 => confirm(yes, what, output),
-        _ => Ok(()),
-    }
+    irreversible_effect(&record, language).map_or(Ok(()), |what| confirm(yes, what, output))
 }

@@ -11,7 +11,7 @@ use tamga_ledger::audit::{Check, Finding, Report};
 use tamga_ledger::state::State;
 use tamga_verify::report::audit::{class_name, sentence};
 use tamga_verify::verify::{Refutation, VerifiedSource};
-use tamga_words::{Language, frozen_text};
+use tamga_words::{Language};
 
 /// Returns the audit report's headline. A copy of the ledger with missing files is reported as unchecked, not as
 /// refuted.
@@ -112,14 +112,8 @@ pub fn report_failed_audit(
     output.report_failed_check(command, refutation, &content, || text)
 }
 
-/// Converts an audit report to JSON, where the text of each finding keeps its original wording.
+/// Converts an audit report to JSON.
 pub fn report_to_value(report: &Report) -> serde_json::Value {
-    serde_json::to_value(with_frozen_findings(report.clone())).unwrap_or_default()
+    serde_json::to_value(report).unwrap_or_default()
 }
 
-fn with_frozen_findings(mut report: Report) -> Report {
-    for finding in &mut report.findings {
-        finding.text = frozen_text(&finding.text);
-    }
-    report
-}

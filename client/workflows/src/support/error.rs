@@ -15,7 +15,7 @@ use tamga_verify::verify::{Everyday, FailureKind, NoReceipt, Refutation, VerifyE
 
 use tamga_ledger::note::{CheckpointVerifyError, KeyName};
 use tamga_ledger::receipt::ReceiptError;
-use tamga_words::{Language, ToMessage, error_code, frozen_text, say, source_english};
+use tamga_words::{Language, ToMessage, error_code, say};
 
 /// The reason a command exits with a nonzero code.
 pub enum Failure {
@@ -30,8 +30,6 @@ pub enum Failure {
 /// An error's code, and its message in all three languages.
 pub struct LocalizedMessage {
     code: &'static str,
-    /// The English message in its original wording, which JSON output carries as `error`.
-    source: String,
     ky: String,
     ru: String,
     en: String,
@@ -41,8 +39,7 @@ impl LocalizedMessage {
     /// Returns a failure with the same code, whose message in each language has been transformed by `change`.
     fn map(&self, change: impl Fn(&str, Language) -> String) -> Failure {
         let [ky, ru, en] = Language::ALL.map(|language| change(self.get(language), language));
-        let source = source_english(|english| change(&self.source, english));
-        Failure::Usage(Self { code: self.code, source, ky, ru, en })
+        Failure::Usage(Self { code: self.code, ky, ru, en })
     }
 
     pub fn get(&self, language: Language) -> &str {
@@ -95,7 +92,7 @@ pub fn library_error(error: impl ToMessage) -> Failure {
 /// Builds a usage failure from its code and a function that produces the message in a given language.
 pub fn localized_error(code: &'static str, say: impl Fn(Language) -> String) -> Failure {
     let [ky, ru, en] = Language::ALL.map(&say);
-    Failure::Usage(LocalizedMessage { code, source: source_english(say), ky, ru, en })
+    Failure::Usage(LocalizedMessage { code, ky, ru, en })
 }
 
 /// Combines several usage failures into one, with one message per line and the first failure's code. If there is a
@@ -111,7 +108,7 @@ pub fn join_errors(failures: impl IntoIterator<Item = Failure>) -> Failure {
     let join = |text: &dyn Fn(&LocalizedMessage) -> &str| messages.iter().map(text).collect::<Vec<_>>().join("\n");
     let [ky, ru, en] = Language::ALL.map(|language| join(&|message| message.get(language)));
     let code = messages.first().map_or("other", |message| message.code);
-    Failure::Usage(LocalizedMessage { code, source: join(&|message| &message.source), ky, ru, en })
+    Failure::Usage(LocalizedMessage { code, ky, ru, en })
 }
 
 /// Builds a usage failure from its code, its English text and the values of its placeholders:
@@ -220,7 +217,7 @@ struct ErrorOutput {
     code: &'static str,
     /// The human-readable message, in English. Its wording may change between releases.
     message: String,
-    /// The English message in its original wording. It is kept for scripts that were written before errors had codes.
+    /// The error alone, without the advice that `message` may add.
     error: String,
     /// The number of the audit check that failed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -232,7 +229,7 @@ impl ErrorOutput {
         Self {
             code: error_code(error),
             message: describe_verify_error(error, Language::En),
-            error: frozen_text(error),
+            error: error.to_string(),
             number: error.check().map(Check::number),
         }
     }
@@ -296,8 +293,8 @@ impl Output {
             }
             Failure::Usage(message) => {
                 let text = format!("tamga {command}: {}", message.get(language));
-                let LocalizedMessage { code, source, en, .. } = message;
-                (FailureKind::Unchecked, text, ErrorOutput { code, message: en, error: source, number: None })
+                let LocalizedMessage { code, en, .. } = message;
+                (FailureKind::Unchecked, text, ErrorOutput { code, message: en.clone(), error: en, number: None })
             }
         };
         if self.is_json() {

@@ -42,8 +42,7 @@ pub struct Pin {
     /// omit the constituency.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub single_office: bool,
-    /// All of the election's pinned server addresses, including `source`. The list is omitted if there is only one
-    /// address, so that older programs can still read the file.
+    /// All of the election's pinned server addresses, including `source`. The list is omitted if there is only one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub servers: Vec<PinnedServer>,
 }

@@ -281,7 +281,7 @@ fn next_published_sequence(opened: &VerifiedSource<'_>, author: &KeyId, output: 
 /// Returns the message for a rejection or flag that a node predicts, falling back to the node's text if the code is
 /// unknown. For an invalid body, the node's text is preferred, because it names the field.
 pub fn describe_objection(objection: &Objection, language: Language) -> &str {
-    let known = RefusalKind::from_number(objection.code).map(|refusal| language.localize(refusal.text()));
+    let known = RefusalKind::from_number(objection.code).map(|refusal| language.say(refusal.text()));
     let of_node = objection.text.as_deref();
     let names_field = objection.code == Refusal::ContentInvalid.number();
     if names_field { of_node.or(known) } else { known.or(of_node) }.unwrap_or_default()

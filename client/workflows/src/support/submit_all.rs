@@ -19,7 +19,7 @@ use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_verify::verify::VerifiedSource;
-use tamga_words::{Language, frozen_text, say};
+use tamga_words::{Language, say};
 
 const BUFFER_BYTES: usize = 1 << 18;
 
@@ -140,7 +140,7 @@ pub fn submit_all(
 /// the same format as for an actual rejection.
 pub fn report_unsent(name: &str, records: usize, refusal: Refusal, output: &Output) -> Failure {
     let verdict = ReportedVerdict::from_refusal_code(refusal.number());
-    let stopped = RejectedRecord { position: 0, record: String::new(), says: frozen_text(refusal.text()), verdict };
+    let stopped = RejectedRecord { position: 0, record: String::new(), says: refusal.text().to_owned(), verdict };
     let content = SubmitAllOutput {
         records,
         accepted: 0,
@@ -167,7 +167,7 @@ fn format_verdicts(content: &SubmitAllOutput, language: Language) -> String {
     let id = match (record.is_empty(), language) {
         (false, _) => format!(" ({says}), {record}"),
         // Explain the refusal. In the other languages the translated verdict already does.
-        (true, Language::En) => format!(" ({})", language.localize(says)),
+        (true, Language::En) => format!(" ({})", language.say(says)),
         (true, _) => String::new(),
     };
     let verdict = verdict.describe(language);

@@ -51,7 +51,7 @@ impl ReportedVerdict {
                 say!(language, "accepted with flags: {flags}", flags = flags.join(" "))
             }
             Self::Refused(code) => match RefusalKind::ALL.iter().find(|refusal| refusal.slug() == code) {
-                Some(known) => say!(language, "rejected: {why} ({code})", why = language.localize(known.text()), code),
+                Some(known) => say!(language, "rejected: {why} ({code})", why = language.say(known.text()), code),
                 None => self.to_string(),
             },
             Self::Pending | Self::NotTaken { .. } => language.translate_error(&self.to_string()),

@@ -20,7 +20,6 @@ use crate::prepare::{ceremony, election, key};
 use crate::record::day_args::{DayCommonArgs, DayRecord, StageName};
 use crate::record::draft::day::draft_day_record;
 use crate::record::draft::holders::draft_holders;
-use crate::record::family::CommandFamily;
 use crate::record::signing_args::NumberingArgs;
 use crate::registry::args::{
     RegistryTagKeyArgs, RollCommand, RollImportArgs, RollSubmitArgs, TagKeyArgs, VoterTableArgs,
@@ -250,7 +249,7 @@ impl<'a> Tasks<'a> {
         let numbering = self.signers(keys);
         let arguments =
             HoldersDraftArgs { place: self.place()?, requests, threshold: 2, by: Vec::new(), numbering, out };
-        draft_holders(CommandFamily::Record, &arguments, &self.disk, self.output)
+        draft_holders(&arguments, &self.disk, self.output)
     }
 
     pub fn test_holder(&self, folder: PathBuf) -> CliResult {
@@ -304,7 +303,7 @@ impl<'a> Tasks<'a> {
             out,
         };
         let seal = DayRecord::Seal { stage: StageName::Voting, yes: true };
-        draft_day_record(CommandFamily::Record, &arguments, &seal, &self.disk, self.output)
+        draft_day_record(&arguments, &seal, &self.disk, self.output)
     }
 
     pub fn download(&self, folder: PathBuf) -> CliResult {

@@ -3,7 +3,6 @@
 use super::{SOURCE_NODES, Tasks};
 use crate::record::change::submit::submit_change;
 use crate::record::change::{NodeChange, check_in_order, read_decision};
-use crate::record::family::CommandFamily;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::keys::load_record_key;
 use crate::support::ledger::record_builder;
@@ -94,7 +93,7 @@ impl Tasks<'_> {
     pub fn submit_replacement(&self, set: DraftSet, signatures: &[Vec<Share>]) -> CliResult {
         let signed = set.merge(signatures).map_err(library_error)?;
         self.with_ledger(|opened| {
-            submit_change(CommandFamily::Record, (&signed, true), opened, &SOURCE_NODES, self.output)
+            submit_change((&signed, true), opened, &SOURCE_NODES, self.output)
         })
     }
 }

@@ -68,15 +68,12 @@ pub struct VerifyArgs {
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
     /// The genesis record (entry 0), for a receipt that does not include it.
-    #[arg(long, value_name = "ENTRY0", conflicts_with = "source")]
+    #[arg(long, value_name = "ENTRY0")]
     pub genesis_file: Option<PathBuf>,
     /// The organisations' decisions, as served by a node at /history. Use with --genesis-file for a receipt that
     /// includes neither.
     #[arg(long, value_name = "FILE")]
     pub history: Option<PathBuf>,
-    // The older form of --ledger. It only supplies what the file lacks, and starts no audit or search.
-    #[arg(long, value_name = "LEDGER", hide = true)]
-    pub source: Option<String>,
     /// A pinned name, an address or a copy's folder. It supplies the keys and entries that the file lacks, and is
     /// searched for a scan or another document. For a protocol or a court bundle it is audited, to report what the
     /// other evidence says and what is in force.
@@ -140,25 +137,6 @@ pub struct AuditArgs {
     /// Write the report as one HTML page in Kyrgyz, Russian and English.
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
-}
-
-#[derive(Debug, Subcommand)]
-pub enum EvidenceCommand {
-    /// Verify an evidence file offline and report what it proves. Exit codes: 0 valid, 1 proves nothing, 2 could not
-    /// check.
-    Verify(EvidenceVerifyArgs),
-}
-
-#[derive(Debug, Args)]
-pub struct EvidenceVerifyArgs {
-    /// The evidence file.
-    pub file: PathBuf,
-    #[command(flatten)]
-    pub pinned: GenesisArgs,
-    /// The folder of a copy of the ledger (tamga download), or a URL. Needed for evidence that does not
-    /// embed its entries.
-    #[arg(long, value_name = "LEDGER")]
-    pub ledger: Option<String>,
 }
 
 #[derive(Debug, Subcommand)]

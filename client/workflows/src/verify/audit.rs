@@ -26,19 +26,19 @@ use tamga_paper_audit::AuditStatus;
 use tamga_platform::disk::Disk;
 use tamga_verify::documents::{DocumentReport, check_documents};
 use tamga_verify::report::audit::{
-    AuditPage, page_with_notes, paper_audit_summary, program_word, sentence, step_back_sentence,
+    AuditPage, render_audit, paper_audit_summary, program_word, sentence, step_back_sentence,
 };
 use tamga_verify::report::notes::LedgerNotes;
 use tamga_verify::report::{Program, programs, summary_lines};
 use tamga_verify::verify::{CertainView, Refutation, VerifyError, open_for_audit};
-use tamga_words::{Language, say, source_english};
+use tamga_words::{Language, say};
 
 #[derive(Serialize)]
 struct AuditOutput {
     checkpoint: CheckpointView,
     confidential: bool,
     /// A sentence that explains why the audit cache was not used or not saved.
-    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "tamga_words::frozen::serialize_option")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     memory_unused: Option<String>,
     /// The software that each node claims to run (from rules version 2).
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -127,7 +127,7 @@ pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
             version: env!("CARGO_PKG_VERSION"),
             report,
         };
-        let page = page_with_notes(&about, &audited.state, &certain, notes.as_ref(), documents.as_ref());
+        let page = render_audit(&about, &audited.state, &certain, notes.as_ref(), documents.as_ref());
         write_file(disk, path, page.as_bytes())?;
     }
     let definition = audited.state.definition();
@@ -181,7 +181,7 @@ fn report_to_json(report: &Report) -> Value {
     }
     let limits = report.not_proven.iter();
     let limit = |what: &NotProven| {
-        let sentence = source_english(|_| sentences(&|language| language.localize(what.text()).to_owned()));
+        let sentence = sentences(&|language| language.say(what.text()).to_owned());
         json!({ "what": what, "sentence": sentence })
     };
     value["not_proven"] = limits.map(limit).collect();
@@ -249,6 +249,6 @@ fn list_details(content: &AuditOutput, report: &Report, language: Language) -> V
         }));
     }
     lines.push(format!("{}:", language.say("this audit does not prove")));
-    lines.extend(report.not_proven.iter().map(|what| format!("  - {}", language.localize(what.text()))));
+    lines.extend(report.not_proven.iter().map(|what| format!("  - {}", language.say(what.text()))));
     lines
 }

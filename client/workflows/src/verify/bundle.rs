@@ -26,7 +26,7 @@ use tamga_verify::court::{
     describe_court_bundle, describe_subject, gather_files, make, read_documents,
 };
 use tamga_verify::verify::{Refutation, VerifiedSource, VerifyError, trust_of};
-use tamga_words::{Language, frozen_text, say};
+use tamga_words::{Language, say};
 
 /// The suffix of the file that holds the documents of a bundle under rules versions 1 to 4.
 const DOCUMENTS_SUFFIX: &str = "documents";
@@ -217,7 +217,7 @@ fn verify_documents<'a>(
             Some(_) => format!("{}  {}", headline(false, language), language.translate_error(&error)),
             None => language.say("could not check: the bundle's attached files are damaged. Copy it again").to_owned(),
         };
-        output.report_failed_check(command, refutation, &serde_json::json!({ "error": frozen_text(&error) }), text)
+        output.report_failed_check(command, refutation, &serde_json::json!({ "error": error.to_string() }), text)
     })
 }
 

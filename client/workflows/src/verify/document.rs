@@ -43,7 +43,7 @@ pub(super) fn compare_with_proof(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
-    let place = arguments.ledger.as_ref().or(arguments.source.as_ref());
+    let place = arguments.ledger.as_ref();
     let source = place.map(|place| open_source(place, disk)).transpose()?;
     let find = |file: &[u8]| find_file(file, &proven.records, &proven.attached, source.as_deref());
     let (search, is_converted) = find_as_published(&read_document_file(disk, path)?, find)?;

@@ -1,6 +1,5 @@
-//! `tamga evidence` verifies evidence files.
+//! Verifies evidence files for `tamga verify`.
 
-use super::args::{EvidenceCommand, EvidenceVerifyArgs};
 use crate::support::error::CliResult;
 use crate::support::files::write_file;
 use crate::support::output::{Output, headline};
@@ -18,7 +17,7 @@ use tamga_verify::evidence::{SourceCopy, describe_evidence};
 use tamga_verify::report::text_page;
 use tamga_verify::source::{LedgerFiles, SourceError};
 use tamga_verify::verify::VerifyError;
-use tamga_words::{Language, frozen_text};
+use tamga_words::{Language};
 
 #[derive(Serialize)]
 struct EvidenceOutput {
@@ -27,26 +26,9 @@ struct EvidenceOutput {
     evidence: VerifiedEvidence,
 }
 
-pub fn run(arguments: &EvidenceCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    match arguments {
-        EvidenceCommand::Verify(arguments) => verify_file(arguments, disk, output),
-    }
-}
-
-fn verify_file(arguments: &EvidenceVerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let path = &arguments.file;
-    let fault =
-        |error: std::io::Error| SourceError::Unreadable { place: path.display().to_string(), what: error.to_string() };
-    let bytes = disk.read(path, EVIDENCE_BYTES_MAX as u64).map_err(fault)?;
-    let pinned = &arguments.pinned.genesis;
-    let ledger = arguments.ledger.as_deref();
-    verify_evidence("evidence verify", &bytes, pinned, ledger, None, disk, output)
-}
-
 /// Verifies a file of evidence of misbehaviour and prints what it proves. Some claims can only be checked against all
 /// entries, which are read from the source that `ledger` names.
 pub(super) fn verify_evidence(
-    command: &str,
     bytes: &[u8],
     pinned: &ElectionId,
     ledger: Option<&str>,
@@ -68,9 +50,9 @@ pub(super) fn verify_evidence(
     let content = EvidenceOutput {
         election: *trust.election_id(),
         confidential: verified.is_confidential(),
-        evidence: verified.clone().reword_rejections(frozen_text),
+        evidence: verified.clone(),
     };
-    output.print_verified(command, &content, || {
+    output.print_verified("verify", &content, || {
         let language = output.language();
         let name = language.select(&title.ky, &title.ru, &title.en);
         format!("{}  {name}\n\n{}", headline(true, language), describe_evidence(&verified, language))

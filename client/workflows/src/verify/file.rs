@@ -83,7 +83,7 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         Ok(file) => file,
         Err(NoReceipt::Evidence) => {
             let page = arguments.html.as_deref();
-            return verify_evidence("verify", &bytes, pinned, named_ledger(arguments), page, disk, output);
+            return verify_evidence(&bytes, pinned, arguments.ledger.as_deref(), page, disk, output);
         }
         Err(NoReceipt::Entry) => {
             warn_of_unused_ledger();
@@ -192,7 +192,7 @@ fn verify_paper_code(
         code
     );
     let (_, verified) = prove_named(&opened, &RecordName::PaperCode(code), output)?;
-    let ledger = arguments.source.is_none().then_some(place.as_str());
+    let ledger = Some(place.as_str());
     ProvenReceipt { verified: &verified, trust: &opened.trust, ledger, note: Some(note) }
         .report(arguments, disk, output)
 }
@@ -282,7 +282,7 @@ fn downgrade_if_altered(error: VerifyError, changes: &[TransitChange]) -> Verify
 fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Result<Trust, VerifyError> {
     // Avoid the network if files were given or are next to the proof.
     let pinned = || pinned_name(&arguments.pinned.genesis, &**disk).filter(|_| genesis.is_none());
-    let place = named_ledger(arguments).map(str::to_owned).or_else(pinned);
+    let place = arguments.ledger.as_deref().map(str::to_owned).or_else(pinned);
     let mut source: Option<Box<dyn Source>> = None;
     let (entry, mut history) = match (&arguments.genesis_file, &place, genesis) {
         (Some(path), ..) => (wrap_genesis_file(read_input(&**disk, path, ENTRY_BYTES_MAX)?), None),
@@ -312,13 +312,9 @@ fn has_source(arguments: &VerifyArgs, disk: &Arc<dyn Disk>) -> bool {
     arguments.genesis_file.is_some() || find_ledger(arguments, disk).is_some()
 }
 
-fn named_ledger(arguments: &VerifyArgs) -> Option<&str> {
-    arguments.source.as_deref().or(arguments.ledger.as_deref())
-}
-
 /// Returns the ledger that the command line names, or else the pinned one.
 fn find_ledger(arguments: &VerifyArgs, disk: &Arc<dyn Disk>) -> Option<String> {
-    named_ledger(arguments).map(str::to_owned).or_else(|| pinned_name(&arguments.pinned.genesis, &**disk))
+    arguments.ledger.as_deref().map(str::to_owned).or_else(|| pinned_name(&arguments.pinned.genesis, &**disk))
 }
 
 fn read_input(disk: &dyn Disk, path: &Path, max: usize) -> Result<Vec<u8>, SourceError> {

@@ -24,7 +24,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_verify::court::{record_kind_name, verdict_in_words};
 use tamga_verify::documents::NamingRecord;
-use tamga_verify::report::{UnitEvidence, is_single_office, render_receipt_with_evidence};
+use tamga_verify::report::{UnitEvidence, is_single_office, render_receipt};
 use tamga_verify::verify::{VerifiedSource, check_extends};
 use tamga_verify::words::{TextOptions, name_place};
 use tamga_words::say;
@@ -77,7 +77,7 @@ impl ProvenReceipt<'_> {
         let mut wording = pinned_wording(trust.election_id(), &**disk, output.language());
         wording.is_single_office |= state.as_ref().is_some_and(|state| is_single_office(state.definition()));
         if let Some(path) = &arguments.html {
-            let page = render_receipt_with_evidence(verified, trust, wording.is_single_office, evidence.as_ref());
+            let page = render_receipt(verified, trust, wording.is_single_office, evidence.as_ref());
             write_file(disk, path, page.as_bytes())?;
         }
         let content = ReceiptOutput {

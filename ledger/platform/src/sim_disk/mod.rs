@@ -35,8 +35,6 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::sim_disk::*;
 pub use enumerate::{Crash, Plan};
 pub use faults::{Delays, Faults, InjectedFaults};
 pub use journal::{Journal, Operation, Replay};

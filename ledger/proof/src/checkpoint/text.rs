@@ -10,12 +10,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::note::{KEY_NAME_BYTES_MAX, KeyName};
+use crate::note::KeyName;
 use crate::tree::{Hash, HashParseError, PositionError, Roots, TreeHead, TreeSize};
-
-/// Maximum length of a checkpoint's origin (the log's name). The origin also names the log keys, so the limit for key
-/// names applies.
-pub const ORIGIN_BYTES_MAX: usize = KEY_NAME_BYTES_MAX;
 
 /// The prefix of the checkpoint line that holds the BLAKE3 root.
 const BLAKE3_LINE: &str = "blake3 ";

@@ -25,7 +25,6 @@ macro_rules! record_kinds {
         #[serde(rename_all = "kebab-case")]
         #[cbor(index_only)]
         #[repr(u16)]
-        #[non_exhaustive]
         pub enum RecordKind {
             $($(#[$doc])* #[n($number)] $kind = $number,)+
             $($(#[$later_doc])* #[n($later_number)] $later = $later_number,)+

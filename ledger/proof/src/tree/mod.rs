@@ -30,8 +30,6 @@ mod tile_builder;
 mod tile_reader;
 mod twin;
 
-#[doc(hidden)]
-pub use crate::compat::tree::*;
 pub use bundle::{BundleError, ENTRIES_PER_BUNDLE, ENTRY_BYTES_MAX, decode_bundle, encode_bundle};
 pub use frontier::{Frontier, FrontierError, Roots, TreeHead, TwinFrontier};
 pub use hash::{Blake3Tree, Hash, HashParseError, LeafHashes, Sha256Tree, TreeHash};

@@ -17,7 +17,6 @@ const CARRIED_KEYS_RULES: u32 = 4;
 /// A carried key: a key from the first round of the election, with the permissions that it had in that round.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct CarriedKey {
     /// The public key.
     #[n(0)]
@@ -45,7 +44,6 @@ impl CarriedKey {
 /// split over several definition parts, each of which repeats all fields other than the key lists.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct CarriedKeys {
     /// The election id of the first round.
     #[n(0)]

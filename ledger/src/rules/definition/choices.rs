@@ -243,7 +243,6 @@ impl<'b, C> Decode<'b, C> for Base {
 /// election fails. According to press reports, the legal limit is one third.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct CancelledLimit {
     /// The numerator of the limit on cancelled votes, or 0 if there is no limit. The election fails if a larger
     /// fraction of the votes is cancelled.
@@ -269,7 +268,6 @@ impl CancelledLimit {
 /// The rules of a second round. We have not identified the article of law that sets them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct SecondRoundRule {
     /// How many candidates advance to the second round. It is at least 2.
     #[n(0)]
@@ -292,7 +290,6 @@ impl Default for SecondRoundRule {
 /// record is flagged, never rejected.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct Deadlines {
     /// The time allowed for recording the Results seal, counted from the scheduled closing time of the last station.
     #[n(0)]
@@ -312,7 +309,6 @@ pub struct Deadlines {
 /// The legal basis that the election's founding organisations cite for one legal choice. No verdict depends on it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct ChoiceSource {
     /// The legal choice for which the law is cited.
     #[n(0)]
@@ -331,7 +327,6 @@ pub struct ChoiceSource {
 /// The legal choices and limits of an election.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct LegalChoices {
     /// The rule that determines which voters from other stations' rolls may vote at an ordinary station.
     #[n(0)]

@@ -11,10 +11,8 @@ const VALUE_BYTES_MAX: usize = 1_024;
 const PARAMETERS_MAX: usize = 32;
 
 /// The name and parameters of the rule that turns a constituency's totals into its outcome.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct CountingRule {
     /// The constituency's number, or 0 for every constituency that has no rule of its own.
     #[n(0)]
@@ -44,7 +42,6 @@ impl CountingRule {
     }
 }
 
-#[doc(hidden)]
 impl Definition {
     pub(super) fn add_counting_rules(&mut self, list: Vec<CountingRule>) -> Result<(), String> {
         if !self.counting_rules().last().into_iter().chain(&list).is_sorted_by(|a, b| a.constituency < b.constituency) {

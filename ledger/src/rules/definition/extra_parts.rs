@@ -41,7 +41,6 @@ const ITEM_BYTES_MAX: usize = RECORD_BYTES_MAX - 2_048;
 
 /// The definition parts that rules versions 4 to 6 add (kinds 6 to 16), such as legal choices and territories.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ExtraParts {
     /// The legal choices.
     pub choices: Option<LegalChoices>,
@@ -54,22 +53,16 @@ pub struct ExtraParts {
     /// The stations' limits, in ascending order of station.
     pub station_limits: Vec<StationLimits>,
     /// The settings of a parallel count, or `None` for an official ledger.
-    #[doc(hidden)]
     pub parallel: Option<ParallelCount>,
     /// The settings of a ledger of protocols.
-    #[doc(hidden)]
     pub protocols_only: Option<ProtocolsOnly>,
     /// The stations' labels, in ascending order of station.
-    #[doc(hidden)]
     pub station_labels: Vec<StationLabel>,
     /// The ballot numbers, in ascending order of constituency.
-    #[doc(hidden)]
     pub ballot_numbers: Vec<BallotNumbers>,
     /// The zone, the features of the ballot and the linked ledgers.
-    #[doc(hidden)]
     pub presentation: Option<Presentation>,
     /// The counting rules, in ascending order of constituency.
-    #[doc(hidden)]
     pub counting_rules: Vec<CountingRule>,
 }
 

@@ -11,17 +11,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use tamga_platform::calendar::BISHKEK_OFFSET_MINUTES;
 
 /// The maximum length of a station's code or district, in bytes.
-#[doc(hidden)]
 pub const LABEL_BYTES_MAX: usize = 128;
 const LINKS_MAX: usize = 16;
 const ADDRESS_BYTES_MAX: usize = 512;
 const DAY_MINUTES: u16 = 1_440;
 
 /// A station's official code and its electorate. Either every station has a label or none has.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct StationLabel {
     /// The station's number in records.
     #[n(0)]
@@ -46,10 +43,8 @@ impl StationLabel {
 }
 
 /// The numbers that one constituency's ballot prints beside its candidates.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct BallotNumbers {
     /// The constituency's number.
     #[n(0)]
@@ -68,10 +63,8 @@ impl BallotNumbers {
 }
 
 /// The ledger of another ballot on the same day.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct LinkedLedger {
     /// The other ballot's name.
     #[n(0)]
@@ -97,10 +90,8 @@ impl LinkedLedger {
 }
 
 /// The facts about the whole election that pages and reports follow.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct Presentation {
     /// The zone's offset from UTC plus one day, because the encoding has no negative numbers.
     #[n(0)]
@@ -162,7 +153,6 @@ pub(super) struct StationLabels {
     electorate_max: u32,
 }
 
-#[doc(hidden)]
 impl Definition {
     pub(super) fn check_station_labels(&self, list: &[StationLabel]) -> Result<(), String> {
         if !self.station_labels().last().into_iter().chain(list).is_sorted_by(|a, b| a.station < b.station) {

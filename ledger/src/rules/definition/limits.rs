@@ -12,7 +12,6 @@ pub const SEATS_MAX: u32 = 2 * SIGNERS_MAX as u32 - 1;
 /// The size of a station, as the founders expect it. Keys and voters beyond these limits are accepted and reported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct StationLimits {
     /// The station's number, or 0 for every station that has no limits of its own.
     #[n(0)]
@@ -77,7 +76,6 @@ impl Definition {
     ///
     /// On a ledger without a roll, it defaults to the station's electorate. A station without one, such as a hospital,
     /// can still have hundreds of voters, so it gets the largest electorate of any station.
-    #[doc(hidden)]
     #[must_use]
     pub fn ceiling(&self, station: u32) -> u64 {
         let stated = self.find_limits(station).map_or(0, |limits| limits.voters_max.into());

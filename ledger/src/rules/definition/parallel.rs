@@ -5,10 +5,8 @@ use crate::ids::{Digest, Maybe};
 use minicbor::{Decode, Encode};
 
 /// The settings of a parallel count.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct ParallelCount {
     /// The most ballots that one constituency may get from stations that do not show its counts. No copy has them.
     #[n(0)]
@@ -61,14 +59,12 @@ impl Definition {
     }
 
     /// Returns whether this is an unofficial count, in which observers' copies stand in for the protocols.
-    #[doc(hidden)]
     #[must_use]
     pub const fn is_parallel(&self) -> bool {
         self.parallel.is_some()
     }
 
     /// Returns the settings of a parallel count, or `None` for an official ledger.
-    #[doc(hidden)]
     #[must_use]
     pub const fn parallel(&self) -> Option<&ParallelCount> {
         self.parallel.as_ref()

@@ -7,10 +7,8 @@ use minicbor::{Decode, Encode};
 use serde::Serialize;
 
 /// The settings of a ledger whose voters are identified by another system.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct ProtocolsOnly {
     /// Whether the law publishes every station's counts, however few ballots it has.
     #[n(0)]
@@ -57,7 +55,6 @@ impl ProtocolsOnly {
     }
 }
 
-#[doc(hidden)]
 impl Definition {
     /// Returns whether voters are identified elsewhere, and the commission only publishes its protocols here.
     #[must_use]

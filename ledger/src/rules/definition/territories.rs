@@ -13,7 +13,6 @@ pub const TERRITORIES_MAX: usize = 1_024;
 /// A region, or a district of a region.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct Territory {
     /// The territory's number. Territories are numbered from 1 without gaps.
     #[n(0)]

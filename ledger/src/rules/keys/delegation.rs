@@ -53,7 +53,6 @@ const DAILY_KINDS: [RecordKind; 17] = [
 /// record with body version 2. Scope: the election; signed by the organisation's record key alone.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct Delegation {
     /// The name of the organisation that signs, or of a partner that it admits to its parallel count. With it, the
     /// record alone shows whose keys these are.
@@ -80,7 +79,6 @@ impl Delegation {
 /// A key to delegate, with its permissions.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct DelegatedGrant {
     /// The public key.
     #[n(0)]
@@ -106,7 +104,6 @@ impl DelegatedGrant {
     }
 
     /// Creates the grant for a key that may sign `kinds`, in ascending order, anywhere in the election.
-    #[doc(hidden)]
     #[must_use]
     pub const fn for_whole_election(key: PublicKey, possession: Signature, kinds: Vec<u16>) -> Self {
         Self { key, kinds, units: Vec::new(), possession }
@@ -123,7 +120,6 @@ impl DelegatedGrant {
 /// The organisation that a delegated key signs for, and where it may do so. The kinds are in its [`KeyEntry`].
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct DelegatedRights {
     /// The organisation's name.
     #[n(0)]
@@ -151,14 +147,12 @@ impl KeyEntry {
 
     /// Returns whether this is a delegated key for its organisation's daily work. Such a key covers the whole election,
     /// and can sign registrations of keys.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_daily(&self) -> bool {
         self.delegation().is_some_and(|rights| rights.units.is_empty()) && self.kinds.contains(&(Kind::Key as u16))
     }
 
     /// Returns the kinds that this record key can delegate for the whole election, in ascending order.
-    #[doc(hidden)]
     #[must_use]
     pub fn daily_kinds(&self) -> Vec<u16> {
         DAILY_KINDS.iter().map(|kind| *kind as u16).filter(|kind| self.kinds.contains(kind)).collect()
@@ -173,7 +167,6 @@ impl State {
 
     /// Returns whether the founder of this parallel count can delegate keys to partners, which need no node. Only a
     /// sole founder can, because it could outvote co-founders with invented partners.
-    #[doc(hidden)]
     #[must_use]
     pub fn admits_partners(&self) -> bool {
         self.has_rules_6() && self.definition.is_parallel() && self.nodes.organisations().count() == 1
@@ -194,7 +187,6 @@ impl State {
 
     /// Returns the keys that count as one author with `key`: its organisation's record key and delegated keys, or else
     /// only `key` itself.
-    #[doc(hidden)]
     #[must_use]
     pub fn keys_of_same_author(&self, key: KeyId) -> BTreeSet<KeyId> {
         let mut keys = BTreeSet::from([key]);
@@ -217,7 +209,6 @@ impl State {
     }
 
     /// Returns whether `key` is a delegated key that may now sign an audit count of `unit`.
-    #[doc(hidden)]
     #[must_use]
     pub fn may_count(&self, key: &KeyId, unit: UnitId) -> bool {
         let may_sign = |key: &&KeyEntry| key.revoked.is_none() && key.kinds.contains(&(Kind::AuditCount as u16));

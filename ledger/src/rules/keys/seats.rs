@@ -68,14 +68,12 @@ impl State {
     }
 
     /// Returns the key that holds each filled seat of `unit`. The key may have been revoked.
-    #[doc(hidden)]
     #[must_use]
     pub fn seated_keys(&self, unit: UnitId) -> Vec<KeyId> {
         self.seated_groups(unit).concat()
     }
 
     /// Returns how many member keys would take a seat if they were registered for `unit` now.
-    #[doc(hidden)]
     #[must_use]
     pub fn vacant_seats(&self, unit: UnitId) -> usize {
         let is_new_box = unit.is_mobile() && self.original_keys(unit, HolderClass::Device).is_empty();

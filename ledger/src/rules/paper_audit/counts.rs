@@ -60,7 +60,6 @@ tamga_proof::numbered! {
 /// A pile may be counted a second time, by a board that shares no key with the first.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct PileCount {
     /// The board's findings for these piles. They include vote counts only for a pile that the protocol shows.
     #[n(0)]

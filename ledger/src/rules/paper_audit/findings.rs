@@ -13,7 +13,6 @@ use std::collections::btree_map::Entry;
 /// An accepted [`AuditCount`](super::AuditCount) or [`PileCount`](super::PileCount).
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct RecordedAuditCount {
     /// The leaf index of the record.
     #[n(0)]
@@ -88,7 +87,6 @@ impl PaperAudit {
     /// # Errors
     /// [`Refusal::AuditExists`] if the pile takes no more counts, and [`Refusal::KeyNotAuthorised`] if one of the keys
     /// signed its first count.
-    #[doc(hidden)]
     pub fn check_board(&self, unit: UnitId, constituency: u32, board: &[KeyId]) -> Result<(), Refusal> {
         let mut earlier = self.counts_of(unit, constituency);
         let Some(first) = earlier.next() else { return Ok(()) };

@@ -21,7 +21,6 @@ pub const AUDIT_DRAWS_MAX: u32 = 10_000;
 /// after the dice could pick those that confirm a wrong outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct AuditMethod {
     /// The share of the evidence so far that the test stakes on each draw, in parts per million ([`AUDIT_STAKE_PPM`]).
     /// If everything is staked, one unusable bag ends the test.
@@ -54,7 +53,6 @@ impl AuditMethod {
 /// [`PileCount`](super::PileCount)s.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct BettingPlan {
     /// The constituencies, the risk limit and the time of the dice roll.
     #[n(0)]

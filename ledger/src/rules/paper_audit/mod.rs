@@ -72,7 +72,6 @@ body!(AuditSeed, AuditSeed);
 /// An accepted audit plan, with its seed and the counts reported so far.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct PaperAudit {
     /// The record id of the paper audit's plan.
     #[n(0)]
@@ -109,7 +108,6 @@ pub struct PaperAudit {
 /// The dice roll that seeds a paper audit's random sample, as recorded in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct RecordedSeed {
     /// The leaf index of the record that holds the paper audit's random seed.
     #[n(0)]

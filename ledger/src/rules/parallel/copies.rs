@@ -17,7 +17,6 @@ use std::collections::BTreeMap;
 /// An organisation's latest copy of one station's protocol.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct FiledCopy {
     /// The record's leaf index.
     #[n(0)]
@@ -102,7 +101,6 @@ pub(crate) fn find_common_counts<'a>(mut all: impl Iterator<Item = &'a [u64]>) -
 impl State {
     /// Returns the body of a copy, for an official ledger or a parallel count. If the counts may not be shown, they are
     /// left out, and so are the lines that could reveal them. The embargo is left to the caller.
-    #[doc(hidden)]
     #[must_use]
     pub fn build_copy(
         &self,
@@ -125,7 +123,6 @@ impl State {
     }
 
     /// Returns each organisation's copy of a station, in leaf order. Returns none on an official ledger.
-    #[doc(hidden)]
     #[must_use]
     pub fn copies(&self, station: u32) -> Vec<&FiledCopy> {
         let filed = self.parallel.as_ref().and_then(|parallel| parallel.copies.get(&station));
@@ -133,7 +130,6 @@ impl State {
     }
 
     /// Returns whether a station's copies are in the count.
-    #[doc(hidden)]
     #[must_use]
     pub fn copy_status(&self, station: u32) -> CopyStatus {
         self.weigh_copies(station).0

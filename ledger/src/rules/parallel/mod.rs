@@ -1,8 +1,6 @@
 //! A parallel count: an unofficial ledger in which organisations' copies stand in for the protocols (since rules
 //! version 5). It has no roll, station keys, holders, acts or seals. RULES.md §14c is the specification.
 //!
-//! Tamga's own crates share this module. It is not part of the API.
-//!
 //! | file | contents |
 //! |---|---|
 //! | `copies` | each organisation's copy of a station's protocol, and which counts stand |

@@ -26,7 +26,6 @@ pub const VERSIONS_MAX: usize = 64;
 /// Countersign record with body version 2. Scope: the unit; signed by one organisation.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct OfficialFigures {
     /// The date of the version, in Unix milliseconds.
     #[n(0)]
@@ -62,7 +61,6 @@ impl Body for OfficialFigures {
 /// [`OfficialFigures`] as a record of their own kind, which replaces the other form from rules version 6.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(transparent)]
-#[non_exhaustive]
 pub struct OfficialCounts(#[n(0)] pub OfficialFigures);
 
 body!(OfficialCounts, OfficialFigures);
@@ -76,7 +74,6 @@ impl From<OfficialFigures> for OfficialCounts {
 /// The official figures of one date, as one organisation imported them.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct OfficialVersion {
     /// The date of the version, in Unix milliseconds.
     #[n(0)]
@@ -95,7 +92,6 @@ pub struct OfficialVersion {
 /// One station's figures in a version.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct OfficialRow {
     /// The record's leaf index.
     #[n(0)]
@@ -120,21 +116,18 @@ impl OfficialRow {
 
 impl State {
     /// Returns the versions of the official figures, oldest first. Returns none on an official ledger.
-    #[doc(hidden)]
     #[must_use]
     pub fn official_versions(&self) -> &[OfficialVersion] {
         self.parallel.as_ref().map_or(&[], |parallel| &parallel.official)
     }
 
     /// Returns whether official figures are filed as [`OfficialCounts`].
-    #[doc(hidden)]
     #[must_use]
     pub fn takes_official_counts(&self) -> bool {
         self.has_rules_6() && self.definition.is_parallel()
     }
 
     /// Returns the kinds of record that an inbox's key signs, in ascending order.
-    #[doc(hidden)]
     #[must_use]
     pub fn inbox_kinds(&self) -> Vec<u16> {
         let official = self.takes_official_counts().then_some(OfficialCounts::RECORD_KIND as u16);
@@ -144,7 +137,6 @@ impl State {
 
     /// Returns the body for one station's official figures. The counts are left out if the rules would not show them
     /// now. The embargo is left to the caller.
-    #[doc(hidden)]
     #[must_use]
     pub fn build_official_figures(
         &self,
@@ -230,7 +222,6 @@ pub(in crate::rules) fn decide_official_figures(
 
 /// One station's copies and official figures, and how they compare.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Comparison<'a> {
     /// The station's number.
     pub station: u32,

@@ -11,7 +11,6 @@ use crate::rules::protocols::{ballot_count, count_ballots};
 use crate::state::{CellSum, Legal, State};
 use crate::verdict::{Flag, FlagKind, Refusal};
 
-#[doc(hidden)]
 impl State {
     /// Returns the body of the commission's protocol for a station. If the counts may not be shown, they are left out,
     /// and so are the lines that could reveal them. A hand count is a recount if an act in `legal` orders one.

@@ -16,7 +16,6 @@ use minicbor::{Decode, Encode};
 /// It must not include the ballots of stations whose counts are withheld.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct RemoteTotal {
     /// A [`Basis`], as a number.
     #[n(0)]
@@ -37,7 +36,6 @@ body!(RemoteTotal, RemoteTotal);
 /// A constituency's latest [`RemoteTotal`] of one basis.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct RemoteTotalInForce {
     /// The record's leaf index.
     #[n(0)]
@@ -53,7 +51,6 @@ pub struct RemoteTotalInForce {
     pub counts: Vec<u64>,
 }
 
-#[doc(hidden)]
 impl State {
     /// Returns the remote total that the commission has stated for a constituency.
     #[must_use]

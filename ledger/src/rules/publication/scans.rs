@@ -14,7 +14,6 @@ use minicbor::{Decode, Encode};
 /// A later scan is listed beside the earlier ones, and never replaces them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct ProtocolScan {
     /// The protocol's record id.
     #[n(0)]

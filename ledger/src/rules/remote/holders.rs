@@ -82,7 +82,6 @@ impl Holder {
 /// The holders who are currently appointed, and their threshold.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct RecordedHolders {
     /// The id of the last Holders record before the Roll seal. Proofs are bound to this id, so this field does not
     /// change even if a later Holders record replaces a signing key.

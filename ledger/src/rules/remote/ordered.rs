@@ -200,7 +200,6 @@ impl State {
     ///
     /// # Errors
     /// [`Refusal::ReleaseTooSmall`] if no change is safe, and [`Refusal::ReleasesExhausted`] after eight releases.
-    #[doc(hidden)]
     pub fn ordered_release_set(&self, constituency: u32, legal: &Legal) -> Result<ReleaseSet, Refusal> {
         let earlier: Vec<&ReleaseSet> = self.total_releases(constituency).iter().map(|release| &release.set).collect();
         let empty = ReleaseSet { constituency, cells: Vec::new() };

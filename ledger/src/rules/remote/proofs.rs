@@ -131,7 +131,6 @@ impl ProofCheck {
 /// An accepted cell proof record as the ledger state keeps it, without the cryptographic proofs themselves.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct RecordedProof {
     /// The record's id.
     #[n(0)]
@@ -196,7 +195,6 @@ pub enum CellStatus {
 
 /// A non-empty hidden cell of a hand protocol in force.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct HiddenCell {
     /// The unit that counted the cell's ballots.
     pub unit: UnitId,

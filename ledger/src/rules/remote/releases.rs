@@ -64,7 +64,6 @@ pub struct ReleaseItem {
 /// A set of hidden cells that has been proposed for release but does not have enough approvals yet.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct Proposal {
     /// The hidden cells that are proposed for release.
     #[n(0)]
@@ -94,7 +93,6 @@ pub struct Proposal {
 /// A set of hidden cells that enough holders have approved. They may now publish the sums of their shares.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct TotalRelease {
     /// The hidden cells that this release adds up.
     #[n(0)]
@@ -134,7 +132,6 @@ impl TotalRelease {
 /// The opened total of a release: the sum of the counts of all its cells.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct OpenedTotal {
     /// The leaf index of the record that opened the total by supplying the last required sum of shares.
     #[n(0)]

@@ -51,7 +51,6 @@ impl TerritorialTable {
 /// A territorial commission's summary table that is currently in force.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct TerritorialTableInForce {
     /// The id of the table's record.
     #[n(0)]

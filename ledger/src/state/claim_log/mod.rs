@@ -195,7 +195,6 @@ impl State {
 
     /// Returns whether this state was saved by a release that logged less. Its verdicts are still right, but the ledger
     /// must be replayed before it is assessed.
-    #[doc(hidden)]
     #[must_use]
     pub fn lacks_account_log(&self) -> bool {
         self.election.is_some() && self.claim_log.as_ref().is_none_or(|log| log.version != VERSION)

@@ -77,8 +77,6 @@ use super::types::{FsckReport, LogPosition};
 use self::peers::PeerFetcher;
 use self::segment::EntryRepairer;
 
-#[doc(hidden)]
-pub use crate::compat::repair::*;
 
 pub(super) use self::swap::{refuse_unfinished, sweep};
 
@@ -287,7 +285,6 @@ pub struct RepairSummary {
 /// The reason why a ledger was not repaired. Nothing has been changed unless the variant says otherwise.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("repair")]
-#[non_exhaustive]
 pub enum RepairError {
     /// A file cannot be read or written.
     #[error(transparent)]

@@ -13,7 +13,6 @@ use serde::{Deserialize, Serialize};
 /// The kind of denominator used for vote shares, such as valid ballots or voters on the roll.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum BaseKind {
     /// Valid votes, including those against all and excluding those for disqualified candidates.
     ValidBallots,
@@ -40,7 +39,6 @@ impl BaseKind {
 
 /// The figure that candidates' votes are divided by.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ShareBase {
     /// The kind of total that candidates' votes are divided by to get their percentages.
     pub kind: BaseKind,
@@ -59,7 +57,6 @@ impl ShareBase {
 
 /// The voters who took part, as a share of the roll.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Turnout {
     /// The number of voters who took part. The election's definition specifies how they are counted.
     pub voters: u64,

@@ -22,7 +22,6 @@ use std::collections::BTreeMap;
 /// A snapshot of the decided results in selected constituencies, with the protocols that those results are based on.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct FrozenResults {
     /// The result of each constituency, in the order requested.
     #[n(0)]
@@ -42,7 +41,6 @@ pub struct FrozenResults {
 
 impl FrozenResults {
     /// Returns the number of voters on a station's roll, or 0 if the snapshot was taken without rolls.
-    #[doc(hidden)]
     #[must_use]
     pub fn roll_of(&self, station: u32) -> u64 {
         self.rolls.as_ref().and_then(|rolls| rolls.get(&station).copied()).unwrap_or(0)
@@ -58,7 +56,6 @@ impl FrozenResults {
 /// One constituency's decided result. Every list of ballot positions is in ascending order.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct FrozenContest {
     /// The constituency's number.
     #[n(0)]
@@ -114,7 +111,6 @@ impl FrozenContest {
     }
 
     /// Returns this contest with the candidates whom `legal` disqualifies or excludes. The figures stay frozen.
-    #[doc(hidden)]
     #[must_use]
     pub fn under(&self, legal: &Legal) -> Self {
         let disqualified = legal.struck(self.constituency).collect();
@@ -138,7 +134,6 @@ impl FrozenContest {
 /// The figures from one unit's hand protocol, as they stood when the paper audit's plan was accepted.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct FrozenUnit {
     /// The protocol's record id.
     #[n(0)]
@@ -169,7 +164,6 @@ pub struct FrozenUnit {
 /// A hidden cell of a frozen protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-#[non_exhaustive]
 pub struct FrozenCell {
     /// The constituency that the ballots were cast for.
     #[n(0)]
@@ -203,7 +197,6 @@ impl State {
     ///
     /// # Errors
     /// Fails in the same cases as [`freeze_results`](Self::freeze_results).
-    #[doc(hidden)]
     pub fn freeze_results_with_rolls(&self, constituencies: &[u32], legal: &Legal) -> Result<FrozenResults, Refusal> {
         let rolls = self.rolls.iter().map(|(station, roll)| (*station, u64::from(roll.total())));
         self.freeze(constituencies, legal, Some(rolls.filter(|(_, voters)| *voters > 0).collect()))

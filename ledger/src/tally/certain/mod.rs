@@ -23,7 +23,6 @@ mod bases;
 mod bound;
 mod calculation;
 mod contest;
-#[doc(hidden)]
 pub mod counting;
 mod frozen;
 mod nation;
@@ -63,7 +62,6 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[serde(rename_all = "kebab-case")]
 #[cbor(index_only)]
-#[non_exhaustive]
 pub enum Outcome {
     /// The Voting seal has not been recorded, so any number of ballots may still be cast.
     #[n(0)]
@@ -143,7 +141,6 @@ impl Outcome {
 /// One constituency's result, which names a winner only if uncounted ballots could not change that seat. It also holds
 /// the vote counts and an upper bound on the number of uncounted ballots.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CertainResult {
     /// The constituency's number.
     pub constituency: u32,
@@ -192,7 +189,6 @@ pub struct CertainResult {
     #[serde(default = "Revision::frozen", skip_serializing_if = "Revision::is_frozen")]
     pub revision: Revision,
     /// The steps of the constituency's counting rule, if the definition gives it one.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub calculation: Option<RuleCalculation>,
 }
@@ -226,7 +222,6 @@ impl CertainResult {
     /// Returns whether seats are undecided, and nothing in this result speaks against `positions` as the winners. A
     /// court that has counted the uncertain ballots in private declares such a list. Returns `false` where a majority
     /// or a counting rule decides.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_consistent_with(&self, definition: &Definition, positions: &[u32]) -> bool {
         let Some(constituency) = definition.constituency(self.constituency) else { return false };
@@ -252,7 +247,6 @@ impl CertainResult {
 
     /// Returns the final or provisional seats of lists. Returns `None` under other rules, while the polls are open, and
     /// if the election is void.
-    #[doc(hidden)]
     #[must_use]
     pub fn allocation(&self) -> Option<&Allocation> {
         let stands = matches!(self.outcome, Outcome::Allocated | Outcome::Undecided | Outcome::Tied | Outcome::MayFail);

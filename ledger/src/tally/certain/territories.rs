@@ -15,7 +15,6 @@ use std::collections::BTreeMap;
 
 /// The published counts and the turnout of a region or district. A region includes its districts.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TerritoryResult {
     /// The territory's number.
     pub territory: u32,
@@ -37,7 +36,6 @@ pub struct TerritoryResult {
 
 /// A territory's published counts for one constituency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TerritoryCounts {
     /// The constituency's number.
     pub constituency: u32,

@@ -16,7 +16,6 @@ pub(super) const IGNORE: &str = "ignore";
 
 /// A decision that the user must make before a table can be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Question {
     /// Which of these sheets has the table?
     Sheet(String),
@@ -30,30 +29,32 @@ pub enum Question {
 
 /// How a table was read, as far as the importer got. Roles are the titles of its [`Column`]s.
 #[derive(Debug, Clone, Default)]
-#[doc(hidden)]
 pub struct Outline {
+    /// The heading of each column.
     pub headings: Vec<String>,
     /// The role of each column, or `None` if it was not read.
     pub roles: Vec<Option<String>>,
     /// The roles that the importer knows.
     pub offered: Vec<String>,
+    /// The rows and columns that the importer left out.
     pub omitted: Omissions,
     /// The rows that were left out as notes, or on request.
     pub skipped: Vec<u64>,
+    /// What the user must answer before the table can be read.
     pub question: Option<Question>,
 }
 
 /// A shared handle to the [`Outline`] of the latest reading.
 #[derive(Debug, Clone, Default)]
-#[doc(hidden)]
 pub struct ReadingLog(Arc<Mutex<Outline>>);
 
-#[doc(hidden)]
 impl ReadingLog {
+    /// Gives access to the outline.
     pub fn lock(&self) -> MutexGuard<'_, Outline> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Records a question for the user.
     pub fn ask(&self, question: Question) {
         self.lock().question = Some(question);
     }
@@ -61,19 +62,19 @@ impl ReadingLog {
 
 /// The user's choices for one table.
 #[derive(Debug, Clone, Default)]
-#[doc(hidden)]
 pub struct Corrections {
     /// Pairs of a role and a column's heading or number. Later pairs override earlier ones.
     pub chosen: Vec<(String, String)>,
     /// The roles from earlier imports, by [`column_keys`]. This table need not have those columns.
     pub saved: BTreeMap<String, String>,
+    /// The rows to leave out.
     pub skipped_rows: BTreeSet<u64>,
+    /// Receives the outline of the reading.
     pub log: ReadingLog,
 }
 
 /// Returns the key under which each column is remembered: its heading, with `#` and its number unless that is unique.
 #[must_use]
-#[doc(hidden)]
 pub fn column_keys(headings: &[String]) -> Vec<String> {
     let mut counts: BTreeMap<&String, usize> = BTreeMap::new();
     headings.iter().for_each(|heading| *counts.entry(heading).or_default() += 1);
@@ -86,7 +87,6 @@ pub fn column_keys(headings: &[String]) -> Vec<String> {
 
 /// Finds the columns that the user means by a heading, a pattern, a number or one of the [`column_keys`].
 #[must_use]
-#[doc(hidden)]
 pub fn find_named_columns(headings: &[String], name: &str) -> Vec<usize> {
     let mut named = places_of(headings, &[name]);
     named.retain(|column| name.contains('*') || headings[*column].contains('%') == name.contains('%'));
@@ -99,7 +99,6 @@ pub fn find_named_columns(headings: &[String], name: &str) -> Vec<usize> {
 
 /// Looks up each column in a saved mapping, whatever the case and punctuation of its heading.
 #[must_use]
-#[doc(hidden)]
 pub fn find_saved_roles<'a, T>(saved: &'a BTreeMap<String, T>, headings: &[String]) -> Vec<Option<&'a T>> {
     if saved.is_empty() {
         return vec![None; headings.len()];
@@ -208,7 +207,6 @@ impl Corrections {
 
 impl<R> Table<R> {
     /// Makes importers obey `corrections`, and log how they read the table.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_corrections(mut self, corrections: Corrections) -> Self {
         self.corrections = Some(corrections);
@@ -216,7 +214,6 @@ impl<R> Table<R> {
     }
 
     /// Sets whether a heading such as "votes" or "%" takes the name above it.
-    #[doc(hidden)]
     #[must_use]
     pub const fn resolving_units(mut self, resolves_units: bool) -> Self {
         self.resolves_units = resolves_units;

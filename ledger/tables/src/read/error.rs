@@ -27,7 +27,6 @@ pub enum Measure {
 /// Why a row cannot be trusted. Messages never quote a cell's contents, which may hold a personal number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("table_row")]
-#[non_exhaustive]
 pub enum Defect {
     /// The row has the wrong number of cells, so its values may be in the wrong columns.
     #[error(
@@ -92,7 +91,6 @@ pub enum Defect {
 /// An error that makes a whole table unusable.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("table")]
-#[non_exhaustive]
 pub enum TableError {
     /// The file cannot be read.
     #[error("the table cannot be read after line {line}: {error}")]
@@ -256,26 +254,24 @@ pub enum TableError {
         names: String,
     },
     /// The user has named a column that the table lacks.
-    #[doc(hidden)]
     #[error("the table has no column “{name}”; its columns are {headings}")]
+    #[allow(missing_docs, reason = "the message describes the fields")]
     UnknownColumn { name: String, headings: String },
     /// The user has given a column a role that this kind of table lacks.
-    #[doc(hidden)]
     #[error("“{role}” is not a role in this kind of table; the roles are {roles}")]
+    #[allow(missing_docs, reason = "the message describes the fields")]
     UnknownRole { role: String, roles: String },
     /// Several headings fit one role.
-    #[doc(hidden)]
     #[error("the columns {columns} seem to hold the same thing: leave out all but one with --ignore-column")]
+    #[allow(missing_docs, reason = "the message describes the fields")]
     Rivals { columns: String },
     /// An error of the importer, with its own code.
-    #[doc(hidden)]
     #[error("{0}")]
     Other(tamga_message::Message),
 }
 
 impl TableError {
     /// Replaces advice to use `--sheet`, for a table to which no such option applies.
-    #[doc(hidden)]
     #[must_use]
     pub fn without_sheet_option(self) -> Self {
         match self {

@@ -14,7 +14,6 @@ use super::names::trimmed;
 /// Why a cell is not a whole number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("table_number")]
-#[non_exhaustive]
 pub enum NotWhole {
     /// The cell is empty.
     #[error("a figure is missing")]

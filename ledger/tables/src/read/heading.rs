@@ -43,7 +43,6 @@ impl<'a> Column<'a> {
     }
 
     /// Makes this column required.
-    #[doc(hidden)]
     #[must_use]
     pub const fn required(self) -> Self {
         Self { due: true, ..self }
@@ -129,7 +128,6 @@ impl<R: Read> Table<R> {
     ///
     /// # Errors
     /// Returns [`TableError::Read`] if reading fails.
-    #[doc(hidden)]
     pub fn has_column(&mut self, column: Column<'_>) -> Result<bool, TableError> {
         let corrections = self.corrections.clone();
         let mut is_found = false;

@@ -44,12 +44,6 @@ impl<'a> ImportPlan<'a> {
         }
     }
 
-    /// Declares that the columns from index `first` on hold figures, so a total must state their sums.
-    #[must_use]
-    pub fn summing_from(self, first: usize) -> Self {
-        Self { first_summed: first, ..self }
-    }
-
     /// Sets which unread columns stop the import, unless `ignored` has their heading or number.
     #[must_use]
     pub fn confirming(self, is_important: &'a dyn Fn(&UnreadColumn) -> bool, ignored: &'a [String]) -> Self {
@@ -68,7 +62,6 @@ impl<'a> ImportPlan<'a> {
 
     /// Fills merged cells and ditto marks in columns of territories, which are listed from the largest to the smallest.
     /// A territory never continues past a subheading, or into another of the larger ones.
-    #[doc(hidden)]
     #[must_use]
     pub fn filling_places(self, columns: &'a [usize], needs_value: RowFilter<'a>) -> Self {
         Self { places: Some((columns, needs_value)), ..self }
@@ -104,7 +97,6 @@ impl<T> ImportOutcome<T> {
 
 /// All the reasons why a table was not imported. There is at least one.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ImportErrors<F> {
     /// An error about the whole table, such as a missing or unconfirmed column.
     pub table: Option<TableError>,

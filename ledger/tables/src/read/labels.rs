@@ -110,7 +110,6 @@ const QUALIFIERS: &[&str] = &[
 
 /// The kind of number that a cell holds, such as a station number or a number of seats.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Noun {
     /// A polling station: `УИК № 5`, `5-участок`.
     Station,
@@ -178,7 +177,6 @@ pub(super) fn mentions_station(text: &str) -> bool {
 }
 
 /// Returns whether a table cell's text marks a person, a station or a protocol as removed.
-#[doc(hidden)]
 #[must_use]
 pub fn mentions_removal(text: &str) -> bool {
     let words = words(text);

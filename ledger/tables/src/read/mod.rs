@@ -64,12 +64,10 @@ mod stream;
 mod table;
 mod totals;
 mod transpose;
-#[doc(hidden)]
 pub mod vocabulary;
 mod voters;
 mod workbook;
 
-#[doc(hidden)]
 pub use corrections::{Corrections, Outline, Question, ReadingLog, column_keys, find_named_columns, find_saved_roles};
 pub use csv_rows::{BetterSeparator, COLUMNS_MAX, ROW_BYTES_MAX};
 pub use encoding::Encoding;
@@ -78,10 +76,8 @@ pub use figure::{Marks, NotWhole, is_date};
 pub use grid::{BOOK_CELLS_MAX, UNPACKED_BYTES_MAX};
 pub use heading::{Column, Heading, fits, listed, places_of};
 pub use import::{ImportErrors, ImportOutcome, ImportPlan};
-#[doc(hidden)]
 pub use labels::mentions_removal;
 pub use labels::{Noun, has_old_font_letters, is_area, is_garbled, is_one_of, station_key, words};
-#[doc(hidden)]
 pub use names::narrow_letters;
 pub use names::{is_total, plain, same, same_heading};
 pub use records::{Cell, Record, Records, TableContents};

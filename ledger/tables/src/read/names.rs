@@ -28,7 +28,6 @@ pub(super) fn compose_letters(text: &str) -> Cow<'_, str> {
 }
 
 /// Replaces the full-width forms that East Asian keyboards type, such as `Ａ１`, with their ASCII characters.
-#[doc(hidden)]
 #[must_use]
 pub fn narrow_letters(text: &str) -> String {
     text.chars().map(narrow).collect()

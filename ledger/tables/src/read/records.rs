@@ -35,14 +35,6 @@ impl Record {
         self.cells.get(column).map_or("", |cell| &cell.text)
     }
 
-    /// Like [`Self::figure`], but also accepts a single number within text, as in `Округ № 5`.
-    ///
-    /// # Errors
-    /// Returns [`NotWhole`] if the cell does not contain exactly one whole number.
-    pub fn figure_among_words(&self, column: usize) -> Result<u64, NotWhole> {
-        self.marks_of(column).read_among_words(self.text(column))
-    }
-
     /// Reads a number that stands alone or is labelled as a `noun`, such as `УИК № 5` for a station.
     ///
     /// # Errors
@@ -81,7 +73,6 @@ pub struct Records {
 
 /// The result of reading a table: its data rows, subheadings, skipped rows and columns, and defects.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct TableContents {
     /// The heading and the data rows, including those that have a defect.
     pub records: Records,

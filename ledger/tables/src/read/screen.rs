@@ -46,7 +46,6 @@ const STATUS_HEADINGS: &[&str] = &[
 
 /// Describes how an importer uses the columns of a table. Columns are counted from 0.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Usage {
     /// The columns that must be filled in on every row. The first column in this list holds a number that identifies
     /// the row.
@@ -60,7 +59,6 @@ pub struct Usage {
 
 /// A non-empty column that was not read.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct UnreadColumn {
     /// The column's number, starting at 1.
     pub number: usize,
@@ -75,7 +73,6 @@ pub struct UnreadColumn {
     /// Whether a cell of the column says "no", as under a heading such as "checked" or "confirmed".
     pub says_no: bool,
     /// Whether a cell of the column is a whole number, so that the column may hold counts.
-    #[doc(hidden)]
     pub has_figures: bool,
 }
 
@@ -95,7 +92,6 @@ impl UnreadColumn {
     }
 
     /// Returns whether `ignored` has the column's heading or number.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_among(&self, ignored: &[String]) -> bool {
         let patterns: Vec<&str> = ignored.iter().map(String::as_str).collect();
@@ -105,7 +101,6 @@ impl UnreadColumn {
 
 /// Everything in a table that was not imported, or not imported as it stands.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Omissions {
     /// The line numbers of the title rows above the heading.
     pub titles: Vec<u64>,
@@ -123,7 +118,6 @@ pub struct Omissions {
     /// The heading of the column in which those cells are.
     pub filled_column: String,
     /// The same for columns of territories: each heading, with the rows that were filled.
-    #[doc(hidden)]
     pub filled_places: Vec<(String, Vec<u64>)>,
 }
 
@@ -153,7 +147,6 @@ impl Omissions {
 
 /// The role of a row in its table, such as data, total or subheading.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Role {
     /// A row to import.
     Data,
@@ -220,12 +213,6 @@ impl Screen {
     ///
     /// # Errors
     /// Returns [`TableError::Read`] if reading ahead fails.
-    #[deprecated(note = "lets the caller overlook defects and omissions: use `Table::stream`")]
-    pub fn new<R: Read>(table: &mut Table<R>, heading: &Heading, usage: Usage) -> Result<Self, TableError> {
-        Self::from_heading(table, heading, usage)
-    }
-
-    #[doc(hidden)]
     pub fn from_heading<R: Read>(table: &mut Table<R>, heading: &Heading, usage: Usage) -> Result<Self, TableError> {
         let key = usage.required.first().copied().unwrap_or_default();
         let mut widths: Vec<usize> = Vec::new();
@@ -286,7 +273,6 @@ impl Screen {
     }
 
     /// Lifts the limit on the cells that are searched in each unread column, for a table that is small enough.
-    #[doc(hidden)]
     pub const fn search_every_cell(&mut self) {
         self.cells_searched_max = u32::MAX;
     }
@@ -297,7 +283,6 @@ impl Screen {
     }
 
     /// Returns the text of the subheading that the last row is under.
-    #[doc(hidden)]
     #[must_use]
     pub fn subheading(&self) -> Option<&str> {
         self.subheadings.last().map(|(_, text)| text.as_str())

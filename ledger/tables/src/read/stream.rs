@@ -59,7 +59,6 @@ impl<R: Read> RowStream<R> {
     }
 
     /// Leaves out the rows and columns that the table's corrections name, and logs what was left out.
-    #[doc(hidden)]
     #[must_use]
     pub fn obeying_corrections(mut self) -> Self {
         self.corrections = self.table.corrections.take().unwrap_or_default();
@@ -78,7 +77,6 @@ impl<R: Read> RowStream<R> {
     }
 
     /// Passes on rows with missing or extra cells, for an importer that rejects them with more exact messages.
-    #[doc(hidden)]
     #[must_use]
     pub fn leaving_width_to_importer(self) -> Self {
         Self { checks_width: false, ..self }

@@ -173,7 +173,6 @@ impl<'a> Row<'a> {
     }
 
     /// Fails if the row is too long to have cells, or has bytes from another encoding.
-    #[doc(hidden)]
     pub fn require_readable(&self) -> Result<(), TableError> {
         let line = self.line;
         if self.too_long {
@@ -306,7 +305,6 @@ impl<R: Read> Table<R> {
 
     /// Returns the next row as it stands. Only for readers that account for every row themselves, because their
     /// tables have no fixed columns, or because they keep the damaged rows.
-    #[doc(hidden)]
     pub fn next_unchecked_row(&mut self) -> Result<Option<Row<'_>>, TableError> {
         if let Some(kept) = self.ahead.pop_front() {
             self.line = kept.line;

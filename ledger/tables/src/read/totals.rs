@@ -57,7 +57,6 @@ impl Totals {
 
     /// Returns whether `figures` are the sums of all rows so far, or of those since the last mark. That takes two rows,
     /// because two stations may have the same figures, and more than half of the columns.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_running_sum(&self, figures: &[Option<u64>]) -> bool {
         let matches = |from: &RunningSums| {

@@ -17,7 +17,6 @@ impl<R: Read> Table<R> {
     ///
     /// # Errors
     /// The same as for [`Self::heading`], but no error quotes a voter's row.
-    #[doc(hidden)]
     pub fn read_voter_heading(&mut self, columns: &[Column<'_>]) -> Result<Heading, TableError> {
         let corrections = self.corrections.get_or_insert_default().clone();
         let mut unnamed = Vec::new();

@@ -27,7 +27,6 @@ mod csv;
 mod workbook;
 
 pub use csv::no_formula;
-#[doc(hidden)]
 pub use workbook::stream_workbook;
 pub use workbook::{CELL_MAX, COLUMNS_MAX, ROWS_MAX, workbook};
 

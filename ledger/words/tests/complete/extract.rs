@@ -117,7 +117,7 @@ impl Extractor {
         for rest in suffixes(tokens) {
             let (context, english) = match rest {
                 [Word(call), Mark('('), Text(english), ..]
-                    if ["say", "say_column", "localize", "progress"].contains(&call.as_str()) =>
+                    if ["say", "say_column", "progress"].contains(&call.as_str()) =>
                 {
                     ("", english)
                 }

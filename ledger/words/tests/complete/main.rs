@@ -4,7 +4,6 @@
 //! translation, removes unused ones, and records the source files and error codes of each.
 
 mod extract;
-mod frozen;
 mod lexer;
 mod sources;
 mod write;
@@ -101,6 +100,18 @@ fn update_entry(entry: &mut PoEntry, text: &SourceText, language: &str) {
     }
     entry.comments.retain(|comment| !comment.starts_with("#:"));
     entry.comments.extend(text.files.iter().map(|file| format!("#: {file}")));
+}
+
+#[test]
+fn english_catalogue_rewords_no_source_text() -> TestResult {
+    let rewords = |entry: &&PoEntry| match entry.english_plural.is_empty() {
+        true => entry.forms.iter().any(|form| !form.is_empty()),
+        false => !entry.forms.contains(&entry.english),
+    };
+    let entries = read_po("en")?;
+    let reworded: Vec<_> = entries.iter().skip(1).filter(rewords).map(|entry| &entry.english).collect();
+    assert!(reworded.is_empty(), "change the wording in the source code instead (CONTRIBUTING.md): {reworded:#?}");
+    Ok(())
 }
 
 #[test]

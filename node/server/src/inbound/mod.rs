@@ -184,7 +184,6 @@ impl Drop for Registration {
 /// Charges the bytes received on one connection to the memory budget. A clone of the meter is stored in the extensions
 /// of every public request.
 #[derive(Debug, Clone)]
-#[doc(hidden)]
 pub struct Meter {
     budget: Arc<InboundBudget>,
     account: Arc<Account>,

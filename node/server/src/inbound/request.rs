@@ -24,7 +24,6 @@ const GRPC_MESSAGE_BYTES_MAX: usize = 512 * 1024;
 
 /// A memory reservation that counts towards a connection's usage until it is dropped.
 #[derive(Debug)]
-#[doc(hidden)]
 pub struct Reservation {
     meter: Meter,
     bytes: AtomicUsize,
@@ -33,7 +32,6 @@ pub struct Reservation {
 impl Meter {
     /// Charges `bytes` of memory to the connection. This never fails, but this or another connection may be closed to
     /// stay within the memory limit.
-    #[doc(hidden)]
     pub fn reserve(&self, bytes: usize) -> Reservation {
         let reservation = Reservation { meter: self.clone(), bytes: AtomicUsize::new(0) };
         reservation.grow(bytes, 0);

@@ -93,7 +93,7 @@ impl TlsIdentity {
         &self.certificate_pem
     }
 
-    #[doc(hidden)]
+    /// Returns the secret key in PEM format.
     pub fn key_pem(&self) -> &str {
         &self.key_pem
     }

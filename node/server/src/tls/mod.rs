@@ -16,7 +16,6 @@ pub use suitability::{CertificateProblem, find_problems, is_valid_for};
 
 /// Why TLS cannot be set up.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum TlsError {
     /// A certificate or key that cannot be read.
     #[error("{0}")]
@@ -29,7 +28,7 @@ pub enum TlsError {
     Generate(#[from] rcgen::Error),
 }
 
-#[doc(hidden)]
+/// Returns the cryptography that all TLS connections use.
 pub fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }

@@ -13,7 +13,6 @@ use rustls::sign::CertifiedKey;
 use super::{TlsError, TlsIdentity};
 
 /// How often a server checks its certificate's files for changes.
-#[doc(hidden)]
 pub const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 
 /// A replaceable certificate and key. New handshakes use the current one, and existing connections are unaffected.

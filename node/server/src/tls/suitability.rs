@@ -11,17 +11,19 @@ const COUNTING_S: i64 = 2 * 86_400;
 
 /// A reason for which browsers reject a certificate, or will reject it during the election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum CertificateProblem {
+    /// It does not cover the site's name.
     WrongName,
+    /// Its validity has not begun.
     NotYetValid,
+    /// Its validity has ended.
     Expired,
+    /// It expires before the count can be expected to end.
     ExpiresBeforeResults,
 }
 
 /// Checks a certificate's dates, and its name if `host` is known. `closing_ms` is when the last station closes. The
 /// issuer is not checked, because each browser has its own list of authorities.
-#[doc(hidden)]
 #[must_use]
 pub fn find_problems(
     certificate: &CertificateDer<'_>,
@@ -46,7 +48,6 @@ pub fn find_problems(
 }
 
 /// Returns whether a certificate names `host`, which is a DNS name or an IP address.
-#[doc(hidden)]
 #[must_use]
 pub fn is_valid_for(certificate: &CertificateDer<'_>, host: &str) -> bool {
     let Ok(name) = ServerName::try_from(host.trim_matches(['[', ']'])) else { return false };

@@ -37,7 +37,6 @@ const LINES_MAX: usize = 2_000_000;
 pub const MOMENT_ENTRIES: u64 = 10_000;
 
 /// The [`Line::detail`] of a station's official figures, which share their kind with copies.
-#[doc(hidden)]
 pub const OFFICIAL_FIGURES: u8 = 1;
 
 /// The summary of one record in a list.
@@ -322,7 +321,6 @@ impl RecordIndex {
     }
 
     /// Returns a number that changes whenever the lists may have changed. Unlike [`now`](Self::now), it never waits.
-    #[doc(hidden)]
     pub fn revision(&self) -> u64 {
         self.revision.load(Ordering::Acquire)
     }

@@ -53,14 +53,12 @@ fn has_news(unit: &UnitAssessment) -> bool {
 
 impl Supplement {
     /// Returns what the evidence says about a constituency, once counting has begun.
-    #[doc(hidden)]
     #[must_use]
     pub fn evidence(&self, constituency: u32) -> Option<&ContestEvidence> {
         self.contests.iter().find(|contest| contest.constituency == constituency)
     }
 
     /// Returns a constituency's stage, standing and outcome, once counting has begun.
-    #[doc(hidden)]
     #[must_use]
     pub fn status(&self, constituency: u32) -> Option<&ContestStatus> {
         self.statuses.iter().find(|status| status.constituency == constituency)
@@ -83,7 +81,6 @@ impl Supplement {
     }
 
     /// Returns the assessments of a station's units.
-    #[doc(hidden)]
     #[must_use]
     pub fn assessed_station(&self, station: u32) -> &[Arc<UnitAssessment>] {
         let start = self.assessed.partition_point(|one| one.unit.station < station);
@@ -92,7 +89,6 @@ impl Supplement {
     }
 
     /// Returns a unit's assessment.
-    #[doc(hidden)]
     #[must_use]
     pub fn assessed_unit(&self, unit: UnitId) -> Option<&Arc<UnitAssessment>> {
         self.assessed.get(self.assessed.binary_search_by_key(&unit, |one| one.unit).ok()?)

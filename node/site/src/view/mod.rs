@@ -33,8 +33,6 @@ pub use supplement::{HolderView, HoldersView, HomeTurnout, ReleaseStage, Release
 pub use supplements::Supplements;
 pub use unit_details::{HiddenCells, NoticeView, Scanner, UnitDetailsView};
 
-#[doc(hidden)]
-pub use crate::compat::view::*;
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;

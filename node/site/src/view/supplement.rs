@@ -30,7 +30,6 @@ use super::{TableView, UnitDetailsView, View};
 /// versions.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Supplement {
     /// The certain results, sorted by constituency number. Under rules versions 1 to 3 these are advisory, and the list
     /// is empty until the first hand protocol or the Voting seal.
@@ -62,14 +61,12 @@ pub struct Supplement {
     /// The description of each constituency. Empty until counting begins, and in a parallel count.
     pub(crate) statuses: Vec<ContestStatus>,
     /// The assessments of the units that have anything to compare, in ascending order.
-    #[doc(hidden)]
     pub assessed: Vec<Arc<UnitAssessment>>,
     /// The notes about stations, under every rules version.
     pub(crate) notes: Notes,
     /// The scanners' opened counts, under every rules version.
     pub(super) openings: Openings,
     /// The figures of a parallel count, which has no certain results.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub parallel: Option<Arc<ParallelReport>>,
     /// The stations whose ballots differ from their voters, on a ledger of protocols.
@@ -82,7 +79,6 @@ pub struct Supplement {
 
 /// The turnout among the voters on one constituency's roll.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct HomeTurnout {
     /// The constituency's number.
     pub constituency: u32,
@@ -94,7 +90,6 @@ pub struct HomeTurnout {
 
 /// The holders, who open the totals of hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct HoldersView {
     /// The leaf of the record that appointed the holders.
     pub leaf: u64,
@@ -106,7 +101,6 @@ pub struct HoldersView {
 
 /// One of the holders who open the totals of hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct HolderView {
     /// The holder's number, from 1.
     pub number: u8,
@@ -118,7 +112,6 @@ pub struct HolderView {
 
 /// The progress towards opening the total of one constituency's hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TotalView {
     /// The constituency's number.
     pub constituency: u32,
@@ -129,7 +122,6 @@ pub struct TotalView {
 /// How far a release of hidden cells has progressed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum ReleaseStage {
     /// A holder has proposed a set of cells to release, but too few holders have approved it so far.
     Proposed,
@@ -141,7 +133,6 @@ pub enum ReleaseStage {
 
 /// A release of hidden cells, or a proposed release that still lacks approvals.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ReleaseView {
     /// How far the release has progressed.
     pub stage: ReleaseStage,
@@ -232,7 +223,6 @@ impl Supplement {
     }
 
     /// Returns a copy without the units, their assessments and the territories, which a node stores one by one.
-    #[doc(hidden)]
     #[must_use]
     pub fn without_lists(&self) -> Self {
         Self {

@@ -17,7 +17,6 @@ use super::supplement::EarlierSupplement;
 
 /// The details of a unit that only exist since rules version 4, such as its embargo and hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UnitDetailsView {
     /// The unit's id.
     pub unit: UnitId,
@@ -43,7 +42,6 @@ pub struct UnitDetailsView {
 /// Whether a unit has a ballot scanner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Scanner {
     /// The unit has a scanner, and no failure was reported.
     Present,
@@ -55,7 +53,6 @@ pub enum Scanner {
 
 /// The announcement of a protocol that was signed during the embargo.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct NoticeView {
     /// The leaf index of the protocol notice.
     pub leaf: u64,
@@ -65,7 +62,6 @@ pub struct NoticeView {
 
 /// A summary of the non-empty hidden cells of one hand protocol.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct HiddenCells {
     /// The leaf index of the hand protocol that contains the hidden cells.
     pub protocol_leaf: u64,

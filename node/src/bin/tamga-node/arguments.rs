@@ -159,18 +159,6 @@ pub(crate) enum Command {
         #[command(flatten)]
         passphrase: PassphraseArguments,
     },
-    /// Check that a genesis record is the agreed one and that it lists this node's keys. Does not start the node.
-    #[command(hide = true)]
-    CheckGenesis {
-        /// The node's configuration file.
-        #[arg(long, value_name = "FILE", default_value = CONFIG)]
-        config: PathBuf,
-        /// The genesis digest, as it was read aloud.
-        #[arg(long, env = "TAMGA_GENESIS")]
-        id: ElectionId,
-        #[command(flatten)]
-        passphrase: PassphraseArguments,
-    },
     /// Create an organisation's own keys: the record key and the standby cosigner key. Keep them separate from the
     /// nodes.
     KeygenOrganisation {

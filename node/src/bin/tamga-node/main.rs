@@ -40,16 +40,15 @@ use indicatif::{ProgressBar, ProgressStyle};
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
 use tamga_consensus::TcpDialer;
 use tamga_keys::PASSPHRASE_VARIABLE;
-use tamga_ledger::ids::{Digest, ElectionId};
+use tamga_ledger::ids::Digest;
 use tamga_ledger::store::fsck;
 use tamga_ledger::store::repair::RepairStep;
 use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
-use tamga_ledger::trust::Trust;
 use tamga_node::config::{Config, Log, LogFormat, Settings};
 use tamga_node::erase::{erase, erase_shares, holds_shares, not_erased};
-use tamga_node::keys::{LoadedIdentity, Passphrases, PublicNode, Purpose, check_modes, read_key};
-use tamga_node::listeners::TcpNetwork;
-use tamga_node::provision::{GeneratedOrganisation, generate_node_for, generate_organisation, read_genesis};
+use tamga_node::keys::{Passphrases, PublicNode, Purpose, check_modes, read_key};
+use tamga_node::server::TcpNetwork;
+use tamga_node::provision::{GeneratedOrganisation, generate_node_for, generate_organisation};
 use tamga_node::recovery::{StoppedNode, recover, standing};
 use tamga_node::repair::{Outcome, RepairOptions, repair};
 use tamga_node::run::{NodeDeps, RunError, run_with_address};
@@ -172,7 +171,6 @@ fn main() -> ExitCode {
         Command::Card { dir, out, address, passphrase } => {
             node_card(&dir, &out, address.as_deref(), &passphrase.source())
         }
-        Command::CheckGenesis { config, id, passphrase } => check_genesis(&config, &id, &passphrase.source()),
         Command::KeygenOrganisation { out, protection } => keygen_organisation(&out, &protection),
         Command::Fsck { dir } => check_ledger(&dir),
         Command::Erase { config, shares } => erase_bodies(&config, shares),
@@ -516,31 +514,12 @@ fn show_keys(folder: &Path, passphrases: &Passphrases) -> Result<(), Failure> {
 }
 
 fn node_card(folder: &Path, out: &Path, address: Option<&str>, passphrases: &Passphrases) -> Result<(), Failure> {
-    let card = PublicNode::card_of_folder_at(&OsDisk, folder, passphrases, address)
+    let card = PublicNode::card_of_folder(&OsDisk, folder, passphrases, address)
         .map_err(|error| failure(FAILED)(&error))?;
     let text = serde_json::to_string_pretty(&card).unwrap_or_default() + "\n";
     OsDisk.replace(out, text.as_bytes()).map_err(|error| failure(FAILED)(&error))?;
     print!("{}", card.text());
     println!("written to {}: for this organisation's own card (tamga ceremony card)", out.display());
-    Ok(())
-}
-
-fn check_genesis(config: &Path, id: &ElectionId, passphrases: &Passphrases) -> Result<(), Failure> {
-    let config = Config::load(&OsDisk, config).map_err(|error| failure(MISUSED)(&error))?;
-    check_modes(&config.keys_dir).map_err(|error| failure(MISUSED)(&error))?;
-    let genesis = read_genesis(&OsDisk, &config.genesis).map_err(|error| failure(FAILED)(&error))?;
-    let trust = Trust::from_submission(genesis, Some(id)).map_err(|error| failure(FAILED)(&error))?;
-    let identity = LoadedIdentity::load(&OsDisk, &config.keys_dir, passphrases);
-    let identity = identity.map_err(|error| failure(FAILED)(&error))?;
-    let registered = trust.node(config.node);
-    let registered = registered.ok_or_else(|| (FAILED, format!("the genesis record has no node {}", config.node)))?;
-    identity.check(&registered.keys, &config.keys_dir).map_err(|error| failure(FAILED)(&error))?;
-    identity.check_clear(trust.election().real != 0).map_err(|error| failure(FAILED)(&error))?;
-    println!(
-        "election {}\nsigned by all organisations; the keys of node {} are registered in it",
-        tamga_keys::grouped(&id.to_string()),
-        config.node
-    );
     Ok(())
 }
 

@@ -47,7 +47,6 @@ use crate::publish::{cosigned_sizes, retire};
 use crate::roster::epoch::{NewEpoch, NotAnEpoch, begins_behind};
 use crate::run::{NodeDeps, RunError};
 
-#[doc(hidden)]
 pub use standing::StoppedNode as Standing;
 pub use standing::{CosignedSize, StoppedNode, standing};
 pub(crate) use swap::is_unfinished;
@@ -59,7 +58,6 @@ const ROUND_BYTES: usize = 8 << 20;
 /// The reason a recovery failed. Nothing has changed unless the error says otherwise.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("recover")]
-#[non_exhaustive]
 pub enum RecoverError {
     /// The genesis record, keys or configuration are invalid or unreadable.
     #[error(transparent)]

@@ -65,7 +65,6 @@ pub struct RepairOptions {
 /// Why a repair could not start.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("repair_command")]
-#[non_exhaustive]
 pub enum RepairCommandError {
     /// The genesis record, keys or configuration cannot be used.
     #[error(transparent)]

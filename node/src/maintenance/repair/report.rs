@@ -8,7 +8,6 @@ use tamga_consensus::{LogRemedy, LogReport};
 use tamga_ledger::store::repair::{Refusal, RepairSummary};
 use tamga_ledger::store::{Fault, FsckReport};
 use tamga_ledger::tree::TreeHead;
-use tamga_words::frozen_text;
 
 use super::RepairFailure;
 use crate::maintenance::startable::Diagnosis;
@@ -40,7 +39,6 @@ pub struct Report {
     /// The overall outcome.
     pub outcome: Outcome,
     /// Why the repair failed, or what else keeps the node from starting.
-    #[serde(serialize_with = "tamga_words::frozen::serialize_option")]
     pub error: Option<String>,
     /// The peers from which the repair could request data.
     pub peers: Vec<String>,
@@ -64,7 +62,6 @@ pub struct FaultView {
     /// The first affected leaf, if known.
     pub leaf: Option<u64>,
     /// A description of the damage.
-    #[serde(serialize_with = "tamga_words::frozen::serialize")]
     pub what: String,
 }
 
@@ -199,7 +196,7 @@ impl LedgerView {
     pub(super) fn proof(&mut self, head: Option<TreeHead>, refusals: &[Refusal]) {
         self.proven_by_size = head.map(|head| head.size.get());
         self.proven_by_sha256 = head.map(|head| head.roots.sha256.to_base64());
-        self.refusals = refusals.iter().map(|refusal| frozen_text(&refusal.to_string())).collect();
+        self.refusals = refusals.iter().map(|refusal| refusal.to_string()).collect();
     }
 
     pub(super) fn record_repair(&mut self, done: &RepairSummary) {

@@ -8,7 +8,6 @@ use tamga_consensus::PeerIdentity;
 use tamga_ledger::store::{Confidential, Store, StoreError};
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TileWidth, TreeSize};
 use tamga_platform::blocking::BlockingExt as _;
-use tamga_words::frozen_text;
 use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status};
 
@@ -62,7 +61,7 @@ impl RepairService {
                 tracing::error!(%error, "failed to read the data that a peer requested");
                 Err(Status::data_loss("this node cannot read that part of its own ledger"))
             }
-            Err(error) => Err(Status::not_found(frozen_text(&error.to_string()))),
+            Err(error) => Err(Status::not_found(error.to_string())),
         }
     }
 }

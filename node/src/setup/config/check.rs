@@ -18,7 +18,6 @@ const PEERS_MAX: usize = 64;
 const NO_LIMIT: u64 = u64::MAX;
 
 /// Everything that a node takes from its configuration file.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Settings {
     /// The configuration, which has passed validation.

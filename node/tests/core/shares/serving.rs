@@ -13,8 +13,8 @@ use tamga_node::proto::reading_client::ReadingClient;
 use tamga_node::proto::shares_client::SharesClient;
 use tamga_node::proto::submission_client::SubmissionClient;
 use tamga_node::proto::{GetSharesRequest, StreamEntriesRequest, SubmitRequest, submit_reply};
-use tamga_node::public;
-use tamga_node::public::Site;
+use tamga_node::api;
+use tamga_node::api::Site;
 use tamga_test_election::remote::holder_key;
 use tamga_test_election::{member_key, record_key};
 use tonic::Code;
@@ -22,7 +22,7 @@ use tonic::Code;
 fn serve(alone: &Alone) -> (Router, Stopper) {
     let (stopper, stop) = Stopper::new();
     let clock = Arc::new(ManualClock::at(CLOSES_MS));
-    (public::router(&Site::new(Arc::clone(&alone.core), Arc::new(Inline), clock, Limits::default(), stop)), stopper)
+    (api::router(&Site::new(Arc::clone(&alone.core), Arc::new(Inline), clock, Limits::default(), stop)), stopper)
 }
 
 fn sign(key: &SigningKey, node: u32, at_ms: u64, records: &[RecordId]) -> Vec<u8> {

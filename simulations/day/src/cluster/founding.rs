@@ -77,7 +77,6 @@ pub fn found_election(
 ///
 /// # Errors
 /// Same as [`found_election`].
-#[doc(hidden)]
 pub fn found_with_organisations(
     blueprint: Blueprint,
     names: impl IntoIterator<Item = (String, Title)>,

@@ -12,7 +12,6 @@ mod binary;
 mod cargo;
 mod founding;
 mod ground;
-#[doc(hidden)]
 pub mod probe;
 mod process;
 
@@ -20,7 +19,6 @@ pub use binary::{node_binary, program};
 pub use founding::{FoundedElection, found_election, found_with_organisations};
 pub use ground::{Ground, Loopback};
 pub use process::NodeProcess;
-#[doc(hidden)]
 pub use process::read_rss_mib_max;
 
 use crate::error::{RunResult, io_error};
@@ -39,7 +37,6 @@ const READY_WITHIN: Duration = Duration::from_secs(60);
 
 /// The error of a node that is no longer running.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ClusterError {
     /// A node exited unexpectedly.
     #[error("node {node} exited unexpectedly ({status}); its log {log} ends with:\n{tail}")]

@@ -77,7 +77,6 @@ pub(super) struct Ballot {
 }
 
 impl Desk {
-    #[doc(hidden)]
     pub fn new(keys: &AuthorKeys, station: &Station, definition: &Definition) -> Result<Self, CountingError> {
         let number = station.number;
         let boxes = Boxes {
@@ -112,7 +111,6 @@ impl Desk {
     }
 
     /// Casts a ballot that is counted as it was marked. `own` says whether the voter is on this station's roll.
-    #[doc(hidden)]
     pub fn cast_for(&self, constituency: u32, positions: usize, choice: usize, own: bool) {
         self.cast(&Ballot { constituency, positions, choice, counted_as: choice, own, spoiled_before: false });
     }

@@ -21,7 +21,6 @@ mod station_records;
 pub use commission::Sums;
 pub use desk::{Desk, Device};
 pub use organisations::{HOLDERS, THRESHOLD};
-#[doc(hidden)]
 pub use staff::StationStaff;
 
 use crate::cluster::FoundedElection;

@@ -26,7 +26,6 @@ const GLYPHS: [u16; 14] = [
 ];
 
 /// The image of a station's protocol, the record that names it, and what the station knows about its secrecy.
-#[doc(hidden)]
 pub struct Scan {
     pub record: Submission,
     pub document: Document,
@@ -35,7 +34,6 @@ pub struct Scan {
 
 impl World {
     /// Scans the station's signed hand protocol. The remote ballots are on a separate sheet, which is not scanned.
-    #[doc(hidden)]
     pub fn scan_protocol(&self, desk: &Desk) -> RunResult<Scan> {
         let (id, protocol) = desk.boxes().hand_protocol.clone().ok_or(OutOfOrder("a scan of no protocol"))?;
         let page = draw_protocol(desk.unit.station, &protocol, &self.random());

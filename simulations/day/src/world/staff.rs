@@ -21,7 +21,6 @@ use tamga_station::filing::{UnitRecords, VoterFigures};
 use tamga_station::{Field, Figures};
 
 /// One station's members and scanner.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct StationStaff<'a> {
     pub builder: &'a RecordBuilder,
@@ -36,7 +35,6 @@ pub struct StationStaff<'a> {
     pub miscounts: Option<&'a Randomness>,
 }
 
-#[doc(hidden)]
 impl StationStaff<'_> {
     /// Builds the next ballot batch of a scanner that sends its own records, as all scanners do under rules version 3.
     pub fn batch(&self, last: bool) -> RunResult<Submission> {

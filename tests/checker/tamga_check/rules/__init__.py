@@ -1,4 +1,4 @@
-"""Every verdict (docs/RULES.md), section by section.
+"""Every verdict (RULES.md), section by section.
 
 | file | sections |
 |---|---|

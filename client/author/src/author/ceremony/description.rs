@@ -21,7 +21,7 @@ pub(super) fn describe_draft(
     let decree = &election.decree;
     let mut lines = vec![
         if election.real == 0 {
-            language.localize("A REHEARSAL: votes do not count")
+            language.say("A REHEARSAL: votes do not count")
         } else if definition.is_parallel() {
             language.say("AN UNOFFICIAL COUNT: it decides no election")
         } else {
@@ -69,7 +69,7 @@ pub(super) fn describe_draft(
     if definition.needs_majority() && !definition.has_choices() {
         lines.push(
             language
-                .localize(
+                .say(
                     "a seat requires the votes of more than half of all who take part; otherwise two candidates \
                      advance to a second round",
                 )

@@ -8,7 +8,6 @@ use tamga_verify::evidence::Language;
 /// The reason a genesis draft cannot be assembled or must not be signed.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("ceremony")]
-#[non_exhaustive]
 pub enum CeremonyError {
     /// An organisation's card is invalid.
     #[error("the card of {organisation}: {source}")]

@@ -5,7 +5,6 @@ use tamga_words::say;
 
 /// Returns a warning, followed by one line for each known weakness of `rules_version`. Returns no lines for version 5
 /// and later.
-#[doc(hidden)]
 #[must_use]
 pub fn describe_weaknesses(rules_version: u32, language: Language) -> Vec<String> {
     // Each weakness comes with the last version that has it.

@@ -1,4 +1,4 @@
-//! Joins the rows of a unit that has ballots of several constituencies into one protocol. Not part of the API.
+//! Joins the rows of a unit that has ballots of several constituencies into one protocol.
 
 use super::{RowFault, RowFaults, TypedProtocol};
 use crate::election::form_lines::is_titled;

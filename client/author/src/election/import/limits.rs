@@ -10,7 +10,6 @@ use std::collections::BTreeMap;
 use toml_edit::{DocumentMut, Item, Table, TomlError, value};
 
 /// The limits of stations abroad, which can serve a whole city. `None` keeps the usual limit.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct LimitsAbroad {
     pub desks: Option<u32>,

@@ -18,25 +18,18 @@ mod stations;
 mod target;
 mod territories;
 
-#[doc(hidden)]
 pub use crate::table::template::protocol_headings;
 pub use candidates::{Ballots, candidates, read_candidates, read_candidates_for};
-#[doc(hidden)]
 pub use candidates::{parse_is_woman, parse_status};
 pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
 pub(crate) use hidden_counts::JoinedRows;
-#[doc(hidden)]
 pub use hidden_counts::{HiddenCounts, find_missing_ballots, find_other_ballots_line};
-#[doc(hidden)]
 pub use limits::{LimitsAbroad, has_own_seats, read_members, set_seats};
-#[doc(hidden)]
 pub use omitted::{OmittedView, format_skipped_totals, list_rows};
 pub use protocols::{TypedProtocol, TypedProtocols, complete, copies, protocols, read_protocols};
-#[doc(hidden)]
 pub use protocols::{check_complete, read_confirmed_protocols};
-#[doc(hidden)]
 pub use scans::{ScanDigest, find_doubtful_rows, find_scans};
-pub use stations::{STATION_HEADINGS, StationList, TerritoryImport, read_stations, read_stations_for, stations};
+pub use stations::{StationList, TerritoryImport, read_stations, read_stations_for, stations};
 pub use target::ImportTarget;
 
 use super::lists::has_lost_letters;
@@ -77,7 +70,6 @@ pub struct RowFaults {
 /// An error in one row of a table.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("row_fault")]
-#[non_exhaustive]
 pub enum RowFault {
     /// The cell does not contain a constituency number.
     #[error("“{text}” does not contain a constituency number")]
@@ -334,18 +326,16 @@ pub enum RowFault {
         other: String,
     },
     /// The name is "against all", a placeholder, or has a remark that the candidate has left.
-    #[doc(hidden)]
     #[error("“{name}” is not just a candidate's name: delete the row, or move the remark to the column “Статус”")]
     NotACandidate { name: String },
     /// An error that any table of results can have, with its own code.
-    #[doc(hidden)]
     #[error("{0}")]
     Other(tamga_message::Message),
 }
 
 impl Serialize for RowFault {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        tamga_words::frozen::serialize(self, serializer)
+        serializer.collect_str(self)
     }
 }
 
@@ -363,7 +353,6 @@ impl RowFaults {
 
     /// Reports names that were damaged by a wrong encoding. Each garbled name gets its own error. Missing Kyrgyz
     /// letters get a single error for the whole table, because they all have the same cause.
-    #[doc(hidden)]
     pub fn check_letters<'a>(&mut self, names: impl Iterator<Item = (u64, &'a str)>) {
         let (garbled, others): (Vec<_>, Vec<_>) = names.partition(|(_, name)| is_garbled(name));
         for (line, name) in garbled {

@@ -1,4 +1,4 @@
-//! Describes what an import left out or filled in, for the command line and the console. Not part of the API.
+//! Describes what an import left out or filled in, for the command line and the console.
 
 use serde::Serialize;
 use tamga_tables::read::{Omissions, UnreadColumn};

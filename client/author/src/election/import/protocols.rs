@@ -79,7 +79,6 @@ pub fn read_protocols(
 ///
 /// # Errors
 /// Same as [`protocols`].
-#[doc(hidden)]
 pub fn read_confirmed_protocols(
     input: &TableInput,
     known: &Definition,
@@ -103,7 +102,6 @@ pub fn complete(typed: &TypedProtocols, known: &Definition, form: &Form) -> Resu
 ///
 /// # Errors
 /// Same as [`complete`].
-#[doc(hidden)]
 pub fn check_complete(
     typed: &TypedProtocols,
     hidden: &HiddenCounts,

@@ -1,4 +1,4 @@
-//! Pairs typed protocols with their scans, and finds rows that look like mistakes. Not part of the API.
+//! Pairs typed protocols with their scans, and finds rows that look like mistakes.
 
 use super::{ImportError, RowFault, RowFaults, TypedProtocol};
 use std::collections::BTreeMap;

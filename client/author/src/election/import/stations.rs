@@ -27,9 +27,6 @@ const REGION: usize = 9;
 const DISTRICT: usize = 10;
 const SCANNER: usize = 11;
 
-/// The accepted headings for the column of station numbers, in any table that has one.
-pub const STATION_HEADINGS: &[&str] = vocabulary::STATION.names;
-
 /// The columns of a table of stations, in the order of the column index constants.
 const COLUMNS: [Column<'static>; 12] = [
     vocabulary::STATION.required(),
@@ -68,7 +65,6 @@ pub struct StationList {
 
 /// The territories imported from a table of stations.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct TerritoryImport {
     /// The number of regions.
     pub regions: usize,

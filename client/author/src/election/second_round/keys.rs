@@ -32,7 +32,6 @@ pub(super) fn select_carried(state: &State, second_round: &Definition) -> Carrie
 
 /// Returns the carried keys that organisations imposed on a station in the first round. The second round treats them as
 /// ordinary keys, so its founders must look at them.
-#[doc(hidden)]
 #[must_use]
 pub fn imposed_keys(first_round: &State, carried: &CarriedKeys) -> Vec<KeyNote> {
     let ids: BTreeSet<KeyId> = carried.keys.iter().map(|key| key.key.id()).collect();

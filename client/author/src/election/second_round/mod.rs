@@ -96,7 +96,6 @@ pub struct SecondRound {
 /// The reason a second round cannot be generated from a ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("second_round")]
-#[non_exhaustive]
 pub enum SecondRoundError {
     /// Every constituency has a winner, or no majority is required.
     #[error("no constituency of this election needs a second round")]
@@ -109,8 +108,8 @@ pub enum SecondRoundError {
     },
     /// A tie for a place in the second round has not been decided by lot yet.
     #[error(
-        "constituency {constituency}: who advances must be decided by lot; record the draw with `tamga act draft … \
-         lot` first"
+        "constituency {constituency}: who advances must be decided by lot; record the draw with `tamga record draft \
+         act lot` first"
     )]
     Lot {
         /// The constituency's number.

@@ -16,7 +16,6 @@ use tamga_ledger::tally::{tally, tally_at};
 /// A way in which a second round's definition contradicts the first round's ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("carried_keys")]
-#[non_exhaustive]
 pub enum Discrepancy {
     /// The `[follows]` section or the list of carried keys refers to a checkpoint or result that differs from the first
     /// round's.
@@ -80,7 +79,6 @@ pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepanc
 /// Checks that the same candidates advance `at_checkpoint` and in the first round's `latest` state, under the acts in
 /// force at `now_ms`. The drafter chooses the checkpoint in `[follows]`, so [`discrepancies`] alone would approve
 /// candidates who no longer advance.
-#[doc(hidden)]
 #[must_use]
 pub fn later_discrepancy(at_checkpoint: &State, latest: &State, now_ms: u64) -> Option<Discrepancy> {
     let then = advancing_candidates(at_checkpoint.definition(), &tally(at_checkpoint));

@@ -49,7 +49,7 @@ pub(super) fn head(
     let forms: Vec<String> = forms.iter().map(|form| quoted(form)).collect();
     let mut text = format!(
         "# The second round. Made by `tamga election second-round` from the ledger of the first one; check it, then \
-         found it as any\n# election (docs/CEREMONY.md). Stations abroad: has summer time begun or ended there since \
+         found it as any\n# election (docs/guides/founding.md). Stations abroad: has summer time begun or ended there since \
          the first round?\n\nforms = [{}]\n\n",
         forms.join(", ")
     );

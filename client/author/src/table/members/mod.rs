@@ -34,7 +34,6 @@ pub enum Role {
 }
 
 impl Role {
-    #[doc(hidden)]
     pub const ALL: [Self; 4] = [Self::Chair, Self::Deputy, Self::Secretary, Self::Member];
 
     /// Returns the role's name.
@@ -61,10 +60,8 @@ pub struct Appointee {
 }
 
 /// Something in a table of members that is possible, but more likely a mistake.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("member_warning")]
-#[non_exhaustive]
 pub enum MemberWarning {
     #[error("row {line}: {name} is also a member at station {other}; one person must not serve at two stations")]
     TwoStations { line: u64, name: String, other: u32 },
@@ -79,7 +76,6 @@ pub enum MemberWarning {
 }
 
 /// The facts about an election against which a new table is checked.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Appointments {
     /// The number of members who must sign each station's protocol.
@@ -92,7 +88,6 @@ pub struct Appointments {
 }
 
 /// A valid table of members, with everything that the user should review.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct MemberImport {
     pub table: MemberTable,
@@ -139,7 +134,6 @@ impl MemberTable {
     ///
     /// # Errors
     /// Every [`TableProblem`]: first that of the whole table, and then those of the rows in order.
-    #[doc(hidden)]
     pub fn import(input: &TableInput, current: Option<&Appointments>) -> Result<MemberImport, Vec<TableProblem>> {
         if input.bytes.len() > TABLE_BYTES_MAX {
             return Err(vec![TableProblem::TooLarge { megabytes: TABLE_BYTES_MAX >> 20 }]);
@@ -166,21 +160,18 @@ impl MemberTable {
     }
 
     /// Returns a station's members, or none if the table has no rows for it.
-    #[doc(hidden)]
     #[must_use]
     pub fn members_of(&self, station: u32) -> &[Appointee] {
         self.0.get(&station).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the members of each station that has any.
-    #[doc(hidden)]
     #[must_use]
     pub const fn by_station(&self) -> &BTreeMap<u32, Vec<Appointee>> {
         &self.0
     }
 
     /// Replaces the members of every station that `newer` has.
-    #[doc(hidden)]
     pub fn merge(&mut self, newer: Self) {
         self.0.extend(newer.0);
     }

@@ -6,7 +6,6 @@ use tamga_tables::read::TableError;
 /// The reason a table of members cannot be imported.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("member_table")]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum TableProblem {
     #[error(transparent)]

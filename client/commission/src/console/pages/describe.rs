@@ -145,7 +145,7 @@ fn render_record(page: &Page, record: &Record, is_alone: bool) -> Option<Markup>
 fn render_reason(reason: u8, language: Language) -> Markup {
     html! {
         (language.say("Reason"))
-        ": " (language.localize(rotation_word(RotationReason::from_number(reason), Language::En)))
+        ": " (language.say(rotation_word(RotationReason::from_number(reason), Language::En)))
     }
 }
 
@@ -205,7 +205,7 @@ pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
             dd {
                 (act.number) ", " (act.date) ", "
                 @if act.final_act == 1 { (language.say_as("act", "final")) }
-                @else { (language.localize("open to appeal")) }
+                @else { (language.say("open to appeal")) }
             }
             dt { (language.say("Issued by")) }
             dd { (name_issuer(Issuer::from_number(act.issuer), act.issuer_number, language)) }

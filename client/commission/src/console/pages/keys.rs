@@ -167,7 +167,7 @@ pub(super) fn render_list(page: &Page, form: &FormData, path: &str, select: impl
 
 pub(super) fn revocation_reasons(language: Language) -> Vec<(String, String)> {
     let option = |reason: RotationReason| {
-        ((reason as u8).to_string(), language.localize(rotation_word(Some(reason), Language::En)).to_owned())
+        ((reason as u8).to_string(), language.say(rotation_word(Some(reason), Language::En)).to_owned())
     };
     with_blank(RotationReason::ALL.map(option).into())
 }

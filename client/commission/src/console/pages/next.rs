@@ -103,7 +103,7 @@ pub(super) fn render_seal_warnings(page: &Page, stage: Stage) -> Markup {
             (say!(
                 language,
                 "A seal cannot be undone: {effect}.",
-                effect = language.localize(sealed_in_words(stage, Language::En))
+                effect = language.say(sealed_in_words(stage, Language::En))
             ))
         }
         @if stage == Stage::Roll {
@@ -192,7 +192,7 @@ fn read_seal(page: &Page, stage: Stage, form: &mut FormData) -> Option<Draft> {
         .ok()?;
     if answer.admitted_root.is_none() {
         let refusal = answer.refusal.and_then(|refusal| Refusal::from_number(refusal.code));
-        let reason = language.localize(refusal.unwrap_or(Refusal::SealPremature).text());
+        let reason = language.say(refusal.unwrap_or(Refusal::SealPremature).text());
         form.reject("", say!(language, "The ledger would reject this record. {reason}", reason));
         return None;
     }

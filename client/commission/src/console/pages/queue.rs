@@ -97,7 +97,7 @@ impl ItemStatus {
         match self {
             Self::Recorded { leaf, .. } => say!(language, "Recorded in the ledger as entry {leaf}.", leaf),
             Self::Rejected(refusal) => {
-                say!(language, "The ledger has rejected it. {reason}", reason = language.localize(refusal.text()))
+                say!(language, "The ledger has rejected it. {reason}", reason = language.say(refusal.text()))
             }
             Self::Discarded => language.say("Discarded on this computer.").to_owned(),
             Self::Obsolete => language

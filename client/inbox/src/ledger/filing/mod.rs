@@ -45,7 +45,6 @@ pub fn file_confirmed(inbox: &Inbox) -> Result<FilingReport, FilingError> {
 ///
 /// # Errors
 /// Fails like [`file_confirmed`].
-#[doc(hidden)]
 pub fn file_with_progress(inbox: &Inbox, progress: &dyn Fn(u64, u64)) -> Result<FilingReport, FilingError> {
     file_batch(inbox, 1, progress)
 }
@@ -278,7 +277,7 @@ impl FilingPass {
         let verdict = state.review_draft(now_ms, draft.bytes()).map_err(|_| FilingError::KeyUnusable)?;
         let Some(Verdict::Refused(refusal)) = verdict else { return Ok(true) };
         held.add(Some(unit), refusal.slug(), |language| {
-            say!(language, "Not filed: {reason}", reason = language.localize(refusal.text()))
+            say!(language, "Not filed: {reason}", reason = language.say(refusal.text()))
         });
         Ok(false)
     }

@@ -213,8 +213,8 @@ fn read_optional(form: &mut FormData, name: &str, language: Language) -> Option<
     if form.text(name).is_empty() { None } else { form.number(name, language) }
 }
 
-/// Returns the typed rules and legal choices, with the chosen version and any seats that all stations share.
-fn read_rules(form: &mut FormData, template: &Template, seats: Option<u32>, language: Language) -> Option<String> {
+/// Returns the typed rules and legal choices, with the chosen version.
+fn read_rules(form: &mut FormData, template: &Template, language: Language) -> Option<String> {
     let rules = match form.text(template.rules_field) {
         "" => template.format_rules(),
         typed => typed.to_owned(),
@@ -224,12 +224,12 @@ fn read_rules(form: &mut FormData, template: &Template, seats: Option<u32>, lang
         let version = stated.or_else(|| find_version(&template.read_file(MAIN_FILE)));
         // The definition's own check reports a version that is out of range.
         let version = version.and_then(|version| version.parse().ok()).unwrap_or(0);
-        return Some(complete_rules(&rules, version, seats));
+        return Some(complete_rules(&rules, version));
     }
     if stated.is_some_and(|stated| stated != form.text("version")) {
         form.reject("version", language.say("The rules below state another version. Delete that line."));
     }
-    Some(complete_rules(&rules, form.number("version", language)?, seats))
+    Some(complete_rules(&rules, form.number("version", language)?))
 }
 
 /// Formats the settings above `[rules]`. `hours` are in minutes after midnight.
@@ -266,15 +266,13 @@ fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> 
     let template = if form.text("election") == PARLIAMENT.id { &PARLIAMENT } else { &PRESIDENT };
     let candidates = CANDIDATES.read(form, &OsDisk, &locate_columns(round, "candidates"), language);
     let stations = STATIONS.read(form, &OsDisk, &locate_columns(round, "stations"), language);
-    // The page has no such field, but a script for an earlier release sends it in place of the appointments.
-    let seats = if MEMBERS.has_file(form) { None } else { read_optional(form, "seats", language) };
-    let members = seats.is_none().then(|| MEMBERS.read(form, &OsDisk, &locate_columns(round, "members"), language));
+    let members = MEMBERS.read(form, &OsDisk, &locate_columns(round, "members"), language);
     let protocol_form = PROTOCOL_FORM.read_file(form);
     let act = DECREE.read_file(form).unwrap_or_default().bytes;
     if act.is_empty() {
         form.reject("decree", language.say("Choose a file."));
     }
-    let rules = read_rules(form, template, seats, language);
+    let rules = read_rules(form, template, language);
     let abroad = LimitsAbroad {
         desks: read_optional(form, "abroad-desks", language),
         voters_max: read_optional(form, "abroad-voters", language),
@@ -289,7 +287,7 @@ fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> 
     let head = format_head(form, template, hours, protocol_form.map_or(template.protocol_form, |()| FORM_FILE), decree);
     let main = folder.join(MAIN_FILE);
     write(&main, [head, rules, template.format_constituency()].concat())?;
-    import_tables(round, form, &main, [candidates, stations, members.flatten()], template, abroad)?;
+    import_tables(round, form, &main, [candidates, stations, members], template, abroad)?;
     if form.has_errors() {
         return Ok(());
     }

@@ -77,14 +77,13 @@ pub(super) fn find_version(rules: &str) -> Option<String> {
     Some(rules.parse::<toml::Table>().ok()?.get("rules")?.get("version")?.as_integer()?.to_string())
 }
 
-/// Sets the version and the usual seats in the typed rules. Without `seats`, the table of members must supply them.
-pub(super) fn complete_rules(rules: &str, version: u32, seats: Option<u32>) -> String {
+/// Sets the version in the typed rules, and removes the seats, which the table of members supplies.
+pub(super) fn complete_rules(rules: &str, version: u32) -> String {
     let mut lines = Vec::new();
     for line in rules.lines().filter(|line| !["version", "seats"].contains(&key_of(line))) {
         lines.push(line.to_owned());
         if line.trim_start().starts_with("[rules]") {
             lines.push(format!("version = {version}"));
-            lines.extend(seats.map(|seats| format!("seats = {seats}")));
         }
     }
     lines.join("\n") + "\n"

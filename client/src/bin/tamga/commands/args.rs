@@ -20,13 +20,10 @@ use tamga_workflows::prepare::ceremony::args::CeremonyArgs;
 use tamga_workflows::prepare::election::args::ElectionCommand;
 use tamga_workflows::prepare::key_args::KeyCommand;
 use tamga_workflows::record::args::RecordCommand;
-use tamga_workflows::record::day_args::DayCommand;
 use tamga_workflows::record::documents_args::DocumentsCommand;
-use tamga_workflows::record::governance_args::GovernanceCommand;
-use tamga_workflows::record::legal_args::{ActCommand, CaseCommand};
 use tamga_workflows::registry::args::RollCommand;
 use tamga_workflows::verify::args::{
-    AuditArgs, BundleArgs, CheckpointArgs, DownloadArgs, EvidenceCommand, ProveArgs, TrustCommand, VerifyArgs,
+    AuditArgs, BundleArgs, CheckpointArgs, DownloadArgs, ProveArgs, TrustCommand, VerifyArgs,
 };
 
 /// Tamga is a public ledger of an election. This program writes to it and independently verifies it.
@@ -88,20 +85,8 @@ pub(crate) enum Command {
     /// Send, fetch and take down the scans and other documents that records name (docs/guides/documents.md).
     #[command(subcommand)]
     Documents(DocumentsCommand),
-    /// Record decisions on nodes, keys and the trust policy (an older name for `record`).
-    #[command(subcommand, hide = true)]
-    Governance(GovernanceCommand),
-    /// Record legal acts (an older name for `record`).
-    #[command(subcommand, hide = true)]
-    Act(ActCommand),
-    /// Record complaints and incidents (an older name for `record`).
-    #[command(subcommand, hide = true)]
-    Case(CaseCommand),
     /// Compare the equipment inventory with what the units use, or show the history of one serial number.
     Custody(CustodyArgs),
-    /// Record a commission's election-day events (an older name for `record`).
-    #[command(subcommand, hide = true)]
-    Day(DayCommand),
     /// Open the totals of hidden counts, as a holder (docs/guides/holders.md).
     #[command(subcommand)]
     Holders(HoldersCommand),
@@ -111,9 +96,6 @@ pub(crate) enum Command {
     /// Pin an election under a name, so that `tamga audit NAME` knows its digest and address.
     #[command(subcommand)]
     Trust(TrustCommand),
-    /// Inspect evidence files.
-    #[command(subcommand, hide = true)]
-    Evidence(EvidenceCommand),
     /// Publish a commission's protocols from a table, check tables against a form's control relations, or compare
     /// paper copies with the ledger.
     #[command(subcommand)]
@@ -177,15 +159,10 @@ impl Command {
             Self::Ceremony(_) => "ceremony",
             Self::Record(_) => "record",
             Self::Documents(_) => "documents",
-            Self::Governance(_) => "governance",
-            Self::Act(_) => "act",
-            Self::Case(_) => "case",
             Self::Custody(_) => "custody",
-            Self::Day(_) => "day",
             Self::Holders(_) => "holders",
             Self::Key(_) => "key",
             Self::Trust(_) => "trust",
-            Self::Evidence(_) => "evidence",
             Self::Protocols(_) => "protocols",
             Self::Watch(_) => "watch",
             Self::Election(_) => "election",

@@ -5,7 +5,7 @@
 //! | [`start`] | people who do not use a terminal | `start` |
 //! | [`office`] | everybody who sets up an election | `office` |
 //! | [`practice`] | newcomers | `practice` |
-//! | [`verify`] | observers, courts | `trust`, `audit`, `checkpoint`, `prove`, `bundle`, `verify`, and its older name `evidence` |
+//! | [`verify`] | observers, courts | `trust`, `audit`, `checkpoint`, `prove`, `bundle`, `verify` |
 //! | [`results`] | observers, the press | `results`, `unit`, `tables`, `anomalies`, `custody`, `protocols`, `export` |
 //! | [`analyse`] | observers | `analyse` |
 //! | [`inbox`] | observer organisations | `inbox` |
@@ -16,7 +16,7 @@
 //! | [`station`] | polling stations | `station` |
 //! | [`enrolment`] | the central commission | `enrolment` |
 //! | [`commission`] | central and territorial commissions | `commission` |
-//! | [`record`] | commissions and other signers | `documents`; `record`, and its older names `day`, `act`, `case`, `governance` |
+//! | [`record`] | commissions and other signers | `documents`, `record` |
 //! | [`holders`] | the holders of hidden counts | `holders` |
 
 mod analyse;
@@ -35,7 +35,6 @@ mod station;
 use crate::support::error::CliResult;
 use crate::support::output::Output;
 use args::Command;
-use record::{run_act, run_case, run_day, run_governance};
 use std::sync::Arc;
 use tamga_office::{holder, office, start};
 use tamga_platform::clock::SystemClock;
@@ -58,7 +57,6 @@ pub(crate) fn run(command: &Command, disk: &Arc<dyn Disk>, output: &Output) -> C
         Command::Prove(arguments) => verify::prove::run(arguments, disk, output),
         Command::Bundle(arguments) => verify::bundle::run(arguments, disk, output),
         Command::Verify(arguments) => verify::file::run(arguments, disk, output),
-        Command::Evidence(arguments) => verify::evidence::run(arguments, disk, output),
 
         Command::Results(arguments) => results::tally::run(arguments, disk, output),
         Command::Unit(arguments) => results::unit::run(arguments, disk, output),
@@ -87,10 +85,6 @@ pub(crate) fn run(command: &Command, disk: &Arc<dyn Disk>, output: &Output) -> C
         Command::Holders(arguments) => holders::run(arguments, holder::run, disk, output),
         Command::Record(arguments) => record::run(arguments, disk, output),
         Command::Documents(arguments) => record::documents::run(arguments, disk, output),
-        Command::Day(arguments) => run_day(arguments, disk, output),
-        Command::Act(arguments) => run_act(arguments, disk, output),
-        Command::Case(arguments) => run_case(arguments, disk, output),
-        Command::Governance(arguments) => run_governance(arguments, disk, output),
 
         Command::Pages { dir } => pages::run(dir),
     }

@@ -47,7 +47,7 @@ fn describe_status(case: &FiledCase, language: Language) -> String {
     match (case.record.leaf, &case.record.rejection) {
         (Some(leaf), _) => say!(language, "entry {leaf}", leaf),
         (None, Some(reason)) => {
-            say!(language, "rejected: {reason}", reason = language.translate_error(language.localize(reason)))
+            say!(language, "rejected: {reason}", reason = language.translate_error(language.say(reason)))
         }
         (None, None) => language.say("not sent yet").to_owned(),
     }

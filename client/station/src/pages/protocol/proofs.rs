@@ -23,7 +23,7 @@ pub(super) fn render(site: &PageState, count: &Count, form: &FormData, language:
             say!(
                 language,
                 "The proof of the hidden counts was rejected: {reason}",
-                reason = language.translate_error(language.localize(reason))
+                reason = language.translate_error(language.say(reason))
             )
         }
         ProofStatus::Complaint => {

@@ -68,7 +68,7 @@ fn render_status(site: &PageState, count: &Count, language: Language) -> Markup 
         (_, Some(refusal)) => error_notice(&say!(
             language,
             "The protocol was rejected: {reason}",
-            reason = language.localize(refusal.text())
+            reason = language.say(refusal.text())
         )),
         (Some(_), None) if site.desk().context().is_protocol_blocked() => {
             error_notice(explain_obstacle(Obstacle::ProtocolBlocked, language))

@@ -109,7 +109,7 @@ pub(super) fn describe_outcome(name: &str, reported: &ReportOutcome, language: L
             say!(language, "{name}: signed and saved. It will be sent when the connection is restored.", name)
         }
         ReportOutcome::Refused(refusal) => {
-            say!(language, "{name}: rejected. {reason}", name, reason = language.localize(refusal.text()))
+            say!(language, "{name}: rejected. {reason}", name, reason = language.say(refusal.text()))
         }
         ReportOutcome::NotTaken(reason) => say!(language, "{name}: rejected. {reason}", name, reason),
     }

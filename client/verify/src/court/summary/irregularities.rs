@@ -92,7 +92,7 @@ fn describe(facts: &Facts<'_>, one: &Irregularity, language: Language) -> (Rank,
             }
         }
         Finding::Rejected(refusal) => {
-            let why = language.localize(refusal.text()).trim_end_matches('.');
+            let why = language.say(refusal.text()).trim_end_matches('.');
             (Rank::Rejected, say!(language, "Rejected ({kind}): {why}", kind, why))
         }
     }

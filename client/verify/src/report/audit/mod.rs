@@ -11,10 +11,6 @@ mod paper;
 
 pub use super::sheet::STYLE;
 pub use describe::{check_name, class_name, not_proven, sentence, step_back_sentence};
-#[doc(hidden)]
-pub use page::page_with_notes;
-pub use page::{AuditPage, page, page_with, page_with_result, page_with_steps, program_word};
+pub use page::{AuditPage, program_word, render_audit};
 pub use paper::{paper_audit_details, paper_audit_summary};
 
-#[doc(hidden)]
-pub use crate::compat::report_audit::*;

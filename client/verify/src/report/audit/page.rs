@@ -40,35 +40,10 @@ pub struct AuditPage<'a> {
     pub report: &'a Report,
 }
 
-/// Renders the audit report as an HTML page.
+/// Renders the audit's page, with the notes about the ledger and the state of its documents. The election's result is
+/// included only if the audit passed.
 #[must_use]
-pub fn page(about: &AuditPage<'_>) -> String {
-    page_with(about, &[])
-}
-
-/// Renders the audit page, including the software that each node reports running.
-#[must_use]
-pub fn page_with(about: &AuditPage<'_>, programs: &[Program]) -> String {
-    page_with_steps(about, programs, &[])
-}
-
-/// Renders the audit page. It lists the software that each node reports running (executable digest and release
-/// version), and any entries that are dated before the previous entry.
-#[must_use]
-pub fn page_with_steps(about: &AuditPage<'_>, programs: &[Program], steps_back: &[StepBack]) -> String {
-    sheet(&about.title.ky, |language| section(about, programs, steps_back, &html! {}, None, language))
-}
-
-/// Renders the full audit page from the audited state. The election's result is included only if the audit passed.
-#[must_use]
-pub fn page_with_result(about: &AuditPage<'_>, state: &State, certain: &CertainView) -> String {
-    page_with_notes(about, state, certain, None, None)
-}
-
-/// Like [`page_with_result`], with the notes about the ledger and the state of its documents.
-#[doc(hidden)]
-#[must_use]
-pub fn page_with_notes(
+pub fn render_audit(
     about: &AuditPage<'_>,
     state: &State,
     certain: &CertainView,
@@ -168,7 +143,7 @@ fn section(
             }
         }
         h2 { (language.say("What this does not prove")) }
-        ul { @for what in &report.not_proven { li { (language.localize(what.text())) } } }
+        ul { @for what in &report.not_proven { li { (language.say(what.text())) } } }
         h2 { (language.say("Technical details")) }
         (details(&digests(about, language)))
         @if !programs.is_empty() { (program_table(programs, language)) }

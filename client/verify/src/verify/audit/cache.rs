@@ -180,7 +180,6 @@ impl AuditCache {
 
     /// Hands back the state that the last audit with this handle returned, so that the next one need not load it. A
     /// national state has over 100 MB. It is ignored unless the cache's files still hold exactly that state.
-    #[doc(hidden)]
     pub fn reuse(&mut self, state: State) {
         self.reusable = state.ids_failure().is_none().then(|| Box::new(state));
     }

@@ -57,7 +57,6 @@ impl AuditCache {
 
     /// Fails if the source contradicts the saved checkpoint. This is for audits that cannot use the rest of the cache:
     /// it needs no key and no lock, and writes nothing.
-    #[doc(hidden)]
     pub fn require_continuation(&self, ledger: &VerifiedSource<'_>) -> Result<(), VerifyError> {
         let seen = self.read_seen(&ledger.trust)?.filter(|seen| seen.size <= ledger.size());
         match seen.map(|seen| extends_head(ledger, &seen)) {

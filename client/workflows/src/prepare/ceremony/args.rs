@@ -25,17 +25,12 @@ pub enum CeremonyStep {
     Draft(CeremonyDraftArgs),
     /// Check a draft against your own copies of the key cards and definition parts, and summarise the election that it
     /// creates.
-    #[command(hide = true)]
     Show(CeremonyFilesArgs),
     /// Check a draft against your own copies of the key cards and the definition, show it, and sign it with this
     /// organisation's record key.
     Sign(CeremonySignArgs),
     /// Combine the draft and all signatures into the genesis record.
-    #[command(hide = true)]
     Merge(CeremonyMergeArgs),
-    /// Check a finished genesis record against the id that was read aloud.
-    #[command(hide = true)]
-    Check(CeremonyCheckArgs),
 }
 
 #[derive(Debug, Args)]
@@ -129,11 +124,3 @@ pub struct CeremonyMergeArgs {
     pub out: Option<PathBuf>,
 }
 
-#[derive(Debug, Args)]
-pub struct CeremonyCheckArgs {
-    /// The genesis record.
-    pub genesis_file: PathBuf,
-    /// The genesis digest that everyone read aloud.
-    #[arg(long, env = "TAMGA_GENESIS")]
-    pub id: ElectionId,
-}

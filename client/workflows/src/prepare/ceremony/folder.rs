@@ -155,12 +155,12 @@ pub(super) fn resolve_files(
     if files.cards.is_empty() {
         return lacks(&|language| {
             language
-                .localize("no key cards of organisations were found: put them in this folder, or pass them with --card")
+                .say("no key cards of organisations were found: put them in this folder, or pass them with --card")
         });
     }
     if files.election.is_none() && files.parts.is_empty() {
         return lacks(&|language| {
-            language.localize(
+            language.say(
                 "the election definition was not found: put it in this folder as election, or pass it with --election",
             )
         });

@@ -17,7 +17,7 @@ use crate::support::files::{read_file, write_file, write_json};
 use crate::support::keys::load_record_key;
 use crate::support::output::{Output, Question, headline};
 use args::{
-    CeremonyArgs, CeremonyCardArgs, CeremonyCheckArgs, CeremonyDraftArgs, CeremonyFilesArgs, CeremonyMergeArgs,
+    CeremonyArgs, CeremonyCardArgs, CeremonyDraftArgs, CeremonyFilesArgs, CeremonyMergeArgs,
     CeremonySignArgs, CeremonyStep,
 };
 use folder::{CeremonyFolder, format_after_signing, resolve_files};
@@ -36,7 +36,7 @@ use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_words::{Language, frozen_text, say};
+use tamga_words::{Language, say};
 
 const NAME: &str = "ceremony";
 /// The maximum size of a card or of an organisation's signature file.
@@ -50,7 +50,6 @@ pub fn run(arguments: &CeremonyArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
         Some(CeremonyStep::Show(papers)) => show(papers, disk, output),
         Some(CeremonyStep::Sign(arguments)) => sign(arguments, disk, output),
         Some(CeremonyStep::Merge(arguments)) => merge(arguments, disk, output),
-        Some(CeremonyStep::Check(arguments)) => check(arguments, disk, output),
     }
 }
 
@@ -223,7 +222,7 @@ fn report_mismatch(output: &Output, error: &CeremonyError, language: Language) -
     if matches!(error, CeremonyError::Practice) {
         return ceremony_error(error);
     }
-    let content = MismatchOutput { error: frozen_text(&error) };
+    let content = MismatchOutput { error: error.to_string() };
     output.report_refutation(NAME, &content, || error.in_words(language))
 }
 
@@ -354,8 +353,7 @@ fn merge(arguments: &CeremonyMergeArgs, disk: &Arc<dyn Disk>, output: &Output) -
     output.print_verified(NAME, &founded, || {
         say!(
             language,
-            "all organisations have signed\nelection {id}\nwritten to {out}: the genesis file for every node; \
-             everyone runs: tamga ceremony check",
+            "all organisations have signed\nelection {id}\nwritten to {out}: the genesis file for every node",
             id,
             out
         )
@@ -363,34 +361,7 @@ fn merge(arguments: &CeremonyMergeArgs, disk: &Arc<dyn Disk>, output: &Output) -
     Ok(())
 }
 
-fn check(arguments: &CeremonyCheckArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let bytes = read_file(disk, &arguments.genesis_file, SUBMISSION_BYTES_MAX as u64)?;
-    let genesis = Submission::from_bytes(&bytes).map_err(library_error)?;
-    let founded = GenesisOutput::new(&arguments.id);
-    let language = output.language();
-    match Trust::from_submission(genesis, Some(&arguments.id)) {
-        Ok(trust) => {
-            let all = trust.election().organisations.len();
-            let id = &founded.read_aloud;
-            output.print_verified(NAME, &founded, || {
-                say!(
-                    language,
-                    "election {id}\nsigned by all {all} organisations; this is the record you agreed on",
-                    id,
-                    all
-                )
-            });
-            Ok(())
-        }
-        Err(error) => {
-            let content = MismatchOutput { error: frozen_text(&error) };
-            Err(output
-                .report_refutation(NAME, &content, || format!("{}: {}", headline(false, language), content.error)))
-        }
-    }
-}
-
-/// The JSON output for a draft or genesis record that fails its check.
+/// The JSON output for a draft that fails its check.
 #[derive(Serialize)]
 struct MismatchOutput {
     error: String,

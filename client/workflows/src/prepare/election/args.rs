@@ -23,8 +23,6 @@ pub enum ElectionCommand {
     /// error.
     Import(ElectionImportArgs),
     /// Write the definition's parts to files. The founders sign their digests, and the parts are then submitted.
-    // `ceremony draft` and `election submit` now read the definition itself.
-    #[command(hide = true)]
     Parts {
         #[command(flatten)]
         place: DefinitionArgs,

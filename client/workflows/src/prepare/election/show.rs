@@ -116,9 +116,7 @@ impl<'a> DefinitionSummary<'a> {
             parts: election.parts,
             majority: plan.definition().needs_majority(),
             follows: plan.follows().copied(),
-            weaknesses: tamga_words::source_english(|english| {
-                weaknesses(plan.rules_version(), election.rehearsal, english)
-            }),
+            weaknesses: weaknesses(plan.rules_version(), election.rehearsal, Language::En),
             notices: plan.notices().to_vec(),
             confirm_day: has_disputed_day(plan),
         }

@@ -180,7 +180,7 @@ pub(crate) fn check_in_order(trust: &Trust, drafts: &[Draft], output: &Output) -
     let mut trust = trust.clone();
     for record in drafts.iter().map(Draft::record) {
         if let Err(refusal) = preview_decision(&trust, record) {
-            let mut why = language.localize(refusal.text()).to_owned();
+            let mut why = language.say(refusal.text()).to_owned();
             if let Some(field) = invalid_decision_field(&trust, record) {
                 why = format!("{why} {}", say!(language, "Check this field: {field}.", field));
             }

@@ -6,7 +6,6 @@
 
 use super::read_decision;
 use crate::record::describe::{describe_record, irreversible_effect};
-use crate::record::family::CommandFamily;
 use crate::support::args::NodeArgs;
 use crate::support::confirm::confirm;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
@@ -53,7 +52,6 @@ pub(crate) fn is_change(set: &DraftSet) -> bool {
 /// Submits signed decisions in order, and stops at the first that is rejected. Unless `yes` is set, asks first if one
 /// of them removes a node.
 pub(crate) fn submit_change(
-    family: CommandFamily,
     (set, yes): (&SignedSet, bool),
     opened: &VerifiedSource<'_>,
     nodes: &NodeArgs,
@@ -91,7 +89,7 @@ pub(crate) fn submit_change(
         });
         if !answer.accepted {
             let advice = language.say("The rest was not submitted. Draft the change again: it continues from here.");
-            return Err(output.report_refutation(family.name(), &outcome, || advice.to_owned()));
+            return Err(output.report_refutation("record", &outcome, || advice.to_owned()));
         }
         // If the file is submitted again much later, the node may have been removed or demoted since.
         let is_superseded = |node: &NodeEntry| node.removed.is_some() || Some(node.role_leaf) > leaf;
@@ -118,7 +116,7 @@ pub(crate) fn submit_change(
     }
     outcome.accepted = true;
     let size = outcome.published.unwrap_or_default();
-    output.print_verified(family.name(), &outcome, || {
+    output.print_verified("record", &outcome, || {
         say!(language, "  published: the checkpoint of size {size} covers them", size)
     });
     Ok(())

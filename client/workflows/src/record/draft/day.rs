@@ -9,7 +9,6 @@ use super::territory::draft_territory_table;
 use crate::record::day_args::{
     BasisName, CountersArgs, CustodyEventArgs, DayCommonArgs, DayRecord, FindingName, ProtocolArgs, SetupName,
 };
-use crate::record::family::CommandFamily;
 use crate::record::proposal::{DraftKeys, Proposal};
 use crate::record::propose::propose;
 use crate::record::sets::{FollowUpRecords, propose_set};
@@ -46,7 +45,6 @@ use tamga_verify::verify::VerifiedSource;
 
 /// Drafts an election-day record, together with any cell proofs and protocol notice that must be signed with it.
 pub(crate) fn draft_day_record(
-    family: CommandFamily,
     arguments: &DayCommonArgs,
     kind: &DayRecord,
     disk: &Arc<dyn Disk>,
@@ -102,9 +100,9 @@ pub(crate) fn draft_day_record(
     let is_alone = followers.drafts.is_empty() && followers.notice_by.is_none() && !matches!(kind, DayRecord::Proof(_));
     let proposal = Proposal { soft: &soft, labels: &labels, yes, ..own_keys.propose(draft) };
     if is_alone {
-        return propose(family, &opened, proposal, &arguments.out, disk, output);
+        return propose(&opened, proposal, &arguments.out, disk, output);
     }
-    propose_set(family, &opened, (proposal, followers), &arguments.out, disk, output)
+    propose_set(&opened, (proposal, followers), &arguments.out, disk, output)
 }
 
 fn has_box(definition: &Definition, station: u32) -> bool {

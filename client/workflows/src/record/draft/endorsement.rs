@@ -1,7 +1,6 @@
 //! Drafts the statements with which organisations vouch for a record that no legal act can confirm: a remote total, or
 //! the commission's cancellation of a court's act. A statement has one signer, so each organisation gets its own draft.
 
-use crate::record::family::CommandFamily;
 use crate::record::legal_args::ActCommonArgs;
 use crate::record::proposal::{DraftKeys, Proposal};
 use crate::record::propose::{numbered_path, propose};
@@ -48,7 +47,6 @@ pub(super) fn find_endorsed(
 
 /// Writes one draft for each organisation. If their keys were given, also signs and submits them.
 pub(super) fn draft_endorsements(
-    family: CommandFamily,
     opened: &VerifiedSource<'_>,
     (record, organisations): (RecordId, &[PublicKey]),
     arguments: &ActCommonArgs,
@@ -66,7 +64,7 @@ pub(super) fn draft_endorsements(
         let signers = own.map_or(&keys.signers[..], std::slice::from_ref);
         let key = own.or(keys.reserving.as_ref().filter(|key| key.signer().public_key() == *organisation));
         let proposal = Proposal { key, signers, ..keys.propose(draft) };
-        propose(family, opened, proposal, &numbered_path(&arguments.out, number), disk, output)?;
+        propose(opened, proposal, &numbered_path(&arguments.out, number), disk, output)?;
     }
     Ok(())
 }

@@ -9,7 +9,6 @@
 
 use crate::record::change::consequences::warn_of_consequences;
 use crate::record::change::{NodeChange, check_in_order, read_decision};
-use crate::record::family::CommandFamily;
 use crate::record::governance_args::{DecisionCommonArgs, DecisionKind, NodeChangeArgs, PolicyArgs};
 use crate::record::proposal::DraftKeys;
 use crate::record::propose::write_draft;
@@ -27,7 +26,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::{
-    Draft, node_add, node_remove, node_rotate_keys, node_set_role, organisation_keys, policy_text, release,
+    Draft, node_remove, node_set_role, organisation_keys, policy_text, release,
 };
 use tamga_keys::NodeCard;
 use tamga_ledger::ids::{Digest, PublicKey};
@@ -128,12 +127,8 @@ fn build_decisions(
                 learners,
             }
         }
-        DecisionKind::Add { organisation, role, keys } => {
-            node_add(organisation, (*role).into(), read_node_keys(disk, keys)?)
-        }
         DecisionKind::Role { node, role } => node_set_role(*node, (*role).into()),
         DecisionKind::Remove { node, reason } => node_remove(*node, (*reason).into()),
-        DecisionKind::Rotate { keys, reason } => node_rotate_keys(read_node_keys(disk, keys)?, (*reason).into()),
         DecisionKind::OrganisationKeys { organisation, record_key: path, passphrase, standby, reason } => {
             let own = trust.registry().organisation(organisation);
             let own = own.ok_or_else(|| unknown_organisation(organisation))?;
@@ -192,7 +187,6 @@ pub(crate) fn write_policy(arguments: &PolicyArgs, disk: &Arc<dyn Disk>, output:
 }
 
 pub(crate) fn draft_decision(
-    family: CommandFamily,
     arguments: &DecisionCommonArgs,
     decision: &DecisionKind,
     disk: &Arc<dyn Disk>,
@@ -230,7 +224,7 @@ pub(crate) fn draft_decision(
     if matches!(decision, DecisionKind::Node(_)) {
         let keys = DraftKeys::load(&arguments.numbering, disk, output)?;
         let rest = FollowUpRecords { drafts: drafts.collect(), notice_by: None };
-        return propose_set(family, &opened, (keys.propose(draft), rest), &arguments.out, disk, output);
+        return propose_set(&opened, (keys.propose(draft), rest), &arguments.out, disk, output);
     }
     if let Some(decision) = read_decision(draft.record()) {
         warn_of_consequences(&opened, &decision, output);
@@ -242,5 +236,5 @@ pub(crate) fn draft_decision(
         let published = last_sequence(&opened, &author, |_, _| {})?;
         numbering.sequence = Some(published.saturating_add(UNPUBLISHED_NUMBERS_MAX + 1));
     }
-    write_draft(family, &opened, (draft, &numbering), &arguments.out, disk, output)
+    write_draft(&opened, (draft, &numbering), &arguments.out, disk, output)
 }

@@ -1,7 +1,6 @@
 //! Drafts the record that names the holders (rules version 4).
 
 use crate::holders::args::HoldersDraftArgs;
-use crate::record::family::CommandFamily;
 use crate::record::propose::write_draft;
 use crate::support::error::{CliResult, Failure, library_error, unknown_organisation, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file};
@@ -37,7 +36,6 @@ fn read_holder_request(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn 
 
 /// Drafts the Holders record. Without `--by`, the holders' own organisations sign it.
 pub(crate) fn draft_holders(
-    family: CommandFamily,
     arguments: &HoldersDraftArgs,
     disk: &Arc<dyn Disk>,
     output: &Output,
@@ -80,5 +78,5 @@ pub(crate) fn draft_holders(
     let draft = record_builder(&opened)
         .draft_holders(&organisation_record_keys(&opened, &names)?, threshold, &holders)
         .map_err(library_error)?;
-    write_draft(family, &opened, (draft, &arguments.numbering), &arguments.out, disk, output)
+    write_draft(&opened, (draft, &arguments.numbering), &arguments.out, disk, output)
 }

@@ -1,7 +1,6 @@
 //! Drafts the registration of keys. Each request is checked before the commission signs.
 
 use crate::prepare::key_args::KeyDraftArgs;
-use crate::record::family::CommandFamily;
 use crate::record::propose::write_draft;
 use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file};
@@ -38,7 +37,6 @@ struct RequestFile<'a> {
 }
 
 pub(crate) fn draft_keys(
-    family: CommandFamily,
     arguments: &KeyDraftArgs,
     disk: &Arc<dyn Disk>,
     output: &Output,
@@ -64,7 +62,7 @@ pub(crate) fn draft_keys(
     }
     let grants = request_files.into_iter().map(|one| one.grant).collect();
     let draft = builder.draft(Scope::Election, &keys, &KeyRegistration { grants }).map_err(library_error)?;
-    write_draft(family, &opened, (draft, numbering), out, disk, output)
+    write_draft(&opened, (draft, numbering), out, disk, output)
 }
 
 /// A key registration request that would make the ledger reject the whole record that contains it.

@@ -4,7 +4,6 @@ use super::endorsement::{draft_endorsements, find_endorsed};
 use super::schedule::{resolve_extension, warn_of_early_counts};
 use crate::record::confirmation::prepare_confirmation;
 use crate::record::duplicates::ensure_new;
-use crate::record::family::CommandFamily;
 use crate::record::legal_args::{ActCommonArgs, ActKind, CaseCategory, CaseDraftArgs, CaseStep};
 use crate::record::outcomes::claim_outcome;
 use crate::record::proposal::{DraftKeys, Proposal};
@@ -103,7 +102,6 @@ fn warn_of_late_recount(opened: &VerifiedSource<'_>, output: &Output) -> CliResu
 }
 
 pub(crate) fn draft_act(
-    family: CommandFamily,
     arguments: &ActCommonArgs,
     effect: &ActKind,
     disk: &Arc<dyn Disk>,
@@ -117,7 +115,7 @@ pub(crate) fn draft_act(
     if let ActKind::Confirm { protocol: None, endorse } = effect
         && let Some(record) = find_endorsed(*endorse, arguments, &opened, output)?
     {
-        return draft_endorsements(family, &opened, (record, &signers), arguments, disk, output);
+        return draft_endorsements(&opened, (record, &signers), arguments, disk, output);
     }
     let needs_two =
         matches!(effect, ActKind::RaiseCapacity { .. } | ActKind::Confirm { .. } | ActKind::ConfirmAdmissions { .. });
@@ -191,17 +189,16 @@ pub(crate) fn draft_act(
         }
     };
     if let [act] = acts.as_slice() {
-        return write_draft(family, &opened, (draft(act)?, &arguments.numbering), &arguments.out, disk, output);
+        return write_draft(&opened, (draft(act)?, &arguments.numbering), &arguments.out, disk, output);
     }
     let drafts = acts.iter().map(draft).collect::<Result<_, _>>()?;
-    propose_all(family, &opened, drafts, arguments, disk, output)
+    propose_all(&opened, drafts, arguments, disk, output)
 }
 
 /// Assigns sequence numbers to the drafts and writes them. If the signers' keys were given, also signs and submits
 /// them. There can be several drafts, because a legal act that was recorded more than once needs a separate
 /// cancellation or suspension for each copy.
 fn propose_all(
-    family: CommandFamily,
     opened: &VerifiedSource<'_>,
     drafts: Vec<Draft>,
     arguments: &ActCommonArgs,
@@ -220,13 +217,12 @@ fn propose_all(
     let numbered = number_drafts(opened, drafts, (arguments.numbering.sequence, keys.key()), output)?;
     for (number, (draft, outlook)) in (1..).zip(numbered) {
         let proposal = Proposal { sequence: Some(outlook.sequence()), ..keys.propose(draft) };
-        propose(family, opened, proposal, &numbered_path(&arguments.out, number), disk, output)?;
+        propose(opened, proposal, &numbered_path(&arguments.out, number), disk, output)?;
     }
     Ok(())
 }
 
 pub(crate) fn draft_case(
-    family: CommandFamily,
     arguments: &CaseDraftArgs,
     disk: &Arc<dyn Disk>,
     output: &Output,
@@ -272,5 +268,5 @@ pub(crate) fn draft_case(
     if !arguments.duplicates.allow_duplicate {
         ensure_new(&opened, draft.record(), output)?;
     }
-    write_draft(family, &opened, (draft, &arguments.numbering), &arguments.out, disk, output)
+    write_draft(&opened, (draft, &arguments.numbering), &arguments.out, disk, output)
 }

@@ -60,7 +60,7 @@ pub(super) fn draft_seal(
             say!(
                 language,
                 "the {seal} is already recorded in entry {leaf}",
-                seal = language.localize(stage_word(stage, Language::En)),
+                seal = language.say(stage_word(stage, Language::En)),
                 leaf
             )
         }));
@@ -71,7 +71,7 @@ pub(super) fn draft_seal(
     let (refusing, lost): (Vec<Lack>, Vec<Lack>) = lacking(stage, &state, now_ms).into_iter().partition(Lack::refuses);
     if !refusing.is_empty() {
         return Err(localized_error("cli.seal_prerequisites_missing", |language| {
-            let seal = language.localize(stage_word(stage, Language::En));
+            let seal = language.say(stage_word(stage, Language::En));
             let lacking = format_prerequisites(&refusing, language);
             say!(language, "the {seal} cannot be recorded yet:{lacking}", seal, lacking)
         }));
@@ -85,11 +85,11 @@ pub(super) fn draft_seal(
         print_warning(&warning, output);
     }
     if !lost.is_empty() {
-        let prefix = language.localize("WARNING: these cannot be added after the seal");
+        let prefix = language.say("WARNING: these cannot be added after the seal");
         output.print_notice(&format!("tamga: {prefix}:{}", format_prerequisites(&lost, language)));
     }
     if !lost.is_empty() || !survivors.is_empty() {
-        confirm(yes, language.localize(sealed_in_words(stage, Language::En)), output)?;
+        confirm(yes, language.say(sealed_in_words(stage, Language::En)), output)?;
     }
     let builder = record_builder(opened);
     let with_root = |root| draft_stage_seal(&builder, &state, stage, keys, root, now_ms).map_err(library_error);

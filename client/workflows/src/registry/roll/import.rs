@@ -200,7 +200,7 @@ pub(crate) fn import_roll(
 fn report_roll_errors(faults: &[RollFault], total: u64, output: &Output) -> Failure {
     let view = |error: &RollFault| RollErrorView {
         line: error.line,
-        what: tamga_words::source_english(|english| error.what.in_words(english)),
+        what: error.what.in_words(Language::En),
     };
     let content = RollErrors { total, faults: faults.iter().map(view).collect() };
     let language = output.language();

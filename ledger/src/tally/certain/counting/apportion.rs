@@ -18,7 +18,6 @@ pub enum Method {
 
 /// One division of seats by largest remainder. The quota is `votes / seats`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct QuotaRound {
     /// The seats to divide.
     pub seats: u32,
@@ -30,7 +29,6 @@ pub struct QuotaRound {
 
 /// One list's part of a [`QuotaRound`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct QuotaShare {
     /// The list's ballot position.
     pub position: u32,
@@ -44,7 +42,6 @@ pub struct QuotaShare {
 
 /// A list's claim to one seat, with the strength `votes / divisor`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Quotient {
     /// The list's ballot position.
     pub position: u32,

@@ -13,7 +13,6 @@ use std::collections::BTreeMap;
 
 /// The rule by which lists share a constituency's seats.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ClosedLists {
     /// How the qualifying lists share the seats.
     pub method: Method,
@@ -87,7 +86,6 @@ pub struct Nation {
 
 /// The seats of a constituency's lists on the counts so far, and the steps that lead to them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Allocation {
     /// How the seats are shared.
     pub method: Method,
@@ -114,7 +112,6 @@ pub struct Allocation {
 
 /// The part of an [`Allocation`] that is disputed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OpenSeats {
     /// The most seats that went to another list in any one of the worlds that were tried.
     pub seats: u32,
@@ -126,7 +123,6 @@ pub struct OpenSeats {
 
 /// One list's part of an [`Allocation`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ListResult {
     /// The list's ballot position.
     pub position: u32,
@@ -144,7 +140,6 @@ pub struct ListResult {
 
 /// A list's votes, compared with one threshold.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ListThreshold {
     /// Where the threshold is measured.
     pub area: Area,

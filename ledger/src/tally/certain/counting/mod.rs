@@ -1,7 +1,7 @@
 //! Counting rules: pure functions from a constituency's totals and their bound to an outcome.
 //!
 //! The definition names a rule and its parameters, which no verdict interprets. `docs/reference/counting-rules.md` is
-//! the specification. Our own crates share this module; it is not part of the API.
+//! the specification.
 //!
 //! | file | contents |
 //! |---|---|
@@ -36,7 +36,6 @@ use threshold::Bases;
 /// The figures by which a counting rule reached its outcome, so that a reader can repeat each step.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "rule")]
-#[non_exhaustive]
 pub enum RuleCalculation {
     /// The candidates with the most votes win.
     Plurality,
@@ -84,9 +83,9 @@ pub struct Totals<'a> {
     pub nation: Option<&'a Nation>,
 }
 
-/// The outcome of [`Totals`]. [`CertainResult`](super::CertainResult) documents the fields.
+/// The outcome of [`Totals`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
+#[allow(missing_docs, reason = "`CertainResult` documents the fields")]
 pub struct RuleOutcome {
     pub outcome: Outcome,
     pub elected: Vec<ElectedCandidate>,

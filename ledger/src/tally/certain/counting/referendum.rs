@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 /// The conditions under which an option is adopted. It must also have more votes than any other option.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Referendum {
     /// The position of "yes", or `None` if any option can be adopted.
     pub proposal: Option<u32>,
@@ -20,7 +19,6 @@ pub struct Referendum {
 
 /// How an option fares against each condition of a [`Referendum`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ReferendumResult {
     /// The position of the proposal or, in a choice, of the option that leads. It is 0 if no option is left.
     pub option: u32,

@@ -23,7 +23,6 @@ const BASES: [(&str, BaseKind); 3] =
 
 /// A counting rule with its parameters.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Rule {
     /// The candidates with the most votes win.
     Plurality,
@@ -51,7 +50,6 @@ pub enum Rule {
 
 /// How many seats are reserved.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Reservation {
     /// A fixed number.
     Seats(u32),
@@ -73,7 +71,7 @@ impl Reservation {
 /// Why a counting rule cannot be applied.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("counting_rule")]
-#[non_exhaustive]
+#[allow(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum RuleError {
     #[error("there is no counting rule \"{name}\"; the rules are: {known}")]
     UnknownRule { name: String, known: String },

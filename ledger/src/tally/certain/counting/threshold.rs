@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 /// A fraction from 0 to 1, as the definition writes it: `0.7%` is 7/1000.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Fraction {
     /// The numerator, which never exceeds the denominator.
     pub numerator: u32,
@@ -39,7 +38,6 @@ pub(super) fn parse_number(text: &str) -> Option<u32> {
 
 /// A share of a base that votes must reach or exceed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Threshold {
     /// The required share.
     pub share: Fraction,
@@ -78,7 +76,6 @@ impl Threshold {
 
 /// The comparison of a number of votes with a [`Threshold`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ThresholdTest {
     /// The requirement.
     pub threshold: Threshold,

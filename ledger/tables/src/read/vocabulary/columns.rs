@@ -1,5 +1,7 @@
 //! The columns of lists, each with its role and its headings. If a table has several of them, the earliest wins.
 
+#![allow(missing_docs, reason = "each column names its role")]
+
 use crate::read::Column;
 
 pub const STATION: Column<'static> = Column::optional(

@@ -1,4 +1,4 @@
-//! The headings that importers recognise. This module is not part of the API.
+//! The headings that importers recognise.
 //!
 //! A list's columns are found by their whole headings. A table of results quotes the long titles of a form, so its
 //! columns are found by the words in `words.txt`, and then tested against its sums.
@@ -39,7 +39,9 @@ pub const SCANNER_POSITION: &[&str] = &["c", "p", "т", "позиция", "pos",
 pub const ALL_COUNTS: &[&str] = &["голос*", "добуш*", "votes", "counts", "by", "ballot", "position"];
 /// The words for a scanner's batch of ballots.
 pub const BATCH: &[&str] = &["batch", "партия", "партии", "пакет*", "топтом*"];
+/// The words for a vote in favour.
 pub const YES: &[&str] = &["yes", "for", "да", "за", "ооба", "макул"];
+/// The words for a vote against.
 pub const NO: &[&str] = &["no", "against", "нет", "против", "жок", "каршы"];
 /// Words that say that a column counts votes, but not whose.
 pub const VOTES: &[&str] = &[
@@ -63,6 +65,7 @@ pub const VOTES: &[&str] = &[
 ];
 /// Words that mark a place's name, as opposed to its code.
 pub const PLACE_NAME: &[&str] = &["name", "title", "названи*", "наименовани*", "аталышы", "аты"];
+/// The headings of a column that only numbers the rows.
 pub const ROW_NUMBER: &[&str] = &["n", "no", "nr", "id", "row", "index", "unnamed", "п", "пп", "номер", "катар"];
 /// Words that mark the name or the phone number of someone other than the row's person.
 const OTHER_PEOPLE: &[&str] = &[

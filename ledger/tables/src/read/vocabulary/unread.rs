@@ -72,4 +72,5 @@ pub const NAME_WORDS: &[&str] =
 /// Words in the heading of an unread column that may say that someone has left, or has no vote.
 pub const SERVICE_WORDS: &[&str] =
     &["освобожд*", "полномочи*", "состав", "голос*", "добуш*", "замен*", "коммент*", "comment*", "vote", "voting"];
+/// Words for a member's position in a commission.
 pub const POSITION_WORDS: &[&str] = &["должност*", "кызмат", "кызматы", "position"];

@@ -253,7 +253,7 @@ impl NodePlan {
             .collect();
         format!(
             r#"# Node {node} of {organisation}. Written by `tamga-node init`; yours to change.
-# Every key with its default: docs/OPERATIONS.md, "The configuration file". Paths begin at this file's folder.
+# Every key with its default: docs/guides/operations.md, "The configuration file". Paths begin at this folder.
 
 node = {node}
 data_dir = "data"             # the ledger. Made at the first start; one process only; never restored from a backup
@@ -280,7 +280,7 @@ address = {address}
     /// fingerprint.
     fn card(&self, arguments: &InitArguments, keys: &Path, passphrases: &Passphrases) -> Result<Card, Failure> {
         let failed = |error: &dyn std::fmt::Display| failure(FAILED)(error);
-        let node = PublicNode::card_of_folder_at(&OsDisk, keys, passphrases, Some(&self.address));
+        let node = PublicNode::card_of_folder(&OsDisk, keys, passphrases, Some(&self.address));
         let node = node.map_err(|error| failed(&error))?;
         let Some(folder) = &arguments.organisation_keys else {
             let path = arguments.dir.join(format!("node-{}.card.json", self.node));

@@ -60,7 +60,7 @@ fn render_plan(page: &Page, form: &FormData) -> Response {
     let title = language.say("Plan the paper audit");
     let (auditable, unaudited) = list_constituencies(page);
     if let Some(refusal) = find_audit_obstacle(page.state(), &[]) {
-        return page.render(PLAN_PATH, title, &error_notice(language.localize(refusal.text())));
+        return page.render(PLAN_PATH, title, &error_notice(language.say(refusal.text())));
     }
     if auditable.is_empty() {
         return page.render(PLAN_PATH, title, &error_notice(language.say("No outcome is decided yet.")));

@@ -44,9 +44,6 @@ pub(crate) enum InboxCommand {
         /// Keep the links working, so that the count can continue.
         #[arg(long)]
         keep_links: bool,
-        /// Erase the links too. This is the default.
-        #[arg(long, hide = true, conflicts_with = "keep_links")]
-        links: bool,
     },
 }
 

@@ -14,7 +14,7 @@ use tamga_client::mirror::{Mirror, MirrorError, Update, UpdateStep};
 use tamga_client::site::MirrorSite;
 use tamga_client::verify::Refutation;
 use tamga_platform::disk::{Disk, PublicDisk};
-use tamga_words::{Language, frozen_text, say};
+use tamga_words::{Language, say};
 use tamga_workflows::support::last_source::suggest_other_source;
 use tamga_workflows::verify::download::describe_bodies;
 
@@ -30,7 +30,7 @@ struct MirrorOutput<'a> {
     confidential: bool,
     pages: u64,
     /// The reason the audit cache was not used, if any.
-    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "tamga_words::frozen::serialize_option")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     memory_unused: Option<String>,
 }
 
@@ -148,5 +148,5 @@ fn report_mirror_error(error: &MirrorError, output: &Output) -> Failure {
     };
     let words = if refutation.is_some() { headline(false, language) } else { language.say("could not update") };
     let text = || format!("{words}: {}{advice}", language.translate_error(&error));
-    output.report_failed_check("mirror", refutation, &MirrorFailureOutput { error: frozen_text(error), audit }, text)
+    output.report_failed_check("mirror", refutation, &MirrorFailureOutput { error: error.to_string(), audit }, text)
 }

@@ -16,7 +16,6 @@ use tamga_ledger::state::State;
 use tamga_paper_audit::{pending_counts, status};
 use tamga_platform::disk::Disk;
 use tamga_words::say;
-use tamga_workflows::record::family::CommandFamily;
 use tamga_workflows::record::propose::write_draft;
 
 pub(super) fn draft_assignment(arguments: &AssignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -33,7 +32,7 @@ pub(super) fn draft_assignment(arguments: &AssignArgs, disk: &Arc<dyn Disk>, out
         ));
         let delegation = Delegation::new(request.organisation.clone(), vec![grant]);
         let draft = record_builder(opened).draft(Scope::Election, &signers, &delegation).map_err(library_error)?;
-        write_draft(CommandFamily::Record, opened, (draft, &arguments.numbering), &arguments.out, disk, output)
+        write_draft(opened, (draft, &arguments.numbering), &arguments.out, disk, output)
     })
 }
 

@@ -17,7 +17,6 @@ use tamga_ledger::state::State;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_verify::words::TextOptions;
-use tamga_workflows::record::family::CommandFamily;
 use tamga_workflows::record::outcomes::claim_outcome;
 use tamga_workflows::record::propose::write_draft;
 
@@ -41,7 +40,7 @@ pub(super) fn draft_plan(arguments: &PlanArgs, disk: &Arc<dyn Disk>, output: &Ou
         let plan = AuditPlan { constituencies, risk_limit_ppm: size.risk_limit.ppm, roll_ms };
         let draft = record_builder(opened).audit_plan_with(&signers, &plan, method).map_err(library_error)?;
         let draft = claim_outcome(draft, state, output)?;
-        write_draft(CommandFamily::Record, opened, (draft, &drafting.numbering), &drafting.out, disk, output)
+        write_draft(opened, (draft, &drafting.numbering), &drafting.out, disk, output)
     })
 }
 
@@ -51,7 +50,7 @@ pub(super) fn draft_seed(arguments: &DiceArgs, disk: &Arc<dyn Disk>, output: &Ou
         let signers = quorum_keys(opened, drafting)?;
         let seed = AuditSeed { plan: select_plan(state, arguments.plan)?, dice: arguments.dice.clone() };
         let draft = record_builder(opened).audit_seed(&signers, &seed).map_err(library_error)?;
-        write_draft(CommandFamily::Record, opened, (draft, &drafting.numbering), &drafting.out, disk, output)
+        write_draft(opened, (draft, &drafting.numbering), &drafting.out, disk, output)
     })
 }
 

@@ -13,8 +13,6 @@ use tamga_workflows::table::ColumnChoice;
 #[derive(Debug, Subcommand)]
 pub(crate) enum RegistryCommand {
     /// Create a station's offline voter list, encrypted for its device.
-    // A registered device now downloads its list from `registry serve`.
-    #[command(hide = true)]
     Pack(Box<RegistryPackArgs>),
     /// Serve voter attestations to the stations' devices (docs/guides/registry.md).
     Serve(Box<RegistryServeArgs>),

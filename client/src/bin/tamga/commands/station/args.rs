@@ -22,8 +22,6 @@ pub(crate) struct StationArgs {
 #[derive(Debug, Subcommand)]
 pub(crate) enum StationCommand {
     /// Create the device's key card for the registry. It contains no secrets.
-    // Enrolment has replaced this, together with `registry pack`.
-    #[command(hide = true)]
     Card(StationCardArgs),
     /// Identify voters and report the unit's events, in a browser on this machine.
     Run(Box<StationRunArgs>),

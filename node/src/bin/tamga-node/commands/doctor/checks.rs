@@ -492,7 +492,7 @@ fn open_files(config: &Config, running: &RunningNode) -> Option<CheckResult> {
 fn evidence(config: &Config) -> Option<CheckResult> {
     let files = std::fs::read_dir(config.data_dir.join("evidence")).ok()?.filter_map(Result::ok);
     let found = files.filter(|file| file.path().extension().is_some_and(|end| end == "evidence")).count();
-    let todo = "tamga evidence verify FILE shows whose key it is; give the files to all organisations";
+    let todo = "tamga verify FILE shows whose key it is; give the files to all organisations";
     let place = config.data_dir.join("evidence");
     (found > 0).then(|| {
         CheckResult::to_do("evidence", format!("files in {} that incriminate a key: {found}", place.display()), todo)

@@ -38,10 +38,9 @@ struct CheckResult {
     check: &'static str,
     state: CheckOutcome,
     /// One sentence that describes what the check found.
-    #[serde(serialize_with = "tamga_words::frozen::serialize")]
     found: String,
     /// The action that the operator should take.
-    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "tamga_words::frozen::serialize_option")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     todo: Option<String>,
 }
 

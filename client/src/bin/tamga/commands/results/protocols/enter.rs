@@ -46,7 +46,6 @@ use tamga_workflows::record::day_args::{BasisName, FiguresArgs, ProtocolArgs};
 use tamga_workflows::record::draft::counts::create_seed_if_missing;
 use tamga_workflows::record::draft::proofs::{draft_protocol_proofs, is_proven};
 use tamga_workflows::record::draft::protocol::{BY_DECISION, build_protocol, explain_broken_protocol};
-use tamga_workflows::record::family::CommandFamily;
 use tamga_workflows::record::sets::sign_and_send;
 
 const NAME: &str = "protocols";
@@ -189,7 +188,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
             .map(|(one, (name, _))| describe_row(one.row, &one.unit.to_string(), name, output.language()) + "\n")
             .collect();
         output.print_early(&format!("{}{pairs}→ {}", left_out.text(output.language()), file.display()));
-        return sign_and_send(CommandFamily::Record, (set, &file), &keys, &opened, disk, output);
+        return sign_and_send((set, &file), &keys, &opened, disk, output);
     }
     let outlooks = preview_drafts(&opened, set.drafts(), output)?;
     write_file(disk, &file, &set.to_bytes())?;
