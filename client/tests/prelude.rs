@@ -2,10 +2,11 @@
 
 pub(crate) use crate::cards::{Desk, Ran, assert_prints, program};
 pub(crate) use crate::common::copy::files_in;
+pub(crate) use crate::common::day::protocol;
 pub(crate) use crate::common::mirror::StoreSource;
 pub(crate) use crate::common::pages::Browser;
 pub(crate) use crate::common::{
-    CLOSES_MS, EMBARGO_MS, ORGANISATIONS, ROLL, Setting, World, copy, form, key, phase_filler, protocol, unit,
+    CLOSES_MS, EMBARGO_MS, ORGANISATIONS, ROLL, Setting, World, copy, form, key, phase_filler, unit,
 };
 pub(crate) use crate::doubts::{SavedLedger, assert_says};
 pub(crate) use crate::{cards, common};

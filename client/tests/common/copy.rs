@@ -159,7 +159,7 @@ pub fn governed() -> MemoryCopy {
 
 /// A whole election of more than two bundles.
 pub fn large() -> MemoryCopy {
-    let mut world = World::version_1();
+    let mut world = World::newest();
     let mut published = CheckpointArchive::new();
     world.seal_roll();
     publish(&world, &mut published);

@@ -1,7 +1,7 @@
 //! Drives the ledger of `tests/election` with the client's record builders, which are under test here.
 //!
-//! [`World::newest`] has the newest rules, and can be played up to the count. The count follows versions 1 to 3, in
-//! which the commission opens the totals. For a later version's count, use `tests/election` directly.
+//! [`World::newest`] founds the election under the newest rules, and [`World::finished`] plays it to the Results seal.
+//! A [`Setting`] selects older rules, for tests that read such ledgers.
 //!
 //! Constituency 1 has stations 1 and 4, and constituency 2 has station 2. Station 3 is only for remote voting. Cells of
 //! two ballots may be shown.
@@ -9,40 +9,36 @@
 #![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used, reason = "shared by several test programs")]
 
 pub mod copy;
+pub mod day;
+mod holders;
 pub mod mirror;
+mod old_rules;
 pub mod pages;
 
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
-use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::{
-    DefinitionPlan, GenesisDraft, GenesisPlan, Grant, IdentificationFacts, Mode, RecordBuilder, close_phase, lines_of,
-    open_phase, phase, results_seal, roll_seal, voting_seal,
+    DefinitionPlan, GenesisDraft, GenesisPlan, Grant, IdentificationFacts, Mode, RecordBuilder, open_phase, phase,
 };
-use tamga_client::counting::{Aggregator, BatchBuilder, CountsByConstituency, Opening, UnitSeed, commit_cells};
-use tamga_client::holder::{Holder, HolderKeys};
+use tamga_client::drafting::draft_stage_seal;
 use tamga_client::registry::{
     CommissionKey, FileRegistry, PersonalNumber, Registry, RegistryAdapter as _, RegistryKey, TagKeys,
 };
-use tamga_ledger::ids::{Digest, Maybe, Nonce, RecordId, RollLeaf};
+use tamga_ledger::ids::{Digest, RecordId, RollLeaf};
 use tamga_ledger::judge::RULES_VERSION;
-use tamga_ledger::kinds::RotationReason;
 use tamga_ledger::kinds::{
-    Attestation, AttestedVoter, Basis, Candidate, Constituency, Decree, DefinitionPart, Form, FormLine, HolderClass,
-    KeyGrant, MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, Protocol, SeatRule, Station,
+    Attestation, AttestedVoter, Candidate, Constituency, Decree, DefinitionPart, Form, FormLine, HolderClass, KeyGrant,
+    MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, RotationReason, SeatRule, Stage, Station,
 };
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_platform::disk::MemDisk;
-use tamga_platform::entropy::SeededEntropy;
+use tamga_platform::entropy::{Entropy, SeededEntropy};
 use tamga_test_election::audited::sign_checkpoint;
-use tamga_test_election::bodies::balanced_counters;
-use tamga_test_election::counted::blank_protocol;
 pub use tamga_test_election::unit;
 use tamga_test_election::{World as Ledger, relation, title};
 
@@ -62,6 +58,8 @@ pub struct Setting {
 }
 
 impl Setting {
+    pub const NEWEST: Self = Self::version(RULES_VERSION);
+
     pub const fn version(rules: u32) -> Self {
         Self { base_ms: 0, majority: false, rules }
     }
@@ -170,6 +168,21 @@ fn genesis_plan_of(base_ms: u64) -> GenesisPlan {
     }
 }
 
+/// Returns the genesis record of `plan`, signed by all its organisations, and the trust that follows from it.
+pub fn sign_genesis(
+    rules: u32,
+    plan: GenesisPlan,
+    parts: &[DefinitionPart],
+    entropy: &dyn Entropy,
+) -> (Submission, Trust) {
+    let signers: Vec<_> = plan.organisations.iter().map(|one| key(&format!("{}/record", one.name))).collect();
+    let draft = GenesisDraft::under(rules, plan, parts, entropy).unwrap();
+    let election = draft.election_id();
+    let shares: Vec<_> = signers.iter().map(|signer| draft.share(signer).unwrap()).collect();
+    let genesis = draft.merge(&shares).unwrap();
+    (genesis.clone(), Trust::from_submission(genesis, Some(&election)).unwrap())
+}
+
 pub const ROLL: &str = "pin,station\n\
     10000000000001,1\n10000000000002,1\n10000000000003,1\n10000000000004,1\n\
     20000000000001,2\n20000000000002,2\n20000000000003,2\n\
@@ -210,14 +223,7 @@ impl World {
 
     /// Like [`newest`](Self::newest), with `more` extra voters at station 1, whom nobody can identify.
     pub fn with_voters(more: usize) -> Self {
-        let mut world = Self::founded(more, Setting::version(RULES_VERSION));
-        world.appoint_holders();
-        world
-    }
-
-    /// Creates a world under rules version 1, with its genesis record, definition, keys and roll.
-    pub fn version_1() -> Self {
-        Self::founded(0, Setting::version(1))
+        Self::founded(more, Setting::NEWEST)
     }
 
     pub fn founded(more: usize, setting: Setting) -> Self {
@@ -234,12 +240,8 @@ impl World {
     /// Like [`from_plan`](Self::from_plan), with any definition that has the same stations.
     pub fn from_parts(plan: GenesisPlan, table: &str, more: usize, setting: Setting, parts: &[DefinitionPart]) -> Self {
         let entropy = Arc::new(SeededEntropy::new(1));
-        let signers: Vec<_> = plan.organisations.iter().map(|one| key(&format!("{}/record", one.name))).collect();
-        let draft = GenesisDraft::under(setting.rules, plan, parts, &*entropy).unwrap();
-        let election = draft.election_id();
-        let shares: Vec<_> = signers.iter().map(|signer| draft.share(signer).unwrap()).collect();
-        let genesis = draft.merge(&shares).unwrap();
-        let trust = Trust::from_submission(genesis.clone(), Some(&election)).unwrap();
+        let (genesis, trust) = sign_genesis(setting.rules, plan, parts, &*entropy);
+        let election = *trust.election_id();
         let tags = TagKeys::new(election, RegistryKey::new([3; 32]), CommissionKey::new([4; 32]));
         let mut world = Self {
             scribe: RecordBuilder::new(election, entropy.clone()),
@@ -269,31 +271,20 @@ impl World {
                 world.accept(chunk);
             }
         }
+        if setting.rules >= 4 {
+            world.appoint_holders();
+        }
         world
     }
 
-    /// Registers keys, with a second organisation's signature if the rules need one.
+    /// Has two organisations register keys.
     pub fn register(&mut self, grants: &[KeyGrant]) {
-        let registrations = match self.state.rules() >= 4 {
-            true => self.scribe.register_keys_jointly(&[&key("cec/record"), &key("university/record")], grants),
-            false => self.scribe.register_keys(&key("cec/record"), grants),
-        };
-        for registration in registrations.unwrap() {
-            self.accept(registration);
+        if self.state.rules() < 4 {
+            return self.register_before_4(grants);
         }
-    }
-
-    /// Names one holder for each organisation and submits their key tests, which the Roll seal needs since version 4.
-    pub fn appoint_holders(&mut self) {
-        let entropy = SeededEntropy::new(9);
-        let keys = ORGANISATIONS.map(|_| HolderKeys::generate(&entropy));
-        let cards = keys.iter().zip(ORGANISATIONS).map(|(keys, name)| keys.card(self.scribe.election(), name).unwrap());
-        let signers = ORGANISATIONS.map(|name| key(&format!("{name}/record")));
-        let draft = self.scribe.draft_holders(&signers.each_ref().map(public_key), 2, &cards.collect::<Vec<_>>());
-        self.accept(draft.unwrap().sign(&signers.each_ref()).unwrap());
-        for keys in keys {
-            let holder = Holder::open(keys, &self.state, Arc::new(MemDisk::default()), Path::new("/holder")).unwrap();
-            self.accept(holder.key_test(&self.scribe, &self.state).unwrap());
+        let signers = [&key("cec/record"), &key("university/record")];
+        for registration in self.scribe.register_keys_jointly(&signers, grants).unwrap() {
+            self.accept(registration);
         }
     }
 
@@ -379,10 +370,34 @@ impl World {
         self.state.head()
     }
 
-    pub fn seal_roll(&mut self) {
-        let head = self.cut_head();
-        let seal = self.scribe.seal(&key("cec/record"), &roll_seal(&head)).unwrap();
+    /// Signs a stage's seal over the ledger as it is now. A second organisation signs if the rules need one.
+    pub fn sign_seal(&mut self, stage: Stage) -> Submission {
+        if self.state.rules() < 4 {
+            return self.sign_seal_before_4(stage);
+        }
+        self.cut_head();
+        let keys = [key("cec/record"), key("university/record")];
+        let keys: Vec<_> = keys.iter().take(if matches!(stage, Stage::Roll | Stage::Voting) { 1 } else { 2 }).collect();
+        let signers: Vec<_> = keys.iter().map(|key| public_key(key)).collect();
+        let root = Some(self.state.admitted_root());
+        draft_stage_seal(&self.scribe, &self.state, stage, &signers, root, self.time_ms).unwrap().sign(&keys).unwrap()
+    }
+
+    pub fn accept_seal(&mut self, stage: Stage) {
+        let seal = self.sign_seal(stage);
         self.accept(seal);
+    }
+
+    pub fn seal_roll(&mut self) {
+        self.accept_seal(Stage::Roll);
+    }
+
+    /// Has the commission revoke the key with this name.
+    pub fn revoke(&mut self, name: &str) -> Verdict {
+        let commission = key("cec/record");
+        let revoked = [public_key(&key(name)).id()];
+        let draft = self.scribe.revoke_keys(&[public_key(&commission)], &revoked, RotationReason::Compromised);
+        self.submit(draft.unwrap().sign(&[&commission]).unwrap())
     }
 
     pub fn open_all(&mut self) {
@@ -413,190 +428,6 @@ impl World {
             (format!("{name}-{number}"), key(&format!("{name}/cosigner")))
         });
         sign_checkpoint(&self.trust, &self.state.head(), cosigners, self.time_ms / 1000, key("cec/log"))
-    }
-}
-
-/// Returns a unit's machine and hand counts, by constituency and position: three candidates, against all and invalid.
-pub fn counted(station: u32) -> CountsByConstituency {
-    match station {
-        1 => BTreeMap::from([(1, vec![2, 1, 0, 0, 0])]),
-        2 => BTreeMap::from([(1, vec![0, 1, 0, 0, 0]), (2, vec![1, 1, 0, 0, 1])]),
-        3 => BTreeMap::from([(1, vec![1, 0, 0, 0, 0])]),
-        _ => BTreeMap::from([(1, vec![0, 0, 0, 1, 0])]),
-    }
-}
-
-pub fn seed(station: u32) -> UnitSeed {
-    UnitSeed::new([station as u8; 32])
-}
-
-pub fn home(station: u32) -> Option<u32> {
-    [Some(1), Some(2), None, Some(1)][station as usize - 1]
-}
-
-/// Returns a protocol that satisfies all relations.
-pub fn protocol(world: &World, station: u32, basis: Basis) -> (Protocol, Vec<Opening>) {
-    let counts = counted(station);
-    let own = home(station).and_then(|home| counts.get(&home)).filter(|own| own.iter().sum::<u64>() >= 2);
-    let shown = own.and(home(station));
-    let (cells, openings) = match basis {
-        Basis::Machine => (Vec::new(), Vec::new()),
-        Basis::Hand => commit_cells(&seed(station), 1, world.state.definition(), &counts, shown).unwrap(),
-    };
-    let papers: u64 = counts.values().flatten().sum();
-    let invalid = own.map_or(0, |own| own[4]);
-    let valid = own.map_or(0, |own| own[..4].iter().sum());
-    let value = |code: &str| match code {
-        "9" => invalid,
-        "10" => valid,
-        _ => papers,
-    };
-    let [chair, secretary] = World::members(station);
-    let protocol = Protocol {
-        basis: basis as u8,
-        lines: lines_of(&form(), value),
-        counts: own.cloned().unwrap_or_default(),
-        cells,
-        seals: vec!["S-1".to_owned()],
-        present: vec![public_key(&chair).id(), public_key(&secretary).id()],
-        closing_salt: Maybe((basis == Basis::Machine).then_some(Nonce([station as u8; 16]))),
-        ..blank_protocol()
-    };
-    (protocol, openings)
-}
-
-impl World {
-    /// Admits three local voters at station 1, three voters at station 2 (one remote), one remote voter at station 3,
-    /// and one offline at station 4.
-    pub fn vote(&mut self) {
-        for (station, number) in [
-            (1, "10000000000001"),
-            (1, "10000000000002"),
-            (1, "10000000000003"),
-            (2, "20000000000001"),
-            (2, "20000000000002"),
-            (2, "20000000000003"),
-            (2, "10000000000004"),
-            (3, "40000000000001"),
-        ] {
-            let submission = self.identify(station, number);
-            self.accept(submission);
-        }
-        let report = self.report(4, &phase(Phase::OfflineStart));
-        self.accept(report);
-        let (facts, _) = self.attest(4, "40000000000002");
-        let submission = self.identify_as(4, IdentificationFacts { attestation: None, ..facts });
-        self.accept(submission);
-        let report = self.report(4, &phase(Phase::OfflineEnd));
-        self.accept(report);
-    }
-
-    /// Submits the batches and closing reports, and returns the builders that open each unit's machine cells.
-    pub fn count_and_close(&mut self) -> BTreeMap<u32, BatchBuilder> {
-        let mut builders = BTreeMap::new();
-        for station in 1..=4 {
-            let mut builder = BatchBuilder::new(seed(station), self.state.definition()).unwrap();
-            let scanner = key(&format!("scanner {station}"));
-            let empty = builder.batch(&BTreeMap::new(), false).unwrap();
-            let submission = self.scribe.ballot_batch(&scanner, unit(station), &empty).unwrap();
-            self.accept(submission);
-            let last = builder.batch(&counted(station), true).unwrap();
-            let submission = self.scribe.ballot_batch(&scanner, unit(station), &last).unwrap();
-            self.accept(submission);
-            builders.insert(station, builder);
-        }
-        self.time_ms = self.base_ms + CLOSES_MS;
-        for station in 1..=4 {
-            let state = self.state.unit(unit(station)).unwrap();
-            let counters = balanced_counters(state.identified_local, state.identified_remote);
-            let (machine, _) = protocol(self, station, Basis::Machine);
-            let report = self.report(station, &close_phase(4, counters, Some(machine.closing_digest())));
-            self.accept(report);
-        }
-        builders
-    }
-
-    pub fn publish_counts(&mut self, builders: &BTreeMap<u32, BatchBuilder>) {
-        self.time_ms = self.base_ms + EMBARGO_MS;
-        let mut hand: BTreeMap<u32, Aggregator> =
-            [1, 2].into_iter().map(|number| (number, Aggregator::new(Basis::Hand, number))).collect();
-        for station in 1..=4 {
-            let [chair, secretary] = Self::members(station);
-            for basis in Basis::ALL {
-                let (body, openings) = protocol(self, station, basis);
-                let members = [&chair, &secretary];
-                let submission = self.scribe.protocol(&members, unit(station), &form(), &body, None).unwrap();
-                self.accept(submission);
-                for opening in &openings {
-                    hand.get_mut(&opening.constituency).unwrap().add(opening).unwrap();
-                }
-            }
-        }
-        for station in [1, 2] {
-            let [chair, secretary] = Self::members(station);
-            let opening = builders[&station].opening(home(station).unwrap()).unwrap();
-            let submission = self.scribe.own_opening(&[&chair, &secretary], unit(station), &opening).unwrap();
-            self.accept(submission);
-        }
-        let mut machine = Aggregator::new(Basis::Machine, 1);
-        for station in [2, 3, 4] {
-            machine.add(&builders[&station].opening(1).unwrap()).unwrap();
-        }
-        for opening in [machine.opening().unwrap(), hand[&1].opening().unwrap()] {
-            let submission = self.scribe.remote_opening(&key("cec/record"), &opening).unwrap();
-            self.accept(submission);
-        }
-    }
-
-    pub fn seal_voting(&mut self) {
-        let head = self.cut_head();
-        let seal = voting_seal(&head, self.state.admitted_root());
-        let submission = self.scribe.seal(&key("cec/record"), &seal).unwrap();
-        self.accept(submission);
-    }
-
-    pub fn seal_results(&mut self) {
-        let head = self.cut_head();
-        let seal = results_seal(&head, tamga_ledger::tally::tally(&self.state).digest());
-        let submission = self.scribe.seal(&key("cec/record"), &seal).unwrap();
-        self.accept(submission);
-    }
-
-    /// Plays the day from the first voter to the published counts.
-    pub fn vote_and_count(&mut self) {
-        self.vote();
-        let builders = self.count_and_close();
-        self.seal_voting();
-        self.publish_counts(&builders);
-    }
-
-    /// Has the commission revoke the key with this name.
-    pub fn revoke(&mut self, name: &str) -> Verdict {
-        let commission = key("cec/record");
-        let revoked = [public_key(&key(name)).id()];
-        let draft = self.scribe.revoke_keys(&[public_key(&commission)], &revoked, RotationReason::Compromised);
-        self.submit(draft.unwrap().sign(&[&commission]).unwrap())
-    }
-
-    /// Plays the whole election under rules version 1.
-    pub fn finished_1() -> Self {
-        Self::finished_in(Setting::version(1))
-    }
-
-    /// Plays the election under rules version 1 up to the Voting seal.
-    pub fn sealed_1() -> Self {
-        let mut world = Self::version_1().opened();
-        world.vote();
-        world.count_and_close();
-        world.seal_voting();
-        world
-    }
-
-    pub fn finished_in(setting: Setting) -> Self {
-        let mut world = Self::founded(0, setting).opened();
-        world.vote_and_count();
-        world.seal_results();
-        world
     }
 }
 

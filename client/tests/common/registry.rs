@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::station::connection::{RegistryClient, TlsIdentity};
 use tamga_keys::{Passphrase, Purpose, write_key};
-use tamga_ledger::judge::RULES_VERSION;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::OsEntropy;
@@ -31,7 +30,7 @@ impl Installation {
         // A real election needs four organisations.
         plan.organisations.push(organisation("court", 4));
         plan.origin_prefix = "election.tamga.test".to_owned();
-        let world = World::from_plan(plan, table, 0, Setting::version(RULES_VERSION));
+        let world = World::from_plan(plan, table, 0, Setting::NEWEST);
         let this = Self { world, folder: tempfile::tempdir().unwrap() };
         this.write("voters.csv", table);
         for (holder, byte) in [("registry", "03"), ("commission", "04")] {
