@@ -145,7 +145,9 @@ impl MirrorSite {
 
     /// Loads the site's state as saved by earlier updates of the mirror. A new mirror starts with an empty state.
     fn load(&mut self, opened: &VerifiedSource<'_>, before: Option<TreeSize>) -> Result<(), StoredError> {
-        if self.files.is_some() && before.is_some() {
+        // If another process has updated the mirror meanwhile, only the saved state describes its pages.
+        let is_current = self.shown.as_ref().is_some_and(|shown| Some(shown.checkpoint.size) == before);
+        if self.files.is_some() && is_current {
             return Ok(());
         }
         // Damaged snapshots would put false figures on the pages, so the site is rebuilt without them.
