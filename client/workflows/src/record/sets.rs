@@ -16,7 +16,7 @@ use crate::support::keys::load_record_key;
 use crate::support::ledger::record_builder;
 use crate::support::output::Output;
 use crate::support::pins::pinned_wording;
-use crate::support::preview::{first_sequence, number_draft};
+use crate::support::preview::{DraftOutlook, first_sequence, number_draft};
 use crate::support::signers::signer_names;
 use crate::support::source::open_source;
 use serde::Serialize;
@@ -54,6 +54,9 @@ struct SetSummary {
     election: String,
     records: Vec<RecordDescription>,
     signers: Vec<String>,
+    /// The first record's number and expected verdict, if the set has just been drafted.
+    #[serde(flatten)]
+    outlook: Option<DraftOutlook>,
 }
 
 #[derive(Serialize)]
@@ -96,6 +99,7 @@ impl SetSummary {
             election: first.map(|draft| draft.record().election.to_string()).unwrap_or_default(),
             records: set.drafts().iter().map(describe).collect::<Result<_, Failure>>()?,
             signers: set.signers().iter().map(ToString::to_string).collect(),
+            outlook: None,
         })
     }
 
@@ -128,7 +132,7 @@ pub(super) fn propose_set(
     let Proposal { draft, soft, labels, sequence, key, signers, yes } = proposal;
     let count = 1 + followers.drafts.len() + usize::from(followers.notice_by.is_some());
     let first = first_sequence(opened, draft.record(), count, (sequence, key), output)?;
-    let (draft, _) = number_draft(opened, draft, (Some(first), key), output)?;
+    let (draft, outlook) = number_draft(opened, draft, (Some(first), key), output)?;
     let mut rest = followers.drafts;
     if let Some(members) = followers.notice_by {
         let notice = ProtocolNotice { protocol: draft.id() };
@@ -140,7 +144,8 @@ pub(super) fn propose_set(
     let set = DraftSet::new(drafts).map_err(library_error)?;
     write_file(disk, out, &set.to_bytes())?;
     soft.iter().for_each(|broken| output.print_notice(&format!("! {broken}")));
-    let content = SetSummary::new(&set, read_wording(opened, set.drafts(), language))?;
+    let mut content = SetSummary::new(&set, read_wording(opened, set.drafts(), language))?;
+    content.outlook = Some(outlook);
     let path = out.display();
     if signers.is_empty() {
         let name = "record";
