@@ -5,14 +5,14 @@ mod recovery;
 mod shares;
 
 use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, World, genesis_plan, key, phase_filler};
+use crate::common::{ORGANISATIONS, Setting, World, genesis_plan, key, phase_filler, sign_genesis};
 use crate::node::{MockNode, NodeBehaviour};
 use rcgen::PublicKeyData as _;
 use sha2::{Digest as _, Sha256};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::author::{GenesisDraft, phase};
+use tamga_client::author::phase;
 use tamga_device::{
     DeliveryError, DeliveryStage, Device, DeviceClient, DeviceError, DeviceOptions, NodeEndpoint, SubmitOutcome,
     TcpDial, Transport,
@@ -211,11 +211,8 @@ fn pinned() -> (rustls::ServerConfig, Trust, ElectionId) {
     let mut plan = genesis_plan();
     plan.organisations[0].nodes[0].tls_spki_sha256 = Digest(spki);
     let part = DefinitionPart { part_kind: 4, number: 0, content: Vec::new() };
-    let draft = GenesisDraft::new(plan, &[part], &SeededEntropy::new(8)).unwrap();
-    let shares: Vec<_> =
-        ORGANISATIONS.iter().map(|name| draft.share(&key(&format!("{name}/record"))).unwrap()).collect();
-    let election = draft.election_id();
-    let trust = Trust::from_submission(draft.merge(&shares).unwrap(), Some(&election)).unwrap();
+    let (_, trust) = sign_genesis(Setting::NEWEST.rules, plan, &[part], &SeededEntropy::new(8));
+    let election = *trust.election_id();
     let private = rustls::pki_types::PrivateKeyDer::try_from(certified.signing_key.serialize_der()).unwrap();
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let mut tls = rustls::ServerConfig::builder_with_provider(provider)

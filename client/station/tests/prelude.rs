@@ -16,6 +16,7 @@ pub(crate) use tamga_client::station::{AttestationRequest, Attestor as _, Desk, 
 pub(crate) use tamga_ledger::courier::CourierFile;
 pub(crate) use tamga_ledger::definition::{LegalChoices, StationLimits};
 pub(crate) use tamga_ledger::entry::Entry;
+pub(crate) use tamga_ledger::judge::RULES_VERSION;
 pub(crate) use tamga_ledger::kinds::{Basis, HolderClass, Phase, StationPhase};
 pub(crate) use tamga_ledger::record::Scope;
 pub(crate) use tamga_ledger::sign::public_key;

@@ -20,17 +20,15 @@ pub(crate) mod town;
 pub(crate) mod version_4;
 mod version_5;
 
-use crate::common::ORGANISATIONS;
 use crate::common::pages::Browser;
+use crate::common::{Setting, sign_genesis};
 use crate::prelude::*;
 use faulty_registry::admit_elsewhere;
-use tamga_client::author::{GenesisDraft, close_phase, replace_phase};
-use tamga_client::counting::Part;
+use tamga_client::author::{close_phase, replace_phase};
 use tamga_client::station::DeskAnswer;
 use tamga_client::station::connection::ServerError;
 use tamga_ledger::kinds::{Counters, DefinitionPart};
 use tamga_ledger::summary::paper_code;
-use tamga_ledger::trust::Trust;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_test_support::pages::FORM;
 use tamga_test_support::program::{Program, repository_path};
@@ -133,10 +131,8 @@ fn rehearsal_registry_refuses_a_real_election() {
     let mut plan = genesis_plan();
     (plan.real, plan.origin_prefix) = (true, "election.tamga.test".to_owned());
     let part = DefinitionPart { part_kind: 4, number: 0, content: Vec::new() };
-    let draft = GenesisDraft::new(plan, &[part], &SeededEntropy::new(8)).unwrap();
-    let shares = ORGANISATIONS.map(|name| draft.share(&key(&format!("{name}/record"))).unwrap());
-    let election = draft.election_id();
-    let trust = Trust::from_submission(draft.merge(&shares).unwrap(), Some(&election)).unwrap();
+    let (_, trust) = sign_genesis(Setting::NEWEST.rules, plan, &[part], &SeededEntropy::new(8));
+    let election = *trust.election_id();
     let folder = tempfile::tempdir().unwrap();
     let registry = local_registry(election, &Arc::new(ManualClock::at(0)));
     let own = TlsIdentity::open(&OsDisk, folder.path()).unwrap();
@@ -287,23 +283,26 @@ async fn computer_with_a_fast_clock_warns_about_it_and_about_closing_early() {
 }
 
 #[tokio::test]
-async fn abandoned_correction_keeps_the_part_that_opens_the_recorded_protocol() {
+async fn abandoned_correction_leaves_the_recorded_protocol_and_its_proof_in_force() {
     let _snapshot = snapshot!();
     let town = Town::new().await;
     let desk = closed(&town).await;
     set_time(&town, EMBARGO_MS + 60_000);
     let (browser, _folder) = browse(desk).await;
-    let opens = || {
-        let part = Part::from_json(&town.disk.read(Path::new("/station/unit.hand"), 1 << 20).unwrap()).unwrap();
-        part.check(&town.world.lock().unwrap().state)
+    // The protocol in force, the number of proofs, and the constituencies whose cells lack one.
+    let recorded = || {
+        let state = state(&town);
+        let protocol = state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
+        (protocol, state.cell_proofs(unit(1)).count(), state.unproven_cells(unit(1)))
     };
     let page = browser.protocol(FIGURES).await;
     assert!(page.contains("The protocol is in the ledger"), "{page}");
-    assert_eq!(opens(), Ok(1), "the paper of constituency 2");
+    let first = recorded();
+    assert_eq!((first.1, first.2.len()), (1, 0), "the ballot of constituency 2 is proven");
     // An old page is sent again.
     let page = browser.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes").await;
     assert!(page.contains("The protocol is in the ledger"), "{page}");
-    assert_eq!(opens(), Ok(1), "what is recorded is not drafted anew");
+    assert_eq!(recorded(), first, "a recorded protocol is not drafted again");
 
     // The vote on that ballot was for another candidate. The members type the figures again, but do not sign yet.
     let corrected = FIGURES.replace("f2-2=1", "f2-1=1");
@@ -313,20 +312,20 @@ async fn abandoned_correction_keeps_the_part_that_opens_the_recorded_protocol() 
     }
     let page = browser.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes").await;
     assert!(page.contains("Each member signs"), "{page}");
-    assert_eq!(opens(), Ok(1), "a draft is not in the ledger");
+    assert_eq!(recorded(), first, "a draft is not in the ledger");
     browser.post(PROTOCOL, "step=again").await;
-    assert_eq!(opens(), Ok(1));
+    assert_eq!(recorded(), first);
     // The correction was a mistake. Reprinting the recorded protocol needs no typing.
     let page = browser.post(PROTOCOL, "step=keep").await;
     snapshot_element(&page, "id=print");
     assert!(page.contains("The protocol is in the ledger"), "{page}");
-    assert!(town.disk.read(Path::new("/station/unit.hand.next"), 1 << 20).is_err(), "it opens nothing that stays");
+    assert_eq!(recorded(), first);
     browser.post(PROTOCOL, "step=correct&reason=2").await;
 
     let page = browser.protocol(&corrected).await;
     assert!(page.contains("The protocol is in the ledger"), "{page}");
-    eventually("the part of the correction", || opens().is_ok()).await;
-    assert_eq!(opens(), Ok(1), "the correction's part has taken its place");
+    eventually("the correction's proof", || recorded().2.is_empty()).await;
+    assert!(recorded().0 != first.0 && recorded().1 == 2, "{:?}", recorded());
 }
 
 #[tokio::test]

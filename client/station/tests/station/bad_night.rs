@@ -13,7 +13,7 @@ const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003",
 
 /// Opens the polls, and returns the town with its station's program stopped.
 async fn open_town() -> Town {
-    open_town_under(5).await
+    open_town_under(RULES_VERSION).await
 }
 
 async fn open_town_under(rules: u32) -> Town {
@@ -146,7 +146,7 @@ const ONE_VOTER: &str = "phase=7&printed_own=1&printed_other=0&spoiled=0&slips=1
 
 #[tokio::test]
 async fn courier_file_from_before_the_voting_seal_gives_late_admissions_after_it() {
-    let (town, desk) = silent_station(6).await;
+    let (town, desk) = silent_station(RULES_VERSION).await;
     let desk = Arc::new(desk);
     let (host, _folder) = serve_shared(Arc::clone(&desk), &["chair", "secretary"]).await;
     let browser = Browser::open(&host).await;
@@ -163,7 +163,7 @@ async fn courier_file_from_before_the_voting_seal_gives_late_admissions_after_it
 
 #[tokio::test]
 async fn station_that_reconnects_after_the_voting_seal_signs_for_its_late_admissions() {
-    let (town, desk) = silent_station(6).await;
+    let (town, desk) = silent_station(RULES_VERSION).await;
     seal_without_station(&town);
     town.cut(false);
     desk.catch_up().await.unwrap();
@@ -179,7 +179,7 @@ async fn station_that_reconnects_after_the_voting_seal_signs_for_its_late_admiss
 
 #[tokio::test]
 async fn station_that_was_offline_all_day_gives_late_admissions() {
-    let town = Town::from_world(world(6, false, LegalChoices::default(), Vec::new())).await;
+    let town = Town::from_world(world(RULES_VERSION, false, LegalChoices::default(), Vec::new())).await;
     let connected = town.with_another_node().await;
     town.cut(true);
     let desk = town.open_desk().await;
@@ -197,7 +197,7 @@ async fn station_that_was_offline_all_day_gives_late_admissions() {
 
 #[tokio::test]
 async fn scanner_counts_that_come_after_the_voting_seal_leave_no_open_task() {
-    let town = Town::from_world(world(6, true, LegalChoices::default(), Vec::new())).await;
+    let town = Town::from_world(world(RULES_VERSION, true, LegalChoices::default(), Vec::new())).await;
     let desk = town.desk_after_voting().await;
     report(&desk, &phase(Phase::OfflineStart)).await;
     town.cut(true);
@@ -214,7 +214,7 @@ async fn scanner_counts_that_come_after_the_voting_seal_leave_no_open_task() {
 
 #[tokio::test]
 async fn replacement_computer_reports_that_the_scanners_counts_are_lost() {
-    let town = Town::from_world(world(5, true, LegalChoices::default(), Vec::new())).await;
+    let town = Town::from_world(world(RULES_VERSION, true, LegalChoices::default(), Vec::new())).await;
     let desk = town.desk();
     vote(&town, &desk).await;
     let (host, _folder) = pages(desk).await;

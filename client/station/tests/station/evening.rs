@@ -183,7 +183,7 @@ async fn more_remote_ballots_than_were_handed_out_must_be_confirmed() {
 }
 
 #[tokio::test]
-async fn dissent_is_recorded_and_older_rules_still_need_the_file_handed_over() {
+async fn dissent_is_recorded_and_printed() {
     let town = Town::new().await;
     let desk = closed(&town).await;
     set_time(&town, EMBARGO_MS + 60_000);
@@ -201,11 +201,4 @@ async fn dissent_is_recorded_and_older_rules_still_need_the_file_handed_over() {
     {
         assert!(print.contains(text), "{text}: {print}");
     }
-
-    wait_for(&browser, "Everything signed so far is in the ledger").await;
-    let page = browser.get("/en/finish").await;
-    assert!(page.contains("Save the file") && !browser.get("/en/finish/part").await.is_empty(), "{page}");
-    let page = browser.post("/en/finish/part", &format!("protocol={}", protocol.id)).await;
-    assert!(page.contains(r#"class="done"><strong>Give the commission"#), "{page}");
-    assert!(!page.contains(SWITCH_OFF), "the scanner has not sent its last batch: {page}");
 }

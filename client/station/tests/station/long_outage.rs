@@ -10,7 +10,7 @@ async fn members_sign_to_continue_beyond_the_allowance_and_the_ledger_flags_thos
     let _snapshot = snapshot!();
     let mut plan = genesis_plan();
     plan.offline_identifications_max = 2;
-    let town = Town::from_world(World::from_plan(plan, ROLL, 0, Setting::version(1))).await;
+    let town = Town::from_world(World::from_plan(plan, ROLL, 0, Setting::NEWEST)).await;
     let desk = town.open_desk().await;
     town.cut(true);
     report(&desk, &phase(Phase::OfflineStart)).await;

@@ -4,27 +4,22 @@ use super::printed::closed_station;
 use super::{FIGURES, PROTOCOL};
 use crate::common::unit;
 use tamga_client::counting::AuditCode;
+use tamga_ledger::judge::RULES_VERSION;
 
 #[tokio::test]
 async fn pile_is_typed_beside_the_names_and_is_never_taken_for_zero_when_blank() {
-    let (_town, desk, browser, _folder) = closed_station(5).await;
+    let (_town, desk, browser, _folder) = closed_station(RULES_VERSION).await;
     let page = browser.get(PROTOCOL).await;
     assert!(page.matches(r#"name="f2-"#).count() == 5 && page.contains(r#"<label for="f2-2">3. "#), "{page}");
     let own = FIGURES.replace("&f2-2=1", "");
     let type_pile = async |pile: &str| browser.post(PROTOCOL, &format!("step=type&by=chair{own}&{pile}")).await;
-    let mut rejected = vec![("f2-0=&f2-1=", "pile-2-error"), ("f2-0=1&f2-2=x", r#"value="x" aria-invalid"#)];
-    // Scripts, and a page of an earlier release that is still open, post a whole pile in one field.
-    let texts = ["pile-2=", "pile-2=3", "pile-2=3=1+2", "pile-2=3=99999999999", "pile-2=6=1", "pile-2=3=1+3=1"];
-    rejected.extend(texts.map(|pile| (pile, "pile-2-error")));
+    let rejected = [("f2-0=&f2-1=", "pile-2-error"), ("f2-0=1&f2-2=x", r#"value="x" aria-invalid"#)];
     for (pile, error) in rejected {
         assert!(type_pile(pile).await.contains(error) && desk.day().count.is_none(), "{pile}");
     }
-    for (pile, votes) in [
-        ("f2-0=&f2-2=1&f2-4=2", [0, 0, 1, 0, 2]),
-        ("f2-0=0", [0; 5]),
-        ("pile-2=5-2,+1+=+12;4*3", [12, 0, 0, 3, 2]),
-        ("pile-2=0", [0; 5]),
-    ] {
+    for (pile, votes) in
+        [("f2-0=&f2-2=1&f2-4=2", [0, 0, 1, 0, 2]), ("f2-0=0", [0; 5]), ("f2-0=12&f2-3=3&f2-4=2", [12, 0, 0, 3, 2])]
+    {
         type_pile(pile).await;
         let typed = desk.day().count.unwrap().typed.remove(0).figures.into_iter();
         assert_eq!(typed.filter(|(field, _)| field.constituency == 2).map(|(_, one)| one).collect::<Vec<_>>(), votes);
@@ -35,7 +30,7 @@ async fn pile_is_typed_beside_the_names_and_is_never_taken_for_zero_when_blank()
 #[tokio::test]
 async fn secret_sheet_has_the_votes_and_code_behind_the_signed_commitments() {
     const SHEET: &str = "/en/finish/audit-code";
-    let (town, desk, browser, _folder) = closed_station(5).await;
+    let (town, desk, browser, _folder) = closed_station(RULES_VERSION).await;
     browser.protocol(FIGURES).await;
     let sheet = browser.get(SHEET).await;
     assert!(sheet.contains(r#"data-pile="2"><td class="n">2</td><td class="n">1</td><td><span>3. "#), "{sheet}");

@@ -20,7 +20,7 @@ impl Fixture {
     async fn start(configure: impl FnOnce(RegistryServer<FileRegistry>) -> RegistryServer<FileRegistry>) -> Self {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let fixture = Self {
-            world: World::version_1(),
+            world: World::newest(),
             clock: Arc::new(ManualClock::at(OPENS_MS)),
             address: listener.local_addr().unwrap().to_string(),
             folder: tempfile::tempdir().unwrap(),

@@ -48,7 +48,7 @@ async fn counts_that_lack_one_ballot_are_never_sent_and_leave_no_open_task() {
 
 #[tokio::test]
 async fn counts_are_sent_after_the_hand_count_shows_that_a_voter_took_the_ballot_away() {
-    let (town, browser, _folder) = closed_station(5, ONE_MISSED, 3).await;
+    let (town, browser, _folder) = closed_station(RULES_VERSION, ONE_MISSED, 3).await;
     set_time(&town, EMBARGO_MS + 60_000);
     assert!(browser.get("/en/finish").await.contains(WAITS));
     browser.protocol(&FIGURES.replace("f0-3=1", "f0-3=0").replace("f1-4=1", "f1-4=0")).await;
@@ -86,7 +86,7 @@ async fn counts_that_the_ledger_refuses_as_too_revealing_count_as_withheld() {
 #[tokio::test]
 async fn counts_with_one_ballot_more_than_the_room_are_sent_only_if_the_box_was_unused() {
     for (answer, is_sent) in [("used", false), ("unused", true)] {
-        let (town, browser, _folder) = close_with_box(5, TYPED, 4, answer).await;
+        let (town, browser, _folder) = close_with_box(RULES_VERSION, TYPED, 4, answer).await;
         set_time(&town, EMBARGO_MS + 60_000);
         assert_eq!(browser.get(SCANNER).await.contains("may include a mobile box"), !is_sent);
         browser.protocol(&FIGURES.replace("f0-3=1", "f0-3=0").replace("f1-4=1", "f1-4=0")).await;

@@ -72,7 +72,7 @@ pub(crate) struct Town {
 
 impl Town {
     pub(crate) async fn new() -> Self {
-        Self::from_world(World::version_1()).await
+        Self::from_world(World::newest()).await
     }
 
     /// Seals the roll of a prepared world, and starts its node and its registry.

@@ -1,4 +1,4 @@
-//! A station that follows its pages under rules version 4.
+//! A station that follows its pages: scanners, mobile boxes and proofs, which came with rules version 4.
 
 use super::{FIGURES, PROTOCOL, browse, signatures};
 use crate::common::{Setting, definition};
@@ -16,10 +16,10 @@ const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003",
 
 /// Returns a town whose station 1 has a mobile box. With [`VisitorCounts::Joined`] there is only one constituency.
 pub(crate) async fn town(has_scanner: bool, choices: LegalChoices) -> Town {
-    Town::from_world(world(4, has_scanner, choices, Vec::new())).await
+    Town::from_world(world(RULES_VERSION, has_scanner, choices, Vec::new())).await
 }
 
-/// Returns the world of such a [`town`] before its roll is sealed, under rules version 4 or 5.
+/// Returns the world of such a [`town`] before its roll is sealed, under rules version 4 or later.
 pub(crate) fn world(rules: u32, has_scanner: bool, choices: LegalChoices, limits: Vec<StationLimits>) -> World {
     let setting = Setting::version(rules);
     let mut plan = definition(setting);
@@ -35,7 +35,6 @@ pub(crate) fn world(rules: u32, has_scanner: bool, choices: LegalChoices, limits
     let (mut parts, _) = plan.into_parts().unwrap();
     parts.extend(extra.to_parts(parts.len() as u32));
     let mut world = World::from_parts(genesis_plan(), ROLL, 0, setting, &parts);
-    world.appoint_holders();
     // Members may only sign the counts of a scanner that has no key of its own.
     assert!(world.revoke("scanner 1").is_accepted());
     world

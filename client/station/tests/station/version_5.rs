@@ -1,4 +1,4 @@
-//! A station that follows its pages under rules version 5.
+//! A station that follows its pages: seats and ordered recounts, which came with rules version 5.
 
 use super::evening::{SWITCH_OFF, wait_for};
 use super::{Browser, FIGURES, PROTOCOL};
@@ -13,7 +13,7 @@ const THIRD: &str = "&signs2=yes&passphrase2=";
 
 /// Returns a world in which a report needs two members, and station 1 has three members for its five seats.
 fn world_with_five_seats() -> World {
-    let mut world = world(5, false, LegalChoices::default(), vec![StationLimits::new(1, 5, 2, 0)]);
+    let mut world = world(RULES_VERSION, false, LegalChoices::default(), vec![StationLimits::new(1, 5, 2, 0)]);
     let third = Grant::new(HolderClass::Member, Scope::Station(1)).possess(world.scribe.election(), &key("member 1"));
     world.register(&[third]);
     world
