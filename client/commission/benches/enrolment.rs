@@ -106,7 +106,7 @@ impl Installation {
     }
 
     /// Founds the election on three nodes, pins it as `kg`, and starts the service.
-    fn start_election(&mut self, stations: u32) {
+    fn start_election(&mut self, stations: u32, members: u32) {
         self.run("tamga-node init --rehearsal");
         let sockets: Vec<_> = (0..9).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
         let addresses: Vec<_> = sockets.iter().map(|socket| socket.local_addr().unwrap().to_string()).collect();
@@ -117,7 +117,7 @@ impl Installation {
             }
             self.write(&format!("{name}/node.toml"), &text);
         }
-        self.write("founding/election/election.toml", &election_file(stations));
+        self.write("founding/election/election.toml", &election_file(stations, members));
         let drafted = self.run("tamga ceremony draft founding");
         let is_digest = |line: &String| line.len() == 64 && line.bytes().all(|digit| digit.is_ascii_hexdigit());
         let id = drafted.lines().map(|line| line.replace(' ', "")).find(is_digest).unwrap();
@@ -145,14 +145,14 @@ impl Installation {
     }
 }
 
-fn election_file(stations: u32) -> String {
+fn election_file(stations: u32, members: u32) -> String {
     let title = |text: &str| format!("{{ ky = \"{text}\", ru = \"{text}\", en = \"{text}\" }}");
     let candidate = |position| {
         format!(
             "{{ position = {position}, name = {{ ky = \"N {position}\", ru = \"N {position}\" }}, sex = \"man\", registration = {position} }}"
         )
     };
-    let mut text = include_str!("enrolment.toml").to_owned();
+    let mut text = include_str!("enrolment.toml").replace("[rules]", &format!("[rules]\nseats = {members}"));
     let country = title("Kyrgyz Republic");
     writeln!(text, "[[constituency]]\nnumber = 1\nseats = 1\ntitle = {country}").unwrap();
     writeln!(text, "candidate = [{}, {}]\n[[territory]]\nnumber = 1\ntitle = {country}", candidate(1), candidate(2))
@@ -256,7 +256,7 @@ async fn main() {
     let programs = std::env::var_os("TAMGA_BENCH_PROGRAMS").map_or_else(own_folder, PathBuf::from);
     let mut installation =
         Installation { programs, node: String::new(), children: Vec::new(), folder: tempfile::tempdir().unwrap() };
-    installation.start_election(stations);
+    installation.start_election(stations, members);
     installation.write("members.csv", &member_table(stations, members));
     let generate = |station: u32| (0..=members).map(|index| tamga_test_election::key(station * 100 + index)).collect();
     let keys: Vec<Vec<SigningKey>> = (1..=stations).map(generate).collect();

@@ -20,7 +20,7 @@ const PASSPHRASE: &str = "four quite unrelated words";
 /// Returns a presidential election whose majority is measured against line 2. Every station has 12 ballots, of which 10
 /// are for the first candidate.
 pub(crate) fn presidential(rules: u32) -> World {
-    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
+    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::newest() };
     plan.founding.rules = rules;
     plan.founding.stations = (1..=STATIONS).map(|station| (station, 0, 1)).collect();
     plan.choices().majority_base = Base::Line("2".to_owned());
@@ -168,7 +168,7 @@ const LINE_ERROR: &str = "id=\"line-error\"";
 
 #[test]
 fn a_typing_error_is_questioned_without_revealing_the_sum() {
-    let board = TestBoard::with_all_units(&TestLedger::new(presidential(5), &[1]));
+    let board = TestBoard::with_all_units(&TestLedger::new(presidential(6), &[1]));
     let task = board.tasks()[0];
     let page = board.review(task, &format!("{SLIP}&total-1=12&line=12"));
     assert!(page.contains("id=\"total-1-error\"") && !page.contains("1012"), "{page}");
@@ -185,7 +185,7 @@ fn a_typing_error_is_questioned_without_revealing_the_sum() {
 
 #[test]
 fn another_boards_blind_count_replaces_an_impossible_one() {
-    let ledger = TestLedger::new(presidential(5), &[1]);
+    let ledger = TestLedger::new(presidential(6), &[1]);
     let first = TestBoard::with_all_units(&ledger);
     let task = first.tasks()[0];
     let finding = first.sign(task, &format!("condition=1&{SLIP}&total-1=1012&line=12&recounted=yes&queried=1012-12"));
@@ -207,7 +207,7 @@ fn another_boards_blind_count_replaces_an_impossible_one() {
 
 #[test]
 fn a_board_counts_only_units_that_two_organisations_have_assigned() {
-    let ledger = TestLedger::new(presidential(5), &[1]);
+    let ledger = TestLedger::new(presidential(6), &[1]);
     let task = TestBoard::with_all_units(&ledger).tasks()[0];
     let board = TestBoard::new(&ledger, &[2, 2, 3]);
     board.assign(2, &[task.unit.station]);
@@ -231,9 +231,7 @@ fn a_board_counts_only_units_that_two_organisations_have_assigned() {
 
 #[test]
 fn the_form_asks_only_for_the_piles_that_are_still_needed() {
-    let mut plan = Plan4::new();
-    plan.founding.rules = 5;
-    let mut world = World::open_4(&plan, &[1, 2, 3, 4]);
+    let mut world = World::open_4(&Plan4::newest(), &[1, 2, 3, 4]);
     (1..=3).for_each(|station| world.admit(station, station, 0..20));
     world.admit(3, 1, 20..21);
     for (station, ballots) in [(1, 20), (2, 20), (3, 21), (4, 0)] {

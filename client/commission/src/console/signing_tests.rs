@@ -64,7 +64,7 @@ fn sample(console: &Console, item: &QueueItem) -> BTreeSet<u32> {
 
 #[test]
 fn sample_depends_on_the_signers_secret_and_survives_a_restart() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let item = enrolment(&world, 60);
     let (console, folder) = open(&world);
     let drawn = sample(&console, &item);
@@ -79,7 +79,7 @@ fn sample_depends_on_the_signers_secret_and_survives_a_restart() {
 
 #[test]
 fn read_error_overwrites_neither_the_appointments_nor_the_sample_secret() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let item = enrolment(&world, 60);
     let table =
         |station: u32| MemberTable::read(format!("station,name,role\n{station},Asan Asanov,chair\n").as_bytes());
@@ -106,7 +106,7 @@ fn read_error_overwrites_neither_the_appointments_nor_the_sample_secret() {
 
 #[test]
 fn form_that_differs_from_the_signers_appointments_is_always_sampled() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let (console, _folder) = open(&world);
     let row = |station: u32| match station {
         7 => "7,Bakyt Bekov,chair\n".to_owned(),
@@ -124,7 +124,7 @@ fn form_that_differs_from_the_signers_appointments_is_always_sampled() {
 
 #[test]
 fn extra_key_beside_a_genuine_form_is_reported_as_unexplained() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let (console, _folder) = open(&world);
     let genuine = enrolment(&world, 1);
     assert_eq!(Evidence::new(&console, &genuine).unexplained, 0);
@@ -139,7 +139,7 @@ fn extra_key_beside_a_genuine_form_is_reported_as_unexplained() {
 
 #[test]
 fn only_a_listed_signer_can_decline_and_only_the_item_that_they_named() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let election = world.state.election_id();
     let [mut item, other] = [(); 2].map(|()| signed_item(&world, &[record_key(1), record_key(2)]));
     let refusal = |organisation: u32, of: &QueueItem, reason: &str| {
@@ -165,7 +165,7 @@ fn only_a_listed_signer_can_decline_and_only_the_item_that_they_named() {
 
 #[test]
 fn letter_on_the_nodes_has_no_names_and_reaches_only_its_signers() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let (author, folder) = open(&world);
     let read_letter = |item: &QueueItem| std::fs::read(folder.path().join(format!("outbox/{}", item.id))).unwrap();
     let item = enrolment(&world, 1);
@@ -187,7 +187,7 @@ fn letter_on_the_nodes_has_no_names_and_reaches_only_its_signers() {
 
 #[test]
 fn draft_variants_for_different_cosigners_close_when_one_is_recorded() {
-    let mut world = World::open_4(&Plan4::new(), &[1]);
+    let mut world = World::open_4(&Plan4::newest(), &[1]);
     let signers = [1, 2, 3].map(|number| public(&record_key(number)));
     let act = legal_act("1", Issuer::Central, ActEffect::RaiseCapacity { constituency: 1, ballots: 999 });
     let draft = builder(&world).legal_act(&signers, Scope::Unit(unit(1)), &act).unwrap();
@@ -231,7 +231,7 @@ fn ordinary_drafts_use_daily_keys_but_seals_use_record_keys() {
 
 #[test]
 fn damaged_packets_and_letters_never_panic_or_change_what_was_signed() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let election = world.state.election_id();
     let document = Document::from_file(b"The decision.").unwrap();
     let stray = Document::from_file(b"Another file.").unwrap();

@@ -60,7 +60,7 @@ pub(super) fn signed_item(world: &World, signers: &[ed25519_dalek::SigningKey]) 
 
 #[test]
 fn signatures_survive_a_restart_and_only_valid_ones_are_kept() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let election = world.state.election_id();
     let folder = tempfile::tempdir().unwrap();
     let console = open_console(folder.path(), &world).unwrap();
@@ -93,7 +93,7 @@ fn signatures_survive_a_restart_and_only_valid_ones_are_kept() {
 #[test]
 fn damaged_drafts_are_set_aside_but_another_elections_queue_is_refused() {
     use tamga_web::admin::MonitoredService as _;
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let election = world.state.election_id();
     let folder = tempfile::tempdir().unwrap();
     let console = open_console(folder.path(), &world).unwrap();
@@ -119,14 +119,14 @@ fn damaged_drafts_are_set_aside_but_another_elections_queue_is_refused() {
     drop(console);
     assert!(open_console(folder.path(), &world).unwrap().take_warnings().is_empty());
 
-    let other = World::defined_4(&Plan4 { mobile_boxes: vec![1], ..Plan4::new() });
+    let other = World::defined_4(&Plan4 { mobile_boxes: vec![1], ..Plan4::newest() });
     assert!(open_console(folder.path(), &other).is_err());
     assert!(path(intact).exists());
 }
 
 #[test]
 fn the_service_cannot_put_a_record_in_the_queue_or_bring_back_a_discarded_one() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let folder = tempfile::tempdir().unwrap();
     let console = open_console(folder.path(), &world).unwrap();
     let genuine = signed_item(&world, &[record_key(1), record_key(2)]);
@@ -148,7 +148,7 @@ fn the_service_cannot_put_a_record_in_the_queue_or_bring_back_a_discarded_one() 
 
 #[test]
 fn one_signer_cannot_crowd_the_others_out_of_the_queue() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let folder = tempfile::tempdir().unwrap();
     let console = open_console(folder.path(), &world).unwrap();
     let is_received_from = |organisation| {
@@ -163,7 +163,7 @@ fn one_signer_cannot_crowd_the_others_out_of_the_queue() {
 
 #[test]
 fn a_mobile_box_alone_does_not_enrol_its_station() {
-    let mut plan = Plan4::new();
+    let mut plan = Plan4::newest();
     plan.mobile_boxes = vec![1];
     let mut world = World::defined_4(&plan);
     let mut register = |scope, first: u32| {
@@ -181,7 +181,7 @@ fn a_mobile_box_alone_does_not_enrol_its_station() {
 
 #[test]
 fn repeated_or_wrongly_signed_act_fails_the_review() {
-    let mut world = World::open_4(&Plan4::new(), &[1]);
+    let mut world = World::open_4(&Plan4::newest(), &[1]);
     let review_by = |world: &World, organisation: u32| {
         let key = public(&record_key(organisation));
         let number = world.state.next_number(&key.id()).unwrap();
@@ -203,7 +203,7 @@ fn problems(world: &World, live: Option<&Board>) -> Vec<(u32, Vec<StationProblem
 #[test]
 fn the_board_lists_the_worst_stations_first() {
     use StationProblem::*;
-    let plan = Plan4::new();
+    let plan = Plan4::newest();
     assert!(problems(&World::defined_4(&plan), None).iter().all(|(_, problems)| problems == &[NotEnrolled]));
 
     let mut world = World::open_4(&plan, &[1, 2, 3]);
@@ -239,7 +239,7 @@ fn each_step_says_what_blocks_it() {
         let mut steps = steps::list_steps(&world.state, world.time_ms, Language::En).into_iter();
         steps.find(|step| step.id == id).map(|step| (step.is_done, step.blockers.join("\n"))).unwrap()
     };
-    let plan = Plan4::new();
+    let plan = Plan4::newest();
     let world = World::defined_4(&plan);
     assert_eq!(blockers(&world, "definition"), (true, String::new()));
     assert_eq!(blockers(&world, "enrolment"), (false, "stations that are not enrolled: 1, 2, 3, 4".to_owned()));
@@ -259,7 +259,7 @@ fn each_step_says_what_blocks_it() {
 
 #[test]
 fn the_step_that_is_due_comes_first_and_finished_ones_last() {
-    let world = World::open_4(&Plan4::new(), &[1]);
+    let world = World::open_4(&Plan4::newest(), &[1]);
     let steps = steps::list_steps(&world.state, world.time_ms, Language::En);
     let groups = steps::group_steps(&steps);
     let firsts: Vec<_> = groups.iter().map(|(group, members)| (group.title(Language::En), members[0].1.id)).collect();
@@ -268,15 +268,14 @@ fn the_step_that_is_due_comes_first_and_finished_ones_last() {
 
 #[test]
 fn the_paper_audit_and_appeals_come_before_the_results_seal() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let ids: Vec<&str> = steps::list_steps(&world.state, 0, Language::En).iter().map(|step| step.id).collect();
     assert!(ids.ends_with(&["paper-audit", "appeals", "seal-results", "seal-archive"]), "{ids:?}");
 }
 
-/// Returns a plan of rules version 5 in which every station has this many seats. The test stations have two members.
+/// Returns a plan in which every station has this many seats. The test stations have two members.
 pub(super) fn plan_with_seats(seats: u32) -> Plan4 {
-    let mut plan = Plan4::new();
-    plan.founding.rules = 5;
+    let mut plan = Plan4::newest();
     plan.extra.station_limits = vec![StationLimits::new(0, seats, 1, 0)];
     plan
 }
@@ -298,7 +297,7 @@ fn the_board_counts_only_seated_members_and_shows_surplus_keys() {
 
 #[test]
 fn archive_seal_that_nodes_would_refuse_fails_the_review() {
-    let mut world = World::open_4(&Plan4::new(), &[]);
+    let mut world = World::open_4(&Plan4::newest(), &[]);
     assert!(world.seal_voting_4().is_accepted() && world.seal_by(&[1, 2], Stage::Results).is_accepted());
     let act = LegalAct { effective_ms: world.time_ms + 60_000, ..legal_act("1", Issuer::Central, ActEffect::Annul) };
     assert!(world.by_organisations(&[1], Scope::Station(1), &act).is_accepted());

@@ -90,7 +90,7 @@ async fn start_service(
 
 impl Country {
     async fn new() -> Self {
-        Self::from_plan(Plan4::new()).await
+        Self::from_plan(Plan4::newest()).await
     }
 
     async fn from_plan(mut plan: Plan4) -> Self {
@@ -336,7 +336,8 @@ async fn invalid_requests_are_refused_by_the_service() {
 
 #[tokio::test]
 async fn a_dishonest_service_cannot_change_what_the_paper_form_approves() {
-    let country = Country::new().await;
+    // Under version 4, which has no seats, even an honest service passes on a request with too many keys.
+    let country = Country::from_plan(Plan4::new()).await;
     let real = country.computer(unit(1), 1).await;
     let forged = country.computer(unit(1), 2).await;
     country.enrol(&real).await.unwrap();
@@ -418,7 +419,7 @@ async fn second_round_with_keys(device: PublicKey, members: &[PublicKey]) -> Cou
         members.iter().map(|key| carry(*key, HolderClass::Member, Scope::Station(1), Kind::Protocol)).collect();
     carried.keys.push(carry(device, HolderClass::Device, Scope::Unit(unit(1)), Kind::Identification));
     carried.keys.sort_by_key(|carried| carried.key);
-    let mut plan = Plan4::new();
+    let mut plan = Plan4::newest();
     plan.extra.carried_keys = Some(carried);
     Country::from_plan(plan).await
 }
@@ -509,8 +510,7 @@ fn table_is_read_in_common_formats_or_rejected_with_the_faulty_row() {
 #[tokio::test]
 async fn a_request_needs_a_majority_of_the_seats_and_nobody_is_appointed_or_enrolled_beyond_them() {
     use tamga_ledger::definition::StationLimits;
-    let mut plan = Plan4::new();
-    plan.founding.rules = 5;
+    let mut plan = Plan4::newest();
     plan.extra.station_limits = vec![StationLimits::new(0, 7, 1, 0), StationLimits::new(4, 2, 1, 0)];
     let mut country = Country::from_plan(plan).await;
     let too_few = country.computer(unit(1), 1).await;

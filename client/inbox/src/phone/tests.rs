@@ -41,7 +41,7 @@ impl Fixture {
             clock: Arc::new(ManualClock::at(NIGHT_MS)),
             ..Platform::system()
         };
-        let files = shipped_election("example-small-v5").unwrap().files.iter();
+        let files = shipped_election("example-small-v6").unwrap().files.iter();
         let files = files.map(|(name, bytes)| ((*name).to_owned(), *bytes)).collect();
         let inbox = Inbox::create(platform, Path::new(FOLDER), &files, "https://inbox.example").unwrap();
         let volunteer = inbox.invite(&[Invitee::new(Role::Volunteer)], None).unwrap().remove(0);

@@ -15,7 +15,7 @@ use tamga_words::Language;
 
 #[test]
 fn a_stations_turnout_at_an_official_hour_leaves_out_later_voters() {
-    let mut plan = Plan4::new();
+    let mut plan = Plan4::newest();
     plan.founding.official_hour.at_ms = NOON_MS + 500_000;
     let mut world = World::open_4(&plan, &[1, 2]);
     world.admit(1, 1, 0..3);
@@ -48,7 +48,7 @@ fn result_page_shows_shares_the_threshold_and_the_number_of_protocols() {
 
 #[test]
 fn a_long_list_of_places_becomes_a_search_that_never_guesses() {
-    let (page, _folder) = open_page(&World::defined_4(&Plan4::new()));
+    let (page, _folder) = open_page(&World::defined_4(&Plan4::newest()));
     let all: Vec<Scope> = (1..=4).chain(5_000..5_050).map(Scope::Station).collect();
     let read = |fields: &[(&str, &str)]| {
         let mut form: FormData = fields.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
@@ -71,12 +71,12 @@ fn a_long_list_of_places_becomes_a_search_that_never_guesses() {
 #[test]
 fn enrolment_precedes_the_roll_seal_and_a_seal_closes_all_earlier_steps() {
     let ids: Vec<&str> =
-        list_steps(&World::defined_4(&Plan4::new()).state, 0, Language::En).iter().map(|step| step.id).collect();
+        list_steps(&World::defined_4(&Plan4::newest()).state, 0, Language::En).iter().map(|step| step.id).collect();
     assert!(ids.windows(2).any(|pair| pair == ["enrolment", "seal-roll"]), "{ids:?}");
     assert!(ids.windows(2).any(|pair| pair == ["cases", "totals"]), "{ids:?}");
 
     // Three stations never open, which must not keep "Stations open the polls" as the next step.
-    let mut world = World::open_4(&Plan4::new(), &[1]);
+    let mut world = World::open_4(&Plan4::newest(), &[1]);
     world.close_4(1, [0, 0]);
     assert!(world.seal_voting_4().is_accepted());
     let steps = list_steps(&world.state, world.time_ms, Language::En);

@@ -60,9 +60,7 @@ fn station_page_says_why_a_protocol_is_blocked_and_offers_a_confirmation() {
 
 #[test]
 fn station_page_offers_to_confirm_a_pile_that_is_left_out_of_its_total() {
-    let mut plan = Plan4::new();
-    plan.founding.rules = 6;
-    let mut world = World::open_4(&plan, &[1]);
+    let mut world = World::open_4(&Plan4::newest(), &[1]);
     world.admit(1, 1, 0..12);
     world.close_4(1, [12, 0]);
     assert!(world.seal_voting_4().is_accepted());
@@ -76,7 +74,7 @@ fn station_page_offers_to_confirm_a_pile_that_is_left_out_of_its_total() {
 
 #[test]
 fn voting_seal_shows_the_voters_and_the_units_that_may_have_unsent_records() {
-    let mut world = World::open_4(&Plan4::new(), &[1, 2]);
+    let mut world = World::open_4(&Plan4::newest(), &[1, 2]);
     world.admit(1, 1, 0..3);
     world.admit(2, 2, 0..4);
     world.close_4(1, [3, 0]);
@@ -104,7 +102,7 @@ fn unconfirmed_late_admissions_are_due_and_the_last_seals_warn_of_them() {
 
 #[test]
 fn preview_of_an_annulment_shows_only_the_counts_that_change() {
-    let mut world = World::open_4(&Plan4::new(), &[1]);
+    let mut world = World::open_4(&Plan4::newest(), &[1]);
     world.admit(1, 1, 0..12);
     world.admit(1, 3, 0..2);
     world.close_4(1, [12, 2]);
@@ -141,7 +139,7 @@ fn a_doubtful_outcome_of_version_4_has_a_warning_beside_it() {
 fn a_recount_order_after_the_results_seal_warns_before_version_5() {
     let order = legal_act("1", Issuer::Court, ActEffect::Recount);
     let warns = |world: &World| describe_to_cosigner(world, Scope::Station(1), &order).contains("can never be filed");
-    for rules in [4, 5] {
+    for rules in [4, 5, 6] {
         let mut world = counted(rules, &[9, 3, 0, 0, 0]);
         assert!(!warns(&world));
         assert!(world.seal_by(&[1, 2], Stage::Results).is_accepted());
@@ -187,7 +185,7 @@ fn a_ledger_of_protocols_has_its_own_steps_and_turnout_and_names_stations_by_cod
 
 #[test]
 fn the_signers_of_a_summary_table_see_a_contradicted_protocol_only_in_their_own_territory() {
-    let mut plan = doubts::presidential_plan(5);
+    let mut plan = doubts::presidential_plan(6);
     plan.extra.territories = [1, 2].map(|number| Territory::new(number, 0, title("Chui"), vec![number])).into();
     let mut world = World::open_4(&plan, &[1, 2]);
     doubts::vote(&mut world, [30, 30], [30, 30]);

@@ -13,8 +13,7 @@ async fn enrol_desk(country: &Country, computer: &Computer, desk: u32) -> Result
 
 #[tokio::test]
 async fn each_desk_uses_the_code_once_and_is_replaced_independently() {
-    let mut plan = Plan4::new();
-    plan.founding.rules = 5;
+    let mut plan = Plan4::newest();
     plan.extra.station_limits = vec![StationLimits::new(0, 3, 2, 0)];
     let mut country = Country::from_plan(plan).await;
     let first = country.computer(unit(1), 1).await;

@@ -15,12 +15,13 @@ use tamga_test_election::{EMBARGO_MS, World, record_key, unit};
 use tempfile::TempDir;
 
 const SEED: [u8; 32] = [9; 32];
-const PILE: &str = "1=1 3=3";
+/// The votes of constituency 2 as they are typed, by ballot position.
+const PILE: [&str; 3] = ["1", "", "3"];
 const SCAN_TEXT: &str = "the signed protocol";
 
 /// Returns a ledger in which station 1 has closed with 12 voters of its own, and four from constituency 2.
 fn close_station(rules: u32) -> World {
-    let mut plan = Plan4::new();
+    let mut plan = Plan4::newest();
     plan.founding.rules = rules;
     plan.extra.without_scanner = vec![unit(1)];
     let mut world = World::open_4(&plan, &[1]);
@@ -66,6 +67,11 @@ fn fill(fields: &[(&str, &str)]) -> FormData {
     fields.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
 }
 
+/// Returns the fields of a pile of constituency 2, and that of the audit code.
+fn pile_fields<'a>(pile: [&'a str; 3], code: &'a str) -> Vec<(&'a str, &'a str)> {
+    ["votes-2-0", "votes-2-1", "votes-2-2"].into_iter().zip(pile).chain([("code", code)]).collect()
+}
+
 /// Types the protocol twice with `typed` added, attaches a scan, and returns the drafts or the rejected form.
 async fn transcribe(page: &Page, typed: &[(&str, &str)]) -> Result<Vec<Draft>, FormData> {
     let scan = tamga_pictures::samples::pdf(SCAN_TEXT);
@@ -99,17 +105,17 @@ async fn identical_recount_keeps_the_stations_commitments_and_proofs() {
         let code = station_code(&page, 1);
         let mistyped = format!("{}{}", if code.starts_with('0') { '1' } else { '0' }, &code[1..]);
         for wrong in ["", &mistyped, &station_code(&page, 2)] {
-            let form = transcribe(&page, &[("pile-2", PILE), ("code", wrong)]).await.err().unwrap();
+            let form = transcribe(&page, &pile_fields(PILE, wrong)).await.err().unwrap();
             assert!(form.error("code").is_some(), "{wrong}");
         }
 
-        let same = draft(&page, &[("pile-2", PILE), ("code", &code)]).await;
+        let same = draft(&page, &pile_fields(PILE, &code)).await;
         assert_eq!((find_transcription(&same).unwrap().1.cells, same.len()), (cells, 1));
         assert!(describe(&page, &same).unwrap().into_string().contains("same-piles"));
 
         let new_code = audit_code::create(&page, unit(1)).to_text();
-        for (pile, code) in [("1=2 3=2", code.as_str()), (PILE, new_code.as_str())] {
-            let changed = draft(&page, &[("pile-2", pile), ("code", code)]).await;
+        for (pile, code) in [(["2", "", "2"], code.as_str()), (PILE, new_code.as_str())] {
+            let changed = draft(&page, &pile_fields(pile, code)).await;
             assert_eq!(changed.len(), 2, "a changed cell needs a proof");
             assert!(describe(&page, &changed).unwrap().into_string().contains("for these constituencies: 2."));
         }
@@ -118,7 +124,7 @@ async fn identical_recount_keeps_the_stations_commitments_and_proofs() {
 
 #[test]
 fn changed_pile_never_shares_its_blinding_factor() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let code = AuditCode::new(&UnitSeed::new(SEED), &world.state.election_id(), unit(1));
     let [first, second] = [vec![1, 0, 3, 0, 0], vec![2, 0, 2, 0, 0]]
         .map(|counts| code.hide_cells(world.state.definition(), &[(2, counts)].into(), Some(1)).unwrap().1.remove(0));
@@ -129,19 +135,19 @@ fn changed_pile_never_shares_its_blinding_factor() {
 async fn second_organisation_must_type_the_same_hidden_votes() {
     let (page, _folder) = open(&close_station(6));
     let code = station_code(&page, 1);
-    let drafts = draft(&page, &[("pile-2", PILE), ("code", &code)]).await;
+    let drafts = draft(&page, &pile_fields(PILE, &code)).await;
     let hidden = HiddenVotes::from_drafts(&page, &drafts).unwrap();
     let inputs = hidden.render(&FormData::default()).into_string();
     assert!(inputs.contains(r#"name="votes-2-4""#) && !inputs.contains(&code), "{inputs}");
     assert!(inputs.split("<input").filter(|input| input.contains("votes-2-")).all(|input| !input.contains("value=")));
-    let check = |hidden: &HiddenVotes<'_>, pile: &str, code: &str| {
-        let mut form = fill(&[("pile-2", pile), ("code", code)]);
+    let check = |hidden: &HiddenVotes<'_>, pile: [&str; 3], code: &str| {
+        let mut form = fill(&pile_fields(pile, code));
         hidden.check(&mut form);
         ["", "pile-2", "code"].into_iter().find(|name| form.error(name).is_some())
     };
-    assert_eq!(check(&hidden, "3=3 1=1", &code), None);
-    for pile in ["", "0", "1=3 3=1", "3=3"] {
-        assert_eq!(check(&hidden, pile, &code), Some("pile-2"), "{pile}");
+    assert_eq!(check(&hidden, ["1", "0", "3"], &code), None);
+    for pile in [["", "", ""], ["0", "", ""], ["3", "", "1"], ["", "", "3"]] {
+        assert_eq!(check(&hidden, pile, &code), Some("pile-2"), "{pile:?}");
     }
     assert_eq!(check(&hidden, PILE, &audit_code::create(&page, unit(1)).to_text()), Some("pile-2"));
     assert_eq!(check(&hidden, PILE, ""), Some("code"));
@@ -156,7 +162,7 @@ async fn scan_is_encrypted_for_the_signers_unless_it_has_no_remote_votes() {
     let console = Arc::clone(&page.console);
     let code = station_code(&page, 1);
     let scan_of = |drafts: Vec<Draft>| find_transcription(&drafts).unwrap().1.scan.0.unwrap();
-    let secret = scan_of(draft(&page, &[("pile-2", PILE), ("code", &code)]).await);
+    let secret = scan_of(draft(&page, &pile_fields(PILE, &code)).await);
     let open_as = |organisation| open_stored(&console, &secret, &Key::Memory(record_key(organisation).into()));
     assert!(!open_as(3) && read_pages(&console, &secret).is_empty());
     assert!(open_as(1) && open_as(2) && read_pages(&console, &secret)[0].starts_with(b"%PDF"));
@@ -164,14 +170,14 @@ async fn scan_is_encrypted_for_the_signers_unless_it_has_no_remote_votes() {
         assert!(!std::fs::read(file.unwrap().path()).unwrap().windows(4).any(|bytes| bytes == b"%PDF"));
     }
 
-    let public = scan_of(draft(&page, &[("pile-2", PILE), ("code", &code), ("own-sheet", "yes")]).await);
+    let public = scan_of(draft(&page, &[pile_fields(PILE, &code), vec![("own-sheet", "yes")]].concat()).await);
     assert!(is_encrypted(&console, &secret) && !is_encrypted(&console, &public));
     assert_eq!(read_pages(&console, &public).len(), 1);
 }
 
 #[test]
 fn transcription_must_account_for_the_visitors_in_the_ledger() {
-    let mut plan = Plan4::new();
+    let mut plan = Plan4::newest();
     plan.extra.without_scanner = vec![unit(1)];
     let mut world = World::open_4(&plan, &[1]);
     let definition = world.state.definition();
@@ -209,7 +215,7 @@ fn transcription_must_account_for_the_visitors_in_the_ledger() {
 
 #[test]
 fn station_with_visitors_from_every_constituency_types_only_the_choices_that_have_votes() {
-    let plan = tamga_author::election::ElectionPlan::from_shipped("kg-2025-parliament-v5").unwrap();
+    let plan = tamga_author::election::ElectionPlan::from_shipped("kg-2025-parliament-v6").unwrap();
     let definition = plan.definition();
     let form = definition.forms().values().find(|form| form.code == "kg-2025-rehearsal").unwrap();
     let sheet = tamga_station::Sheet { form, own: None, others: definition.constituencies().iter().collect() };

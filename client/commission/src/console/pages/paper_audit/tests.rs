@@ -10,7 +10,7 @@ use crate::warnings::seal_warnings;
 use std::sync::Arc;
 use tamga_author::author::Draft;
 use tamga_keys::Passphrase;
-use tamga_ledger::kinds::{AuditCount, AuditPlan, BettingPlan, Body as _, Delegation, Stage};
+use tamga_ledger::kinds::{AuditCount, AuditMethod, AuditPlan, BettingPlan, Body as _, Delegation, Stage};
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
@@ -32,7 +32,7 @@ fn describe_to_signer(page: &Page, draft: &Draft) -> String {
 
 #[test]
 fn the_plan_form_uses_local_time_and_questions_a_mistyped_year() {
-    for rules in [4, 5] {
+    for rules in [4, 5, 6] {
         let (page, _folder) = open_page(&presidential(rules));
         let submit = |time: &str| {
             let mut form = form(&format!("roll={time}&risk_limit=50000&draws=4&{QUORUM}"));
@@ -46,9 +46,11 @@ fn the_plan_form_uses_local_time_and_questions_a_mistyped_year() {
         let time = format!("{} 14:00", BishkekTime::new(page.now_ms + 86_400_000).date());
         let (draft, accepted) = submit(&time);
         assert!(!accepted.has_errors());
-        assert_acceptable(&page, &draft);
         let draws_max = BettingPlan::from_bytes(&draft.record().body).ok().map(|plan| plan.method.draws_max);
-        assert_eq!(draws_max, (rules == 5).then_some(4));
+        assert_eq!(draws_max, (rules >= 5).then_some(4));
+        // The console adds the claim to every proposal that needs one.
+        let draft = draft.with_claim(page.state(), page.now_ms).unwrap();
+        assert_acceptable(&page, &draft);
         let text = describe_to_signer(&page, &draft);
         assert!(text.contains(&format!("{time} (UTC+6)")) && text.contains("Units to count"), "{text}");
         assert!(!text.contains("distant"), "{text}");
@@ -57,8 +59,10 @@ fn the_plan_form_uses_local_time_and_questions_a_mistyped_year() {
 
 #[test]
 fn the_dice_form_waits_for_the_announced_time_and_shows_signers_the_digits() {
-    let mut world = presidential(4);
-    let plan = AuditPlan { constituencies: vec![1], risk_limit_ppm: 50_000, roll_ms: world.time_ms + 60_000 };
+    let mut world = presidential(6);
+    let roll_ms = world.time_ms + 60_000;
+    let plan = AuditPlan { constituencies: vec![1], risk_limit_ppm: 50_000, roll_ms };
+    let plan = BettingPlan::new(plan, AuditMethod::new(900_000, 0, 0));
     assert!(world.by_organisations(&[1, 2, 3], Scope::Election, &plan).is_accepted());
     let (mut page, _folder) = open_page(&world);
     let submit = |page: &Page, dice: &str| {
@@ -66,7 +70,7 @@ fn the_dice_form_waits_for_the_announced_time_and_shows_signers_the_digits() {
         (plan::read_dice(page, &mut form).unwrap(), form)
     };
     assert!(submit(&page, "31415 92653 58979 32384").1.error("plan").is_some());
-    page.now_ms = plan.roll_ms;
+    page.now_ms = roll_ms;
     assert!(submit(&page, "31415 92653 58979 3238").1.error("dice").is_some());
     let (draft, accepted) = submit(&page, "3141592653 5897932384");
     assert!(!accepted.has_errors());
@@ -85,7 +89,7 @@ fn create_request(world: &World, organisation: u32) -> KeyRequest {
 
 #[test]
 fn an_organisation_assigns_its_own_member_alone_and_keeps_earlier_units() {
-    let mut world = presidential(5);
+    let mut world = presidential(6);
     start_audit(&mut world, &[1]);
     let request = create_request(&world, 1);
     let mut assigned = Vec::new();
