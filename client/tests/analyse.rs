@@ -90,7 +90,7 @@ fn named(analysis: &Value, topic: &str) -> Vec<String> {
 /// Station 1 has 20 local voters and 5 visitors, and its hand count differs from its machine count. Station 2 has so
 /// few ballots that its counts are hidden. Station 3 exceeds the offline allowance of 3.
 fn write_ledger(folder: &Folder) -> String {
-    let mut plan = Plan4::new();
+    let mut plan = Plan4::newest();
     plan.founding.closes_ms = NOON_MS + 12 * QUARTER_HOUR_MS;
     plan.founding.embargo_ms = plan.founding.closes_ms;
     let mut world = World::open_4(&plan, &[1, 2, 3]);
@@ -356,7 +356,7 @@ fn a_ledger_is_analysed_without_visitors_and_without_hidden_counts() {
 
 #[test]
 fn observer_copies_are_read_for_a_station_without_a_constituency_that_shows_counts() {
-    let mut plan = Plan4 { single_constituency: true, ..Plan4::new() };
+    let mut plan = Plan4 { single_constituency: true, ..Plan4::newest() };
     plan.choices().visitors = Visitors::Everybody;
     plan.choices().visitor_counts = VisitorCounts::Joined;
     let world = World::defined_4(&plan);

@@ -4,6 +4,7 @@
 use crate::prelude::*;
 use tamga_client::report::{Anomalies, anomalies, unit_report};
 use tamga_ledger::audit::Auditor;
+use tamga_ledger::judge::RULES_VERSION;
 
 /// Every group except the one for other refusals, with the vectors' names for its entries. `after-hours` and
 /// `late-protocol` are tested separately below.
@@ -193,7 +194,7 @@ fn build_report(world: &World, listed: usize) -> Anomalies {
 
 #[test]
 fn after_hours_voting_and_late_protocols_are_reported() {
-    let mut world = World::version_1().opened();
+    let mut world = World::newest().opened();
     let early = world.identify(1, "10000000000001");
     world.accept(early);
     world.time_ms = CLOSES_MS - 101;
@@ -234,7 +235,9 @@ fn after_hours_voting_and_late_protocols_are_reported() {
 #[test]
 fn only_hand_protocols_can_be_late_and_their_deadline_follows_extended_hours() {
     const UNTIL_MS: u64 = EMBARGO_MS + 3_600_000;
-    let mut world = World::version_1().opened();
+    let mut world = World::newest().opened();
+    world.vote();
+    world.count_and_close();
     let act = legal_act("12/3", Issuer::Central, ActEffect::Extend { until_ms: UNTIL_MS });
     let act = world.scribe.write(Scope::Station(1), &[&key("cec/record")], &act).unwrap();
     assert!(world.submit(act).is_accepted());
@@ -254,7 +257,7 @@ fn only_hand_protocols_can_be_late_and_their_deadline_follows_extended_hours() {
 /// that names both stations, and do not blame it.
 #[test]
 fn a_voter_identified_at_two_stations_explains_the_balance_of_the_second() {
-    let mut world = World::version_1().opened();
+    let mut world = World::newest().opened();
     let first = world.identify(1, "10000000000001");
     world.accept(first);
     let offline = world.report(4, &phase(Phase::OfflineStart));
@@ -285,7 +288,7 @@ fn a_voter_identified_at_two_stations_explains_the_balance_of_the_second() {
 
 #[test]
 fn unopened_and_offline_units_are_reported_and_long_lists_are_truncated() {
-    let mut world = World::version_1();
+    let mut world = World::newest();
     world.seal_roll();
     assert_eq!(build_report(&world, 9).never_opened.len(), 4);
     world.open_all();
@@ -305,13 +308,20 @@ fn unopened_and_offline_units_are_reported_and_long_lists_are_truncated() {
 
 #[test]
 fn every_backward_step_of_ledger_time_is_reported() {
-    let mut world = World::founded(0, Setting::version(3)).opened();
+    // Before version 4, no flag marks such a step.
+    for rules in [3, RULES_VERSION] {
+        assert_backward_steps_are_reported(World::founded(0, Setting::version(rules)).opened());
+    }
+}
+
+fn assert_backward_steps_are_reported(mut world: World) {
     let start_ms = world.time_ms;
     let mut steps = Vec::new();
     for _ in 0..2 {
         for time_ms in [start_ms + 3_600_000, start_ms] {
             world.time_ms = time_ms;
-            phase_filler(&mut world, 1);
+            let report = world.report(1, &phase(Phase::Balance));
+            assert!(world.submit(report).is_accepted());
         }
         steps.push((world.leaves.len() as u64 - 1, 3_600_000));
     }

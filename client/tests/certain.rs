@@ -5,7 +5,7 @@ use tamga_ledger::definition::Territory;
 use tamga_test_election::World;
 
 impl SavedLedger {
-    /// Runs a version 4 election in which only stations 1 and 2 have voters. Station 2 has four and files no protocol.
+    /// Runs an election in which only stations 1 and 2 have voters. Station 2 has four and files no protocol.
     fn with_lost_protocol(plan: &Plan4, counts: [u64; 5]) -> Self {
         let mut world = World::open_4(plan, &[1, 2, 3, 4]);
         world.admit(1, 1, 0..30);
@@ -52,11 +52,11 @@ fn the_advisory_result_names_the_winners_whom_one_small_box_cannot_affect() {
 
 #[test]
 fn every_output_names_one_seat_and_the_unit_that_blocks_the_other() {
-    let ledger = SavedLedger::with_lost_protocol(&Plan4::new(), [12, 10, 8, 0, 0]);
+    let ledger = SavedLedger::with_lost_protocol(&Plan4::newest(), [12, 10, 8, 0, 0]);
     let expected = [
         "Certain to be elected: ",
         "Still in contention: ",
-        "No hand protocol: 2/1 (ballots that may be missing: 7)",
+        "No hand protocol: 2/1 (ballots that may be missing: 30)",
         "The unit files its protocol, or two organisations transcribe it.",
     ];
     let results = ledger.output("results copy --constituency 1");
@@ -70,7 +70,7 @@ fn every_output_names_one_seat_and_the_unit_that_blocks_the_other() {
     assert_eq!(elected[..3], ["0", "1", "0"]);
     let cause = ledger.table("uncounted.csv").remove(0);
     let columns = ["station", "reason", "ballots", "remedy"].map(|column| &cause[column][..]);
-    assert_eq!(columns, ["2", "protocol-missing", "7", "protocol"]);
+    assert_eq!(columns, ["2", "protocol-missing", "30", "protocol"]);
     let nist = std::fs::read_to_string(ledger.desk.path("tables/nist-sp-1500-100.json")).unwrap();
     assert_eq!(nist.matches("winner\"").count(), 1);
     assert_says(&nist, &["unofficial-partial", expected[2]], &[]);
@@ -78,6 +78,7 @@ fn every_output_names_one_seat_and_the_unit_that_blocks_the_other() {
 
 #[test]
 fn presidential_result_shows_the_majority_threshold_and_no_constituency() {
+    // Only version 4 elects someone here, because it limits the lost protocol by the voters whom its unit admitted.
     let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
     plan.extra.territories =
         vec![Territory::new(1, 0, title("north"), vec![1, 2]), Territory::new(2, 0, title("south"), vec![3, 4])];
@@ -104,7 +105,7 @@ fn presidential_result_shows_the_majority_threshold_and_no_constituency() {
 #[test]
 #[ignore = ".ci/run: needs outside data"]
 fn presidential_export_validates_against_the_nist_schema() {
-    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
+    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::newest() };
     plan.extra.territories =
         vec![Territory::new(1, 0, title("north"), vec![1, 2]), Territory::new(2, 0, title("south"), vec![3, 4])];
     let ledger = SavedLedger::with_lost_protocol(&plan, [3, 2, 24, 0, 1]);

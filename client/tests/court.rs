@@ -177,7 +177,8 @@ fn bundle_with_an_unneeded_entry_is_rejected() {
     let mut tried = BTreeSet::new();
     for (leaf, entry, record) in records(copy).into_iter().filter(|(leaf, ..)| !there.contains(leaf)) {
         let kind = record.as_ref().map_or(0, |record| record.kind);
-        let foreign = ![Kind::Key, Kind::Seal, Kind::DefinitionPart].map(|kind| kind as u16).contains(&kind);
+        let supporting = [Kind::Key, Kind::Seal, Kind::DefinitionPart, Kind::Holders, Kind::AdmissionTable];
+        let foreign = !supporting.map(|kind| kind as u16).contains(&kind);
         if !tried.insert(kind) {
             continue;
         }
@@ -194,6 +195,8 @@ fn bundle_with_an_unneeded_entry_is_rejected() {
         prove_again(&opened, &mut bad);
         match bad.verify(&copy.election) {
             Err(CourtError::NoPlace(named)) => assert!(foreign && named == leaf),
+            // The bundle does not have the key of a holder who signed it.
+            Err(CourtError::Record { leaf: named, .. }) => assert!(foreign && named == leaf),
             other => assert!(!foreign && other.is_ok(), "kind {kind}: {other:?}"),
         }
     }
@@ -377,19 +380,20 @@ fn overlong_court_order_is_rejected_before_the_bundle_is_written() {
 
 #[test]
 fn court_page_distinguishes_scanner_counts_from_hand_counts() {
-    let copy = election();
+    let copy = &MemoryCopy::new(&World::finished_in(Setting::version(3)), &CheckpointArchive::new());
     let bundle = bundle(copy, Subject::Constituency(1), "");
     let page = court_page(&bundle, &bundle.verify(&copy.election).unwrap());
-    // One sum is opened from the machine counts, and again from the hand counts.
+    // Before rules version 4, one sum is opened from the machine counts, and again from the hand counts.
     for count in ["constituency 1, the ballot scanners", "constituency 1, the hand count"] {
         assert!(page.contains(count), "{count}: {page}");
     }
 }
 
-/// A protocol with fewer figures than the ballot has positions is refused, but is still in the ledger.
+/// A protocol with fewer figures than the ballot has positions is refused. Before rules version 4, its figures are
+/// still in the ledger.
 #[test]
 fn figures_are_labelled_with_candidates_only_if_they_match_the_ballot() {
-    let mut world = World::version_1();
+    let mut world = World::founded(0, Setting::version(3));
     let published = CheckpointArchive::new();
     world.open_polls();
     world.vote_and_count();
@@ -407,7 +411,7 @@ fn figures_are_labelled_with_candidates_only_if_they_match_the_ballot() {
 /// If a record shows counts before the embargo ends, the ledger only has a stub, without its content or signatures.
 #[test]
 fn court_report_claims_no_signatures_for_a_stub() {
-    let mut world = World::version_1();
+    let mut world = World::newest();
     let published = CheckpointArchive::new();
     world.open_polls();
     world.vote();
@@ -531,15 +535,13 @@ fn refused_record_does_not_prevent_making_a_court_bundle() {
 /// Printed documents must keep citing one size.
 #[test]
 fn results_and_bundles_are_cited_by_the_checkpoint_of_the_archive_seal() {
-    let mut world = World::finished_1();
+    let mut world = World::finished();
     let mut published = CheckpointArchive::new();
     publish(&world, &mut published);
-    let head = world.cut_head();
-    let seal = world.scribe.seal(&key("cec/record"), &archive_seal(&head)).unwrap();
-    world.accept(seal);
+    world.accept_seal(Stage::Archive);
     publish(&world, &mut published);
     let sealed = world.state.head().size;
-    let again = world.scribe.seal(&key("cec/record"), &archive_seal(&head)).unwrap();
+    let again = world.sign_seal(Stage::Archive);
     world.refuse(again, Refusal::StageClosed);
     let copy = MemoryCopy::new(&world, &published);
     let opened = VerifiedSource::open(&copy, &copy.election).unwrap();

@@ -1,5 +1,6 @@
 //! Tests the first sheet of the court's report: what it says from the file alone, and what it adds from the ledger.
 
+use crate::paper_audit::boards::audit_paper;
 use crate::prelude::*;
 use tamga_ledger::kinds;
 use tamga_ledger::kinds::{CaseState, ProtocolBasis};
@@ -15,7 +16,7 @@ struct Case {
 
 impl Case {
     fn new(hand_counts: [[u64; 5]; 3]) -> Self {
-        let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
+        let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::newest() };
         plan.founding.stations.truncate(3);
         let mut world = World::open_4(&plan, &[1, 2, 3]);
         let stations = || (1..).zip(hand_counts).map(|(station, counts)| (station, counts, counts.iter().sum::<u64>()));
@@ -181,19 +182,7 @@ fn corrections_and_recounts_are_listed_and_later_ones_are_marked() {
 #[test]
 fn a_paper_audit_is_reported_and_replaces_no_count() {
     let mut case = Case::close();
-    let world = &mut case.world;
-    let roll_ms = world.time_ms + 60_000;
-    let plan = AuditPlan { constituencies: vec![1], risk_limit_ppm: 50_000, roll_ms };
-    assert!(world.by_organisations(&[1, 2, 3], Scope::Election, &plan).is_accepted());
-    let plan = world.state.paper_audits()[0].id;
-    world.time_ms = roll_ms;
-    assert!(
-        world.by_organisations(&[1, 2, 3], Scope::Election, &AuditSeed { plan, dice: "3".repeat(20) }).is_accepted()
-    );
-    for (station, counts) in [(1, [20, 9, 1, 0, 0]), (2, [5, 6, 1, 0, 0])] {
-        let count = AuditCount { plan, condition: 1, counts: counts.to_vec(), mismatches: Vec::new(), line: 0 };
-        assert!(world.by_organisations(&[2, 3], Scope::Unit(unit(station)), &count).is_accepted());
-    }
+    audit_paper(&mut case.world, &[(1, [20, 9, 1, 0, 0]), (2, [5, 6, 1, 0, 0])]);
     case.bundle("--station 1");
     assert_says(&case.first_sheet(""), &["ballots differ from the audited", "<td>30</td><td>27</td>"], &["agree"]);
     case.bundle("--constituency 1");

@@ -131,15 +131,21 @@ fn outputs_of_a_version_3_ledger_warn_of_ballots_without_voters() {
 
 #[test]
 fn a_unit_above_its_ceiling_leaves_the_result_undecided_until_a_confirm_act() {
-    let mut plan = presidential_plan(5);
+    // Version 5 leaves such a protocol out of the sums, and version 6 counts it as unconfirmed.
+    assert_ceiling_needs_a_confirmation(5, "needs a confirmation: 2/1", "(30) than the ceiling (25)");
+    assert_ceiling_needs_a_confirmation(6, "is above the ceiling: 2/1", "above the ceiling (30 > 25)");
+}
+
+fn assert_ceiling_needs_a_confirmation(rules: u32, cause: &str, figures: &str) {
+    let mut plan = presidential_plan(rules);
     plan.extra.station_limits = vec![StationLimits::new(2, 3, 1, 25)];
     let mut world = evening(&plan, [30, 30]);
     count(&mut world, 30);
     let ledger = SavedLedger::new(&plan.election(), &world);
-    let undecided = ["Not decided: unconfirmed figures", "needs a confirmation: 2/1", "check the paper and confirm it"];
+    let undecided = ["Not decided: unconfirmed figures", cause, "check the paper and confirm it"];
     assert_says(&ledger.output("results copy"), &undecided, &["Second round: ", WARNING]);
     assert_says(&ledger.output("audit copy"), &[undecided[0], "above the ceiling (30 > 25)"], &[]);
-    assert_says(&ledger.output("unit copy --station 2"), &["(30) than the ceiling (25)", undecided[2]], &[]);
+    assert_says(&ledger.output("unit copy --station 2"), &[figures, "check the paper"], &[]);
     assert_eq!(ledger.anomalies("above-ceiling"), json!([[2, 30]]));
 
     confirm(&mut world, 2);
@@ -173,7 +179,7 @@ fn unexpected_keys_signers_and_copies_are_reported_and_the_audit_still_passes() 
 #[test]
 fn the_audit_says_when_an_act_changed_the_result_after_the_results_seal() {
     let changed = ["This result has changed since the Results seal"];
-    let plan = presidential_plan(4);
+    let plan = presidential_plan(6);
     let mut world = evening(&plan, [30, 30]);
     count(&mut world, 30);
     assert!(world.seal_by(&[1, 2], Stage::Results).is_accepted());
@@ -204,7 +210,7 @@ fn copy_of_a_large_hidden_cell_is_reported_and_never_shown_as_compared() {
 
 #[test]
 fn scanner_counts_that_lack_a_ballot_are_described_as_waiting_and_then_as_withheld() {
-    let plan = presidential_plan(5);
+    let plan = presidential_plan(6);
     let mut world = evening(&plan, [30, 29]);
     let waiting = "2/1: The scanner's counts are waiting for the hand protocol.";
     assert_says(&SavedLedger::new(&plan.election(), &world).output("results copy"), &[waiting], &[]);

@@ -36,7 +36,7 @@ struct StationBrowser {
 
 impl StationBrowser {
     async fn start() -> Self {
-        let world = World::founded(0, Setting::version(2));
+        let world = World::newest();
         let silent = TcpListener::bind("127.0.0.1:0").unwrap();
         let endpoint = NodeEndpoint {
             node: 1,
@@ -137,7 +137,7 @@ async fn typed_protocol_is_not_lost_when_a_member_has_gone_home() {
         signed = evening.post(PROTOCOL, &member).await;
     }
     snapshot_element(&signed, "role=status");
-    assert!(signed.contains("If a figure is wrong"), "{signed}");
+    assert!(signed.contains("The new protocol will replace this one"), "{signed}");
     let paper = evening.get("/en/protocol/print").await;
     assert!(
         paper.contains("https://ledger.example/p/") && paper.contains("before the protocol was in the ledger"),
@@ -176,7 +176,7 @@ async fn unit_closed_too_early_can_resume_only_while_online() {
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     let page = evening.get(DAY).await;
     assert!(page.contains("After closing time, the polls cannot be reopened."), "voters may wait in line: {page}");
-    let page = evening.post(DAY, &format!("phase=7&early=yes&{ZEROS}{SIGNED}")).await;
+    let page = evening.post(DAY, &format!("phase=7&early=yes&scanner_failed=yes&{ZEROS}{SIGNED}")).await;
     assert!(
         page.contains("Closing: signed and saved") && page.contains("can resume voting until closing time"),
         "{page}"

@@ -2,6 +2,7 @@
 //!
 //! The expected figures come from the planted ones, never from the assessment. `TAMGA_SEED` selects other figures.
 
+use crate::paper_audit::boards::audit_paper;
 use crate::prelude::*;
 use tamga_ledger::definition::Territory;
 use tamga_platform::entropy::random_bytes;
@@ -61,7 +62,7 @@ impl Night {
         }
         file(&mut world, station, [ballots - moved, moved, 0, 0, 0]);
         if witnesses.contains(&Witness::AuditBoard) {
-            audit(&mut world, paper);
+            audit_paper(&mut world, &[1, 2, 3].map(|station| (station, paper(station))));
         }
         Self { plan, world, station, ballots, moved }
     }
@@ -81,8 +82,7 @@ impl Night {
 }
 
 fn plan() -> Plan4 {
-    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
-    plan.founding.rules = 5;
+    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::newest() };
     plan.founding.stations.truncate(3);
     plan.extra.territories = vec![Territory::new(1, 0, title("Chui"), vec![1, 2, 3])];
     plan
@@ -92,20 +92,6 @@ fn file(world: &mut World, station: u32, counts: [u64; 5]) {
     let is_correction = world.state.unit(unit(station)).unwrap().protocol(Basis::Hand).is_some();
     let protocol = Protocol { explanation: is_correction.into(), ..protocol_4(station, &counts, &[]) };
     assert!(world.file_protocol(station, &protocol).is_accepted());
-}
-
-fn audit(world: &mut World, paper: impl Fn(u32) -> [u64; 5]) {
-    let roll_ms = world.time_ms + 60_000;
-    let plan = AuditPlan { constituencies: vec![1], risk_limit_ppm: 50_000, roll_ms };
-    assert!(world.by_organisations(&[1, 2, 3], Scope::Election, &plan).is_accepted());
-    let plan = world.state.paper_audits()[0].id;
-    world.time_ms = roll_ms;
-    let seed = AuditSeed { plan, dice: "3".repeat(20) };
-    assert!(world.by_organisations(&[1, 2, 3], Scope::Election, &seed).is_accepted());
-    for station in 1..=3 {
-        let count = AuditCount { plan, condition: 1, counts: paper(station).to_vec(), mismatches: Vec::new(), line: 0 };
-        assert!(world.by_organisations(&[2, 3], Scope::Unit(unit(station)), &count).is_accepted());
-    }
 }
 
 /// Reads the console's overview, its printed result and a station's page.

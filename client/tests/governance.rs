@@ -1,4 +1,4 @@
-//! Tests that `tamga governance draft` reports what the ledger would refuse before anyone signs.
+//! Tests that `tamga record draft governance` reports what the ledger would refuse before anyone signs.
 
 use crate::monitor::decide;
 use crate::prelude::*;
@@ -6,19 +6,20 @@ use cards::Ran;
 use sha2::{Digest as _, Sha256};
 
 impl SavedLedger {
-    fn finished(rules: u32) -> Self {
-        Self::from_world(&World::finished_in(Setting::version(rules)))
+    fn finished(setting: Setting) -> Self {
+        Self::from_world(&World::finished_in(setting))
     }
 
     fn draft_decision(&self, change: &str) -> Ran {
         let by = "--by cec --by university --by observers";
-        self.desk.run(&format!("governance draft copy --genesis {} --out decision.cbor {by} {change}", self.genesis))
+        self.desk
+            .run(&format!("record draft governance {change} copy --genesis {} --out decision.cbor {by}", self.genesis))
     }
 }
 
 #[test]
 fn a_decision_that_the_rules_refuse_is_not_drafted() {
-    let workstation = SavedLedger::finished(1);
+    let workstation = SavedLedger::finished(Setting::NEWEST);
     for (change, code) in [
         ("role --node 1 --role voter", "node-role-unchanged"),
         ("role --node 9 --role voter", "node-unknown"),
@@ -35,7 +36,7 @@ fn a_decision_that_the_rules_refuse_is_not_drafted() {
 #[test]
 fn organisations_approve_the_release_that_nodes_should_run() {
     let _snapshot = snapshot!();
-    let workstation = SavedLedger::finished(2);
+    let workstation = SavedLedger::finished(Setting::NEWEST);
     workstation.desk.write("tamga-node", "a program");
     let known = "ab".repeat(32);
     let drafted =
@@ -45,12 +46,13 @@ fn organisations_approve_the_release_that_nodes_should_run() {
     assert!(["2.0.0", own, &known].iter().all(|part| drafted.out.contains(part)), "{drafted:?}");
     let refused = workstation.draft_decision(&format!("release 'two words' --digest {known}")).snapshot(2);
     assert!(refused.err.contains("content-invalid"), "{refused:?}");
-    SavedLedger::finished(1).draft_decision(&format!("release 2.0.0 --digest {known}")).snapshot(2);
+    // The organisations of an older election can still decide, but version 1 has no releases.
+    SavedLedger::finished(Setting::version(1)).draft_decision(&format!("release 2.0.0 --digest {known}")).snapshot(2);
 }
 
 /// Returns a copy of a ledger that approves one node, with the decision's leaf and the node's digest.
 fn approve_release() -> (SavedLedger, u64, Digest) {
-    let mut world = World::founded(0, Setting::version(2));
+    let mut world = World::newest();
     let approved = Digest(Sha256::digest("the approved node").into());
     let release = Governance::Release { version: "2.0.0".to_owned(), digests: vec![approved] };
     let leaf = decide(&mut world, 1, &release);
@@ -84,7 +86,7 @@ fn a_rebuilt_node_is_compared_with_the_approved_release() {
 /// A unit makes many drafts during the day, and the same people sign each of them.
 #[test]
 fn each_draft_has_signatures_and_a_record_of_its_own() {
-    let workstation = SavedLedger::finished(1);
+    let workstation = SavedLedger::finished(Setting::NEWEST);
     let fine = |line: &str| drop(workstation.desk.run(line).ended_with(0));
     let keys = ORGANISATIONS.map(|name| workstation.desk.keys(name));
     let drafts = [("1.open", "1"), ("1.close", "2"), ("plain.cbor", "3")];

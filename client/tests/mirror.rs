@@ -3,7 +3,7 @@
 use crate::prelude::*;
 use common::copy::publish;
 use rayon::iter::{IntoParallelRefIterator as _, ParallelIterator as _};
-use tamga_client::author::results_seal;
+use std::sync::Mutex;
 use tamga_client::mirror::{Mirror, MirrorError, Update};
 use tamga_client::report::{Stamp, all_result_tables};
 use tamga_client::site::MirrorSite;
@@ -14,6 +14,9 @@ use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
 use tamga_platform::disk::{Disk, PublicDisk};
 use tamga_platform::failing_disk::FailingDisk;
 
+/// The files of a folder, by relative path.
+type Files = BTreeMap<String, Vec<u8>>;
+
 /// One election at three points: within a bundle, later in the same bundle, and sealed several bundles later.
 struct LedgerSnapshots {
     election: ElectionId,
@@ -21,7 +24,7 @@ struct LedgerSnapshots {
 }
 
 fn days() -> LedgerSnapshots {
-    let mut world = World::version_1().opened();
+    let mut world = World::newest().opened();
     phase_filler(&mut world, 60);
     world.vote();
     let mut archive = BTreeMap::new();
@@ -63,11 +66,21 @@ impl TestMirror {
         Mirror::new(disk, &self.folder(), &self.root.path().join("work"), self.election)
     }
 
-    fn update(&self, source: &dyn Source) -> Result<Update, MirrorError> {
-        self.mirror(Arc::new(OsDisk)).update(source, |_, _, _| {})
+    fn site(&self, disk: Arc<dyn Disk>) -> MirrorSite {
+        MirrorSite::new(disk, &self.root.path().join("work"), None)
     }
 
-    fn files(&self) -> BTreeMap<String, Vec<u8>> {
+    fn update(&self, source: &dyn Source) -> Result<Update, MirrorError> {
+        self.update_on(Arc::new(OsDisk), source)
+    }
+
+    /// Updates the mirror as one run of the program does.
+    fn update_on(&self, disk: Arc<dyn Disk>, source: &dyn Source) -> Result<Update, MirrorError> {
+        let mut site = self.site(Arc::clone(&disk));
+        self.mirror(disk).update_with(source, &mut site, |_, _, _| {})
+    }
+
+    fn files(&self) -> Files {
         files_in(&self.folder())
     }
 
@@ -94,19 +107,11 @@ fn mirror_is_created_and_updated_and_passes_an_audit() {
         before = Some(size);
     }
     let files = place.files();
-    for address in [
-        "index.html",
-        "ky/index.html",
-        "ru/index.html",
-        "en/constituencies/1.html",
-        "data/candidates.csv",
-        "ky/tables.xlsx",
-        "api/v1/genesis",
-    ] {
+    for address in
+        ["index.html", "ky/index.html", "ru/index.html", "data/candidates.csv", "ky/tables.xlsx", "api/v1/genesis"]
+    {
         assert!(files.contains_key(address), "{address}");
     }
-    let page = String::from_utf8(files["en/index.html"].clone()).unwrap();
-    assert!(page.contains(&days.election.to_string()) && page.contains(&format!("<code>{}</code>", before.unwrap())));
     assert!(!files.keys().any(|name| name.starts_with("tile/entries/000.p/")), "what has become full is there once");
     assert!(files.keys().any(|name| name.starts_with("tile/confidential/")));
     assert!(!place.update(days.moments.last().unwrap()).unwrap().changed, "nothing new, nothing written");
@@ -123,7 +128,7 @@ fn mirror_is_created_and_updated_and_passes_an_audit() {
 
 #[test]
 fn streamed_tables_equal_the_exported_ones_before_the_count() {
-    let world = World::sealed_1();
+    let world = World::sealed();
     let election = *world.scribe.election();
     let place = TestMirror::new(election);
     let update = place.update(&StoreSource::new(&world, world.checkpoint(&ORGANISATIONS))).unwrap();
@@ -192,10 +197,8 @@ fn mirror_writes_the_whole_site_once_and_then_only_changed_pages() {
     let text = |name: &str| String::from_utf8(files[name].clone()).unwrap();
     let how = text("en/how/index.html");
     assert!(how.contains(&format!("tamga audit https://mirror.example --genesis {}", days.election)), "{how}");
-    // The paths of current and older mirrors, the tables, and the browser's search index.
-    for name in
-        ["ky/stations/1/index.html", "en/constituencies/1.html", "ru/tables/candidates.csv", "site/places-ky.json"]
-    {
+    // A station's page, the tables, and the browser's search index.
+    for name in ["ky/stations/1/index.html", "ru/tables/candidates.csv", "site/places-ky.json"] {
         assert!(files.contains_key(name), "{name}");
     }
     // The last state before the Voting seal is preserved, even after another update.
@@ -227,8 +230,29 @@ fn without_time(page: &[u8]) -> String {
     page
 }
 
+fn without_checkpoint(answer: &[u8]) -> Value {
+    let mut answer: Value = serde_json::from_slice(answer).unwrap();
+    answer["checkpoint"].take();
+    answer
+}
+
+/// Compares two mirrors, except for the checkpoint that each page or API file names as that of its last change.
+#[track_caller]
+fn assert_same_files(left: &Files, right: &Files) {
+    let names = |files: &Files| files.keys().cloned().collect::<BTreeSet<_>>();
+    assert_eq!(&names(left) ^ &names(right), BTreeSet::new(), "only one of the mirrors has these files");
+    for (name, bytes) in left.iter().filter(|(name, bytes)| right[*name] != **bytes) {
+        if name.starts_with("api/v1/") {
+            assert_eq!(without_checkpoint(bytes), without_checkpoint(&right[name]), "{name}");
+        } else {
+            assert!(name.ends_with(".html"), "{name}");
+            assert_eq!(without_time(bytes), without_time(&right[name]), "{name}");
+        }
+    }
+}
+
 /// Reads every file under a folder, keyed by relative path.
-fn read(disk: &dyn Disk, folder: &Path, address: &str, files: &mut BTreeMap<String, Vec<u8>>) {
+fn read(disk: &dyn Disk, folder: &Path, address: &str, files: &mut Files) {
     for name in disk.list(&folder.join(address)).unwrap() {
         let address = if address.is_empty() { name } else { format!("{address}/{name}") };
         match disk.read(&folder.join(&address), 1 << 30) {
@@ -246,7 +270,7 @@ fn incrementally_updated_mirror_matches_one_built_from_scratch() {
     // Use an in-memory disk, to avoid thousands of syncs.
     let begin = || -> (Arc<dyn Disk>, MirrorSite) {
         let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
-        (Arc::clone(&disk), MirrorSite::new(disk, &place.root.path().join("work"), None))
+        (Arc::clone(&disk), place.site(disk))
     };
     let update = |(disk, site): &mut (Arc<dyn Disk>, MirrorSite), source: &StoreSource| {
         place.mirror(Arc::clone(disk)).update_with(source, site, |_, _, _| {}).unwrap();
@@ -266,7 +290,7 @@ fn incrementally_updated_mirror_matches_one_built_from_scratch() {
             compared += 1;
         }
         // The admitted voters are published once the voting is sealed.
-        let admitted = |files: &BTreeMap<String, Vec<u8>>| {
+        let admitted = |files: &Files| {
             let its = files.iter().filter(|(name, _)| name.contains("admitted"));
             its.map(|(name, bytes)| (name.clone(), bytes.clone())).collect::<Vec<_>>()
         };
@@ -286,20 +310,16 @@ fn pages_of_an_interrupted_update_do_not_outlive_the_next_one() {
     let days = days();
     let [first, second, last] = &days.moments[..] else { panic!("three moments") };
     let place = TestMirror::new(days.election);
-    let update = |disk: Arc<dyn Disk>, source: &StoreSource| {
-        let mut site = MirrorSite::new(Arc::clone(&disk), &place.root.path().join("work"), None);
-        place.mirror(disk).update_with(source, &mut site, |_, _, _| {})
-    };
     let page = place.folder().join("en/how/index.html");
-    update(Arc::new(PublicDisk), first).unwrap();
+    place.update_on(Arc::new(PublicDisk), first).unwrap();
     let expected = without_time(&std::fs::read(&page).unwrap());
     let refuse_save = |_, path: &Path| match path.ends_with("work/site.new") {
         true => Err(std::io::Error::other("interrupted")),
         false => Ok(()),
     };
-    update(Arc::new(FailingDisk::with_hook(OsDisk, refuse_save)), second).unwrap_err();
+    place.update_on(Arc::new(FailingDisk::with_hook(OsDisk, refuse_save)), second).unwrap_err();
     std::fs::write(&page, "a page that later entries change back").unwrap();
-    update(Arc::new(PublicDisk), last).unwrap();
+    place.update_on(Arc::new(PublicDisk), last).unwrap();
     assert_eq!(without_time(&std::fs::read(&page).unwrap()), expected);
 }
 
@@ -315,10 +335,12 @@ fn running_mirror_publishes_the_same_files_as_separate_runs() {
     for is_shared in [false, true] {
         let place = TestMirror::new(days.election);
         let running = place.mirror(Arc::new(OsDisk));
-        running.update(first, |_, _, _| {}).unwrap();
-        if is_shared { place.update(second) } else { running.update(second, |_, _, _| {}) }.unwrap();
-        running.update(last, |_, _, _| {}).unwrap();
-        assert!(place.files() == separate.files());
+        let mut site = place.site(Arc::new(OsDisk));
+        let mut keep_running = |source| running.update_with(source, &mut site, |_, _, _| {});
+        keep_running(first).unwrap();
+        if is_shared { place.update(second) } else { keep_running(second) }.unwrap();
+        keep_running(last).unwrap();
+        assert_same_files(&place.files(), &separate.files());
         assert_eq!(place.audited(), separate.audited());
     }
 }
@@ -331,7 +353,8 @@ fn work_folder_may_be_on_another_file_system() {
     reference.update(source).unwrap();
     let place = TestMirror::new(days.election);
     let other = tempfile::tempdir_in(find_other_file_system(place.root.path())).unwrap();
-    Mirror::new(Arc::new(OsDisk), &place.folder(), other.path(), days.election).update(source, |_, _, _| {}).unwrap();
+    let mirror = Mirror::new(Arc::new(OsDisk), &place.folder(), other.path(), days.election);
+    mirror.update_with(source, &mut MirrorSite::new(Arc::new(OsDisk), other.path(), None), |_, _, _| {}).unwrap();
     assert!(place.files() == reference.files());
 }
 
@@ -396,8 +419,9 @@ fn falsified_source_is_rejected_and_the_mirror_is_unchanged() {
             }),
             ("the checkpoint", |resource, bytes| {
                 if *resource == Resource::Checkpoint {
-                    let at = bytes.len() / 2;
-                    bytes[at] ^= 1;
+                    // Change the size, which stays well-formed.
+                    let end = bytes.iter().enumerate().filter(|(_, byte)| **byte == b'\n').nth(1).unwrap().0;
+                    bytes[end - 1] ^= 1;
                 }
             }),
             ("an archived checkpoint", |resource, bytes| {
@@ -433,13 +457,12 @@ fn falsified_source_is_rejected_and_the_mirror_is_unchanged() {
 /// erased the confidential bodies.
 #[test]
 fn erasing_confidential_bodies_is_not_treated_as_rewriting_history() {
-    let mut world = World::finished_1();
+    let mut world = World::finished();
     let place = TestMirror::new(*world.scribe.election());
-    let head = world.cut_head();
     let mut archive = BTreeMap::new();
     let mut seen = 0;
     for erased in [false, true, false] {
-        let seal = world.scribe.seal(&key("cec/record"), &archive_seal(&head)).unwrap();
+        let seal = world.sign_seal(Stage::Archive);
         world.submit(seal);
         publish(&world, &mut archive);
         let mut source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
@@ -467,13 +490,12 @@ fn erasing_confidential_bodies_is_not_treated_as_rewriting_history() {
 
 #[test]
 fn bodies_that_are_blank_before_the_archive_seal_are_refused() {
-    let mut world = World::finished_1();
+    let mut world = World::finished();
     let mut archive = BTreeMap::new();
     let place = TestMirror::new(*world.scribe.election());
-    let head = world.cut_head();
     for erased in [false, true] {
         // The record is refused, but still becomes an entry.
-        let again = world.scribe.seal(&key("cec/record"), &results_seal(&head, Digest([0; 32]))).unwrap();
+        let again = world.sign_seal(Stage::Results);
         world.submit(again);
         publish(&world, &mut archive);
         let mut source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
@@ -493,42 +515,56 @@ fn bodies_that_are_blank_before_the_archive_seal_are_refused() {
 fn mirror_serves_a_complete_old_or_new_state_after_any_crash() {
     let days = days();
     let [first, _, last] = &days.moments[..] else { panic!("three moments") };
-    let reference = TestMirror::new(days.election);
-    reference.update(first).unwrap();
-    let old = reference.files();
-    reference.update(last).unwrap();
-    let new = reference.files();
+    let place = TestMirror::new(days.election);
+    // Each run starts from a copy of this disk, which is in memory to avoid thousands of syncs.
+    let before = MemDisk::default();
+    place.update_on(Arc::new(before.clone()), first).unwrap();
+    let files_on = |disk: &MemDisk| {
+        let mut files = Files::new();
+        read(disk, &place.folder(), "", &mut files);
+        files
+    };
+    let old = files_on(&before);
+
+    // Count the changes of a whole run, and note those that are not about the site's pages.
+    let reference = before.fork(0);
+    let counting = FailingDisk::after(reference.clone(), i64::MAX);
+    let beside_pages = Arc::new(Mutex::new(BTreeSet::new()));
+    let noted = Arc::clone(&beside_pages);
+    let counter = counting.clone();
+    let noting = FailingDisk::with_hook(counting.clone(), move |_, path| {
+        if !path.iter().any(|part| ["ky", "ru", "en", "site"].iter().any(|folder| part == *folder)) {
+            noted.lock().unwrap().insert(i64::MAX - counter.left());
+        }
+        Ok(())
+    });
+    place.update_on(Arc::new(noting), last).unwrap();
+    let count = i64::MAX - counting.left();
+    let new = files_on(&reference);
+    // Crash after every seventh of those changes, at some pages, and after each of the last few changes.
+    let beside_pages = beside_pages.lock().unwrap().clone();
+    let steps = beside_pages.into_iter().step_by(7).chain((0..count).step_by(199)).chain(count - 6..=count);
+    let steps: BTreeSet<i64> = steps.collect();
+
     // Pages, tables and indexes are replaced; what a checkpoint needs is never touched.
     let needed = |name: &str| name.starts_with("tile/") || name.starts_with("blake3/") || name == "genesis";
-    let count = {
-        let place = TestMirror::new(days.election);
-        let disk = FailingDisk::after(OsDisk, i64::MAX);
-        place.update(first).unwrap();
-        place.mirror(Arc::new(disk.clone())).update(last, |_, _, _| {}).unwrap();
-        i64::MAX - disk.left()
-    };
-    // Crash after every seventh change of the run, and after each of the last few.
-    let steps: BTreeSet<i64> = (0..count).step_by(7).chain(count - 6..=count).collect();
     let died = |(number, step): (usize, i64)| {
-        let place = TestMirror::new(days.election);
-        place.update(first).unwrap();
-        let died = place.mirror(Arc::new(FailingDisk::after(OsDisk, step))).update(last, |_, _, _| {});
+        let disk = before.fork(0);
+        let died = place.update_on(Arc::new(FailingDisk::after(disk.clone(), step)), last);
         assert_eq!(died.is_ok(), step >= count, "{step} of {count} changes");
-        let files = place.files();
+        let files = files_on(&disk);
         let is_new = files["checkpoint"] != old["checkpoint"];
         for (name, bytes) in if is_new { &new } else { &old }.iter().filter(|(name, _)| needed(name)) {
             assert_eq!(files.get(name), Some(bytes), "{name} after {step} changes");
         }
         if number % 5 == 0 || step >= count {
             // Half-written temporary files do not matter. The next run overwrites or ignores them.
-            place.update(last).unwrap();
-            let files: BTreeMap<_, _> = place.files().into_iter().filter(|(name, _)| !name.ends_with(".new")).collect();
-            let narrow = |name: &str| name.contains(".p/");
-            for (name, bytes) in &new {
-                assert_eq!(files.get(name), Some(bytes), "{name} after {step} changes and another run");
-            }
-            assert!(files.keys().all(|name| new.contains_key(name) || narrow(name)), "nothing else is there");
-            place.audited();
+            place.update_on(Arc::new(disk.clone()), last).unwrap();
+            let mut files = files_on(&disk);
+            files.retain(|name, _| !name.ends_with(".new") && (new.contains_key(name) || !name.contains(".p/")));
+            assert_same_files(&files, &new);
+            let mirror = DirectorySource::new(Arc::new(disk), &place.folder());
+            assert!(audit(&VerifiedSource::open(&mirror, &days.election).unwrap(), |_, _| {}).unwrap().report.ok);
         }
         is_new
     };

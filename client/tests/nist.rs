@@ -39,12 +39,13 @@ fn nist_export_validates_against_the_nist_schema() {
     let check = |report: &Value| schemas.validate(report, schema).map_err(|error| error.to_string());
     assert_eq!(check(&read(&file.with_file_name("example_that_validates.json"))), Ok(()));
 
-    let finished = World::finished_1();
-    let mut counted = World::version_1();
+    let finished = World::finished();
+    let old = World::finished_in(Setting::version(1));
+    let mut counted = World::newest();
     counted.seal_roll();
     counted.open_all();
     counted.vote();
-    for world in [&World::version_1(), &counted, &finished] {
+    for world in [&World::newest(), &counted, &finished, &old] {
         assert_eq!(check(&report(world)), Ok(()));
     }
     // Check that the schema is strict, by giving it an unknown field and by omitting a required one.

@@ -1,6 +1,7 @@
 //! The paper audit on small ledgers. At each step, `tamga` and the Python checker must compute the same status.
 
 mod acts;
+pub(crate) mod boards;
 mod method;
 
 use crate::prelude::*;
@@ -166,7 +167,7 @@ fn a_sample_grows_with_discrepancies_and_annulments_and_survives_corrections() {
 
 #[test]
 fn the_dice_roll_is_shown_in_local_time_and_a_mistyped_year_is_refused() {
-    let election = Election::presidential();
+    let election = method::count_presidential(REPORTED);
     let desk = election.write_copy();
     let plan = |time: &str| {
         let options = format!("--roll-at {time} --by org1 --by org2 --by org3 --sequence 900 --out plan.cbor");
@@ -301,7 +302,7 @@ fn the_python_checker_derives_the_same_paper_audit_status() {
 
 #[test]
 fn the_printed_audit_code_opens_only_the_true_counts_of_its_unit() {
-    let world = World::defined_4(&Plan4::new());
+    let world = World::defined_4(&Plan4::newest());
     let election = world.state.election_id();
     let counts = CountsByConstituency::from([(1, vec![3, 1, 2, 0, 0])]);
     let seed = UnitSeed::new([0xab; 32]);

@@ -20,7 +20,7 @@ struct Proofs {
 fn proofs() -> &'static Proofs {
     static PROOFS: OnceLock<Proofs> = OnceLock::new();
     PROOFS.get_or_init(|| {
-        let world = World::finished_1();
+        let world = World::finished();
         let folder = tempfile::tempdir().unwrap();
         world.save_copy(&folder.path().join("copy"));
         let mut entries = world.leaves.iter().map(|leaf| Entry::from_bytes(&leaf.entry).unwrap());
@@ -131,10 +131,8 @@ fn verify_recognises_a_genesis_record_and_a_checkpoint_by_content() {
     assert_eq!((code, &printed["election"]), (0, &proofs.election.as_str().into()), "{printed}");
     let copy = proofs.path("copy");
     let note = proofs.path("copy/checkpoint");
-    for option in ["--ledger", "--source"] {
-        let (code, printed) = tamga(&["verify", &note, option, &copy], &proofs.election);
-        assert_eq!((code, printed["checkpoint"]["organisations_of"].as_u64()), (0, Some(3)), "{printed}");
-    }
+    let (code, printed) = tamga(&["verify", &note, "--ledger", &copy], &proofs.election);
+    assert_eq!((code, printed["checkpoint"]["organisations_of"].as_u64()), (0, Some(3)), "{printed}");
 }
 
 #[test]

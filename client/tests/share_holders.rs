@@ -9,6 +9,7 @@ use tamga_client::holder::{Concern, Holder, HolderKeys, Round, ShareHolderError,
 use tamga_keys::{Key, Passphrase, Passphrases, destroy_share_key};
 use tamga_ledger::definition::EmbargoRule;
 use tamga_ledger::hidden::{CellOpening, forge};
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{Cell, CellProof};
 use tamga_platform::disk::Disk as _;
 use tamga_test_election::version_2::CLOSES_MS;
@@ -43,11 +44,11 @@ struct TestElection {
 impl TestElection {
     /// Returns an election whose stations have closed. The voting is not sealed yet.
     fn closed() -> Self {
-        Self::closed_under(4)
+        Self::closed_under(RULES_VERSION)
     }
 
     fn closed_under(rules: u32) -> Self {
-        let mut plan = Plan4::new();
+        let mut plan = Plan4::newest();
         plan.founding.rules = rules;
         plan.founding.stations = STATIONS.map(|station| (station, 0, 1)).chain([(HOME, 0, 2)]).collect();
         let world = World::enrolled_4(&plan);
@@ -344,7 +345,7 @@ fn missing_protocols_and_a_second_release_need_the_operators_confirmation() {
 #[test]
 fn holders_open_an_ordered_sum_only_if_a_seat_depends_on_it() {
     for (early, is_decisive) in [([2, 1, 1, 0, 0], true), ([3, 1, 0, 0, 0], false)] {
-        let mut election = TestElection::closed_under(6);
+        let mut election = TestElection::closed();
         assert!(election.world.seal_voting_4().is_accepted());
         (1..=4).for_each(|station| election.count_as(station, early));
         election.take_turns(&[1, 1, 2, 1, 2]);
@@ -397,7 +398,9 @@ fn units_that_are_annulled_before_they_file_are_measured_by_their_voters() {
 
 #[test]
 fn a_holder_refuses_a_release_that_annulments_have_narrowed_to_two_stations() {
-    let mut election = TestElection::counted(std::iter::empty());
+    // Later rules refuse a release of two stations by themselves.
+    let mut election = TestElection::closed_under(4);
+    assert!(election.world.seal_voting_4().is_accepted());
     // With the allowance of two ballots, two stations reach the minimum of ten.
     (1..=2).for_each(|station| election.count_as(station, [3, 2, 0, 0, 0]));
     assert_eq!(stages(&election.plan(1, true).0)[1], TotalStage::Submitting, "nothing is annulled yet");
@@ -469,7 +472,7 @@ fn a_set_of_drafts_carries_its_shares_to_signers_in_different_places() {
 #[test]
 fn authors_compute_the_same_embargo_as_the_ledger() {
     for rule in [EmbargoRule::LastStation, EmbargoRule::OwnStation] {
-        let mut plan = Plan4::new();
+        let mut plan = Plan4::newest();
         plan.choices().embargo = rule;
         let mut world = World::enrolled_4(&plan);
         let extension = legal_act("1", Issuer::Central, ActEffect::Extend { until_ms: CLOSES_MS + 500_000 });

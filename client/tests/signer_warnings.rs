@@ -2,8 +2,9 @@
 
 use crate::legal_choices::{assert_prints, save_ledger};
 use crate::prelude::*;
+use tamga_ledger::tally::{Outcome, certain_results};
 use tamga_test_election::doubts::counted;
-use tamga_test_election::{World, public, unit};
+use tamga_test_election::{World, public};
 
 const ACT: &str = "--number 1 --date 2025-12-05 --issuer central --document act.pdf";
 const BY_TWO: &str = "--by org1 --by org2";
@@ -28,8 +29,9 @@ fn record_act(world: &mut World, scope: Scope, act: &LegalAct) {
 #[test]
 fn a_confirmation_names_the_protocol_in_force_and_shows_its_figures_to_an_offline_signer() {
     let desk = Desk::new();
-    let mut world = counted(5, &[19, 7, 0, 0, 0]);
-    assert!(world.state.block_reason(unit(1)).is_some());
+    let mut world = counted(6, &[19, 7, 0, 0, 0]);
+    let outcome = |world: &World| certain_results(&world.state)[0].outcome;
+    assert_eq!(outcome(&world), Outcome::Undecided);
     let confirm = format!("act confirm --station 1 --unit 1 {ACT}");
     assert_prints(&draft(&desk, &world, &confirm), 2, &["a second organisation must sign"]);
     let words = ["checked the ballots and the signed voter list", "\n  | ", "19"];
@@ -52,7 +54,7 @@ fn a_confirmation_names_the_protocol_in_force_and_shows_its_figures_to_an_offlin
     assert_prints(&sign(), 0, &["figures cannot be shown"]);
 
     assert!(world.by_organisations(&[1, 2], drafted.record().scope, &act).is_accepted());
-    assert_eq!(world.state.block_reason(unit(1)), None);
+    assert_eq!(outcome(&world), Outcome::Elected);
     let earlier = counted(4, &[9, 3, 0, 0, 0]);
     assert_prints(&draft(&Desk::new(), &earlier, &format!("{confirm} {BY_TWO}")), 2, &["needs rules version 5"]);
 }
@@ -65,18 +67,18 @@ fn the_results_seal_warns_of_the_paper_audit_doubts_and_the_end_of_recounts() {
     let warnings = ["no paper audit has been planned", "this outcome is doubtful", FINAL];
     assert_prints(&draft(&Desk::new(), &counted(4, &[8, 6, 0, 0, 0]), &seal), 0, &warnings);
 
-    let mut world = counted(5, &[9, 3, 0, 0, 0]);
+    let mut world = counted(6, &[9, 3, 0, 0, 0]);
     record_act(&mut world, Scope::Station(1), &legal_act("1", Issuer::Court, ActEffect::Recount));
-    let fifth = draft(&Desk::new(), &world, &seal);
-    assert_prints(&fifth, 0, &["no paper audit has been planned", "recount: 1/1"]);
-    assert!(!fifth.err.contains(FINAL) && !fifth.err.contains("doubt"), "{fifth:?}");
+    let newest = draft(&Desk::new(), &world, &seal);
+    assert_prints(&newest, 0, &["no paper audit has been planned", "recount: 1/1"]);
+    assert!(!newest.err.contains(FINAL) && !newest.err.contains("doubt"), "{newest:?}");
 }
 
 #[test]
 fn the_archive_seal_warns_of_a_changed_result_and_of_a_pending_act_that_nodes_wait_for() {
     let desk = Desk::new();
     let seal = format!("seal archive --yes {BY_TWO}");
-    let mut world = counted(4, &[9, 3, 0, 0, 0]);
+    let mut world = counted(6, &[9, 3, 0, 0, 0]);
     assert!(world.seal_by(&[1, 2], Stage::Results).is_accepted());
     let warnings = ["changed since the Results seal", "recount: 1/1", "Act 2 only takes effect", "turn this seal away"];
     let calm = draft(&desk, &world, &seal);
@@ -90,7 +92,7 @@ fn the_archive_seal_warns_of_a_changed_result_and_of_a_pending_act_that_nodes_wa
 
 #[test]
 fn a_recount_order_warns_only_if_the_recount_can_never_be_filed() {
-    for (rules, is_sealed, warns) in [(4, false, false), (4, true, true), (5, true, false)] {
+    for (rules, is_sealed, warns) in [(4, false, false), (4, true, true), (5, true, false), (6, true, false)] {
         let mut world = counted(rules, &[9, 3, 0, 0, 0]);
         assert!(!is_sealed || world.seal_by(&[1, 2], Stage::Results).is_accepted());
         let ran = draft(&Desk::new(), &world, &format!("act recount --station 1 {ACT}"));
@@ -107,13 +109,13 @@ fn protocol_by(signers: usize, figures: &str) -> String {
 #[test]
 fn a_protocol_is_not_drafted_with_a_large_hidden_own_cell_or_without_a_majority() {
     const SHOWN: &str = "--lines 30,12,0,12 --counts 9,3,0,0,0";
-    for rules in [4, 5] {
+    for rules in [4, 5, 6] {
         let desk = Desk::new();
         let world = counted(rules, &[9, 3, 0, 0, 0]);
         let hidden = draft(&desk, &world, &protocol_by(2, "--lines 30,0,0,0 --remote 1=7,3,0,0,0"));
         assert_prints(&hidden, 2, &["give them with --counts"]);
         assert_prints(&draft(&desk, &world, &protocol_by(2, SHOWN)), 0, &[]);
-        if rules == 5 {
+        if rules >= 5 {
             assert_prints(&draft(&desk, &world, &protocol_by(1, SHOWN)), 2, &["name at least 2 members"]);
         }
     }

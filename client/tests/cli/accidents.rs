@@ -5,6 +5,7 @@ use crate::common::copy::{CheckpointArchive, MemoryCopy, governed, publish};
 use crate::prelude::*;
 use tamga_client::mirror::Mirror;
 use tamga_client::monitor::{Monitor, MonitorOptions};
+use tamga_client::site::MirrorSite;
 use tamga_client::verify::{FailureKind, prove};
 use tamga_platform::entropy::random_bytes;
 
@@ -108,7 +109,7 @@ fn assert_no_command_accuses(seed: u64) {
     ];
     let of_user: [ReadingCommand; 5] = [
         ("checkpoint @/copy --since-file @/saved", |name| name == "saved"),
-        ("verify @/saved --source @/copy", |name| name == "saved"),
+        ("verify @/saved --ledger @/copy", |name| name == "saved"),
         ("verify @/receipt", |name| name == "receipt"),
         ("verify @/proof", |name| name.starts_with("proof")),
         ("verify @/court", |name| name == "court"),
@@ -186,9 +187,10 @@ fn readers_that_know_an_earlier_state_do_not_accuse_zeros_or_cuts_at_the_edges()
             assert!(!round.has_lie(), "{what}: {round:?}");
 
             if name.contains("entries") || name.contains("confidential") {
+                let mut site = MirrorSite::new(disk.clone(), Path::new("/work"), None);
                 let mirror = Mirror::new(disk, Path::new("/mirror"), Path::new("/work"), copy.election);
-                mirror.update(&earlier, |_, _, _| {}).unwrap();
-                let error = mirror.update(&copy, |_, _, _| {}).unwrap_err();
+                mirror.update_with(&earlier, &mut site, |_, _, _| {}).unwrap();
+                let error = mirror.update_with(&copy, &mut site, |_, _, _| {}).unwrap_err();
                 assert_eq!(error.weight(), FailureKind::Unchecked, "{what}: {error}");
             }
         }

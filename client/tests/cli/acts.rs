@@ -14,7 +14,7 @@ struct Commission {
 
 impl Commission {
     fn new() -> Self {
-        let mut world = World::version_1().opened();
+        let mut world = World::newest().opened();
         world.vote_and_count();
         let desk = Desk::new();
         desk.write("act.pdf", "a decision");
@@ -114,7 +114,7 @@ fn results_and_the_results_seal_point_out_a_surviving_copy() {
     assert_eq!(commission.survivors()[0]["record"], second);
     let warning = format!("is still in force (record {second})");
     assert!(commission.run("results").out.contains(&warning));
-    let seal = commission.draft("seal results", "seal.cbor");
+    let seal = commission.draft("seal results --by cec --by university", "seal.cbor");
     assert!(seal.code == 2 && seal.err.contains(&warning), "{seal:?}");
 
     // Repeating the command drafts the one record that is missing, and after that nothing.

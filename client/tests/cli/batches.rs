@@ -4,7 +4,6 @@ use super::{respond_with_file, serve};
 use crate::prelude::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use tamga_client::counting::BatchBuilder;
 use tamga_ledger::kinds::BallotBatch;
 use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_ledger::{codec, commitment};
@@ -48,8 +47,8 @@ struct CountingDesk {
 }
 
 impl CountingDesk {
-    fn begin(rules: u32) -> Self {
-        let mut world = World::founded(0, Setting::version(rules)).opened();
+    fn begin() -> Self {
+        let mut world = World::newest().opened();
         let desk = Desk::new();
         world.save_copy(&desk.path("copy"));
         world.vote();
@@ -83,10 +82,10 @@ impl CountingDesk {
 }
 
 /// The connection dropped before the verdict arrived, and the command is repeated. A second record would count the
-/// ballots twice, and the national sums could never be opened, because no part opens the doubled commitments.
+/// ballots twice, and the scanner's counts could never be opened, because no part opens the doubled commitments.
 #[test]
 fn a_batch_that_the_ledger_has_is_not_drafted_again() {
-    let mut counting = CountingDesk::begin(3);
+    let mut counting = CountingDesk::begin();
     let first = "1,1,2,0,0,0,0\n";
     counting.record((1, false), first);
     let part = counting.part(1);
@@ -109,7 +108,7 @@ fn a_batch_that_the_ledger_has_is_not_drafted_again() {
 /// second commitment with the same blinding would reveal how ballots were marked.
 #[test]
 fn node_never_receives_a_second_commitment_to_a_batch() {
-    let mut counting = CountingDesk::begin(3);
+    let mut counting = CountingDesk::begin();
     counting.record((1, false), "1,1,2,0,0,0,0\n");
     std::fs::remove_file(counting.desk.path("1.part")).unwrap();
     counting.drafts(1, (1, false), "").ended_with(2);
@@ -121,7 +120,7 @@ fn node_never_receives_a_second_commitment_to_a_batch() {
 /// The silent node may already have the batch in its ledger, as in the test above.
 #[test]
 fn no_batch_is_drafted_while_the_node_does_not_answer() {
-    let mut counting = CountingDesk::begin(3);
+    let mut counting = CountingDesk::begin();
     counting.world.state = State::empty();
     counting.drafts(1, (1, false), "1,1,2,0,0,0,0\n").failed_with("status 503");
     assert!(!counting.desk.path("batch.cbor").exists());
@@ -130,7 +129,7 @@ fn no_batch_is_drafted_while_the_node_does_not_answer() {
 /// Using one seed for both the hall and the mobile box, or reusing the rehearsal's seed, reveals nothing.
 #[test]
 fn units_that_share_a_seed_get_different_blindings() {
-    let counting = CountingDesk::begin(3);
+    let counting = CountingDesk::begin();
     let blindings = [1, 4].map(|station| {
         counting.drafts(station, (1, true), "").ended_with(0);
         let part = Part::from_json(&counting.part(station)).unwrap();
@@ -139,36 +138,10 @@ fn units_that_share_a_seed_get_different_blindings() {
     assert_ne!(blindings[0], blindings[1]);
 }
 
-/// Programs older than rules version 3 use the seed unchanged. They must be able to open what is committed here, and a
-/// unit that started with such a program must be able to continue.
-#[test]
-fn seed_is_used_unchanged_before_version_3() {
-    for rules in [1, 2] {
-        serves_one_unit_as_it_is(&CountingDesk::begin(rules));
-    }
-}
-
-fn serves_one_unit_as_it_is(counting: &CountingDesk) {
-    let mut builder = BatchBuilder::new(UnitSeed::new([7; 32]), counting.world.state.definition()).unwrap();
-    builder.batch(&CountsByConstituency::new(), true).unwrap();
-    for _ in 0..2 {
-        counting.drafts(1, (1, true), "").ended_with(0);
-        assert_eq!(Part::from_json(&counting.part(1)).unwrap().openings, builder.openings());
-        counting.drafts(4, (1, true), "").failed_with("belongs to another unit");
-        assert!(!counting.desk.path("4.part").exists());
-    }
-    // An older program has also started the other unit with this seed. Only that seed opens the unit's commitments.
-    let election = counting.world.state.election_id();
-    let openings = builder.openings();
-    let begun = Part { election, unit: unit(4), basis: Basis::Machine, batches: 1, complete: false, openings };
-    counting.desk.write("4.part", &begun.to_json());
-    counting.drafts(4, (2, true), "").ended_with(0);
-}
-
 /// A unit that closed too early continues, and its new ballots follow the batch that was marked as the last.
 #[test]
 fn unit_closed_by_mistake_continues_its_batches() {
-    let mut counting = CountingDesk::begin(3);
+    let mut counting = CountingDesk::begin();
     counting.record((1, true), "1,1,2,0,0,0,0\n");
     let part = counting.part(1);
     let both = "1,1,2,0,0,0,0\n2,1,0,1,0,0,0\n";
@@ -179,5 +152,12 @@ fn unit_closed_by_mistake_continues_its_batches() {
         assert!(counting.world.submit(report).is_accepted());
     }
     counting.record((2, true), both);
-    assert_eq!(Part::from_json(&counting.part(1)).unwrap().check(&counting.world.state), Ok(2));
+
+    // The part opens the sum of both batches.
+    let opening = Part::from_json(&counting.part(1)).unwrap().openings.remove(0);
+    assert_eq!(opening.counts.as_slice(), [2, 1, 0, 0, 0]);
+    let world = &mut counting.world;
+    world.time_ms = EMBARGO_MS;
+    assert!(world.submit(world.report(1, &close_phase(4, Counters::default(), None))).is_accepted());
+    world.accept(world.scribe.own_opening(&World::members(1).each_ref(), unit(1), &opening).unwrap());
 }

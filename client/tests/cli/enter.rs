@@ -18,7 +18,7 @@ struct Commission {
 impl Commission {
     /// Creates the folder for a presidential election, with scans given by their names and contents.
     fn new(scans: &[(&str, &str)]) -> Self {
-        let mut plan = Plan4 { single_constituency: true, ..Plan4::new() };
+        let mut plan = Plan4 { single_constituency: true, ..Plan4::newest() };
         plan.choices().visitors = Visitors::Everybody;
         plan.choices().visitor_counts = VisitorCounts::Joined;
         Self::from_world(&World::defined_4(&plan), scans)
@@ -26,7 +26,7 @@ impl Commission {
 
     /// Creates the folder for a parliamentary election in which stations 1 and 4 have closed. Also returns its ledger.
     fn parliamentary() -> (Self, World) {
-        let plan = Plan4::new();
+        let plan = Plan4::newest();
         let mut world = World::open_4(&plan, &[1, 4]);
         world.close_4(1, [0, 0]);
         world.close_4(4, [0, 0]);

@@ -29,7 +29,7 @@ struct Ledger {
 fn ledger() -> &'static Ledger {
     static LEDGER: OnceLock<Ledger> = OnceLock::new();
     LEDGER.get_or_init(|| {
-        let mut world = World::version_1().opened();
+        let mut world = World::newest().opened();
         phase_filler(&mut world, 600);
         world.vote_and_count();
         world.seal_results();
@@ -274,7 +274,7 @@ fn exports_cite_their_checkpoint_and_match_the_results() {
     let out = tempfile::tempdir().unwrap();
     let folder = out.path().join("csv");
     let (code, written) = run("export", ledger().folder.path(), &["--out", folder.to_str().unwrap()]);
-    assert_eq!((code, written["files"].as_array().unwrap().len()), (0, 8), "{written:#}");
+    assert_eq!((code, written["files"].as_array().unwrap().len()), (0, 10), "{written:#}");
     assert!(std::fs::read(folder.join("tables.xlsx")).unwrap().starts_with(b"PK"));
     let mut reader = csv::Reader::from_path(folder.join("candidates.csv")).unwrap();
     let head = reader.headers().unwrap().clone();
@@ -401,7 +401,7 @@ fn evidence_verifies_offline_in_three_languages_and_invalid_evidence_is_rejected
     };
     let digest = election.to_string();
     let verify = |file: &str, more: &[&str]| {
-        let output = tamga(&[&["evidence", "verify", file, "--genesis", &digest], more].concat());
+        let output = tamga(&[&["verify", file, "--genesis", &digest], more].concat());
         (output.code, output.out)
     };
     let copy = ledger.folder.path().display().to_string();
@@ -425,7 +425,7 @@ fn evidence_verifies_offline_in_three_languages_and_invalid_evidence_is_rejected
     assert_eq!(verify(&kept, &["--ledger", &copy]).0, 1);
     let early = write("early", claim(RecordId([5; 32]), world.time_ms * 2));
     assert_eq!(verify(&early, &["--ledger", &copy]).0, 1);
-    let other = tamga(&["evidence", "verify", &broken, "--genesis", &"ab".repeat(32), "--ledger", &copy]);
+    let other = tamga(&["verify", &broken, "--genesis", &"ab".repeat(32), "--ledger", &copy]);
     assert_eq!(other.code, 2);
     std::fs::write(folder.path().join("noise"), b"noise").unwrap();
     assert_eq!(verify(&folder.path().join("noise").display().to_string(), &[]).0, 2);

@@ -1,6 +1,6 @@
 //! Tests tables of protocols: drafting from them, and comparing observers' copies with the ledger.
 
-use super::{ledger, tamga};
+use super::tamga;
 use crate::prelude::*;
 use tamga_tables::write::Cell;
 use tamga_words::Language;
@@ -15,7 +15,7 @@ fn protocols(world: &World, what: &str, copy: &Path, table: &Path, more: &[&str]
 
 #[test]
 fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
-    let mut world = World::sealed_1();
+    let mut world = World::sealed();
     world.time_ms = EMBARGO_MS;
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name);
@@ -27,14 +27,13 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
     std::fs::create_dir(path("scans")).unwrap();
     std::fs::write(path("scans/1.pdf"), "station 1").unwrap();
     let [scans, secrets, out] = ["scans", "secrets", "drafts"].map(|name| path(name).display().to_string());
-    let files = ["--scans", &scans, "--secrets", &secrets, "--out", &out];
+    let files = ["--scans", &scans, "--secrets", &secrets, "--out", &out, "--by", "cec", "--by", "university"];
     // The form has no line for ballots of other constituencies, so the typist confirms that there were none.
     let confirmed = [&files[..], &["--confirm-rows", "3,4"]].concat();
     // The table as a Russian spreadsheet saves it. Invalid ballots only appear in line 9 of the form.
     let heading = "Протоколы;;;;;;;;;\r\n№ УИК;Строка 1;Строка 2;Строка 8;Строка 9;Строка 10;К1;К2;К3;Против всех\r\n";
     let typed = |rows: &str| {
-        let text = format!("{heading}{rows}");
-        std::fs::write(path("typed.csv"), encoding_rs::WINDOWS_1251.encode(&text).0).unwrap();
+        std::fs::write(path("typed.csv"), format!("\u{feff}{heading}{rows}")).unwrap();
         path("typed.csv")
     };
 
@@ -58,12 +57,12 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
     std::fs::write(path("scans/4-1.jpg"), "station 4").unwrap();
     let (code, printed) = protocols(&world, "enter", &copy, &typed(rows), &confirmed);
     assert_eq!((code, &printed["blank"][0], &printed["sums"][0]), (0, &5.into(), &6.into()), "{printed:#}");
-    for file in ["1-1.cbor", "4-1.cbor"] {
-        let draft = Draft::from_bytes(&std::fs::read(path("drafts").join(file)).unwrap()).unwrap();
-        let verdict = world.submit(draft.sign(&[&key("cec/record")]).unwrap());
-        assert_eq!(verdict.to_string(), "accepted with flags transcribed", "{file}");
-        assert!(path("secrets").join(file).with_extension("part").exists());
-    }
+    let set = DraftSet::from_bytes(&std::fs::read(path("drafts/protocols.drafts")).unwrap()).unwrap().unwrap();
+    let sign = |draft: &Draft| draft.clone().sign(&[&key("cec/record"), &key("university/record")]).unwrap();
+    let verdicts: Vec<_> = set.drafts().iter().map(|draft| world.submit(sign(draft)).to_string()).collect();
+    // Station 4 has too few ballots to show its counts, so a proof follows its protocol.
+    assert_eq!(verdicts, ["accepted with flags transcribed", "accepted with flags transcribed", "accepted"]);
+    assert!(path("secrets/4-1.seed").exists());
 
     // An observer's copies. Station 1's votes are swapped. Station 4 had three ballots, so its counts are not shown.
     let copy = published(&world, "after");
@@ -122,7 +121,7 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
 /// A copy is handed out at night and the protocol is corrected in the morning, or the copy is of the machine count.
 #[test]
 fn differing_copy_points_to_the_entry_with_matching_figures() {
-    let mut world = World::sealed_1();
+    let mut world = World::sealed();
     world.time_ms = EMBARGO_MS;
     let [chair, secretary] = World::members(1);
     let (machine, _) = protocol(&world, 1, Basis::Machine);
@@ -172,7 +171,7 @@ fn differing_copy_points_to_the_entry_with_matching_figures() {
 /// The printed form and `tamga protocols check` call this relation R4. The ledger numbers it 3.
 #[test]
 fn cli_names_a_broken_relation_as_the_form_does() {
-    let mut world = World::sealed_1();
+    let mut world = World::sealed();
     world.time_ms = EMBARGO_MS;
     let [chair, secretary] = World::members(1);
     let (mut body, _) = protocol(&world, 1, Basis::Hand);
@@ -193,33 +192,24 @@ fn cli_names_a_broken_relation_as_the_form_does() {
     }
 }
 
-/// A mistyped number, or a command pasted for the next unit, must not overwrite existing data.
+/// A mistyped number must not replace the votes of another constituency.
 #[test]
-fn entering_a_hand_protocol_overwrites_no_votes_file_or_other_part() {
-    let folder = tempfile::tempdir().unwrap();
-    let [seed, part, out] = ["unit.seed", "unit.hand", "protocol.cbor"].map(|name| folder.path().join(name));
-    std::fs::write(&seed, "07".repeat(32)).unwrap();
-    let copy = ledger().folder.path().to_str().unwrap();
-    let genesis = ledger().world.scribe.election().to_string();
-    let draft = |station: &str, remote: &[&str]| {
-        let chair = public_key(&key(&format!("chair {station}"))).to_string();
-        let place = ["--json", "record", "draft", "protocol", copy, "--genesis", &genesis, "--station", station];
-        let figures = ["--unit", "1", "--by", &chair, "--lines", "4,3,3,0,3", "--counts", "2,1,0,0,0"];
-        let files = [("--seed", &seed), ("--part", &part), ("--out", &out)];
-        let files: Vec<&str> = files.into_iter().flat_map(|(name, path)| [name, path.to_str().unwrap()]).collect();
-        let ran = tamga(&[&place[..], &figures, &files[..], remote].concat());
-        (ran.code, ran.out)
+fn hand_protocol_with_a_constituency_given_twice_is_not_drafted() {
+    let desk = Desk::new();
+    desk.write("unit.seed", &"07".repeat(32));
+    let world = World::sealed();
+    world.save_copy(&desk.path("copy"));
+    let [chair, secretary] = World::members(1).each_ref().map(public_key);
+    let draft = |more: &str| {
+        desk.run(&format!(
+            "--json record draft protocol copy --genesis {} --station 1 --unit 1 --by {chair} --by {secretary} \
+             --seed unit.seed --out protocol.cbor --lines 4,3,3,0,3 --counts 2,1,0,0,0 --remote 2=1,0,0,0,0 {more}",
+            world.scribe.election()
+        ))
     };
     for second in ["2=0,1,0,0,0", "1=0,1,0,0,0"] {
-        let (code, printed) = draft("1", &["--remote", "2=1,0,0,0,0", "--remote", second]);
-        assert!(code == 2 && printed.contains("are given twice") && !part.exists(), "{second}: {printed}");
+        draft(&format!("--remote {second}")).failed_with("are given twice");
+        assert!(!desk.path("protocol.cbor").exists());
     }
-    let (code, printed) = draft("1", &["--remote", "2=1,0,0,0,0"]);
-    assert_eq!(code, 0, "{printed}");
-    let kept = std::fs::read(&part).unwrap();
-    let (code, printed) = draft("4", &[]);
-    assert!(code == 2 && printed.contains("another count would be lost, Part(unit 1/1, Hand"), "{printed}");
-    assert_eq!(std::fs::read(&part).unwrap(), kept);
-    assert_eq!(draft("1", &[]).0, 0, "the unit's own part goes with its protocol");
-    assert_ne!(std::fs::read(&part).unwrap(), kept);
+    draft("").ended_with(0);
 }

@@ -7,12 +7,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::source::{FetchOutcome, Resource, Source, SourceError, Tree, download};
+use tamga_ledger::entry::Entry;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::receipt::Receipt;
-use tamga_ledger::store::{Confidential, LogPosition, NewEntry, Options, Store};
+use tamga_ledger::store::{Confidential, LogPosition, NewEntry, Options, Store, stored_body};
 use tamga_ledger::tree::{
     Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TreeSize, TwinInclusionProof, encode_bundle,
 };
@@ -49,10 +50,12 @@ impl StoreSource {
         let (store, _) = Store::open(disk, Path::new("/ledger"), Options::default()).unwrap();
         let entries: Vec<NewEntry<'_>> = leaves
             .iter()
-            .map(|NewLeaf { entry, confidential, .. }| NewEntry {
-                entry,
-                confidential,
-                class: u8::from(!confidential.is_empty()),
+            .map(|NewLeaf { entry, confidential, .. }| {
+                // Like a node, this source never publishes the holders' shares.
+                let is_public = !confidential.is_empty()
+                    && stored_body(&Entry::from_bytes(entry).unwrap())
+                        .is_some_and(|(class, _)| class == ConfidentialClass::UntilVotingSeal);
+                NewEntry { entry, confidential: if is_public { confidential } else { &[] }, class: u8::from(is_public) }
             })
             .collect();
         // A benchmark's ledger is longer than one append may be, and its chunks of the roll have 54 KB each.

@@ -15,9 +15,8 @@ use tamga_test_election::{key, unit};
 const FRAUD: [u64; 5] = [3, 8, 1, 0, 0];
 
 /// Returns a presidential election whose majority is measured against line 2. Every station reports `counts`.
-fn count_presidential(counts: [u64; 5]) -> Election {
-    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
-    plan.founding.rules = 5;
+pub(super) fn count_presidential(counts: [u64; 5]) -> Election {
+    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::newest() };
     plan.founding.stations = (1..=STATIONS).map(|station| (station, 0, 1)).collect();
     plan.choices().majority_base = Base::Line("2".to_owned());
     Election::counted(&plan, counts)
@@ -172,8 +171,7 @@ fn boards_count_only_the_piles_that_a_sample_needs_and_summaries_say_what_was_co
 }
 
 fn play_piles(assert_agrees: fn(&Election, Decision)) {
-    let mut plan = Plan4 { more_constituencies: 1, ..Plan4::new() };
-    plan.founding.rules = 5;
+    let mut plan = Plan4 { more_constituencies: 1, ..Plan4::newest() };
     plan.founding.stations = vec![(1, 0, 1), (2, 0, 1), (3, 0, 2), (4, 0, 3)];
     plan.extra.without_scanner = (1..=4).map(unit).collect();
     let mut election = Election::open(&plan, &[1, 2, 3, 4]);
@@ -268,21 +266,28 @@ fn forecast_takes_the_election_and_its_expected_outcome() {
         let line = format!("paper-audit forecast {options} --voters 4300000 --turnout 33");
         desk.tamga(&line.split(' ').collect::<Vec<_>>())
     };
-    assert_prints(&forecast("kg-2027-president --shares 49,30,12"), 0, &["Draws: 302.", "Candidate 1 has no majority"]);
-    assert_prints(&forecast("kg-2027-president --shares 51,30,12"), 0, &["Draws: 152.", "Candidate 1 has a majority"]);
-    let fixed = forecast("kg-2027-president-v5 --shares 51,30,12 --sample-size 100 --stake 90 --turnout-max 0");
+    assert_prints(
+        &forecast("kg-2027-president-v6 --shares 49,30,12"),
+        0,
+        &["Draws: 910.", "Candidate 1 has no majority"],
+    );
+    assert_prints(
+        &forecast("kg-2027-president-v6 --shares 51,30,12"),
+        0,
+        &["Draws: 286.", "Candidate 1 has a majority"],
+    );
+    let fixed = forecast("kg-2027-president-v6 --shares 51,30,12 --sample-size 100 --stake 90 --turnout-max 0");
     assert_prints(&fixed, 0, &["Draws: 100.", "Risk reached: 16.", "assumes that no station left out"]);
 
-    let parliament: Value = serde_json::from_str(&forecast("kg-2025-parliament-v5 --margin 2 --json").out).unwrap();
+    let parliament: Value = serde_json::from_str(&forecast("kg-2025-parliament-v6 --margin 2 --json").out).unwrap();
     assert_eq!(parliament["constituencies"].as_array().unwrap().len(), 30);
     assert!(parliament["expected_ballots"].as_u64().unwrap() * 10 >= parliament["ballots"].as_u64().unwrap() * 9);
 
     for (options, advice) in [
-        ("kg-2027-president --margin 2", "give --shares"),
-        ("kg-2027-president --shares 60,50", "at most 100"),
-        ("kg-2027-president --shares 51 --stake 90", "rules version 5"),
-        ("kg-2027-president-v5 --shares 51 --stake 40", "from 50 to 100"),
-        ("kg-2025-parliament-v5 --shares 30,20", "add --constituency"),
+        ("kg-2027-president-v6 --margin 2", "give --shares"),
+        ("kg-2027-president-v6 --shares 60,50", "at most 100"),
+        ("kg-2027-president-v6 --shares 51 --stake 40", "from 50 to 100"),
+        ("kg-2025-parliament-v6 --shares 30,20", "add --constituency"),
     ] {
         assert_prints(&forecast(options), 2, &[advice]);
     }

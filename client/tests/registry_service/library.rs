@@ -4,7 +4,7 @@ use super::{NEW_VOTER, VOTER, amend, ask, home_station, register, revoke, tag_ke
 use crate::common::{OPENS_MS, genesis_plan};
 use crate::prelude::*;
 use std::sync::atomic::AtomicBool;
-use tamga_client::author::{GenesisDraft, kinds_of};
+use tamga_client::author::kinds_of;
 use tamga_client::registry::{AttestationSigner, ImportedRoll, LedgerRegistry, RegistryError};
 use tamga_client::station::connection::{RegistryClient, RegistryServer, TlsIdentity};
 use tamga_client::station::is_registry_key;
@@ -165,7 +165,7 @@ async fn voters_cannot_be_linked_across_rounds_even_with_the_same_table_and_keys
     let mut rounds = ["first", "second"].map(|name| {
         let mut plan = genesis_plan();
         plan.decree.number = name.to_owned();
-        World::from_plan(plan, &table, 0, Setting::version(1))
+        World::from_plan(plan, &table, 0, Setting::NEWEST)
     });
     let servers = [Server::start(&rounds[0], &table).await, Server::start(&rounds[1], &table).await];
     let mut tags = Vec::new();
@@ -220,12 +220,9 @@ fn found_second_round(mut world: World) -> World {
     let mut extra = ExtraParts::default();
     extra.carried_keys = Some(carried);
     parts.extend(extra.to_parts(parts.len() as u32));
-    let draft = GenesisDraft::under(4, genesis_plan(), &parts, &OsEntropy).unwrap();
-    let election = draft.election_id();
-    let shares = ORGANISATIONS.map(|name| draft.share(&key(&format!("{name}/record"))).unwrap());
-    let genesis = draft.merge(&shares).unwrap();
-    world.trust = Trust::from_submission(genesis.clone(), Some(&election)).unwrap();
-    world.scribe = RecordBuilder::new(election, Arc::new(OsEntropy));
+    let (genesis, trust) = common::sign_genesis(Setting::NEWEST.rules, genesis_plan(), &parts, &OsEntropy);
+    world.scribe = RecordBuilder::new(*trust.election_id(), Arc::new(OsEntropy));
+    world.trust = trust;
     world.state = State::empty();
     world.leaves.clear();
     world.accept(genesis);

@@ -64,7 +64,7 @@ const KINDS: [Kind; 13] = {
 
 /// An election with a station for every row of a sample, because a commission enters each protocol only once.
 static MANY_STATIONS: LazyLock<World> = LazyLock::new(|| {
-    let mut plan = Plan4::new();
+    let mut plan = Plan4::newest();
     plan.founding.stations = (1..=9).map(|station| (station, 0, 1 + station % 2)).collect();
     World::defined_4(&plan)
 });

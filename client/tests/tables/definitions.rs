@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use tamga_client::document::Problems;
 use tamga_client::election::{DefinitionSource, ElectionFile};
 
-const SMALL: &str = include_str!("../../data/elections/example-small/election.toml");
+const SMALL: &str = include_str!("../../data/elections/example-small-v6/election.toml");
 
 struct Single<'a>(&'a str);
 
@@ -41,6 +41,8 @@ fn each_wrong_value_gives_one_error_on_its_line() {
 
 #[test]
 fn values_out_of_range_cause_no_further_errors() {
+    let range = "numbers = \"5-6\"\nkind = \"ordinary\"\nconstituencies = \"1-2\"\nterritory = 2\ntitle = \"{number}\"";
+    let text = format!("{SMALL}[[stations]]\n{range}\n");
     for (from, to) in [
         ("seats = 2", "seats = 0"),
         ("kind = \"ordinary\"", "kind = \"usual\""),
@@ -49,16 +51,17 @@ fn values_out_of_range_cause_no_further_errors() {
         ("utc_offset = \"+02:00\"", "utc_offset = \"MSK\""),
         ("constituencies = \"1-2\"", "constituencies = \"2-1\""),
     ] {
-        let found = problems(&SMALL.replacen(from, to, 1));
-        let line = SMALL[..SMALL.find(from).unwrap() + 1].lines().count();
+        let found = problems(&text.replacen(from, to, 1));
+        let line = text[..text.find(from).unwrap() + 1].lines().count();
         assert_eq!((found.total, found.list[0].line), (1, line), "{to}\n{found}");
     }
 }
 
 #[test]
 fn the_limit_on_stations_holds_for_single_entries() {
-    let one = |number: u32| format!("[[stations]]\nnumber = {number}\nkind = \"remote\"\ntitle = \"a\"\n");
-    let many = "[[stations]]\nnumbers = \"5-50000\"\nkind = \"remote\"\ntitle = \"{number}\"\n";
+    let one =
+        |number: u32| format!("[[stations]]\nnumber = {number}\nkind = \"remote\"\nterritory = 3\ntitle = \"a\"\n");
+    let many = "[[stations]]\nnumbers = \"5-50000\"\nkind = \"remote\"\nterritory = 3\ntitle = \"{number}\"\n";
     let found = problems(&format!("{SMALL}{many}{}{}", one(50_001), one(50_002)));
     assert!(found.total == 1 && found.to_string().contains("at most 50000 stations"), "{found}");
 }

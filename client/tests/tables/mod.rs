@@ -25,7 +25,7 @@ use tamga_client::registry::{CommissionKey, ImportedRoll, RegistryKey, RollColum
 use tamga_ledger::ids::ElectionId;
 use tamga_tables::read::{Format, Omissions, Table};
 
-static SMALL: LazyLock<ElectionPlan> = LazyLock::new(|| ElectionPlan::from_shipped("example-small").unwrap());
+static SMALL: LazyLock<ElectionPlan> = LazyLock::new(|| ElectionPlan::from_shipped("example-small-v6").unwrap());
 
 /// Runs the program, and returns its exit code and everything it printed.
 fn tamga(arguments: &[&str]) -> (i32, String) {

@@ -29,7 +29,7 @@ fn a_checkpoint_saved_on_windows_is_verified() {
     let exit_codes = |bytes: &[u8]| {
         std::fs::write(&saved, bytes).unwrap();
         let extends = tamga(&["checkpoint", &copy, "--genesis", &genesis, "--since-file", &saved]);
-        [extends.0, tamga(&["verify", &saved, "--genesis", &genesis, "--source", &copy]).0]
+        [extends.0, tamga(&["verify", &saved, "--genesis", &genesis, "--ledger", &copy]).0]
     };
     for bytes in saved_on_windows(&note) {
         assert_eq!(exit_codes(&bytes), [0, 0]);
@@ -59,7 +59,7 @@ fn pins_policies_shares_and_proofs_saved_on_windows_are_read() {
         ("tamga/trust.toml", "checkpoint test"),
         ("policy", "watch test --once --state state --policy policy --stall 99999999999"),
         ("share", "record merge draft share --out record"),
-        ("receipt", "verify receipt --source copy"),
+        ("receipt", "verify receipt --ledger copy"),
     ] {
         for bytes in saved_on_windows(&std::fs::read_to_string(folder.path().join(file)).unwrap()) {
             write(file, &bytes);
