@@ -20,7 +20,7 @@
 //! use tamga_client::election::ElectionPlan;
 //!
 //! # fn main() -> Result<(), Box<dyn std::error::Error>> {
-//! let plan = ElectionPlan::from_shipped("example-small")?;
+//! let plan = ElectionPlan::from_shipped("example-small-v6")?;
 //! assert!(plan.file().rehearsal);
 //! println!("{} stations in {} records", plan.definition().stations().len(), plan.parts().len());
 //! # Ok(())

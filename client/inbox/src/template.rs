@@ -17,8 +17,8 @@ use tamga_words::Language;
 use toml_edit::{DocumentMut, InlineTable, Item, Table, value};
 
 const FORM_FILE: &str = "form.toml";
-const PRESIDENTIAL: &str = "kg-2027-president-v5";
-const PARLIAMENTARY: &str = "kg-2025-parliament-v5";
+const PRESIDENTIAL: &str = "kg-2027-president-v6";
+const PARLIAMENTARY: &str = "kg-2025-parliament-v6";
 /// The rules version of new counts.
 pub(crate) const RULES_VERSION: i64 = 6;
 /// Every station on Earth closes within this time after the start of election day.
@@ -128,7 +128,7 @@ fn copy_law(code: &str, main: &mut DocumentMut) -> io::Result<()> {
         for (key, item) in shipped[section].as_table().into_iter().flatten() {
             let Some(setting) = item.as_value() else { continue };
             main[section][key] = match (key, setting.as_str()) {
-                ("version", _) => continue,
+                ("version" | "desks", _) => continue,
                 ("ballot_design", _) => value("observers' count"),
                 // A copy is of a protocol that its station has already posted.
                 ("counts_wait_for", _) => value("own-station"),

@@ -33,15 +33,11 @@ macro_rules! forms {
     };
 }
 
-/// Lists each election's own files and, after `+`, the files that it shares with elections in other folders.
 macro_rules! elections {
-    ($($code:literal: [$($file:literal),*] $(+ $other:literal [$($shared:literal),*])*),* $(,)?) => {
+    ($($code:literal: [$($file:literal),*]),* $(,)?) => {
         &[$(ShippedElection {
             code: $code,
-            files: &[
-                $(($file, include_bytes!(concat!("../../../data/elections/", $code, "/", $file))),)*
-                $($(($shared, include_bytes!(concat!("../../../data/elections/", $other, "/", $shared))),)*)*
-            ],
+            files: &[$(($file, include_bytes!(concat!("../../../data/elections/", $code, "/", $file)))),*],
         }),*]
     };
 }
@@ -49,22 +45,10 @@ macro_rules! elections {
 const FORMS: &[ShippedForm] = forms!["ru-20fz-12", "kg-2025-rehearsal", "kg-president-rehearsal"];
 
 const ELECTIONS: &[ShippedElection] = elections![
-    "kg-2025-11-30": ["election.toml", "constituencies.toml", "stations.toml", "decree.txt"],
-    "example-small": ["election.toml"],
-    "example-president": ["election.toml"],
-    "example-local": ["election.toml"],
-    "example-small-v4": ["election.toml"],
-    "example-president-small": ["election.toml"],
-    "kg-2027-president": ["election.toml", "territories.toml", "stations.toml"],
-    "example-small-v5": ["election.toml"],
-    "example-president-small-v5": ["election.toml"],
-    "kg-2025-parliament-v5": ["election.toml", "constituencies.toml"] + "kg-2025-11-30" ["stations.toml", "decree.txt"],
-    "kg-2027-president-v5": ["election.toml"] + "kg-2027-president" ["territories.toml", "stations.toml"],
     "example-small-v6": ["election.toml"],
     "example-president-small-v6": ["election.toml"],
-    "kg-2025-parliament-v6": ["election.toml"]
-        + "kg-2025-parliament-v5" ["constituencies.toml"] + "kg-2025-11-30" ["stations.toml", "decree.txt"],
-    "kg-2027-president-v6": ["election.toml", "stations.toml"] + "kg-2027-president" ["territories.toml"],
+    "kg-2025-parliament-v6": ["election.toml", "constituencies.toml", "stations.toml", "decree.txt"],
+    "kg-2027-president-v6": ["election.toml", "stations.toml", "territories.toml"],
 ];
 
 /// Returns all built-in protocol forms.

@@ -103,7 +103,7 @@ impl CeremonyStatus {
         let Some(election) = &folder.election else {
             self.add_line("–", label, language.say("none"));
             self.next = format!(
-                "tamga election copy example-small --day today --out {}",
+                "tamga election copy example-small-v6 --day today --out {}",
                 shell_quote(&folder.path.join("election"))
             );
             return Ok(false);

@@ -67,15 +67,11 @@ pub fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Output) -
     }
 }
 
-/// Lists the built-in definitions with their titles, newest rules first. Only `--verbose` lists those for older rules.
+/// Lists the built-in definitions with their titles.
 fn format_shipped(codes: &[&str], output: &Output) -> String {
     let plans = codes.iter().filter_map(|code| Some((code, ElectionPlan::from_shipped(code).ok()?)));
-    let mut plans: Vec<_> = plans.collect();
-    plans.sort_by_key(|(_, plan)| std::cmp::Reverse(plan.rules_version()));
-    let newest = plans.first().map(|(_, plan)| plan.rules_version());
     let width = codes.iter().map(|code| code.len()).max().unwrap_or(0);
-    let listed = plans.iter().filter(|(_, plan)| output.is_verbose() || Some(plan.rules_version()) == newest);
-    let lines = listed.map(|(code, plan)| {
+    let lines = plans.map(|(code, plan)| {
         let title = &plan.file().title;
         format!("{code:<width$}  {}\n", output.language().select(&title.ky, &title.ru, &title.en))
     });
