@@ -20,8 +20,9 @@ pub use weaknesses::describe_weaknesses;
 
 use super::definition;
 use super::error::AuthorError;
-use super::genesis::{GenesisDraft, GenesisPlan, NEW_ELECTIONS_RULES, policy_text};
-use crate::election::{GenesisValues, is_whole_country};
+use super::genesis::{GenesisDraft, GenesisPlan, policy_text};
+use super::versions::can_be_founded;
+use crate::election::{GenesisValues, UNSTATED_RULES, is_whole_country};
 use serde::Serialize;
 use tamga_keys::{OrganisationCard, grouped};
 use tamga_ledger::definition::{
@@ -33,19 +34,18 @@ use tamga_platform::calendar::iso_utc;
 use tamga_platform::entropy::Entropy;
 use tamga_verify::evidence::Language;
 
-/// The minimum number of founding organisations for a real election under rules version 4. With only three, a quorum
-/// would need all of them, so any one of them could block checkpoints and therefore the result.
+/// The minimum number of founding organisations for a real election. With only three, a quorum would need all of them,
+/// so any one of them could block checkpoints and therefore the result.
 const REAL_ORGANISATIONS_MIN: usize = 4;
 
-/// Returns the rules version for a new election with these definition parts: the highest that any part needs, and at
-/// least the default.
+/// Returns the rules version of the definition that these parts encode.
 #[must_use]
-pub fn default_rules(parts: &[DefinitionPart]) -> u32 {
+pub fn rules_of_parts(parts: &[DefinitionPart]) -> u32 {
     match parts.iter().map(|part| part.part_kind).max().unwrap_or(0) {
         PROTOCOLS_ONLY_PART_KIND.. => 6,
         STATION_LIMITS_PART_KIND.. => 5,
         CHOICES_PART_KIND.. => 4,
-        _ => NEW_ELECTIONS_RULES,
+        _ => UNSTATED_RULES,
     }
 }
 
@@ -61,26 +61,14 @@ pub fn organisations(cards: &[OrganisationCard]) -> Result<Vec<Organisation>, Ce
     cards.iter().map(check).collect()
 }
 
-/// Assembles a genesis draft under rules version 1, like [`GenesisDraft::new`]. No secret keys are needed. The
-/// organisations are taken from `cards`, replacing those in `plan`.
+/// Assembles a genesis draft. Every command and page founds its elections through this function. No secret keys are
+/// needed. The organisations are taken from `cards`, replacing those in `plan`.
 ///
 /// # Errors
-/// Returns [`CeremonyError::Card`] for an invalid card and [`CeremonyError::Author`] for an invalid definition or
-/// genesis record. Also fails if the embargo ends before the last station closes, or if the rules version does not
-/// support the definition's majority rule.
-pub fn assemble(
-    plan: GenesisPlan,
-    cards: &[OrganisationCard],
-    parts: &[DefinitionPart],
-    entropy: &dyn Entropy,
-) -> Result<GenesisDraft, CeremonyError> {
-    assemble_under(1, plan, cards, parts, entropy)
-}
-
-/// Like [`assemble`], but under the given rules version.
-///
-/// # Errors
-/// Fails in the same cases as [`assemble`].
+/// Returns [`CeremonyError::OlderRules`] if the definition has a rules version that can no longer be founded,
+/// [`CeremonyError::Card`] for an invalid card, and [`CeremonyError::Author`] for an invalid definition or genesis
+/// record. Also fails if the embargo ends before the last station closes, or if `rules_version` is below the
+/// definition's.
 pub fn assemble_under(
     rules_version: u32,
     plan: GenesisPlan,
@@ -90,8 +78,13 @@ pub fn assemble_under(
 ) -> Result<GenesisDraft, CeremonyError> {
     let plan = GenesisPlan { organisations: organisations(cards)?, ..plan };
     let definition = definition_of(parts)?;
-    check(rules_version, plan.embargo_ms, &definition)?;
-    check_rules_4(rules_version, plan.real, plan.organisations.len(), parts)?;
+    // The definition decides: a higher `rules_version` would skip the settings that a newer file must state.
+    let stated = rules_of_parts(parts);
+    if !can_be_founded(stated, &definition) {
+        return Err(CeremonyError::OlderRules(stated));
+    }
+    check_embargo(plan.embargo_ms, &definition)?;
+    check_rules(rules_version, plan.real, plan.organisations.len(), parts)?;
     check_titles(plan.real, &definition)?;
     Ok(GenesisDraft::under(rules_version, plan, parts, entropy)?)
 }
@@ -106,12 +99,8 @@ fn definition_of(parts: &[DefinitionPart]) -> Result<Definition, CeremonyError> 
     Ok(definition)
 }
 
-/// Cross-checks the genesis record and the definition. The rules version must support the definition, and the embargo
-/// must last until every station has closed.
-fn check(rules_version: u32, embargo_ms: u64, definition: &Definition) -> Result<(), CeremonyError> {
-    if definition.needs_majority() && rules_version == 1 {
-        return Err(CeremonyError::MajorityUnknown(rules_version));
-    }
+/// Checks that the embargo lasts until every station has closed.
+fn check_embargo(embargo_ms: u64, definition: &Definition) -> Result<(), CeremonyError> {
     match definition.stations().values().max_by_key(|station| station.closes_ms) {
         Some(last) if last.closes_ms > embargo_ms => Err(CeremonyError::CountsWhileVoting {
             embargo: iso_utc(embargo_ms),
@@ -133,7 +122,7 @@ fn check_titles(is_real: bool, definition: &Definition) -> Result<(), CeremonyEr
 
 /// Rejects a definition that uses features of a later rules version than the draft has. Also checks that a real
 /// (non-rehearsal) election is not founded in practice mode, and that from version 4 on it has enough organisations.
-fn check_rules_4(
+fn check_rules(
     rules_version: u32,
     is_real: bool,
     organisations: usize,
@@ -142,13 +131,13 @@ fn check_rules_4(
     if is_real && tamga_platform::practice::is_clock_shifted() {
         return Err(CeremonyError::Practice);
     }
-    if rules_version < 6 && default_rules(parts) >= 6 {
+    if rules_version < 6 && rules_of_parts(parts) >= 6 {
         return Err(CeremonyError::NeedsRules6(rules_version));
     }
-    if rules_version < 5 && default_rules(parts) >= 5 {
+    if rules_version < 5 && rules_of_parts(parts) >= 5 {
         return Err(CeremonyError::NeedsRules5(rules_version));
     }
-    if rules_version < 4 && default_rules(parts) >= 4 {
+    if rules_version < 4 && rules_of_parts(parts) >= 4 {
         return Err(CeremonyError::NeedsRules4(rules_version));
     }
     // A parallel count decides nothing, so one organisation may run it alone.
@@ -180,9 +169,21 @@ pub struct Review {
     /// The description of the genesis draft in each language, in the order of [`Language::ALL`].
     #[serde(skip)]
     translated: [Vec<String>; 3],
+    /// The definition's rules version, if it can no longer be founded.
+    #[serde(skip)]
+    older_rules: Option<u32>,
 }
 
 impl Review {
+    /// Checks that signing the draft would not found an election under older rules. An earlier release may have drafted
+    /// it. Such a draft can still be reviewed, because the folder of a founded election keeps its draft.
+    ///
+    /// # Errors
+    /// Returns [`CeremonyError::OlderRules`] if the draft must not be signed.
+    pub fn check_signable(&self) -> Result<(), CeremonyError> {
+        self.older_rules.map_or(Ok(()), |version| Err(CeremonyError::OlderRules(version)))
+    }
+
     /// Returns the lines of the plain-language description in `language`.
     #[must_use]
     pub fn lines_in(&self, language: Language) -> &[String] {
@@ -219,8 +220,8 @@ pub fn review(
         return Err(CeremonyError::OtherParts);
     }
     let definition = definition_of(parts)?;
-    check(election.rules_version, election.embargo_ms, &definition)?;
-    check_rules_4(election.rules_version, election.real != 0, election.organisations.len(), parts)?;
+    check_embargo(election.embargo_ms, &definition)?;
+    check_rules(election.rules_version, election.real != 0, election.organisations.len(), parts)?;
     check_titles(election.real != 0, &definition)?;
     let quorum = quorum_of(election).ok_or(CeremonyError::OtherPolicy)?;
     let id = draft.election_id().to_string();
@@ -237,6 +238,8 @@ pub fn review(
         lines: description::describe_draft(election, &definition, quorum, Language::En),
         weaknesses: description::weaknesses(election, Language::En),
         translated: Language::ALL.map(|language| description::describe_draft(election, &definition, quorum, language)),
+        older_rules: Some(election.rules_version.min(rules_of_parts(parts)))
+            .filter(|version| !can_be_founded(*version, &definition)),
     })
 }
 

@@ -15,9 +15,6 @@ use tamga_ledger::sign::{self, Domain, Signer};
 use tamga_ledger::submission::Submission;
 use tamga_platform::entropy::{Entropy, random_bytes};
 
-/// The default rules version for elections that `tamga` creates.
-pub const NEW_ELECTIONS_RULES: u32 = 3;
-
 /// The settings that the commission chooses for a new election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each field is the one of the same name in `Election`")]
@@ -55,22 +52,12 @@ pub struct GenesisDraft {
 }
 
 impl GenesisDraft {
-    /// Assembles and validates a genesis draft under rules version 1. Use [`under`](Self::under) for other versions.
-    ///
-    /// This constructor stays on version 1 for compatibility: later versions reject some of the records that existing
-    /// callers produce.
+    /// Encodes and validates a genesis draft under any rules version, which a stored definition's dry run needs. To
+    /// found an election, call [`assemble_under`](super::ceremony::assemble_under), which refuses older versions.
     ///
     /// # Errors
     /// Returns [`AuthorError::Policy`] if no trust policy can be built, [`AuthorError::Genesis`] if the record breaks a
     /// rule, and [`AuthorError::TooLong`] if it is too large.
-    pub fn new(plan: GenesisPlan, parts: &[DefinitionPart], entropy: &dyn Entropy) -> Result<Self, AuthorError> {
-        Self::under(1, plan, parts, entropy)
-    }
-
-    /// Like [`new`](Self::new), but under the given rules version.
-    ///
-    /// # Errors
-    /// Fails in the same cases as [`new`](Self::new).
     pub fn under(
         rules_version: u32,
         plan: GenesisPlan,

@@ -19,6 +19,7 @@
 //! | `releases` | whether a total still waits for its holders |
 //! | `seal` | Seal, and the checks for its missing prerequisites |
 //! | `time` | parsing and formatting of times for users |
+//! | `versions` | which rules versions can still be founded and written |
 //!
 //! A [`RecordBuilder`] assigns sequence numbers per key. If a key signs in more than one process, or again after a
 //! restart, call [`RecordBuilder::resume`] so that its numbers continue where they stopped.
@@ -44,13 +45,14 @@ mod seal;
 mod set;
 mod station;
 mod time;
+mod versions;
 
 pub use definition::{DefinitionPlan, PART_CONTENT_BYTES_MAX};
 pub use delegation::{is_delegated_key_proven, prove_delegated_key};
 pub use draft::{Draft, Share};
 pub use embargo::embargo_end_ms;
 pub use error::AuthorError;
-pub use genesis::{GenesisDraft, GenesisPlan, NEW_ELECTIONS_RULES, standby_cosigner_name};
+pub use genesis::{GenesisDraft, GenesisPlan, standby_cosigner_name};
 pub use governance::{node_add, node_remove, node_rotate_keys, node_set_role, organisation_keys, policy_text, release};
 pub use keys::{Grant, GrantFault, check_grant, kinds_of, place_fits, with_version_4_kinds};
 pub use protocol::{BrokenRelation, check_protocol, lines_of, swapped_lines};
@@ -68,6 +70,7 @@ pub use tamga_verify::words::{
     stage_word,
 };
 pub use time::{DateError, TimeError, TypedTime, iso_date, time_in_words};
+pub use versions::{can_be_founded, check_writable};
 
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;

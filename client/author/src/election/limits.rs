@@ -53,7 +53,7 @@ pub(super) fn station_limits(
     if main_file.version < 5 {
         // The missing version is one mistake, however many keys need it.
         if let Some(WithLocation { value: key, at }) = sections().find_map(|limits| limits.first_use.as_ref()) {
-            problems.add(at.problem(&format!("{key} needs version = 5 in [rules]")));
+            problems.add(at.problem(&format!("{key} needs version = 6 in [rules]")));
         }
         return Vec::new();
     }

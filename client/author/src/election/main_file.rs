@@ -12,7 +12,6 @@ use super::parallel::ParallelSection;
 use super::placeholders::check_placeholders;
 use super::shipped::shipped_form;
 use super::sources::{DefinitionSource, read_text};
-use crate::author::NEW_ELECTIONS_RULES;
 use crate::document::{FileLocation, Problems, Section};
 use sha2::Digest as _;
 use std::ops::RangeInclusive;
@@ -23,6 +22,9 @@ use tamga_ledger::note::KeyName;
 use tamga_ledger::parallel::is_unofficial_origin;
 use tamga_ledger::record::SIGNERS_MAX;
 
+/// The rules version of a file that states none, and the lowest that a file may state. This never changes, or stored
+/// files would no longer match their genesis records. Such a file cannot found a new election.
+pub(crate) const UNSTATED_RULES: u32 = 3;
 /// The prefix of a rehearsal's origin (the ledger's name in its checkpoints).
 const REHEARSAL_ORIGIN: &str = "rehearsal.";
 /// An election definition may include at most this many files and at most this many protocol forms.
@@ -47,7 +49,7 @@ pub(super) struct MainFile {
     pub(super) follows: Option<Follows>,
     /// The name of the file that lists a second round's carried keys, and where that name appears in the main file.
     pub(super) carried_keys: Option<(String, FileLocation)>,
-    /// The rules version that the file asks for, or the default for new elections.
+    /// The rules version that the file states, or else [`UNSTATED_RULES`].
     pub(super) version: u32,
     /// The usual limits of a station.
     pub(super) limits: StatedLimits,
@@ -79,7 +81,7 @@ impl MainFile {
         let first_round = file.section("follows");
         let keys = first_round.as_ref().and_then(|section| section.text("keys"));
         let follows = first_round.and_then(|section| Follows::read(&section, origin_prefix.as_deref()));
-        let version = section_rules.version.unwrap_or(NEW_ELECTIONS_RULES);
+        let version = section_rules.version.unwrap_or(UNSTATED_RULES);
         let circumstances = Circumstances {
             must_state_all: version >= 4 && is_real,
             needs_majority: section_rules.majority.is_some(),
@@ -298,7 +300,7 @@ fn read_rules(section: &Section<'_, '_>, is_real: bool, is_protocols_only: bool)
     let same_sex_max = section.number_due("same_sex_max", 0..=62);
     let design = section.text_due("ballot_design");
     let majority = section.flag("majority").filter(|flag| flag.value).map(|flag| section.at(&flag.span));
-    let versions = u64::from(NEW_ELECTIONS_RULES)..=u64::from(RULES_VERSION);
+    let versions = u64::from(UNSTATED_RULES)..=u64::from(RULES_VERSION);
     let version = section.number("version", versions).map(|version| version.value as u32);
     if is_real && !is_protocols_only && version.is_some_and(|version| version >= 5) && !section.has("seats") {
         let what = "rules.seats is missing: a real election states how many members a station's commission has";

@@ -72,6 +72,7 @@ pub use hours::PollingHours;
 pub use instant::offset_minutes as parse_utc_offset;
 pub use law_description::{describe_choices, describe_extras};
 pub use lists::{NotOnBallot, STATIONS_MAX};
+pub(crate) use main_file::UNSTATED_RULES;
 pub use placeholders::Placeholder;
 pub(crate) use placeholders::is_whole_country;
 pub use plan::ElectionPlan;

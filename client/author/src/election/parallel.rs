@@ -17,7 +17,7 @@ pub(super) struct ParallelSection {
 impl ParallelSection {
     pub(super) fn read(section: &Section<'_, '_>, version: u32) -> Self {
         if version < 5 {
-            section.problem(&section.span(), "[parallel] needs version = 5 in [rules]");
+            section.problem(&section.span(), "[parallel] needs version = 6 in [rules]");
         }
         let remote = section.number("remote_ballots_max", 0..=u64::from(u32::MAX)).map_or(0, |number| number.value);
         let mut sample = None;

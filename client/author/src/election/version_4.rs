@@ -29,7 +29,7 @@ pub(super) fn extra_parts(
         let keys = main_file.carried_keys.as_ref().map(|(_, at)| ("keys", at));
         let entry = lists.extras.first_use.as_ref().map(|used| (used.value, &used.at));
         if let Some((key, at)) = law.or(keys).or(entry) {
-            problems.add(at.problem(&format!("{key} needs version = 4 in [rules]")));
+            problems.add(at.problem(&format!("{key} needs version = 6 in [rules]")));
         }
         return parts;
     }
@@ -95,7 +95,7 @@ pub(super) fn legal_notices(main_file: &MainFile, lists: &Lists, forms: &[FormFi
         let at: &FileLocation = main_file.law.at.as_ref().unwrap_or(&main_file.start);
         notices.push(at.problem(
             "with one constituency, ordinary stations will admit only the voters on their own roll. To admit \
-             everybody, set version = 4 in [rules] and visitors = \"everybody\" in [law]",
+             everybody, set version = 6 in [rules] and visitors = \"everybody\" in [law]",
         ));
     }
     let same_sex_max = main_file.seat_rule.as_ref().map_or(0, |rule| rule.same_sex_max);

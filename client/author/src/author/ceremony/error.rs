@@ -57,17 +57,15 @@ pub enum CeremonyError {
     /// A value in the draft differs from the election's definition.
     #[error("DO NOT SIGN: {}", Contradiction::in_words(.0, tamga_words::Language::En))]
     Contradiction(Contradiction),
-    /// The definition requires a majority to win a seat, but the chosen rules version does not support such a
-    /// requirement.
+    /// The definition has a rules version under which no new election is founded.
     #[error(
-        "DO NOT SIGN: a seat requires a majority, which rules version {0} does not support: found the election with \
-         --rules 2"
+        "the definition has rules version {0}, but a new election needs version 6: write version = 6 in its [rules]"
     )]
-    MajorityUnknown(u32),
+    OlderRules(u32),
     /// The definition has parts that this rules version does not support.
     #[error("DO NOT SIGN: the definition needs rules version 4, but the draft has version {0}")]
     NeedsRules4(u32),
-    /// A real election under rules version 4 has fewer than four organisations.
+    /// A real election has fewer than four organisations.
     #[error(
         "DO NOT SIGN: a real election needs at least 4 organisations, and this one has {0}. With fewer, a quorum needs \
          all of them, so any one organisation could stop publication and block the result"

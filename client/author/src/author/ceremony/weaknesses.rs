@@ -3,8 +3,8 @@
 use tamga_verify::evidence::Language;
 use tamga_words::say;
 
-/// Returns a warning, followed by one line for each known weakness of `rules_version`. Returns no lines for version 5
-/// and later.
+/// Returns a warning, followed by one line for each known weakness of `rules_version`. Returns no lines for the
+/// newest version.
 #[must_use]
 pub fn describe_weaknesses(rules_version: u32, language: Language) -> Vec<String> {
     // Each weakness comes with the last version that has it.
@@ -19,15 +19,13 @@ pub fn describe_weaknesses(rules_version: u32, language: Language) -> Vec<String
         (4, language.say("A minority of a station's members, or keys that were added later, can sign its protocol.")),
         (4, language.say("A recount that is ordered after the Results seal can never be filed.")),
         (4, language.say("Only the programs, not the rules, stop a scanner's count from revealing a voter's ballot.")),
+        (5, language.say("An uncounted station that has no roll can make the ledger name the wrong winner.")),
+        (5, language.say("No further sum can be ordered, and late admissions cannot be confirmed.")),
     ];
     let applicable = weaknesses.into_iter().filter(|(last_version, _)| rules_version <= *last_version);
     let mut lines: Vec<String> = applicable.map(|(_, weakness)| format!("  - {weakness}")).collect();
     if !lines.is_empty() {
-        let warning = say!(
-            language,
-            "WARNING: rules version {version} has known weaknesses. Set version = 6 in [rules] to avoid them:",
-            version = rules_version
-        );
+        let warning = say!(language, "WARNING: rules version {version} has known weaknesses:", version = rules_version);
         lines.insert(0, warning);
     }
     lines

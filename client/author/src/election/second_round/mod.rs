@@ -6,7 +6,7 @@
 //! | `clock` | converts the ledger's timestamps to local times on the new day |
 //! | `write` | formats the definition as text |
 //! | `version_4` | formats the legal choices and territories |
-//! | `keys` | selects the keys that carry over, or lists those that must be registered again |
+//! | `keys` | selects the keys that carry over |
 //! | `verify` | compares a second round's definition with the first round's ledger |
 
 mod clock;
@@ -24,6 +24,7 @@ use super::follows::Follows;
 use super::plan::ElectionPlan;
 use super::shipped::ELECTION_FILE;
 use super::sources::DefinitionSource;
+use crate::author::{AuthorError, check_writable};
 use crate::document::Problems;
 use clock::Clock;
 pub(super) use clock::offset;
@@ -39,9 +40,7 @@ use tamga_ledger::tally::{ConstituencyResult, Seats, Tally, results_digest, tall
 use tamga_verify::evidence::Language;
 use toml::value::Date;
 
-/// The name of the file that lists the keys to register again in the second round. Only used before rules version 4.
-const KEYS_FILE: &str = "keys.csv";
-/// The name of the file with the keys that are carried over under rules version 4.
+/// The name of the file with the keys that are carried over.
 const CARRIED_KEYS_FILE: &str = "carried-keys.cbor";
 /// The name of the file with a human-readable summary of the first round's result.
 const RESULT_FILE: &str = "first-round.txt";
@@ -89,7 +88,7 @@ pub struct SecondRound {
     pub voters: u64,
     /// Whether some stations are left out of the second round. Their voters must not be on any second-round roll.
     pub fewer_stations: bool,
-    /// The number of keys that are carried over or, before rules version 4, must be registered again.
+    /// The number of keys that are carried over.
     pub keys: usize,
 }
 
@@ -135,6 +134,9 @@ pub enum SecondRoundError {
     /// The generated definition is invalid because of the election date or the legal act that the caller supplied.
     #[error("{0}")]
     Unsound(Problems),
+    /// The first round has a rules version that this release no longer writes.
+    #[error(transparent)]
+    Author(#[from] AuthorError),
 }
 
 impl SecondRoundError {
@@ -151,13 +153,15 @@ impl SecondRoundError {
 /// round's result is used in place of that text.
 ///
 /// # Errors
-/// [`SecondRoundError`] if no second round is needed, the first is undecided, or no valid definition can be written.
+/// [`SecondRoundError`] if no second round is needed, the first is undecided or has rules version 1 to 3, or no valid
+/// definition can be written.
 pub fn second_round(
     state: &State,
     election: &Election,
     decree: SecondRoundDecree,
     act: Option<Vec<u8>>,
 ) -> Result<SecondRound, SecondRoundError> {
+    check_writable(election)?;
     let definition = state.definition();
     let tally = tally(state);
     let advancing = advancing_candidates(definition, &tally)?;
@@ -174,22 +178,13 @@ pub fn second_round(
     for ((known, candidates), number) in advancing.iter().zip(1..) {
         write::constituency(&mut text, number, known, candidates, definition);
     }
-    let has_rules_4 = election.rules_version >= 4;
     let territories = version_4::remaining_territories(definition, &stations);
     territories.iter().for_each(|territory| write_territory(&mut text, territory));
-    write::stations(&mut text, &stations, &territories, definition, has_rules_4, &clock)?;
+    write::stations(&mut text, &stations, &territories, definition, &clock)?;
     files.push(SecondRoundFile { name: ELECTION_FILE.to_owned(), bytes: text.into_bytes() });
     files.push(SecondRoundFile { name: RESULT_FILE.to_owned(), bytes: result.into_bytes() });
     files.extend(act.map(|bytes| SecondRoundFile { name: decree.file, bytes }));
-    let keys = if definition.is_protocols_only() {
-        0
-    } else if has_rules_4 {
-        add_carried_keys(state, &follows, &mut files)?
-    } else {
-        let (keys, list) = keys::list(state, &renumbered, &stations);
-        files.push(SecondRoundFile { name: KEYS_FILE.to_owned(), bytes: list });
-        keys
-    };
+    let keys = if definition.is_protocols_only() { 0 } else { add_carried_keys(state, &follows, &mut files)? };
     read_plan(&files)?;
     let voters = stations.iter().filter_map(|station| state.roll(station.number));
     let names = advancing.iter().flat_map(|(_, candidates)| candidates);

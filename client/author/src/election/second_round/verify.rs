@@ -3,8 +3,7 @@
 use super::keys::select_carried;
 use super::version_4::write_law;
 use super::{AdvancingCandidates, advancing_candidates, follows_of, stations_voting_again};
-use crate::author::NEW_ELECTIONS_RULES;
-use crate::election::ElectionPlan;
+use crate::election::{ElectionPlan, UNSTATED_RULES};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::definition::{CarriedKey, CarriedKeys, Definition};
 use tamga_ledger::ids::KeyId;
@@ -107,7 +106,7 @@ fn keeps_registration_order(first: &Definition, advancing: &AdvancingCandidates<
 fn compare_rules(plan: &ElectionPlan, first: &Election) -> Vec<Discrepancy> {
     let rules = plan.file().rules;
     let settings = [
-        ("version", plan.rules_version(), first.rules_version.max(NEW_ELECTIONS_RULES)),
+        ("version", plan.rules_version(), first.rules_version.max(UNSTATED_RULES)),
         ("member_quorum", rules.member_quorum, first.member_quorum),
         ("cell_papers_min", rules.cell_papers_min, first.cell_papers_min),
         ("offline_identifications_max", rules.offline_identifications_max, first.offline_identifications_max),
@@ -226,7 +225,7 @@ mod tests {
 
     #[test]
     fn a_changed_filing_order_is_noticed() {
-        let bytes = shipped_election("example-president-small-v5").unwrap().read(ELECTION_FILE).unwrap();
+        let bytes = shipped_election("example-president-small-v6").unwrap().read(ELECTION_FILE).unwrap();
         let text = String::from_utf8(bytes).unwrap();
         let read = |text: &str| {
             let files = [SecondRoundFile { name: ELECTION_FILE.to_owned(), bytes: text.as_bytes().to_vec() }];

@@ -68,7 +68,7 @@ pub(super) fn head(
     let _ = writeln!(text, "official_hours = [{}]", hours.join(", "));
     let _ = writeln!(text, "embargo = {}\n", clock.format_shifted(election.embargo_ms));
     follows.write(&mut text);
-    if election.rules_version >= 4 && !definition.is_protocols_only() {
+    if !definition.is_protocols_only() {
         let _ = writeln!(text, "keys = {}", quoted(CARRIED_KEYS_FILE));
     }
     text.push('\n');
@@ -77,9 +77,7 @@ pub(super) fn head(
     let _ = writeln!(text, "file = {}\n", quoted(file));
     rules(&mut text, election, definition, follows);
     write_settings(&mut text, definition);
-    if election.rules_version >= 4 {
-        write_law(&mut text, definition.choices());
-    }
+    write_law(&mut text, definition.choices());
     Ok(text)
 }
 
@@ -101,9 +99,7 @@ fn second_round_title(first: &Title, rehearsal: bool) -> Title {
 /// own rule for winning.
 fn rules(text: &mut String, election: &Election, definition: &Definition, follows: &Follows) {
     let _ = writeln!(text, "[rules]\nmember_quorum = {}\nsame_sex_max = 0", election.member_quorum);
-    if election.rules_version >= 4 {
-        let _ = writeln!(text, "version = {}", election.rules_version);
-    }
+    let _ = writeln!(text, "version = {}", election.rules_version);
     if election.rules_version >= 5 {
         text.push_str(&format_limits(definition.limits_of(election, 0)));
     }
@@ -171,16 +167,15 @@ struct StationGroup {
 struct StationUnits {
     rooms: usize,
     boxes: usize,
-    /// Two flags: whether the station's polling rooms have scanners, and whether its mobile boxes do. `None` before
-    /// rules version 4.
-    scanners: Option<(bool, bool)>,
+    /// Two flags: whether the station's polling rooms have scanners, and whether its mobile boxes do.
+    scanners: (bool, bool),
 }
 
 impl StationUnits {
     /// Splits a station's units into polling rooms and mobile boxes. The ledger does not record which is which, so
-    /// under rules version 4 the split is inferred from the scanner settings. The first mobile box is the first unit
-    /// whose scanner setting differs from unit 1's.
-    fn of_station(station: &Station, definition: &Definition, has_rules_4: bool) -> Result<Self, SecondRoundError> {
+    /// the split is inferred from the scanner settings. The first mobile box is the first unit whose scanner setting
+    /// differs from unit 1's.
+    fn of_station(station: &Station, definition: &Definition) -> Result<Self, SecondRoundError> {
         let count = station.units.len();
         if count > 2 * HALL_UNITS_MAX || !station.units.iter().copied().eq(1..=count as u32) {
             return Err(SecondRoundError::Unwritable("the units of a station are not numbered from 1 without gaps"));
@@ -194,7 +189,7 @@ impl StationUnits {
         if boxes.iter().any(|unit| has_scanner(unit) != boxes_scan) {
             return Err(SecondRoundError::Unwritable("only some mobile boxes of a station have scanners"));
         }
-        Ok(Self { rooms, boxes: boxes.len(), scanners: has_rules_4.then_some((rooms_scan, boxes_scan)) })
+        Ok(Self { rooms, boxes: boxes.len(), scanners: (rooms_scan, boxes_scan) })
     }
 
     fn write(&self, text: &mut String) {
@@ -202,7 +197,7 @@ impl StationUnits {
         if self.boxes > 0 {
             let _ = writeln!(text, "mobile_units = {}", self.boxes);
         }
-        let Some((rooms_scan, boxes_scan)) = self.scanners else { return };
+        let (rooms_scan, boxes_scan) = self.scanners;
         if !rooms_scan {
             text.push_str("scanner = false\n");
         }
@@ -219,14 +214,13 @@ pub(super) fn stations(
     stations: &[Station],
     territories: &[Territory],
     definition: &Definition,
-    has_rules_4: bool,
     clock: &Clock,
 ) -> Result<(), SecondRoundError> {
     let mut groups: BTreeMap<StationGroup, Vec<u32>> = BTreeMap::new();
     for station in stations {
         let number = station.number;
         let voting = clock.voting(station).ok_or(SecondRoundError::Hours { station: number })?;
-        let units = StationUnits::of_station(station, definition, has_rules_4)?;
+        let units = StationUnits::of_station(station, definition)?;
         let territory = territories.iter().find(|territory| territory.stations.binary_search(&number).is_ok());
         let territory = territory.map(|territory| territory.number);
         let title = station.title.replace(&number.to_string(), "{number}");

@@ -105,16 +105,11 @@ fn render_contest(round: &Round<'_>, form: &FormData) -> Markup {
         (PARLIAMENT.id, language.say("Election of deputies")),
         (PROTOCOLS, language.say("Publish protocols")),
     ];
-    let versions = [
-        ("6", language.say("Version 6 (recommended): counts late and corrected remote votes")),
-        ("5", language.say("Version 5: also runs on Tamga 0.3.0")),
-    ];
     let members = field(FormField::file, "members", language.say("Table of appointed members"))
         .hint(language.say("Each station gets a seat for each of its members. Their names are not published."));
     html! {
         (choice("election", language.say("Kind of election"), &kinds).value(PRESIDENT.id))
         (protocols::render_fields(round, form))
-        (choice("version", language.say("Version of the ledger's rules"), &versions).value("6"))
         div.fields {
             (field(FormField::text, "ky", language.say("Title in Kyrgyz")))
             (field(FormField::text, "ru", language.say("Title in Russian")))
@@ -213,23 +208,20 @@ fn read_optional(form: &mut FormData, name: &str, language: Language) -> Option<
     if form.text(name).is_empty() { None } else { form.number(name, language) }
 }
 
-/// Returns the typed rules and legal choices, with the chosen version.
+/// Returns the typed rules and legal choices, with the newest version.
 fn read_rules(form: &mut FormData, template: &Template, language: Language) -> Option<String> {
     let rules = match form.text(template.rules_field) {
         "" => template.format_rules(),
         typed => typed.to_owned(),
     };
-    let stated = find_version(&rules);
-    if form.text("version").is_empty() {
-        let version = stated.or_else(|| find_version(&template.read_file(MAIN_FILE)));
-        // The definition's own check reports a version that is out of range.
-        let version = version.and_then(|version| version.parse().ok()).unwrap_or(0);
-        return Some(complete_rules(&rules, version));
+    if find_version(&rules).is_some_and(|stated| stated != RULES_VERSION.to_string()) {
+        form.reject(
+            template.rules_field,
+            language.say("A new election needs rules version 6. Delete the line with the version."),
+        );
+        return None;
     }
-    if stated.is_some_and(|stated| stated != form.text("version")) {
-        form.reject("version", language.say("The rules below state another version. Delete that line."));
-    }
-    Some(complete_rules(&rules, form.number("version", language)?))
+    Some(complete_rules(&rules, RULES_VERSION))
 }
 
 /// Formats the settings above `[rules]`. `hours` are in minutes after midnight.
@@ -414,14 +406,15 @@ fn submit(round: &Round<'_>, form: &mut FormData) -> CliResult {
 mod tests {
     use super::*;
     use tamga_ledger::definition::StationLimits;
+    use tamga_ledger::judge::RULES_VERSION;
     use tamga_workflows::support::outcome::Outcome;
     use tamga_workflows::tasks::Tasks;
 
     /// Writes a parliament's main file as the form does, and imports three stations with these numbers of members.
-    fn define_parliament(folder: &Path, version: &str, sizes: [usize; 3]) -> Option<ElectionPlan> {
+    fn define_parliament(folder: &Path, rules: &str, sizes: [usize; 3]) -> Option<ElectionPlan> {
         let mut form = FormData::default();
         let fields = [("origin", "kenesh.example"), ("day", "2027-11-28"), ("number", "1"), ("date", "2027-09-30")];
-        fields.into_iter().chain([("version", version)]).for_each(|(name, text)| form.set(name, text));
+        fields.into_iter().chain([(PARLIAMENT.rules_field, rules)]).for_each(|(name, text)| form.set(name, text));
         let rules = read_rules(&mut form, &PARLIAMENT, None, Language::En)?;
         let head = format_head(&form, &PARLIAMENT, (480, 1_200), PARLIAMENT.protocol_form, "decree");
         let territories = PRESIDENT.read_file(TERRITORIES_FILE);
@@ -452,10 +445,12 @@ mod tests {
     #[test]
     fn a_parliament_takes_its_seats_from_the_appointments_and_has_no_second_round() {
         let folder = tempfile::tempdir().unwrap();
-        for (choice, version) in [("5", 5), ("6", 6), ("", 6)] {
-            let plan = define_parliament(folder.path(), choice, [11, 7, 11]).unwrap();
+        let state = |version: u32| complete_rules(&PARLIAMENT.format_rules(), version, None);
+        assert!(define_parliament(folder.path(), &state(5), [11, 7, 11]).is_none());
+        for rules in [String::new(), state(6)] {
+            let plan = define_parliament(folder.path(), &rules, [11, 7, 11]).unwrap();
             let definition = plan.definition();
-            assert_eq!(plan.rules_version(), version);
+            assert_eq!(plan.rules_version(), 6);
             let limits = [(0, 11, 2, 3_000), (2, 7, 2, 3_000), (3, 11, 4, 9_000)];
             let limits =
                 limits.map(|(station, seats, desks, voters)| StationLimits::new(station, seats, desks, voters));
@@ -467,7 +462,7 @@ mod tests {
         assert!(!String::from_utf8(pack(folder.path()).ok().unwrap()).unwrap().contains(&hex::encode("Үлгүев")));
         assert!(has_one_round(&read_text(&folder.path().join(MAIN_FILE))));
         assert!(!has_one_round(&PRESIDENT.format_rules()));
-        assert!(define_parliament(folder.path(), "5", [11, 0, 11]).is_none());
+        assert!(define_parliament(folder.path(), "", [11, 0, 11]).is_none());
     }
 
     #[test]

@@ -13,7 +13,7 @@ pub(super) struct Template {
     pub(super) id: &'static str,
     /// The name of the form's field with this kind's rules.
     pub(super) rules_field: &'static str,
-    /// The built-in definition whose rules version, rules and legal choices the form starts with.
+    /// The built-in definition whose rules and legal choices the form starts with.
     pub(super) code: &'static str,
     /// The code of the built-in protocol form.
     pub(super) protocol_form: &'static str,
@@ -52,7 +52,7 @@ impl Template {
         bytes.and_then(|bytes| String::from_utf8(bytes).ok()).unwrap_or_default()
     }
 
-    /// Returns the rules and legal choices, without the version and the seats, which come from other fields.
+    /// Returns the rules and legal choices, without the version and the seats, which [`complete_rules`] adds.
     pub(super) fn format_rules(&self) -> String {
         let main = self.read_file(MAIN_FILE);
         let lines = main.lines().skip_while(|line| *line != "[rules]").take_while(|line| *line != "[[constituency]]");

@@ -87,8 +87,8 @@ pub struct CeremonyDraftArgs {
     /// all settings (docs/guides/founding.md).
     #[arg(long, value_name = "TOML")]
     pub plan: Option<PathBuf>,
-    /// The rules version, which can never change (docs/reference/RULES.md). Default: the version in the definition, or
-    /// else 3.
+    /// The rules version, which can never change (docs/reference/RULES.md). Default: the version in the definition. A
+    /// new election needs 6; only a second round may keep 4 or 5.
     #[arg(long, value_name = "VERSION")]
     pub rules: Option<u32>,
 }

@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 use status::print_status;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_author::author::ceremony::{CeremonyError, Review, assemble_under, default_rules};
+use tamga_author::author::ceremony::{CeremonyError, Review, assemble_under, rules_of_parts};
 use tamga_author::author::{GenesisDraft, Share};
 use tamga_keys::{NodeCard, OrganisationCard, Purpose, check_mode, grouped, read_key};
 use tamga_ledger::ids::ElectionId;
@@ -157,7 +157,7 @@ pub(crate) fn write_draft(
     let (files, folder) = resolve_files(&arguments.papers, disk)?;
     let inputs = CeremonyInputs::read(disk, &files, output)?;
     let plan = inputs.plan(disk, arguments.plan.as_deref())?;
-    let rules = arguments.rules.unwrap_or_else(|| default_rules(&inputs.parts));
+    let rules = arguments.rules.unwrap_or_else(|| rules_of_parts(&inputs.parts));
     let draft = assemble_under(rules, plan, &inputs.cards, &inputs.parts, &OsEntropy)
         .map_err(|error| ceremony_error(&error))?;
     // Reuse the existing draft if the inputs are unchanged. A new id would invalidate the signatures collected so far.
@@ -236,6 +236,7 @@ fn show(files: &CeremonyFilesArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
 
 fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let (draft, review, folder) = read_and_review(disk, &arguments.papers, output)?;
+    review.check_signable().map_err(|error| ceremony_error(&error))?;
     let language = output.language();
     let id = arguments.id.map_or_else(|| ask_for_digest(&review, output), Ok)?;
     if id != draft.election_id() {

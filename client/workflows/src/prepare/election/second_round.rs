@@ -142,16 +142,11 @@ fn format_second_round(
              commission.{extension} --definition {out}/{MAIN_FILE} --out roll.tamga"
         );
     }
-    if election.rules_version >= 4 {
-        return text
-            + &say!(
-                language,
-                "\n\nKeys carried over: {keys}. Before signing, each founder runs:\n  tamga election \
-                 verify-second-round FIRST-ROUND {out}",
-                keys,
-                out
-            );
-    }
-    text += &say!(language, "\n  {out}/keys.csv: keys whose owners must request registration again: {keys}", out, keys);
-    text
+    text + &say!(
+        language,
+        "\n\nKeys carried over: {keys}. Before signing, each founder runs:\n  tamga election verify-second-round \
+         FIRST-ROUND {out}",
+        keys,
+        out
+    )
 }

@@ -3,7 +3,8 @@
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use tamga_author::author::ceremony::describe_weaknesses;
+use tamga_author::author::can_be_founded;
+use tamga_author::author::ceremony::{CeremonyError, describe_weaknesses};
 use tamga_author::document::Problem;
 use tamga_author::election::{
     ElectionPlan, Follows, NotOnBallot, PollingHours, Rules, describe_choices, describe_extras,
@@ -167,7 +168,10 @@ impl<'a> DefinitionSummary<'a> {
             parts
         );
         let standing = [vec![standing.to_owned()], weaknesses(self.rules_version, self.rehearsal, language)];
-        let standing = standing.concat().join("\n");
+        let mut standing = standing.concat().join("\n");
+        if !can_be_founded(self.rules_version, self.definition) {
+            standing += &format!("\n! {}", CeremonyError::OlderRules(self.rules_version).in_words(language));
+        }
         let mut text = format!("{standing}\n{}\n{}\n{}\n{numbers}", title.ky, title.ru, title.en);
         if self.law.is_some() {
             text += &say!(language, "\n  rules version {version}", version = self.rules_version);
