@@ -1,4 +1,4 @@
-//! Builds ballot batches and openings of sums. The arithmetic is in [`crate::counting`].
+//! Builds ballot batches and their openings. The arithmetic is in [`crate::counting`].
 
 use super::RecordBuilder;
 use super::error::AuthorError;
@@ -34,14 +34,5 @@ impl RecordBuilder {
         opening: &Opening,
     ) -> Result<Submission, AuthorError> {
         self.write(Scope::Unit(unit), members, &opening.body())
-    }
-
-    /// Builds the record that opens (reveals) the nationwide total of a constituency's hidden cells, signed by the
-    /// commission.
-    ///
-    /// # Errors
-    /// Fails in the same cases as [`RecordBuilder::draft`].
-    pub fn remote_opening(&self, commission: &SigningKey, opening: &Opening) -> Result<Submission, AuthorError> {
-        self.write(Scope::Constituency(opening.constituency), &[commission], &opening.body())
     }
 }

@@ -9,29 +9,8 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{Basis, Cell, Constituency, ProtocolBasis};
 use tamga_ledger::record::UnitId;
 
-/// Builds the commitments for a hand protocol's cells, one per constituency. Returns the cells with their openings
-/// (counts and blinding factors).
-///
-/// `shown` is the unit's own constituency, if the protocol lists its counts openly. That constituency gets no cell.
-///
-/// `number` identifies the protocol. A correction must use a different number, so that no two commitments share a
-/// blinding factor. [`protocol_number`] derives a number that also differs from unit to unit.
-///
-/// # Errors
-/// [`CountingError`] if the counts name an unknown constituency, have the wrong number of positions or are too large.
-pub fn commit_cells(
-    seed: &UnitSeed,
-    number: u64,
-    definition: &Definition,
-    counts: &CountsByConstituency,
-    shown: Option<u32>,
-) -> Result<(Vec<Cell>, Vec<Opening>), CountingError> {
-    let constituencies = hidden_constituencies(definition, counts, shown)?;
-    constituencies.map(|constituency| commit_hand_cell(seed, number, constituency, counts)).collect()
-}
-
-/// Builds the commitments for a hand protocol's cells under rules version 4. Returns one cell for each constituency
-/// except `shown`, and the openings (counts and blinding factors) of the cells that have ballots.
+/// Builds the commitments for a hand protocol's cells. Returns one cell for each constituency except `shown`, and
+/// the openings (counts and blinding factors) of the cells that have ballots.
 ///
 /// An empty cell gets the group's identity element as its commitment. The blinding factor of any other cell derives
 /// from the seed, the election, the unit and that cell's own counts. A correction therefore keeps the commitment, and
@@ -102,13 +81,11 @@ fn commit_hand_cell(
     Ok((cell, Opening { basis: Basis::Hand, constituency: constituency.number, counts, blinding }))
 }
 
-/// Derives, from a hand protocol's counts, the number that [`commit_cells`] mixes into the protocol's blinding factors.
+/// Derives the number that is mixed into a hand cell's blinding factor.
 ///
 /// Different counts give different numbers, so two cells only share a blinding factor if they are identical. Anyone
-/// with the unit's seed and the counts on paper can recompute this number. The national totals can therefore be opened
-/// even if nothing was saved when the protocol was drafted.
-#[must_use]
-pub fn protocol_number(unit: UnitId, basis: ProtocolBasis, counts: &CountsByConstituency) -> u64 {
+/// with the unit's seed and the counts on paper can recompute this number.
+fn protocol_number(unit: UnitId, basis: ProtocolBasis, counts: &CountsByConstituency) -> u64 {
     let mut hasher = blake3::Hasher::new_derive_key("tamga 2025 hand protocol number v1");
     hasher.update(&unit.station.to_be_bytes()).update(&unit.unit.to_be_bytes()).update(&[basis as u8]);
     for (constituency, counts) in counts {

@@ -6,36 +6,31 @@
 //! | `cells` | members, at the hand count | commits the cells of a protocol |
 //! | `recipients` | members, under rules version 4 | [`ShareRecipients`]: the holders that shares are encrypted for |
 //! | `file` | a scanner's operator | parses the counts for each time window, reporting errors by line |
-//! | `part` | the unit's keeper | [`Part`]: the openings of a unit's cells, as a secret file for the commission |
-//! | `holders` | the three holders | their keys, and the drill that tests them in advance |
+//! | `part` | the unit's keeper | [`Part`]: the openings of a unit's cells, as a secret file |
+//! | `opening_key` | a station, and holders | [`OpeningKey`]: the decryption key that belongs to a record key |
 //! | `hpke` | | public-key encryption |
-//! | `sealed` | a unit, after closing | [`SealedPart`]: its part, encrypted so that any two holders can decrypt it |
-//! | `aggregate` | the commission | [`Aggregator`]: the nationwide sum of the cells that are not shown individually |
-//!
-//! Parts, their holders and the aggregator belong to rules versions 1 to 3. Version 4 has [`crate::holder`] instead.
+//! | `sealed` | two holders | [`SealedPart`]: decrypts a part that was stored under rules versions 1 to 3 |
 //!
 //! Every blinding factor derives from the unit's seed, which is kept under physical seal with the ballots. This module
 //! never writes the seed anywhere: a part contains only sums of blinding factors.
 
-mod aggregate;
 mod audit_code;
 mod batch;
 mod cells;
 mod file;
-mod holders;
 pub(crate) mod hpke;
+mod opening_key;
 mod part;
 mod recipients;
 mod sealed;
 
-pub use aggregate::Aggregator;
 pub use audit_code::AuditCode;
 pub use batch::{BatchBuilder, UnitSeed};
-pub use cells::{commit_cells, hide_cells, protocol_number};
+pub use cells::hide_cells;
 pub use file::import_counts;
 pub use file::{BATCHES_MAX, COUNTS_BYTES_MAX, CountsFault, read_counts};
-pub use holders::encrypt_to;
-pub use holders::{ConfirmedHolders, DrillAnswer, HOLDERS, HolderCard, HolderError, HolderList, OpeningKey};
+pub use opening_key::encrypt_to;
+pub use opening_key::{HolderError, OpeningKey};
 pub use part::{PART_BYTES_MAX, Part, PartError};
 pub use recipients::ShareRecipients;
 pub use sealed::{Contribution, SEALED_BYTES_MAX, SealedPart};
@@ -81,7 +76,7 @@ impl Opening {
     }
 }
 
-/// The reason a commitment to counts cannot be made, or counts cannot be added up.
+/// The reason a commitment to counts cannot be made.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("counting")]
 pub enum CountingError {
@@ -112,16 +107,4 @@ pub enum CountingError {
     /// The unit's last batch has already been built.
     #[error("the unit's last batch has already been created")]
     AfterLast,
-    /// The counts belong to different constituencies, or mix the machine and the hand count, so they cannot be added.
-    #[error("an opening of constituency {found} ({found_basis:?}) cannot be added to one of {due} ({due_basis:?})")]
-    Mixed {
-        /// The constituency of the counts being added.
-        found: u32,
-        /// Whether the counts being added come from the machine count or the hand count.
-        found_basis: Basis,
-        /// The constituency that the running total belongs to.
-        due: u32,
-        /// Whether the running total comes from the machine count or the hand count.
-        due_basis: Basis,
-    },
 }

@@ -1,5 +1,4 @@
-//! A unit's *part*: the secret file with the openings of its committed cells, which the commission needs for the
-//! national totals.
+//! A unit's *part*: the secret file with the openings of its committed cells, from which its next batch continues.
 //!
 //! Anyone who has it can read the unit's cells, including those too small to publish. It is guarded like the ballots,
 //! and destroyed once the totals are opened. It does not contain the unit's seed, so it cannot open any of the unit's
@@ -9,7 +8,7 @@ use super::{BatchBuilder, CountingError, CountsByConstituency, Opening, UnitSeed
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
-use tamga_ledger::commitment::{Blinding, Counts, verify_opening};
+use tamga_ledger::commitment::{Blinding, Counts};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_ledger::kinds::{BallotBatch, Basis};
@@ -22,7 +21,8 @@ use zeroize::Zeroizing;
 pub const PART_BYTES_MAX: usize = 2 << 20;
 const FORMAT: &str = "tamga part v1";
 
-/// A unit's secret contribution to the national totals: the counts and blinding factors that open its cells.
+/// The secret counts and blinding factors that open a unit's cells. Only rules versions 1 to 3 wrote parts of hand
+/// counts.
 ///
 /// Invariants: every opening has the same `basis` as the part, and `complete` is always true for a hand count.
 #[derive(Clone, PartialEq, Eq)]
@@ -42,7 +42,7 @@ pub struct Part {
     pub openings: Vec<Opening>,
 }
 
-/// The reason a part (a unit's secret counts and blinding factors) could not be read, extended or checked.
+/// The reason a part (a unit's secret counts and blinding factors) could not be read or extended.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("part")]
 pub enum PartError {
@@ -68,17 +68,6 @@ pub enum PartError {
         asked: u32,
         /// The number of batches already committed.
         batches: u32,
-    },
-    /// The secret counts do not match one of the unit's commitments in the ledger.
-    #[error(
-        "it does not open the commitment of unit {unit} for constituency {constituency}: create it again from the \
-         unit's seed and counts, or recount the ballots"
-    )]
-    Unopened {
-        /// The unit whose commitment does not match.
-        unit: UnitId,
-        /// The first constituency whose counts do not match the commitment.
-        constituency: u32,
     },
     /// A commitment to the counts could not be computed.
     #[error(transparent)]
@@ -138,12 +127,6 @@ impl Part {
         Ok((Self { election, unit, basis: Basis::Machine, batches: number, complete, openings }, batch))
     }
 
-    /// Wraps the secret counts and blinding factors that [`super::commit_cells`] returned for a hand protocol.
-    #[must_use]
-    pub const fn of_protocol(election: ElectionId, unit: UnitId, openings: Vec<Opening>) -> Self {
-        Self { election, unit, basis: Basis::Hand, batches: 0, complete: true, openings }
-    }
-
     /// Returns the counts and blinding factor of the unit's cell for a constituency.
     #[must_use]
     pub fn opening(&self, constituency: u32) -> Option<&Opening> {
@@ -156,43 +139,6 @@ impl Part {
     pub fn is_whole(&self, state: &State) -> bool {
         let ended = |unit: &UnitState| !unit.batches_complete && state.last_batch_is_in(unit);
         self.complete || state.unit(self.unit).is_some_and(ended)
-    }
-
-    /// Checks that these secret counts match all of the unit's hidden cells in an audited ledger, and returns the
-    /// number of cells. Reveals no counts.
-    ///
-    /// # Errors
-    /// [`PartError::Unopened`] if the counts do not match a cell's commitment. [`PartError::Malformed`] if they belong
-    /// to another election or the unit's count is not final.
-    pub fn check(&self, state: &State) -> Result<usize, PartError> {
-        let malformed = |what: &str| Err(PartError::Malformed(what.to_owned()));
-        if state.election_id() != self.election {
-            return malformed("it is of another election");
-        }
-        if !self.is_whole(state) {
-            return malformed("the unit's last batch is not in it");
-        }
-        let mut cells = 0;
-        for constituency in state.definition().constituencies().iter().map(|one| one.number) {
-            let Some(hidden) = state.hidden_cell(self.basis, self.unit, constituency) else {
-                return malformed("the ledger does not have the unit's last count yet");
-            };
-            let own = state.definition().station(self.unit.station).map(|station| station.constituency);
-            // The unit's own count stays hidden until the members open it, so until then the part must open it too.
-            let hidden = match (hidden, self.basis) {
-                (None, Basis::Machine) if own == Some(constituency) => state.own_cell_to_open(self.unit).ok(),
-                (hidden, _) => hidden,
-            };
-            let Some((papers, commitment)) = hidden else { continue };
-            let opening = self.opening(constituency).filter(|opening| opening.papers() == papers);
-            let opens =
-                |opening: &Opening| verify_opening(&commitment, &opening.counts, opening.blinding.reveal()).is_ok();
-            if !opening.is_some_and(opens) {
-                return Err(PartError::Unopened { unit: self.unit, constituency });
-            }
-            cells += 1;
-        }
-        Ok(cells)
     }
 
     /// Serialises the unit's secret counts as JSON. The returned text is zeroed on drop.

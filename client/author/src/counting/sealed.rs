@@ -1,4 +1,5 @@
-//! Encrypts a unit's part for three holders, so that any two can decrypt it and one alone learns nothing.
+//! Decrypts a unit's part that was encrypted for three holders under rules versions 1 to 3. Any two can decrypt it, and
+//! one alone learns nothing.
 //!
 //! ```text
 //! key = a ⊕ b ⊕ c           three random pieces
@@ -10,17 +11,17 @@
 //! so the sharing relies on no computational assumption. With three holders, this is a complete threshold scheme and
 //! needs no field arithmetic.
 //!
-//! Version 2 of the file also states the end of the embargo, and binds the encrypted part to each holder's pieces. A
-//! single holder can therefore check that the file is intact, and has no reason to hand over a contribution early.
+//! Version 2 of the file also states the end of the embargo, and binds the encrypted part to each holder's pieces.
 
-use super::holders::{ConfirmedHolders, HOLDERS, HolderError, HolderList, OpeningKey, encrypt_to};
+use super::opening_key::{HolderError, OpeningKey};
 use super::{Part, PartError};
 use serde::{Deserialize, Serialize};
-use tamga_ledger::commitment::COUNT_MAX;
-use tamga_ledger::ids::{Digest, ElectionId};
+use tamga_ledger::ids::Digest;
 use tamga_ledger::record::UnitId;
-use tamga_platform::entropy::{Entropy, random_bytes};
 use zeroize::{Zeroize as _, Zeroizing};
+
+/// The number of holders.
+const HOLDERS: usize = 3;
 
 type Piece = Zeroizing<[u8; 32]>;
 
@@ -81,58 +82,6 @@ impl SealedPart {
         if embargo_ms.is_some() { "tamga-sealed-part/v2" } else { "tamga-sealed-part/v1" }
     }
 
-    /// Encrypts a unit's secret counts to the holders, whose list must have been checked against the ledger. The
-    /// encrypted file also records when the embargo ends.
-    ///
-    /// # Errors
-    /// [`HolderError`], if the holders belong to another election or their keys are unusable.
-    pub fn for_holders(part: &Part, holders: &ConfirmedHolders, entropy: &dyn Entropy) -> Result<Self, HolderError> {
-        if holders.election != part.election {
-            return Err(HolderError::OtherElection);
-        }
-        Self::encrypt(part, &holders.list, Some(holders.embargo_ms), entropy)
-    }
-
-    /// Encrypts a unit's secret counts for holders that have not been checked against the ledger. It uses version 1 of
-    /// the file format, which does not record the embargo. Prefer [`for_holders`](Self::for_holders).
-    ///
-    /// # Errors
-    /// [`HolderError`] if the list is invalid or its keys are unusable.
-    pub fn seal(part: &Part, holders: &HolderList, entropy: &dyn Entropy) -> Result<Self, HolderError> {
-        Self::encrypt(part, holders, None, entropy)
-    }
-
-    fn encrypt(
-        part: &Part,
-        holders: &HolderList,
-        embargo_ms: Option<u64>,
-        entropy: &dyn Entropy,
-    ) -> Result<Self, HolderError> {
-        holders.check()?;
-        let mut sealed = Self {
-            format: Self::format(embargo_ms).to_owned(),
-            embargo_ms,
-            election: part.election.to_string(),
-            station: part.unit.station,
-            unit: part.unit.unit,
-            basis: part.basis as u8,
-            holders: holders.holders.iter().map(|card| card.opening_key).collect(),
-            pieces: Vec::new(),
-            part: String::new(),
-        };
-        let associated_data = sealed.associated_data();
-        let pieces: [Piece; HOLDERS] = std::array::from_fn(|_| Zeroizing::new(random_bytes(entropy)));
-        let to = OpeningKey::new(xor_pieces(&pieces));
-        sealed.part = hex::encode(encrypt_to(to.public(), &padded_json(part), &associated_data, entropy)?);
-        let associated_data = sealed.pieces_associated_data();
-        for (own, holder) in sealed.holders.iter().enumerate() {
-            let others = pieces.iter().enumerate().filter(|(index, _)| *index != own).flat_map(|(_, piece)| **piece);
-            let others = Zeroizing::new(others.collect::<Vec<u8>>());
-            sealed.pieces.push(hex::encode(encrypt_to(holder, &others, &associated_data, entropy)?));
-        }
-        Ok(sealed)
-    }
-
     /// Parses a JSON file with a unit's part (its secret counts), encrypted for the holders.
     ///
     /// # Errors
@@ -151,15 +100,8 @@ impl SealedPart {
     }
 
     /// Returns the unit that the encrypted counts belong to.
-    #[must_use]
-    pub const fn unit_id(&self) -> UnitId {
+    const fn unit_id(&self) -> UnitId {
         UnitId { station: self.station, unit: self.unit }
-    }
-
-    /// Returns the election's id, or `None` if it is malformed.
-    #[must_use]
-    pub fn election(&self) -> Option<ElectionId> {
-        self.election.parse().ok()
     }
 
     /// Returns the end of the embargo in Unix milliseconds, or `None` for version 1 of the file format. Holders should
@@ -247,20 +189,6 @@ impl SealedPart {
     }
 }
 
-/// Serialises a unit's secret counts and pads the text with spaces, as if every count had the maximum number of digits.
-/// Encryption preserves length, so without padding the ciphertext would reveal how many counts have two or more digits.
-fn padded_json(part: &Part) -> Zeroizing<Vec<u8>> {
-    let text = part.to_json();
-    let counts = part.openings.iter().flat_map(|opening| opening.counts.as_slice());
-    let digits = |count: u64| count.checked_ilog10().unwrap_or(0) as usize;
-    let lacking: usize = counts.map(|count| digits(COUNT_MAX).saturating_sub(digits(*count))).sum();
-    // Allocate the final size up front: growing the buffer would leave copies of the secret in memory.
-    let mut filled = Zeroizing::new(Vec::with_capacity(text.len() + lacking));
-    filled.extend_from_slice(text.as_bytes());
-    filled.resize(text.len() + lacking, b' ');
-    filled
-}
-
 fn xor_pieces(pieces: &[Piece; HOLDERS]) -> Piece {
     let mut key: Piece = Zeroizing::new([0; 32]);
     for piece in pieces {
@@ -272,112 +200,45 @@ fn xor_pieces(pieces: &[Piece; HOLDERS]) -> Piece {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::counting::{DrillAnswer, HolderCard, Opening};
     use ed25519_dalek::SigningKey;
-    use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts};
-    use tamga_ledger::kinds::Basis;
-    use tamga_platform::entropy::{OsEntropy, SeededEntropy};
 
-    fn keys() -> [SigningKey; 4] {
-        [1, 2, 3, 4].map(|byte| SigningKey::from_bytes(&[byte; 32]))
-    }
+    /// A part in each version of the file format, as Tamga 0.5.0 encrypted it for holders 1 to 3.
+    const STORED: [&[u8]; 2] = [
+        include_bytes!("../../../tests/data/parts/closed.sealed"),
+        include_bytes!("../../../tests/data/parts/resumed.sealed"),
+    ];
 
-    fn holders(keys: &[SigningKey]) -> Result<HolderList, HolderError> {
-        let card = |(key, name): (&SigningKey, &&str)| HolderCard::make(name, key);
-        let cards = keys.iter().zip(&["Асанов", "Бекова", "Саматов"]).map(card).collect::<Result<_, _>>()?;
-        HolderList::make(cards, &OsEntropy)
-    }
-
-    fn part() -> Part {
-        let opening = Opening {
-            basis: Basis::Machine,
-            constituency: 1,
-            counts: Counts::new(vec![2, 0, 1]).unwrap_or_default(),
-            blinding: Blinding::derive(&[7; 32], 1, 1, BlindingPurpose::BallotBatch),
-        };
-        let unit = UnitId { station: 4, unit: 2 };
-        Part {
-            election: ElectionId([3; 32]),
-            unit,
-            basis: Basis::Machine,
-            batches: 1,
-            complete: true,
-            openings: vec![opening],
-        }
+    fn key(holder: u8) -> OpeningKey {
+        OpeningKey::from_record_key(&SigningKey::from_bytes(&[holder; 32]))
     }
 
     #[test]
     fn any_two_holders_decrypt_a_part_but_one_holder_or_a_stranger_cannot() {
-        let keys = keys();
-        let sealed = SealedPart::seal(&part(), &holders(&keys[..3]).unwrap(), &OsEntropy).unwrap();
-        let text = serde_json::to_vec(&sealed).unwrap();
-        SealedPart::from_json(&["\u{feff}".as_bytes(), &text].concat()).unwrap();
-        let sealed = SealedPart::from_json(&text).unwrap();
-        let given: Vec<Contribution> =
-            keys[..3].iter().map(|key| sealed.contribute(&OpeningKey::from_record_key(key)).unwrap()).collect();
-        for (one, other) in [(0, 1), (0, 2), (1, 2), (2, 0)] {
-            assert_eq!(sealed.open(&given[one], &given[other]), Ok(part()));
+        for (stored, counts) in STORED.into_iter().zip([[2, 0, 0, 0, 0], [2, 1, 0, 0, 0]]) {
+            let sealed = SealedPart::from_json(stored).unwrap();
+            assert_eq!(SealedPart::from_json(&["\u{feff}".as_bytes(), stored].concat()).as_ref(), Ok(&sealed));
+            let given = [1, 2, 3].map(|holder| sealed.contribute(&key(holder)).unwrap());
+            for (one, other) in [(0, 1), (0, 2), (1, 2), (2, 0)] {
+                let part = sealed.open(&given[one], &given[other]).unwrap();
+                assert_eq!(part.opening(1).unwrap().counts.as_slice(), counts);
+            }
+            for (index, alone) in given.iter().enumerate() {
+                assert!(sealed.open(alone, alone).is_err());
+                // A holder cannot substitute their own pieces for the missing one.
+                let mut forged = alone.clone();
+                forged.holder = sealed.holders[(index + 1) % HOLDERS];
+                assert!(sealed.open(alone, &forged).is_err());
+            }
+            assert!(matches!(sealed.contribute(&key(4)), Err(HolderError::Stranger(_))));
         }
-        for alone in &given {
-            assert!(sealed.open(alone, alone).is_err());
-            // A holder cannot substitute their own pieces for the missing one.
-            let mut forged = alone.clone();
-            forged.holder =
-                sealed.holders[(sealed.holders.iter().position(|key| *key == alone.holder).unwrap() + 1) % 3];
-            assert!(sealed.open(alone, &forged).is_err());
-        }
-        assert!(matches!(sealed.contribute(&OpeningKey::from_record_key(&keys[3])), Err(HolderError::Stranger(_))));
-        // One part's pieces do not decrypt another part.
-        let second = SealedPart::seal(&part(), &holders(&keys[..3]).unwrap(), &OsEntropy).unwrap();
-        assert!(second.open(&given[0], &given[1]).is_err());
-        let mut moved = sealed;
-        moved.station = 5;
-        assert_eq!(moved.contribute(&OpeningKey::from_record_key(&keys[0])), Err(HolderError::NotOpened));
     }
 
     #[test]
-    fn encrypted_part_length_does_not_reveal_its_counts() {
-        let keys = keys();
-        let mut long = part();
-        let holders = holders(&keys[..3]).unwrap();
-        long.openings[0].counts = Counts::new(vec![10, 0, COUNT_MAX]).unwrap();
-        let opened = |sealed: &SealedPart| {
-            let [one, other] =
-                [0, 1].map(|index| sealed.contribute(&OpeningKey::from_record_key(&keys[index])).unwrap());
-            sealed.open(&one, &other)
-        };
-        let [short, long] = [part(), long].map(|part| {
-            let sealed = SealedPart::seal(&part, &holders, &OsEntropy).unwrap();
-            assert_eq!(opened(&sealed), Ok(part));
-            sealed.part.len()
-        });
-        assert_eq!(short, long);
-
-        // Older versions encrypted a part without padding.
-        let mut old = SealedPart::seal(&part(), &holders, &SeededEntropy::new(1)).unwrap();
-        let again = SeededEntropy::new(1);
-        let pieces = std::array::from_fn(|_| Zeroizing::new(random_bytes(&again)));
-        let to = OpeningKey::new(xor_pieces(&pieces));
-        old.part = hex::encode(
-            encrypt_to(to.public(), part().to_json().as_bytes(), &old.associated_data(), &OsEntropy).unwrap(),
-        );
-        assert!(old.part.len() < short && opened(&old) == Ok(part()));
-    }
-
-    #[test]
-    fn drill_identifies_the_answering_holder_and_rejects_other_answers() {
-        let keys = keys();
-        let drill = holders(&keys[..3]).unwrap();
-        for (index, key) in keys[..3].iter().enumerate() {
-            assert_eq!(drill.verify_answer(&drill.answer(key).unwrap()), Ok(index));
-        }
-        assert!(matches!(drill.answer(&keys[3]), Err(HolderError::Stranger(_))));
-        let answer = drill.answer(&keys[0]).unwrap();
-        let again = holders(&keys[..3]).unwrap();
-        assert!(again.verify_answer(&answer).is_err(), "it was the probe of an earlier drill");
-        let mut other: DrillAnswer = answer;
-        other.holder = "Бекова".to_owned();
-        assert_eq!(drill.verify_answer(&other), Err(HolderError::Signature("Бекова".to_owned())));
-        assert!(holders(&keys[..2]).is_err() && holders(&[keys[0].clone(), keys[1].clone(), keys[0].clone()]).is_err());
+    fn pieces_decrypt_only_their_own_part() {
+        let [mut first, second] = STORED.map(|stored| SealedPart::from_json(stored).unwrap());
+        let [one, other] = [1, 2].map(|holder| first.contribute(&key(holder)).unwrap());
+        assert!(second.open(&one, &other).is_err());
+        first.station = 5;
+        assert_eq!(first.contribute(&key(1)), Err(HolderError::NotOpened));
     }
 }

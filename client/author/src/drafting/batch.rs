@@ -1,4 +1,4 @@
-//! Commits a ballot scanner's batches, using the unit's seed as the election's rules version requires.
+//! Commits a ballot scanner's batches.
 
 use super::DraftError;
 use crate::counting::{CountingError, CountsByConstituency, Part, PartError, UnitSeed};
@@ -37,9 +37,6 @@ pub struct NextBatch {
     pub part: Part,
     /// The record's body.
     pub body: BallotBatch,
-    /// Whether the caller must make sure that no other unit or election uses this seed. Before rules version 3, reusing
-    /// a seed produces the same blinding factors, which reveals how individual ballots were marked.
-    pub needs_unique_seed: bool,
     number: u32,
     /// Whether the previous ballot batch was marked as the unit's final one.
     follows_last: bool,
@@ -53,20 +50,16 @@ impl NextBatch {
     pub fn new(trust: &Trust, definition: &Definition, input: BatchInput<'_>) -> Result<Self, PartError> {
         let BatchInput { unit, number, last, counts, seed, mut earlier } = input;
         let election = *trust.election_id();
-        let rules = trust.election().rules_version;
-        // From rules version 2, a unit closed by mistake can resume voting, so more batches may follow its "last" one.
+        // A unit closed by mistake can resume voting, so more batches may follow its "last" one.
         let mut follows_last = false;
-        if let Some(part) = earlier.as_mut().filter(|part| rules > 1 && part.complete && number > part.batches) {
+        if let Some(part) = earlier.as_mut().filter(|part| part.complete && number > part.batches) {
             part.complete = false;
             follows_last = true;
         }
-        // Programs that predate rules version 3 use the seed directly. Do the same, so that a unit that started with
-        // such a program can continue.
-        let needs_unique_seed = rules < 3;
-        let seed = if needs_unique_seed { seed } else { seed.of_unit(&election, unit) };
+        let seed = seed.of_unit(&election, unit);
         let (part, body) =
             Part::with_batch((election, unit), earlier.as_ref(), seed, definition, counts, (number, last))?;
-        Ok(Self { part, body, needs_unique_seed, number, follows_last })
+        Ok(Self { part, body, number, follows_last })
     }
 
     /// If this batch follows one that was marked as the last, checks that the unit has resumed voting. Only the ledger

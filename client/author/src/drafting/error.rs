@@ -1,11 +1,9 @@
 //! The reasons why a record should not be drafted, with their messages in all three languages.
 
 use crate::author::time_in_words;
-use crate::counting::CountingError;
 use std::fmt::{self, Display};
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::Title;
-use tamga_ledger::record::UnitId;
 use tamga_ledger::verdict::Refusal;
 use tamga_verify::verify::VerifyError;
 use tamga_words::{Language, error_code, say};
@@ -18,13 +16,7 @@ pub enum DraftError {
     /// A record could not be decoded or signed. Holds the underlying error's English message.
     Record(String),
     /// The ledger would reject the record.
-    WouldBeRejected {
-        /// The ledger's reason for rejecting the record.
-        refusal: Refusal,
-        /// The units whose counts must be in the ledger before the record can be accepted. Empty if the record would be
-        /// rejected for another reason.
-        waiting_for: Vec<UnitId>,
-    },
+    WouldBeRejected(Refusal),
     /// The ledger does not have all parts of the election's definition yet.
     DefinitionMissing,
     /// The embargo has not ended, so counts may not be published yet.
@@ -48,13 +40,6 @@ pub enum DraftError {
         /// The reason the file of secret counts cannot be used.
         problem: PartProblem,
     },
-    /// A national total cannot be opened, because some units' secret counts are missing.
-    PartsMissing {
-        /// The units whose secret counts are missing.
-        units: Vec<UnitId>,
-    },
-    /// There is nothing to add up, because no unit has a hidden cell for the requested total.
-    NothingToSum,
     /// The given code does not match any line of the protocol form.
     UnknownLine {
         /// The unknown line code.
@@ -163,14 +148,12 @@ impl DraftError {
         match self {
             Self::Verify(error) => error_code(error),
             Self::Record(error) => error_code(error),
-            Self::WouldBeRejected { .. } => "draft.would_be_rejected",
+            Self::WouldBeRejected(_) => "draft.would_be_rejected",
             Self::DefinitionMissing => "draft.definition_missing",
             Self::Embargo { .. } => "draft.embargo",
             Self::LastBatchRecorded => "draft.last_batch_recorded",
             Self::BatchRecorded { .. } => "draft.batch_recorded",
             Self::UnusablePart { .. } => "draft.unusable_part",
-            Self::PartsMissing { .. } => "draft.parts_missing",
-            Self::NothingToSum => "draft.nothing_to_sum",
             Self::UnknownLine { .. } => "draft.unknown_line",
             Self::RepeatedLine { .. } => "draft.repeated_line",
             Self::MissingLine { .. } => "draft.missing_line",
@@ -197,7 +180,7 @@ impl DraftError {
         match self {
             Self::Verify(error) => language.translate_error(error),
             Self::Record(error) => translate(error),
-            Self::WouldBeRejected { refusal, waiting_for } => describe_rejection(*refusal, waiting_for, language),
+            Self::WouldBeRejected(refusal) => describe_rejection(*refusal, language),
             Self::DefinitionMissing => {
                 language.say("the ledger does not have the complete election definition").to_owned()
             }
@@ -218,10 +201,6 @@ impl DraftError {
                 next
             ),
             Self::UnusablePart { path, problem } => problem.message(&translate(path), language),
-            Self::PartsMissing { units } => {
-                say!(language, "the parts of these units are missing: {units}", units = join(units))
-            }
-            Self::NothingToSum => language.say("no unit has a cell to add to the total").to_owned(),
             Self::UnknownLine { code } => say!(language, "the form has no line \"{code}\"", code = translate(code)),
             Self::RepeatedLine { code } => say!(language, "line \"{code}\" is given twice", code = translate(code)),
             Self::MissingLine { code, title } => say!(
@@ -311,10 +290,6 @@ pub enum PartProblem {
     /// The file of secret counts is for another unit or the wrong kind of count (machine or hand), or it lacks some
     /// batches. The string describes the file without revealing its secrets.
     Incomplete(String),
-    /// Machine counts were supplied for a total of hand counts, or vice versa.
-    OtherBasis,
-    /// The ledger has no cell for this unit.
-    CellNotRecorded(UnitId),
     /// The unit's file of secret counts has no counts for the constituency with this number.
     CellMissing(u32),
     /// The counts do not match the commitment in the ledger.
@@ -326,8 +301,6 @@ pub enum PartProblem {
         /// The number of ballots according to the unit's file of secret counts.
         found: u64,
     },
-    /// The unit's counts cannot be added to the total.
-    Unsummable(CountingError),
 }
 
 impl PartProblem {
@@ -343,16 +316,6 @@ impl PartProblem {
                 path,
                 part = language.translate_error(summary)
             ),
-            Self::OtherBasis => {
-                say!(
-                    language,
-                    "{file}: the file belongs to the other count: machine and hand counts are added up separately",
-                    file = path
-                )
-            }
-            Self::CellNotRecorded(unit) => {
-                say!(language, "{file}: unit {unit} has no cell in the ledger", file = path, unit)
-            }
             Self::CellMissing(number) => say!(language, "{path}: no cell {number}", path, number),
             Self::Mismatch { constituency, recorded, found } => say!(
                 language,
@@ -363,21 +326,14 @@ impl PartProblem {
                 papers = recorded,
                 here = found
             ),
-            Self::Unsummable(error) => {
-                say!(language, "{path}: {error}", path, error = language.translate_error(&error))
-            }
         }
     }
 }
 
-fn describe_rejection(refusal: Refusal, waiting_for: &[UnitId], language: Language) -> String {
+fn describe_rejection(refusal: Refusal, language: Language) -> String {
     let code = refusal.slug();
     let text = language.say(refusal.text());
-    let message = say!(language, "the ledger would reject the record ({code}): {text}", code, text);
-    if waiting_for.is_empty() {
-        return message;
-    }
-    message + &say!(language, " Waiting for units {units}.", units = abbreviate(waiting_for))
+    say!(language, "the ledger would reject the record ({code}): {text}", code, text)
 }
 
 fn join<T: ToString>(items: &[T]) -> String {

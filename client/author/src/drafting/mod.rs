@@ -8,7 +8,7 @@
 //! |---|---|
 //! | ask a node for a sequence number and the expected verdict | [`preview_draft`] |
 //! | commit a scanner's next batch | [`NextBatch`] |
-//! | open a unit's count or a national total | [`open_unit_count`], [`TotalBuilder`] |
+//! | open a unit's count | [`open_unit_count`] |
 //! | check the numbers typed in for a protocol | [`order_lines`], [`counts_to_show`], [`collect_hidden_counts`] |
 //! | record a legal act | [`acts_to_record`], [`extension_end_ms`], [`act_effective_ms`] |
 //! | register keys | [`check_key_requests`] |
@@ -34,7 +34,7 @@ pub use acts::{
 pub use batch::{BatchInput, NextBatch};
 pub use error::{DraftError, PartProblem};
 pub use keys::{KeyRequestProblem, check_key_requests};
-pub use opening::{TotalBuilder, check_embargo_ended, open_unit_count};
+pub use opening::{check_embargo_ended, open_unit_count};
 pub use preview::{PreviewRequest, discloses_counts, is_permanent_refusal, preview_draft};
 pub use protocol::{check_member_roles, collect_hidden_counts, counts_to_show, order_lines};
 pub use roll::{check_voters_on_one_roll, diff_rolls};

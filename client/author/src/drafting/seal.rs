@@ -4,7 +4,7 @@ use super::DraftError;
 use super::error::abbreviate;
 use crate::author::{
     AuthorError, Draft, Lack, RecordBuilder, archive_seal, results_seal, roll_seal, stage_word, time_in_words,
-    voting_seal, voting_seal_of_units,
+    voting_seal_of_units,
 };
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::Stage;
@@ -32,11 +32,10 @@ pub fn draft_stage_seal(
     let root = admitted_root.unwrap_or(Digest([0; 32]));
     let seal = match stage {
         Stage::Roll => roll_seal(&head),
-        Stage::Voting if state.rules() >= 2 => {
+        Stage::Voting => {
             let seal = voting_seal_of_units(&head, root, state.never_opened().collect());
             return builder.draft(Scope::Election, signers, &seal);
         }
-        Stage::Voting => voting_seal(&head, root),
         Stage::Results => results_seal(&head, results_digest(state, now_ms)),
         Stage::Archive => archive_seal(&head),
     };

@@ -6,7 +6,7 @@ use super::queue::{QueueItem, RECORDS_MAX};
 use crate::warnings::describe_admission_refusal;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use tamga_author::author::{Draft, DraftSet};
+use tamga_author::author::{Draft, DraftSet, check_writable};
 use tamga_author::drafting::{PreviewRequest, check_act_is_new, preview_draft};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Kind, LegalAct};
@@ -111,6 +111,7 @@ pub(super) fn enqueue_proposal(console: &Console, proposal: Proposal, language: 
     let _numbering = console.numbering.lock();
     let view = console.view();
     let state = &view.state;
+    state.election().map_or(Ok(()), check_writable).map_err(|error| language.translate_error(&error))?;
     let now_ms = console.plan.clock.now_ms();
     let claimed = proposal.drafts.into_iter().map(|draft| draft.with_claim(state, now_ms));
     let claimed: Vec<Draft> = claimed.collect::<Result<_, _>>().map_err(|error| language.translate_error(&error))?;

@@ -331,7 +331,7 @@ impl Planner<'_> {
         let title = language.say("Open the totals of hidden counts");
         let mut blockers = self.describe(Stage::Results, |lack| matches!(lack, Lack::Totals { .. }));
         if state.rules() < 4 {
-            return Step::new("totals", title, blockers).with_command("tamga record draft total");
+            return Step::new("totals", title, blockers);
         }
         let legal = state.legal_at(now_ms);
         let units = || state.units().keys().filter(|unit| !legal.is_annulled(**unit));

@@ -173,14 +173,7 @@ impl Admission {
         method: u8,
     ) -> Result<DeskAnswer, DeskError> {
         let home = voter.home_station;
-        let is_served = match self.context.has_rules_4() {
-            true => self.context.definition().admits(self.context.unit().station, home),
-            false => {
-                home == self.context.unit().station
-                    || self.context.definition().shown_constituency(home) != self.context.station().constituency
-            }
-        };
-        if !is_served {
+        if !self.context.definition().admits(self.context.unit().station, home) {
             let title =
                 self.context.definition().station(home).map(|station| station.title.clone()).unwrap_or_default();
             return Ok(DeskAnswer::OtherStation { station: home, title });

@@ -4,6 +4,7 @@ use super::sequence_numbers::SequenceLane;
 use super::{DeskError, ReportOutcome, UnitContext};
 use crate::storage::MemberReport;
 use std::io;
+use tamga_author::author::check_writable;
 use tamga_device::{DeliveryError, DeliveryStage, PendingRecord, SubmitOutcome};
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{IdentificationVoid, Phase, Setup, StationPhase, UnitSetup};
@@ -89,7 +90,10 @@ impl UnitContext {
 
     /// Advances the author's sequence number past any numbers that were used elsewhere. Members can also sign records
     /// on other machines and from the command line, which uses up numbers too.
+    ///
+    /// Every new record of the members starts here, so this also refuses those of rules versions 1 to 3.
     pub(crate) fn resume_author(&self, signers: &[PublicKey], takes_over: bool) -> Result<(), DeskError> {
+        check_writable(self.election())?;
         if let Some(author) = signers.first().map(PublicKey::id) {
             let day = self.day();
             // A protocol that waits for the embargo has its numbers already, but is not in the spool yet.

@@ -8,8 +8,7 @@ use super::known_lines::{LineQuantity, line_quantity};
 use crate::storage::{Field, Figures};
 use std::collections::BTreeSet;
 use tamga_author::counting::{
-    AuditCode, BatchBuilder, CountingError, CountsByConstituency, Opening, UnitSeed, commit_cells, hide_cells,
-    protocol_number,
+    AuditCode, BatchBuilder, CountingError, CountsByConstituency, Opening, UnitSeed, hide_cells,
 };
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::ElectionId;
@@ -76,16 +75,11 @@ impl<'a> UnitRecords<'a> {
     ) -> Result<(Protocol, Vec<Opening>), CountingError> {
         let votes = sheet.divide_votes(figures, self.election.cell_papers_min);
         let shown = votes.shown.as_ref().map(|(constituency, _)| *constituency);
-        let (cells, openings) = if self.election.rules_version >= 4 {
-            hide_cells(seed, self.id, self.unit, self.definition, &votes.hidden, shown)?
-        } else {
-            let number = protocol_number(self.unit, ProtocolBasis::Hand, &votes.hidden);
-            commit_cells(seed, number, self.definition, &votes.hidden, shown)?
-        };
+        let (cells, openings) = hide_cells(seed, self.id, self.unit, self.definition, &votes.hidden, shown)?;
         Ok((sheet.protocol(figures, votes, cells), openings))
     }
 
-    /// Like [`hand_protocol`](Self::hand_protocol), for a transcription since rules version 4. With the station's own
+    /// Like [`hand_protocol`](Self::hand_protocol), for a transcription. With the station's own
     /// audit code, each unchanged pile gets the commitment that the station gave it. A changed pile gets a new blinding
     /// factor, so its two commitments reveal nothing about the change.
     ///

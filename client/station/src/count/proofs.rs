@@ -28,9 +28,6 @@ impl BallotCount {
         signers: &[PublicKey],
         openings: &[Opening],
     ) -> Result<Vec<Attachment>, DeskError> {
-        if !self.context.has_rules_4() {
-            return Ok(Vec::new());
-        }
         let mut drafts = Vec::new();
         // An act can renew the embargo until the unit's counts are public, so a first protocol always gets a notice.
         // It is only sent if the protocol is held back.

@@ -1,17 +1,13 @@
-//! The secret files of the hand count: the seed of its commitments, and the part that opens them.
+//! The secret files of the hand count. The seed of its commitments is in `unit.seed.encrypted`, encrypted for the
+//! device's key, unless staff have copied a `unit.seed` into the folder.
 //!
-//! | file | without holders | after `tamga holders install` |
-//! |---|---|---|
-//! | the seed | `unit.seed` | `unit.seed.encrypted`, for the device's key |
-//! | the part | `unit.hand` | `unit.hand.sealed`, for two of the three holders |
-//!
-//! Under rules version 4 there is no part, and the seed is always encrypted.
-//!
-//! A correction's part has the suffix `.next` until the ledger accepts the correction, because members may give it up.
+//! A folder from rules versions 1 to 3 may also hold the part that opens the commitments, as `unit.hand` or
+//! `unit.hand.sealed`. No part is written any more, but a stored one is still handed over. A correction's part has the
+//! suffix `.next` until the ledger accepts the correction, because members may give it up.
 
 use super::BallotCount;
 use std::io;
-use tamga_author::counting::{AuditCode, ConfirmedHolders, OpeningKey, Part, SealedPart, UnitSeed, encrypt_to};
+use tamga_author::counting::{AuditCode, OpeningKey, UnitSeed, encrypt_to};
 use tamga_platform::entropy::random_bytes;
 use zeroize::Zeroizing;
 
@@ -20,7 +16,6 @@ const ENCRYPTED_SEED: &str = "unit.seed.encrypted";
 /// Associated data that distinguishes the encrypted seed from other files that are encrypted to the device's key.
 const SEED_CONTEXT: &[u8] = b"tamga-unit-seed/v1";
 const SEED_BYTES_MAX: u64 = 256;
-const HOLDERS_BYTES_MAX: u64 = 64 * 1024;
 const PART_FILE_BYTES_MAX: u64 = 16 << 20;
 
 /// A secret file's name and content.
@@ -41,22 +36,13 @@ fn invalid(file: &str, error: impl std::fmt::Display) -> io::Error {
 }
 
 impl BallotCount {
-    /// Reads the list of holders from the station's folder. Returns an error if the file is damaged, because treating
-    /// it as missing would make the station write its hidden cells' counts to disk unencrypted.
-    pub(super) fn holders(&self) -> io::Result<Option<ConfirmedHolders>> {
-        let Some(bytes) = self.store.files().read_if_present(ConfirmedHolders::FILE, HOLDERS_BYTES_MAX)? else {
-            return Ok(None);
-        };
-        serde_json::from_slice(&bytes).map_err(|error| invalid(ConfirmedHolders::FILE, error))
-    }
-
     /// Returns the secret seed of the unit's commitments, creating it on first use. A seed that staff have copied into
     /// the folder takes priority.
-    pub(super) fn unit_seed(&self, encrypt: bool) -> io::Result<UnitSeed> {
-        Ok(UnitSeed::new(*self.read_seed(encrypt)?))
+    pub(super) fn unit_seed(&self) -> io::Result<UnitSeed> {
+        Ok(UnitSeed::new(*self.read_seed()?))
     }
 
-    pub(super) fn read_seed(&self, encrypt: bool) -> io::Result<Zeroizing<[u8; 32]>> {
+    pub(super) fn read_seed(&self) -> io::Result<Zeroizing<[u8; 32]>> {
         let mut bytes = Zeroizing::new([0; 32]);
         let key = OpeningKey::from_record_key(self.context.device_key());
         if let Some(text) = self.store.files().read_if_present(SEED, SEED_BYTES_MAX)? {
@@ -65,12 +51,9 @@ impl BallotCount {
         } else if let Some(encrypted) = self.store.files().read_if_present(ENCRYPTED_SEED, SEED_BYTES_MAX)? {
             let plain = key.decrypt(&encrypted, SEED_CONTEXT).map_err(|error| invalid(ENCRYPTED_SEED, error))?;
             *bytes = plain.as_slice().try_into().map_err(|error| invalid(ENCRYPTED_SEED, error))?;
-        } else if encrypt {
-            *bytes = random_bytes(self.context.entropy());
-            self.write_encrypted_seed(&bytes)?;
         } else {
             *bytes = random_bytes(self.context.entropy());
-            self.store.files().replace(SEED, Zeroizing::new(hex::encode(*bytes) + "\n").as_bytes())?;
+            self.write_encrypted_seed(&bytes)?;
         }
         Ok(bytes)
     }
@@ -90,27 +73,7 @@ impl BallotCount {
 
     /// Returns the unit's audit code, for printing. It reveals the hidden counts.
     pub(crate) fn audit_code(&self) -> io::Result<Zeroizing<String>> {
-        Ok(AuditCode::new(&self.unit_seed(true)?, self.context.builder().election(), self.context.unit()).to_text())
-    }
-
-    /// Writes the secret file with the counts and blinding factors of a new draft protocol. The file is encrypted if
-    /// `holders` is given. Encrypted and unencrypted files have different names, so a leftover file of the other kind
-    /// is removed.
-    pub(super) fn write_part(
-        &self,
-        part: &Part,
-        holders: Option<&ConfirmedHolders>,
-        is_correction: bool,
-    ) -> io::Result<()> {
-        let name = |names: PartNames| if is_correction { names.next } else { names.current };
-        let Some(holders) = holders else {
-            self.store.files().replace(name(CLEAR), part.to_json().as_bytes())?;
-            return self.store.files().remove_if_present(name(SEALED));
-        };
-        let sealed = SealedPart::for_holders(part, holders, self.context.entropy());
-        let sealed = sealed.map_err(|error| invalid(ConfirmedHolders::FILE, error))?;
-        self.store.files().replace(name(SEALED), &serde_json::to_vec(&sealed)?)?;
-        self.store.files().remove_if_present(name(CLEAR))
+        Ok(AuditCode::new(&self.unit_seed()?, self.context.builder().election(), self.context.unit()).to_text())
     }
 
     /// Returns the name and content of the file that opens the current protocol's commitments, if there is one.

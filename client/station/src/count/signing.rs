@@ -6,7 +6,7 @@ use crate::storage::{Count, MemberSignature};
 use std::io;
 use std::sync::PoisonError;
 use tamga_author::author::{Share, check_protocol};
-use tamga_author::counting::{Opening, Part};
+use tamga_author::counting::Opening;
 use tamga_ledger::ids::{KeyId, PublicKey, RecordId};
 use tamga_ledger::kinds::Protocol;
 use tamga_ledger::record::Scope;
@@ -51,10 +51,6 @@ impl BallotCount {
         // Otherwise a member who refuses to sign would be shown as absent.
         protocol.present = dissenting.iter().copied().filter(|id| signers.iter().all(|key| key.id() != *id)).collect();
         check_protocol(sheet.form, &protocol)?;
-        if !self.context.has_rules_4() {
-            let part = Part::of_protocol(*self.context.builder().election(), unit, openings.clone());
-            self.write_part(&part, self.holders()?.as_ref(), count.corrects.is_some())?;
-        }
         // The higher sequence number wins if versions arrive out of order, even when their authors differ.
         if let Some((author, earlier)) = signers.first().zip(day.corrected.as_ref().and_then(Count::decode_draft)) {
             self.context.builder().resume(author.id(), earlier.record().sequence);
@@ -80,7 +76,7 @@ impl BallotCount {
 
     /// Builds the protocol's body from the agreed figures, and returns it with the openings of its hidden cells.
     pub(super) fn build_protocol(&self, sheet: &Sheet<'_>, count: &Count) -> io::Result<(Protocol, Vec<Opening>)> {
-        let seed = self.unit_seed(self.context.has_rules_4() || self.holders()?.is_some())?;
+        let seed = self.unit_seed()?;
         self.filing().hand_protocol(sheet, &count.figures(), &seed).map_err(io::Error::other)
     }
 

@@ -54,7 +54,7 @@ impl BallotCount {
     /// Returns the file for the spare that shows `code`. The seed in it reveals the hidden counts, so the caller must
     /// have checked that a majority of the members agrees.
     pub(crate) fn write_spare_file(&self, code: &SpareCode, members: Vec<SharedMember>) -> io::Result<Vec<u8>> {
-        let seed = *self.read_seed(true)?;
+        let seed = *self.read_seed()?;
         let mut link: [u8; 32] = random_bytes(self.context.entropy());
         self.context.update_spare(|spare| {
             link = *spare.link.get_or_insert(link);

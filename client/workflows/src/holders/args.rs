@@ -10,86 +10,8 @@ use tamga_ledger::ids::RecordId;
 pub enum HoldersCommand {
     #[command(flatten)]
     Shares(ShareHolderCommand),
-    // The hidden subcommands serve rules versions 1 to 3 (docs/guides/older-versions.md).
-    /// Create a holder's key card, with their name and the key that will decrypt the parts.
-    #[command(hide = true)]
-    Card {
-        /// The holder's name.
-        #[arg(long)]
-        name: String,
-        #[command(flatten)]
-        key: HolderKeyArgs,
-        /// Output file for the key card.
-        #[arg(long, value_name = "FILE")]
-        out: PathBuf,
-    },
-    /// Appoint the three holders, and create a new test message for each of them to decrypt.
-    #[command(hide = true)]
-    Drill {
-        /// The three holders' key cards.
-        #[arg(required = true, num_args = 3, value_name = "CARD")]
-        cards: Vec<PathBuf>,
-        /// Output file for the list of holders. It is not secret: units use it to encrypt their counts.
-        #[arg(long, value_name = "FILE")]
-        out: PathBuf,
-    },
-    /// Decrypt your test message with the key and the machine that you will use on election night.
-    #[command(hide = true)]
-    Answer {
-        /// The list of holders.
-        holders: PathBuf,
-        #[command(flatten)]
-        key: HolderKeyArgs,
-        /// Output file for the signed answer.
-        #[arg(long, value_name = "FILE")]
-        out: PathBuf,
-    },
-    /// Show whose key works and who has not answered. Exit codes: 0 all three keys work, 1 not all do, 2 could not
-    /// check.
-    #[command(hide = true)]
-    Check {
-        /// The list of holders.
-        holders: PathBuf,
-        /// The holders' signed answers, written by `tamga holders answer`.
-        answers: Vec<PathBuf>,
-    },
-    /// Check a closed unit's part against the ledger, and encrypt it for the holders. Shows no counts.
-    #[command(hide = true)]
-    Seal {
-        /// The file written by `tamga record draft batch` or `protocol`.
-        part: PathBuf,
-        #[command(flatten)]
-        place: SourceArgs,
-        /// The list of holders.
-        #[arg(long, value_name = "FILE")]
-        holders: PathBuf,
-        /// Output file for the encrypted part.
-        #[arg(long, value_name = "FILE")]
-        out: PathBuf,
-    },
-    /// Check the holders against the ledger, and set up a station to encrypt its part for them.
-    #[command(hide = true)]
-    Install {
-        /// The list of holders.
-        holders: PathBuf,
-        #[command(flatten)]
-        place: SourceArgs,
-        /// The station's folder.
-        #[arg(long, value_name = "DIR")]
-        folder: PathBuf,
-    },
-    /// Check with one holder's key that encrypted parts are intact. Reveals no counts and writes nothing.
-    #[command(hide = true)]
-    Inspect {
-        /// The units' encrypted parts: the secret files that open their cells.
-        #[arg(required = true, value_name = "SEALED")]
-        parts: Vec<PathBuf>,
-        #[command(flatten)]
-        key: HolderKeyArgs,
-    },
-    /// Create the first holder's contribution to decrypting the parts, after the embargo. With this file, the second
-    /// holder can read every part.
-    #[command(hide = true)]
+    /// Rules versions 1 to 3: create the first holder's contribution to decrypting stored parts, after the embargo.
+    /// With this file, the second holder can read every part.
     Unlock {
         /// The units' encrypted parts: the secret files that open their cells.
         #[arg(required = true, value_name = "SEALED")]
@@ -100,8 +22,8 @@ pub enum HoldersCommand {
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
     },
-    /// Decrypt the parts as the second holder. Without --out, only reports whether each can be decrypted.
-    #[command(hide = true)]
+    /// Rules versions 1 to 3: decrypt stored parts as the second holder. Without --out, only reports whether each can
+    /// be decrypted.
     Open {
         /// The units' encrypted parts: the secret files that open their cells.
         #[arg(required = true, value_name = "SEALED")]
@@ -111,7 +33,7 @@ pub enum HoldersCommand {
         /// The file that the first holder created with `tamga holders unlock`.
         #[arg(long, value_name = "FILE")]
         with: PathBuf,
-        /// Folder for the decrypted parts, which `tamga record draft total` adds up.
+        /// Folder for the decrypted parts.
         #[arg(long, value_name = "DIR")]
         out: Option<PathBuf>,
     },

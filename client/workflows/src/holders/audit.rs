@@ -4,7 +4,7 @@ use super::NAME;
 use crate::support::audit::report_failed_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{Failure, library_error, write_error};
-use crate::support::ledger::require_shares;
+use crate::support::ledger::require_writable;
 use crate::support::output::Output;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -44,7 +44,7 @@ impl HolderAudit {
 
     /// Returns the state at the source's checkpoint, or fails if the audit has findings.
     pub fn run(&mut self, opened: &VerifiedSource<'_>, output: &Output) -> Result<State, Failure> {
-        require_shares(opened)?;
+        require_writable(opened)?;
         let cache = self.folder.join(AUDIT_CACHE);
         self.disk.create_dir_all(&cache).map_err(|error| write_error(&cache, error))?;
         let _lock = match self.disk.lock(&cache.join("lock")) {

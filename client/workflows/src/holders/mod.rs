@@ -1,4 +1,4 @@
-//! `tamga holders` opens the totals of hidden counts (docs/guides/holders.md). The logic of rules version 4 is in
+//! `tamga holders` opens the totals of hidden counts (docs/guides/holders.md). The logic is in
 //! [`tamga_author::holder`].
 //!
 //! | module | commands |
@@ -9,7 +9,7 @@
 //! | `shares` | `test`, `verify`, `complain` |
 //! | `release` | `release` |
 //! | `status` | `status` |
-//! | `parts` | all commands for rules versions 1 to 3 |
+//! | `parts` | `unlock` and `open`, for parts that were stored under rules versions 1 to 3 |
 
 pub mod args;
 pub mod audit;
@@ -24,9 +24,7 @@ use crate::support::error::CliResult;
 use crate::support::output::Output;
 use args::{HolderServeArgs, HoldersCommand, ShareHolderCommand};
 use keys::{create_holder, destroy_key, renew_request};
-use parts::{
-    answer_drill, check_drill, decrypt_parts, encrypt_part, inspect, install, start_drill, unlock, write_holder_card,
-};
+use parts::{decrypt_parts, unlock};
 use shares::{complain, test_key, verify_shares};
 use std::sync::Arc;
 use tamga_platform::disk::Disk;
@@ -39,13 +37,6 @@ pub type ServePage = fn(&HolderServeArgs, &Arc<dyn Disk>, &Output) -> CliResult;
 pub fn run(command: &HoldersCommand, serve: ServePage, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match command {
         HoldersCommand::Shares(command) => run_with_shares(command, serve, disk, output),
-        HoldersCommand::Card { name, key, out } => write_holder_card(name, key, out, disk, output),
-        HoldersCommand::Drill { cards, out } => start_drill(cards, out, disk, output),
-        HoldersCommand::Answer { holders, key, out } => answer_drill(holders, key, out, disk, output),
-        HoldersCommand::Check { holders, answers } => check_drill(holders, answers, disk, output),
-        HoldersCommand::Seal { part, place, holders, out } => encrypt_part((part, holders, out), place, disk, output),
-        HoldersCommand::Install { holders, place, folder } => install(holders, place, folder, disk, output),
-        HoldersCommand::Inspect { parts, key } => inspect(parts, key, disk, output),
         HoldersCommand::Unlock { parts, key, out } => unlock(parts, key, out, disk, output),
         HoldersCommand::Open { parts, key, with, out } => decrypt_parts(parts, key, with, out.as_deref(), disk, output),
     }

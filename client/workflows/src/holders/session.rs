@@ -3,7 +3,7 @@
 use super::args::HolderArgs;
 use super::audit::HolderAudit;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
-use crate::support::ledger::require_shares;
+use crate::support::ledger::require_writable;
 use crate::support::output::{Output, advance};
 use crate::support::sender::NodeClient;
 use crate::support::source::{open_source, scratch_space};
@@ -55,7 +55,7 @@ impl<'a> HolderSession<'a> {
         let election = arguments.place.pinned.genesis;
         let source = open_source(&arguments.place.source, disk)?;
         let opened = VerifiedSource::open(&*source, &election)?.with_scratch(scratch_space(disk));
-        require_shares(&opened)?;
+        require_writable(&opened)?;
         let keys = unlock()?;
         let mut audit = HolderAudit::new(&arguments.folder, &keys, disk);
         let state = audit.run(&opened, output)?;

@@ -5,7 +5,7 @@ use crate::support::args::SourceArgs;
 use crate::support::audit::require_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, usage_error};
-use crate::support::ledger::require_shares;
+use crate::support::ledger::require_rules_4;
 use crate::support::output::Output;
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
@@ -49,7 +49,7 @@ struct TotalView {
 pub(super) fn run(place: &SourceArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
-    require_shares(&opened)?;
+    require_rules_4(&opened)?;
     let (checkpoint, state) = require_audit(NAME, &opened, output.language(), output)?;
     let recorded =
         state.holders().ok_or_else(|| usage_error!("cli.no_holders", "the ledger has not named any holders yet"))?;

@@ -135,7 +135,7 @@ pub enum DayRecord {
         #[arg(long = "seal")]
         seals: Vec<String>,
     },
-    /// Resume voting after a pause or, from rules version 2, in a unit that was closed too early.
+    /// Resume voting after a pause or in a unit that was closed too early.
     Resume {
         /// The numbers on the physical seals that were found in place.
         #[arg(long = "seal")]
@@ -183,7 +183,7 @@ pub enum DayRecord {
         #[arg(long)]
         protocol_digest: Option<Digest>,
     },
-    /// Close a unit whose members cannot do so. The commission signs alone (from rules version 2).
+    /// Close a unit whose members cannot do so. The commission signs alone.
     CloseUnit {
         /// Why the members cannot close the unit themselves.
         #[arg(long, value_enum)]
@@ -225,17 +225,6 @@ pub enum DayRecord {
         /// The unit's part: the secret file that opens its cells. It must include the last batch of ballots.
         #[arg(long, value_name = "FILE")]
         part: PathBuf,
-    },
-    /// Open the national total of a constituency's hidden cells. The commission signs. Audits the ledger first.
-    // Since rules version 4, `holders release` opens the totals.
-    #[command(hide = true)]
-    Total {
-        /// The count to add up: ballot batches or hand protocols.
-        #[arg(long, value_enum)]
-        basis: TotalBasisName,
-        /// Every unit's part: the secret file that opens its cells.
-        #[arg(required = true, value_name = "PART")]
-        parts: Vec<PathBuf>,
     },
     /// Draft a unit's protocol. Its hard control relations must hold, unless it is transcribed from paper.
     Protocol(ProtocolArgs),
@@ -332,9 +321,6 @@ pub struct ProtocolArgs {
     /// it can open the commitments.
     #[arg(long, value_name = "FILE")]
     pub seed: Option<PathBuf>,
-    /// Output file for the secrets that open the protocol's cells. The commission needs it for the total.
-    #[arg(long, value_name = "FILE", requires = "seed")]
-    pub part: Option<PathBuf>,
     /// Physical seals on the packed ballots.
     #[arg(long = "seal")]
     pub seals: Vec<String>,
@@ -411,12 +397,6 @@ pub enum BasisName {
     Hand,
     Recount,
     Transcribed,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum TotalBasisName {
-    Machine,
-    Hand,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]

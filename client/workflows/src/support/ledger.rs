@@ -1,12 +1,12 @@
 //! Small queries about a ledger: its rules version, its definition and its records.
 
 use super::args::ScopeArgs;
-use super::error::{CliResult, Failure, draft_error, usage_error};
+use super::error::{CliResult, Failure, draft_error, library_error, usage_error};
 use super::labels::abbreviate_list;
 use super::output::Output;
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use tamga_author::author::RecordBuilder;
+use tamga_author::author::{RecordBuilder, check_writable};
 use tamga_author::drafting::DraftError;
 use tamga_author::registry::scan_accepted;
 use tamga_ledger::definition::Definition;
@@ -162,27 +162,7 @@ pub fn require_rules_4(opened: &VerifiedSource<'_>) -> CliResult {
     ))
 }
 
-/// Fails for an election under rules versions 1 to 3, whose holders exchange files instead of receiving shares.
-pub fn require_shares(opened: &VerifiedSource<'_>) -> CliResult {
-    if has_rules_4(opened) {
-        return Ok(());
-    }
-    Err(usage_error!(
-        "cli.holder_needs_rules_4",
-        "this election has rules version {version}, whose holders exchange files: start with tamga holders card",
-        version = opened.trust.election().rules_version
-    ))
-}
-
-/// Fails if the election uses rules version 4, with a message that names the right command. Under those rules, holders
-/// receive encrypted shares instead of exchanging part files.
-pub fn require_parts(opened: &VerifiedSource<'_>) -> CliResult {
-    if !has_rules_4(opened) {
-        return Ok(());
-    }
-    Err(usage_error!(
-        "cli.no_parts_in_rules_4",
-        "this election has rules version 4, so there are no parts to hand over or add up. Encrypted shares travel with \
-         each protocol, and the holders open the totals with tamga holders release"
-    ))
+/// Fails for an election under rules versions 1 to 3, whose records are no longer written.
+pub fn require_writable(opened: &VerifiedSource<'_>) -> CliResult {
+    check_writable(opened.trust.election()).map_err(library_error)
 }

@@ -3,6 +3,7 @@
 use super::args::SubmitAllArgs;
 use super::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error, write_error};
 use super::keys::load_record_key;
+use super::ledger::require_writable;
 use super::output::{Output, advance};
 use super::preview::{builder_for_list, print_invalid_field};
 use super::sender::{NodeClient, Publication};
@@ -82,6 +83,7 @@ pub fn submit_all(
             saved
         }
         None => {
+            require_writable(opened)?;
             let builder = match builder_for_list(opened, &expected, arguments.sequence, signer, output)? {
                 Ok(builder) => builder,
                 Err(refusal) => return Err(report_unsent(name, expected.len(), refusal, output)),

@@ -23,7 +23,7 @@ pub(super) enum Cosigners {
     OnlyForQuorum,
     /// Like `OnlyForQuorum`, but a commission may add signers, because some records of this kind need them.
     Optional,
-    /// Under rules version 4, a second organisation must sign.
+    /// A second organisation must sign.
     Required,
     /// The signers must form a quorum of organisations.
     Quorum,
@@ -31,7 +31,7 @@ pub(super) enum Cosigners {
 
 impl Cosigners {
     fn are_needed(self, page: &Page) -> bool {
-        !page.is_commission() || self == Self::Quorum || (self == Self::Required && page.state().rules() >= 4)
+        !page.is_commission() || matches!(self, Self::Quorum | Self::Required)
     }
 }
 

@@ -117,9 +117,7 @@ impl<'a> Sheet<'a> {
         let Scope::Unit(unit) = fields::read_place(page, form, &list_units(page))? else { return None };
         let status = state.unit(unit).map_or(UnitStatus::NotOpened, |unit| unit.status);
         let obstacle =
-            if state.rules() < 4 {
-                Some(language.say("Under these rules, use tamga protocols enter."))
-            } else if page.territory().is_some() {
+            if page.territory().is_some() {
                 Some(language.say("Only the central commission and a second organisation can enter a paper protocol."))
             } else if state.is_embargoed(Scope::Unit(unit), page.now_ms) {
                 Some(language.say("This unit's counts may not be shown yet, because its embargo has not ended."))

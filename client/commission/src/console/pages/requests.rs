@@ -111,9 +111,7 @@ fn read_registration(page: &Page, form: &mut FormData) -> Option<Vec<Draft>> {
         form.reject("", page.language.say("Tick the keys whose fingerprints you have compared."));
         return None;
     }
-    if page.state().rules() >= 4 {
-        grants = grants.into_iter().map(with_version_4_kinds).collect();
-    }
+    grants = grants.into_iter().map(with_version_4_kinds).collect();
     let signers = read_signers(page, form, Cosigners::Required)?;
     let register =
         |grants: &[KeyGrant]| page.draft(form, Scope::Election, &signers, &KeyRegistration { grants: grants.to_vec() });

@@ -1,30 +1,26 @@
-//! `tamga record seed`, and the records of a machine count: ballot batches, the opening of a unit's own count, and
-//! national totals. This module manages the secret seed and part files.
+//! `tamga record seed`, and the records of a machine count: ballot batches, and the opening of a unit's own count.
+//! This module manages the secret seed and part files.
 
-use crate::record::day_args::{SeedArgs, TotalBasisName};
+use crate::record::day_args::SeedArgs;
 use crate::record::warning::print_warning;
 use crate::support::audit::require_audit;
-use crate::support::error::{
-    CliResult, Failure, draft_error, invalid_file, join_errors, library_error, unknown_constituency, usage_error,
-};
+use crate::support::error::{CliResult, Failure, draft_error, invalid_file, library_error, usage_error};
 use crate::support::files::{companion_path, read_file, write_file};
-use crate::support::ledger::{record_builder, require_parts};
+use crate::support::ledger::record_builder;
 use crate::support::output::Output;
 use crate::support::preview::request_preview;
 use crate::support::table_args::TableArgs;
 use crate::warnings::describe_admission_refusal;
 use serde::Serialize;
 use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::Draft;
 use tamga_author::counting::{COUNTS_BYTES_MAX, PART_BYTES_MAX, Part, UnitSeed, import_counts};
-use tamga_author::drafting::{
-    BatchInput, DraftError, NextBatch, PartProblem, TotalBuilder, check_embargo_ended, open_unit_count,
-};
+use tamga_author::drafting::{BatchInput, DraftError, NextBatch, PartProblem, check_embargo_ended, open_unit_count};
 use tamga_author::table::MAPPING_FILE;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::ids::{ElectionId, PublicKey};
+use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{Basis, TotalOpening};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
@@ -32,9 +28,8 @@ use tamga_ledger::verdict::Refusal;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
-use tamga_verify::report::is_single_office;
 use tamga_verify::verify::VerifiedSource;
-use tamga_words::{Language, say};
+use tamga_words::Language;
 use zeroize::{Zeroize as _, Zeroizing};
 
 const NAME: &str = "day";
@@ -103,8 +98,8 @@ fn read_part(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn Disk>) -> 
 /// commitments cannot be opened without the part.
 ///
 /// Fails if `path` already holds the part for a different election, unit or kind of count (machine or hand). That part
-/// is still needed to open the national totals.
-pub(super) fn save_part(part: &Part, path: &Path, disk: &Arc<dyn Disk>) -> CliResult {
+/// may still be needed.
+fn save_part(part: &Part, path: &Path, disk: &Arc<dyn Disk>) -> CliResult {
     let existing = disk.read(path, PART_BYTES_MAX as u64).map(Zeroizing::new);
     let existing = existing.ok().and_then(|bytes| Part::from_json(&bytes).ok());
     let identity = |part: &Part| (part.election, part.unit, part.basis);
@@ -169,12 +164,8 @@ pub(super) fn draft_batch(
         Err(error) if error.kind() == ErrorKind::NotFound => None,
         _ => Some(read_part(files.part, opened, disk)?),
     };
-    let is_first = earlier.is_none();
     let input = BatchInput { unit, number, last, counts: &counts, seed: read_seed(files.seed, disk)?, earlier };
     let next = NextBatch::new(&opened.trust, known, input).map_err(|error| invalid_file(files.part, error))?;
-    if next.needs_unique_seed {
-        claim_seed_for_unit(files.seed, (*opened.trust.election_id(), unit), is_first, disk)?;
-    }
     let draft = record_builder(opened).draft(scope, signers, &next.body).map_err(library_error)?;
     // If the node does not respond, its ledger may already have the batch, so fail. The command can safely be rerun.
     let preview = request_preview(opened, draft.record(), 1, None, language)?;
@@ -185,51 +176,6 @@ pub(super) fn draft_batch(
         next.check_not_recorded(preview).map_err(draft_error)?;
     }
     Ok(draft)
-}
-
-/// Prevents two units from sharing a seed. A marker file next to the seed records which unit uses it.
-///
-/// Before rules version 3, two units with the same seed get the same blinding factors. The same happens if a
-/// rehearsal's seed is reused in the real election.
-fn claim_seed_for_unit(
-    seed: &Path,
-    (election, unit): (ElectionId, UnitId),
-    is_first: bool,
-    disk: &Arc<dyn Disk>,
-) -> CliResult {
-    let mut note = seed.as_os_str().to_owned();
-    note.push(".unit");
-    let note = PathBuf::from(note);
-    let own = format!("{election} {unit}\n");
-    match disk.read(&note, 200) {
-        Ok(there) if there == own.as_bytes() => Ok(()),
-        Err(error) if error.kind() == ErrorKind::NotFound => {
-            // A read-only medium must not stop a unit from counting.
-            let _ = disk.replace(&note, own.as_bytes());
-            Ok(())
-        }
-        // The unit has already committed batches with this seed and cannot switch to another.
-        _ if !is_first => Ok(()),
-        _ => {
-            let seed = seed.display();
-            let note = note.display();
-            Err(usage_error!(
-                "cli.seed_of_other_unit",
-                "{seed} belongs to another unit, according to {note}. If two units shared a seed, the ledger would \
-                 reveal how individual ballots were marked: create a new one (tamga record seed). If that unit was \
-                 given by mistake, delete {note}",
-                seed,
-                note
-            ))
-        }
-    }
-}
-
-/// Audits the ledger and returns its state. Fails if the embargo has not ended.
-fn audit_after_embargo(opened: &VerifiedSource<'_>, scope: Scope, output: &Output) -> Result<State, Failure> {
-    let (_, state) = require_audit(NAME, opened, Language::En, output)?;
-    check_embargo_ended(&state, scope, SystemClock.now_ms()).map_err(draft_error)?;
-    Ok(state)
 }
 
 /// Builds the record body that reveals a unit's machine count for its own constituency.
@@ -250,7 +196,8 @@ pub(super) fn open_own_count(
         let problem = PartProblem::Incomplete(format!("{part:?}"));
         return Err(draft_error(DraftError::UnusablePart { path, problem }));
     }
-    let state = audit_after_embargo(opened, scope, output)?;
+    let (_, state) = require_audit(NAME, opened, Language::En, output)?;
+    check_embargo_ended(&state, scope, SystemClock.now_ms()).map_err(draft_error)?;
     let opening = open_unit_count(&state, &part, &path).map_err(draft_error)?;
     warn_of_withheld_counts(&state, unit, &opening.counts, output);
     Ok(opening)
@@ -278,84 +225,4 @@ pub(super) fn warn_of_withheld_counts(state: &State, unit: UnitId, counts: &[u64
     if !counts.is_empty() && state.withholds_scanner_counts(unit, counts.iter().copied().fold(0, u64::saturating_add)) {
         print_warning(describe_admission_refusal(Refusal::SmallCell, output.language()), output);
     }
-}
-
-/// Builds the record body that reveals the national total of a constituency's hidden cells.
-pub(super) fn open_total(
-    paths: &[PathBuf],
-    side: TotalBasisName,
-    scope: Scope,
-    opened: &VerifiedSource<'_>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<TotalOpening, Failure> {
-    require_parts(opened)?;
-    let Scope::Constituency(number) = scope else {
-        return Err(usage_error!(
-            "cli.total_needs_constituency",
-            "a total belongs to a constituency: pass --constituency"
-        ));
-    };
-    let basis = match side {
-        TotalBasisName::Machine => Basis::Machine,
-        TotalBasisName::Hand => Basis::Hand,
-    };
-    let state = audit_after_embargo(opened, scope, output)?;
-    state.definition().constituency(number).ok_or_else(|| unknown_constituency(number))?;
-    let mut builder = TotalBuilder::new(&state, basis, number).map_err(draft_error)?;
-    add_parts(&mut builder, paths, opened, disk, output)?;
-    let body = builder.build().map_err(draft_error)?;
-    if let Some(papers) = builder.exposed_ballots() {
-        let warning = if is_single_office(state.definition()) {
-            say!(
-                output.language(),
-                "WARNING: some ballots ({papers}) are in only one of the two totals, machine or hand. Together, the \
-                 totals would reveal how those ballots were marked. The machine total is preliminary and can stay \
-                 unopened",
-                papers
-            )
-        } else {
-            say!(
-                output.language(),
-                "WARNING: in constituency {number}, some ballots ({papers}) are in only one of the two totals, \
-                 machine or hand. Together, the totals would reveal how those ballots were marked. The machine total \
-                 is preliminary and can stay unopened",
-                number,
-                papers
-            )
-        };
-        output.print_notice(&format!("tamga: {warning}"));
-    }
-    Ok(body)
-}
-
-/// Reads each unit's file of secret counts and adds it to a national total.
-///
-/// All unusable or missing files are reported together. Every run of the command needs a slow audit, so fixing
-/// one file per run would take too long.
-fn add_parts(
-    builder: &mut TotalBuilder<'_>,
-    paths: &[PathBuf],
-    opened: &VerifiedSource<'_>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
-    let mut failures: Vec<(Option<UnitId>, Failure)> = Vec::new();
-    for path in paths {
-        match read_part(path, opened, disk) {
-            Err(failure) => failures.push((None, failure)),
-            Ok(part) => match builder.add(&part, &path.display().to_string()) {
-                Ok(true) => {}
-                Ok(false) => output.print_notice(&format!("tamga: unit {} is annulled and not in the sum", part.unit)),
-                Err(error @ DraftError::UnusablePart { problem: PartProblem::Unsummable(_), .. }) => {
-                    return Err(draft_error(error));
-                }
-                Err(error) => failures.push((Some(part.unit), draft_error(error))),
-            },
-        }
-    }
-    // An unusable copy does not matter if the same unit also has a valid one.
-    failures.retain(|(unit, _)| unit.is_none_or(|unit| !builder.contains(unit)));
-    failures.extend(builder.check_none_missing().err().map(|error| (None, draft_error(error))));
-    if failures.is_empty() { Ok(()) } else { Err(join_errors(failures.into_iter().map(|(_, failure)| failure))) }
 }

@@ -1,6 +1,6 @@
 //! Drafts the records that commissions, observers and custodians make on election day.
 
-use super::counts::{BatchFiles, draft_batch, open_own_count, open_total, warn_of_small_box, warn_of_withheld_counts};
+use super::counts::{BatchFiles, draft_batch, open_own_count, warn_of_small_box, warn_of_withheld_counts};
 use super::proofs::{draft_protocol_proofs, redraft_proofs};
 use super::protocol::{build_protocol, build_summary_table, check_majority, explain_broken_protocol, find_form};
 use super::schedule::warn_of_early_close;
@@ -18,7 +18,7 @@ use crate::support::documents::DocumentFile;
 use crate::support::embargo::is_held_by_embargo;
 use crate::support::error::{CliResult, Failure, draft_error, library_error, localized_error, usage_error};
 use crate::support::ledger::{
-    has_rules_4, read_acts_for_recounts, record_builder, require_definition, require_rules_4, scope_from_args,
+    read_acts_for_recounts, record_builder, require_definition, require_writable, scope_from_args,
 };
 use crate::support::output::Output;
 use crate::support::signers::{
@@ -36,7 +36,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, Maybe, PublicKey};
 use tamga_ledger::kinds::{
     Body, CHECKS, CHECKS_ALL, ClosureReason, Counters, Countersign, CountersignFinding, Custody, IdentificationVoid,
-    LineValue, MemberRole, Phase, Setup, StationPhase, UnitClosure, UnitSetup, VoidedBallot,
+    LineValue, MemberRole, Phase, Setup, Stage, StationPhase, UnitClosure, UnitSetup, VoidedBallot,
 };
 use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -56,6 +56,10 @@ pub(crate) fn draft_day_record(
     }
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    // An older ledger still needs its Archive seal, months after the election, before its voters' tags can be erased.
+    if !matches!(kind, DayRecord::Seal { stage, .. } if Stage::from(*stage) == Stage::Archive) {
+        require_writable(&opened)?;
+    }
     let keys = resolve_signers(arguments, kind, &opened, disk)?;
     let own_keys = DraftKeys::load(&arguments.numbering, disk, output)?;
     let drafter = DayDrafter {
@@ -149,12 +153,6 @@ impl DayDrafter<'_> {
                 self.encode(&IdentificationVoid { target: *target, ballot: ballot as u8 })
             }
             DayRecord::CloseUnit { reason } => {
-                if opened.trust.election().rules_version < 2 {
-                    return Err(usage_error!(
-                        "cli.closure_needs_rules_2",
-                        "this election uses rules version 1, under which only a unit's own members can close it"
-                    ));
-                }
                 warn_of_early_close(scope, opened, output)?;
                 self.encode(&UnitClosure { reason: ClosureReason::from(*reason) as u8 })
             }
@@ -164,20 +162,13 @@ impl DayDrafter<'_> {
                 draft_batch(&files, (*number, *last), (scope, keys), (opened, &definition), disk, output)
             }
             DayRecord::Opening { part } => self.encode(&open_own_count(part, scope, opened, disk, output)?),
-            DayRecord::Total { basis, parts } => self.encode(&open_total(parts, *basis, scope, opened, disk, output)?),
             DayRecord::Protocol(protocol) => self.draft_protocol(protocol, extras),
             DayRecord::Proof(proof) => {
                 extras.proofs = redraft_proofs(proof, (scope, keys), opened, disk, output)?;
                 Ok(extras.proofs.remove(0))
             }
-            DayRecord::Notice { protocol } => {
-                require_rules_4(opened)?;
-                self.encode(&tamga_ledger::kinds::ProtocolNotice { protocol: *protocol })
-            }
-            DayRecord::Setup { setup } => {
-                require_rules_4(opened)?;
-                self.encode(&UnitSetup { setup: Setup::from(*setup) as u8 })
-            }
+            DayRecord::Notice { protocol } => self.encode(&tamga_ledger::kinds::ProtocolNotice { protocol: *protocol }),
+            DayRecord::Setup { setup } => self.encode(&UnitSetup { setup: Setup::from(*setup) as u8 }),
             DayRecord::TerritoryTable { territory, form } => {
                 draft_territory_table((*territory, form.as_deref()), (scope, keys), opened, output)
             }
@@ -263,7 +254,7 @@ fn copied_lines(lines: &[(String, u64)], definition: &Definition) -> Result<Vec<
 /// should file a protocol notice for it.
 fn needs_notice(what: &DayRecord, draft: &Draft, opened: &VerifiedSource<'_>) -> Result<bool, Failure> {
     let is_by_members = matches!(what, DayRecord::Protocol(protocol) if protocol.basis != BasisName::Transcribed);
-    Ok(has_rules_4(opened) && is_by_members && is_held_by_embargo(opened, draft.record())?)
+    Ok(is_by_members && is_held_by_embargo(opened, draft.record())?)
 }
 
 /// Returns the signers' keys. `--by` is optional for records that the commission can sign alone.
@@ -273,7 +264,7 @@ fn resolve_signers(
     opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<Vec<PublicKey>, Failure> {
-    let alone = matches!(what, DayRecord::Seal { .. } | DayRecord::CloseUnit { .. } | DayRecord::Total { .. })
+    let alone = matches!(what, DayRecord::Seal { .. } | DayRecord::CloseUnit { .. })
         || matches!(what, DayRecord::Setup { setup: SetupName::Scanner | SetupName::NoScanner });
     if alone && arguments.by.is_empty() {
         return organisation_record_keys(opened, &commission_names(opened));
@@ -375,7 +366,6 @@ fn build_phase(what: &DayRecord) -> Option<StationPhase> {
         | DayRecord::Void { .. }
         | DayRecord::Batch { .. }
         | DayRecord::Opening { .. }
-        | DayRecord::Total { .. }
         | DayRecord::Protocol(_)
         | DayRecord::Proof(_)
         | DayRecord::Notice { .. }

@@ -4,7 +4,7 @@ use crate::holders::args::HoldersDraftArgs;
 use crate::record::propose::write_draft;
 use crate::support::error::{CliResult, Failure, library_error, unknown_organisation, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file};
-use crate::support::ledger::{record_builder, require_shares};
+use crate::support::ledger::{record_builder, require_writable};
 use crate::support::output::Output;
 use crate::support::signers::organisation_record_keys;
 use crate::support::source::open_source;
@@ -42,7 +42,7 @@ pub(crate) fn draft_holders(
 ) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
-    require_shares(&opened)?;
+    require_writable(&opened)?;
     let holders = arguments.requests.iter().map(|path| read_holder_request(path, &opened, disk));
     let holders = holders.collect::<Result<Vec<_>, _>>()?;
     let threshold = arguments.threshold;

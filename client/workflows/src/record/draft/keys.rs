@@ -4,7 +4,7 @@ use crate::prepare::key_args::KeyDraftArgs;
 use crate::record::propose::write_draft;
 use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file};
-use crate::support::ledger::{has_rules_4, record_builder};
+use crate::support::ledger::{record_builder, require_writable};
 use crate::support::output::Output;
 use crate::support::preview::{describe_objection, preview_quietly};
 use crate::support::signers::{require_second_signer, signers_or_commission};
@@ -44,14 +44,13 @@ pub(crate) fn draft_keys(
     let KeyDraftArgs { place, requests, by, numbering, out } = arguments;
     let source = open_source(&place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
+    require_writable(&opened)?;
     let keys = signers_or_commission(&opened, by, disk)?;
     let mut request_files = requests.iter().map(|path| read_request(path, disk)).collect::<Result<Vec<_>, _>>()?;
     if request_files.iter().any(|one| one.grant.needs_second_signature()) {
         require_second_signer(&opened, &keys)?;
     }
-    if has_rules_4(&opened) {
-        request_files.iter_mut().for_each(|one| one.grant = with_version_4_kinds(one.grant.clone()));
-    }
+    request_files.iter_mut().for_each(|one| one.grant = with_version_4_kinds(one.grant.clone()));
     let builder = record_builder(&opened);
     let faults = find_invalid_requests(&request_files, &opened, (&builder, &keys), output)?;
     if !faults.is_empty() {

@@ -1,7 +1,7 @@
 //! Drafts legal acts and the steps of cases.
 
 use super::endorsement::{draft_endorsements, find_endorsed};
-use super::schedule::{resolve_extension, warn_of_early_counts};
+use super::schedule::resolve_extension;
 use crate::record::confirmation::prepare_confirmation;
 use crate::record::duplicates::ensure_new;
 use crate::record::legal_args::{ActCommonArgs, ActKind, CaseCategory, CaseDraftArgs, CaseStep};
@@ -15,7 +15,7 @@ use crate::support::documents::{DocumentFile, find_parties};
 use crate::support::error::{CliResult, Failure, draft_error, library_error, usage_error};
 use crate::support::ledger::read_labels;
 use crate::support::ledger::{
-    read_accepted_records, read_published_record, read_recorded_acts, record_builder, require_rules_4, scope_from_args,
+    read_accepted_records, read_published_record, read_recorded_acts, record_builder, require_writable, scope_from_args,
 };
 use crate::support::output::Output;
 use crate::support::preview::number_drafts;
@@ -79,7 +79,6 @@ fn build_effect(
             ActEffect::Succeed { vacated: find(vacated)?, successor: find(successor)? }
         }
         ActKind::RaiseCapacity { for_constituency, ballots } => {
-            require_rules_4(opened)?;
             ActEffect::RaiseCapacity { constituency: *for_constituency, ballots: *ballots }
         }
         ActKind::Confirm { protocol, .. } => {
@@ -109,6 +108,7 @@ pub(crate) fn draft_act(
 ) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    require_writable(&opened)?;
     let commission: Vec<String> = commission_names(&opened);
     let by = if arguments.by.is_empty() { &commission } else { &arguments.by };
     let signers = organisation_record_keys(&opened, by)?;
@@ -157,9 +157,6 @@ pub(crate) fn draft_act(
     };
     if let Ok(TypedTime::At(date_ms)) = format!("{} 00:00", act.date).parse() {
         warn_of_distant_date(date_ms, SystemClock.now_ms(), output);
-    }
-    if let ActEffect::Extend { until_ms } = act.effect {
-        warn_of_early_counts(until_ms, &opened, output);
     }
     if act.effect == ActEffect::Recount {
         warn_of_late_recount(&opened, output)?;
@@ -229,6 +226,7 @@ pub(crate) fn draft_case(
 ) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    require_writable(&opened)?;
     let author = resolve_key(&opened, &arguments.by, disk)?;
     let mut document = DocumentFile::read(disk, &arguments.document, false)?;
     let mut case = Case {

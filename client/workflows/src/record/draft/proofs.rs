@@ -3,9 +3,7 @@
 use super::counts::read_seed;
 use crate::record::day_args::ProofArgs;
 use crate::support::error::{Failure, draft_error, library_error, usage_error};
-use crate::support::ledger::{
-    read_accepted_records, read_published_record, record_builder, require_definition, require_rules_4,
-};
+use crate::support::ledger::{read_accepted_records, read_published_record, record_builder, require_definition};
 use crate::support::output::Output;
 use std::sync::{Arc, OnceLock};
 use tamga_author::author::Draft;
@@ -78,7 +76,6 @@ pub(super) fn redraft_proofs(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<Vec<Draft>, Failure> {
-    require_rules_4(opened)?;
     let Scope::Unit(unit) = scope else {
         return Err(usage_error!("cli.protocol_needs_unit", "a protocol belongs to a unit: pass --station and --unit"));
     };

@@ -1,15 +1,15 @@
 //! Builds a protocol or a summary table from the numbers on the command line.
 
-use super::counts::{read_seed, save_part};
+use super::counts::read_seed;
 use crate::record::day_args::{BasisName, FiguresArgs, ProtocolArgs};
 use crate::support::documents::DocumentFile;
 use crate::support::error::{CliResult, Failure, draft_error, library_error, usage_error};
 use crate::support::files::hash_file;
-use crate::support::ledger::{has_rules_4, require_definition, require_parts};
+use crate::support::ledger::require_definition;
 use crate::support::signers::resolve_key_ids;
 use std::sync::Arc;
 use tamga_author::author::{AuthorError, BrokenRelation, lines_of, swapped_lines};
-use tamga_author::counting::{Opening, Part, UnitSeed, commit_cells, hide_cells, protocol_number};
+use tamga_author::counting::{Opening, UnitSeed, hide_cells};
 use tamga_author::drafting::{collect_hidden_counts, counts_to_show, order_lines};
 use tamga_author::protocols::Unlikely;
 use tamga_ledger::definition::Definition;
@@ -100,8 +100,7 @@ pub(super) fn check_majority(election: &Election, definition: &Definition, unit:
     Ok(())
 }
 
-/// Builds a protocol's body. Under rules version 4, it also returns the counts and blinding factors of the cells that
-/// need a cell proof.
+/// Builds a protocol's body. Also returns the counts and blinding factors of the cells that need a cell proof.
 pub fn build_protocol(
     arguments: &ProtocolArgs,
     scope: Scope,
@@ -127,27 +126,12 @@ pub fn build_protocol(
     }
     let (cells, openings) = if basis == ProtocolBasis::Machine {
         (Vec::new(), Vec::new())
-    } else if has_rules_4(opened) {
-        if arguments.part.is_some() {
-            require_parts(opened)?;
-        }
+    } else {
         // Without a seed, nothing on this machine can open the cells afterwards. A new proof then needs a correction.
         let seed = arguments.seed.as_deref().map(|path| read_seed(path, disk)).transpose()?;
         let seed = seed.unwrap_or_else(|| UnitSeed::new(random_bytes(&OsEntropy)));
         let counts = collect_hidden_counts(&arguments.remote, shown).map_err(draft_error)?;
         hide_cells(&seed, opened.trust.election_id(), unit, definition, &counts, shown).map_err(library_error)?
-    } else {
-        let counts = collect_hidden_counts(&arguments.remote, shown).map_err(draft_error)?;
-        let path = arguments.seed.as_deref().ok_or_else(|| {
-            usage_error!("cli.seed_missing", "a hand count needs commitments to its cells: pass --seed")
-        })?;
-        let number = protocol_number(unit, basis, &counts);
-        let result = commit_cells(&read_seed(path, disk)?, number, definition, &counts, shown);
-        let (cells, openings) = result.map_err(library_error)?;
-        if let Some(path) = &arguments.part {
-            save_part(&Part::of_protocol(*opened.trust.election_id(), unit, openings), path, disk)?;
-        }
-        (cells, Vec::new())
     };
     let form = requested_form(definition, figures)?;
     let body = Protocol {

@@ -1,7 +1,7 @@
 //! Checks the times in acts and closing records against the election's schedule before anyone signs.
 
 use crate::support::error::{CliResult, Failure, draft_error, usage_error};
-use crate::support::ledger::{has_rules_4, require_definition};
+use crate::support::ledger::require_definition;
 use crate::support::output::Output;
 use tamga_author::author::{TypedTime, time_in_words};
 use tamga_author::drafting::extension_end_ms;
@@ -22,25 +22,6 @@ pub(super) fn resolve_extension(until: TypedTime, scope: Scope, opened: &Verifie
     extension_end_ms(&require_definition(opened)?, number, until).map_err(draft_error)
 }
 
-/// Warns if voting would outlast the embargo on counts. Before rules version 4, the embargo is fixed in the genesis
-/// record, and no act can move it.
-pub(super) fn warn_of_early_counts(until_ms: u64, opened: &VerifiedSource<'_>, output: &Output) {
-    let language = output.language();
-    let embargo_ms = opened.trust.election().embargo_ms;
-    if until_ms > embargo_ms && !has_rules_4(opened) {
-        let until = time_in_words(until_ms);
-        let embargo = time_in_words(embargo_ms);
-        let warning = say!(
-            language,
-            "WARNING: voting would continue until {until}, but counts may be shown from {embargo}: do not open \
-                 any before voting has ended",
-            until,
-            embargo
-        );
-        output.print_notice(&format!("tamga: {warning}"));
-    }
-}
-
 /// Warns if a unit is being closed before its scheduled closing time, because voters who arrive later would be unable
 /// to vote.
 pub(super) fn warn_of_early_close(scope: Scope, opened: &VerifiedSource<'_>, output: &Output) -> CliResult {
@@ -53,11 +34,7 @@ pub(super) fn warn_of_early_close(scope: Scope, opened: &VerifiedSource<'_>, out
         return Ok(());
     }
     let closes = time_in_words(closes_ms);
-    let after = if opened.trust.election().rules_version >= 2 {
-        language.say("Until then, the unit can resume voting (resume).")
-    } else {
-        language.say("A closed unit cannot be reopened.")
-    };
+    let after = language.say("Until then, the unit can resume voting (resume).");
     let warning = say!(
         language,
         "WARNING: the station closes at {closes}, in {minutes} minutes. {after}",

@@ -5,7 +5,7 @@
 //! |---|---|---|
 //! | all | the size and roots of the published checkpoint | the ledger source |
 //! | Voting | the root over admitted voters | a node, only for the commission's key and once nothing else is missing |
-//! | Voting, rules version 2 | the units that never opened | the audited ledger |
+//! | Voting | the units that never opened | the audited ledger |
 //! | Results | the digest of the tally | the audited ledger |
 
 use crate::record::warning::print_warning;

@@ -3,7 +3,7 @@
 use crate::support::audit::require_audit;
 use crate::support::error::{Failure, library_error, unknown_constituency, usage_error};
 use crate::support::labels::abbreviate_list;
-use crate::support::ledger::{record_builder, require_rules_4, select_form};
+use crate::support::ledger::{record_builder, select_form};
 use crate::support::output::Output;
 use tamga_author::author::Draft;
 use tamga_author::drafting::draft_territorial_table;
@@ -20,7 +20,6 @@ pub(super) fn draft_territory_table(
     opened: &VerifiedSource<'_>,
     output: &Output,
 ) -> Result<Draft, Failure> {
-    require_rules_4(opened)?;
     let (_, state) = require_audit("day", opened, output.language(), output)?;
     let definition = state.definition();
     definition

@@ -7,6 +7,7 @@ use super::unread_columns::confirm_unread_columns;
 use crate::registry::args::{AmendmentBasisName, RollAmendArgs};
 use crate::support::error::{CliResult, draft_error, library_error, usage_error};
 use crate::support::files::hash_file;
+use crate::support::ledger::require_writable;
 use crate::support::output::Output;
 use crate::support::output::Question;
 use crate::support::source::open_source;
@@ -31,6 +32,7 @@ type RollChanges = BTreeMap<u32, RollChange>;
 pub(crate) fn run(arguments: &RollAmendArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    require_writable(&opened)?;
     let roll = read_roll_for_ledger(&arguments.roll, &opened, disk)?;
     if arguments.add_only {
         confirm_unread_columns(&arguments.roll, &arguments.ignore_column, &**disk)?;
@@ -56,7 +58,7 @@ pub(crate) fn run(arguments: &RollAmendArgs, disk: &Arc<dyn Disk>, output: &Outp
     let draft =
         |builder: &RecordBuilder, registry: PublicKey| builder.amendment_drafts(registry, &changes, basis, document);
     if sealed && !changes.is_empty() {
-        check_after_roll_seal(&opened, &preview, basis, output)?;
+        check_after_roll_seal(&preview, basis, output)?;
     }
     check_voters_on_one_roll(&changes, &recorded).map_err(draft_error)?;
     output.print_notice(&preview.text(output.language()));
@@ -149,31 +151,17 @@ fn confirm_removals(preview: &AmendmentPreview, repeated: Option<usize>, output:
     ))
 }
 
-/// Checks an amendment made after the Roll seal, when voters can no longer be removed or moved. Rules version 2 still
-/// allows adding voters who were omitted from the roll or are named in a court order.
-fn check_after_roll_seal(
-    opened: &VerifiedSource<'_>,
-    preview: &AmendmentPreview,
-    basis: AmendmentBasis,
-    output: &Output,
-) -> CliResult {
-    let additions = opened.trust.election().rules_version >= 2;
-    if additions && preview.struck == 0 && matches!(basis, AmendmentBasis::LeftOut | AmendmentBasis::Court) {
+/// Checks an amendment made after the Roll seal, when voters can no longer be removed or moved. Voters who were
+/// omitted from the roll, or are named in a court order, can still be added.
+fn check_after_roll_seal(preview: &AmendmentPreview, basis: AmendmentBasis, output: &Output) -> CliResult {
+    if preview.struck == 0 && matches!(basis, AmendmentBasis::LeftOut | AmendmentBasis::Court) {
         return Ok(());
     }
-    let language = output.language();
-    let why = if additions {
-        language.say(
-            "The rolls are sealed: voters can now only be added (--add-only, --basis left-out or court). A voter who \
+    let why = output.language().say(
+        "The rolls are sealed: voters can now only be added (--add-only, --basis left-out or court). A voter who \
              has moved votes at the old station or remotely. A voter who should be removed stays on the roll; record \
              the decision with tamga record draft act.",
-        )
-    } else {
-        language.say(
-            "The rolls are sealed: voters cannot be added or removed. Record a decision with tamga record draft act, \
-             or a complaint with tamga record draft case.",
-        )
-    };
+    );
     output.print_notice(why);
     Err(report_unsent("roll", preview.stations.len(), Refusal::StageClosed, output))
 }

@@ -5,7 +5,7 @@ use super::{NAME, wait_for};
 use crate::support::error::{CliResult, Failure, invalid_file, join_errors, library_error, usage_error};
 use crate::support::files::read_text;
 use crate::support::keys::load_record_key;
-use crate::support::ledger::record_builder;
+use crate::support::ledger::{record_builder, require_writable};
 use crate::support::output::{Output, advance};
 use crate::support::preview::number_draft;
 use crate::support::sender::NodeClient;
@@ -27,6 +27,7 @@ pub(super) fn run(arguments: &EnrolmentApproveArgs, disk: &Arc<dyn Disk>, output
     let typed = read_text(&**disk, forms, FORMS_BYTES_MAX)?;
     let source = open_source(&place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
+    require_writable(&opened)?;
     let requests = wait_for(service.open(disk)?.requests())?;
     let approval = approve(&place.pinned.genesis, opened.trust.election().rules_version, &requests, &typed, |_| false);
     if !approval.problems.is_empty() {

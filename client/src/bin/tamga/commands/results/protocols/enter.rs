@@ -1,11 +1,10 @@
 //! `tamga protocols enter`: drafts a record for each row of a table of paper protocols, for the commission to sign.
 //!
 //! ```text
-//! table ─► report all doubtful rows at once ─► a seed, a part and a draft per unit ─► consecutive sequence numbers
+//! table ─► report all doubtful rows at once ─► a seed and a draft per unit ─► consecutive sequence numbers
 //! ```
 //!
-//! All drafts also go into one file, which is signed and submitted with one command each. Under rules version 4 there
-//! is only that file, because it also holds the proofs, and there are no parts.
+//! All drafts go into one file with their proofs, which is signed and submitted with one command each.
 
 use super::args::ProtocolsEnterArgs;
 use super::second_typing::{compare_with_drafts, read_audit_code};
@@ -15,7 +14,9 @@ use crate::support::error::{CliResult, Failure, draft_error, library_error, read
 use crate::support::files::write_file;
 use crate::support::keys::load_record_key;
 use crate::support::labels::abbreviate_list;
-use crate::support::ledger::{has_rules_4, read_acts_for_recounts, record_builder, require_definition, select_form};
+use crate::support::ledger::{
+    read_acts_for_recounts, record_builder, require_definition, require_writable, select_form,
+};
 use crate::support::output::{Output, advance};
 use crate::support::preview::{assign_sequences, preview_drafts};
 use crate::support::protocol_tables::{SkippedRows, TypedBy, read_protocol_table, report_unusable_table};
@@ -83,6 +84,7 @@ struct DraftFileView {
 pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    require_writable(&opened)?;
     let signers = signers_or_commission(&opened, &arguments.by, disk)?;
     let definition = require_definition(&opened)?;
     if definition.is_protocols_only() {
@@ -90,15 +92,6 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     }
     if arguments.compare.is_none() {
         require_second_signer(&opened, &signers)?;
-    }
-    if (arguments.audit_codes.is_some() || arguments.compare.is_some()) && !has_rules_4(&opened) {
-        return Err(usage_error!("cli.no_audit_codes", "--audit-codes and --compare need rules version 4 or later"));
-    }
-    if arguments.secrets.is_none() && !has_rules_4(&opened) {
-        return Err(usage_error!(
-            "cli.secrets_missing",
-            "give --secrets: the totals cannot be opened without the files in that folder"
-        ));
     }
     let form = select_form(&definition, arguments.form.as_deref())?;
     let input = (&*arguments.table, &arguments.reading);
@@ -194,16 +187,11 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     write_file(disk, &file, &set.to_bytes())?;
     let mut entered = EnterOutput { drafts: Vec::new(), file, left_out };
     let protocols = set.drafts().iter().zip(outlooks).filter(|(draft, _)| draft.record().kind == Kind::Protocol as u16);
-    for ((one, (scan, scan_digest)), (draft, outlook)) in typed.protocols.iter().zip(scans).zip(protocols) {
-        let mut path = entered.file.clone();
-        if !has_rules_4(&opened) {
-            path = unit_file(out, one.unit, "cbor");
-            write_file(disk, &path, draft.bytes())?;
-        }
+    for ((one, (scan, scan_digest)), (_, outlook)) in typed.protocols.iter().zip(scans).zip(protocols) {
         entered.drafts.push(DraftFileView {
             row: one.row,
             unit: one.unit.to_string(),
-            file: path.display().to_string(),
+            file: entered.file.display().to_string(),
             scan,
             scan_digest,
             sequence: outlook.sequence(),
@@ -352,8 +340,7 @@ fn transcribe(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<(Protocol, Vec<Opening>), Failure> {
-    let secret = |extension: &str| arguments.secrets.as_ref().map(|folder| unit_file(folder, one.unit, extension));
-    let seed = secret("seed");
+    let seed = arguments.secrets.as_ref().map(|folder| unit_file(folder, one.unit, "seed"));
     // Never replace an existing seed: it is the only way to open what was committed with it.
     if let Some(seed) = &seed {
         create_seed_if_missing(seed, disk)?;
@@ -386,7 +373,6 @@ fn transcribe(
         basis: BasisName::Transcribed,
         remote,
         seed,
-        part: secret("part").filter(|_| !has_rules_4(opened)),
         seals: Vec::new(),
         present: Vec::new(),
         explanation: 0,
