@@ -3,19 +3,19 @@
 use crate::prelude::*;
 use cards::Desk;
 
-/// Writes an edited copy of the `example-small` definition to this desk.
+/// Writes an edited copy of the `example-small-v6` definition to this desk.
 fn definition(desk: &Desk, from: &str, to: &str) {
-    let shipped = tamga_client::election::shipped_election("example-small").unwrap();
+    let shipped = tamga_client::election::shipped_election("example-small-v6").unwrap();
     let text = std::str::from_utf8(shipped.files[0].1).unwrap();
     let changed = text.replacen(from, to, 1);
     assert!(from == to || changed != text, "{from}");
     desk.write("election/election.toml", &changed);
 }
 
-/// A plan in the format from before the definition became the only source, with the figures of `example-small`.
+/// A plan in the format from before the definition became the only source, with the figures of `example-small-v6`.
 const PLAN: &str = r#"
 real = false
-origin_prefix = "rehearsal.small.example"
+origin_prefix = "rehearsal.small-v6.example"
 embargo_ms = 1779040800000
 official_hours = [{ label = "12:00", at_ms = 1778997600000 }, { label = "20:00", at_ms = 1779026400000 }]
 checkpoint_interval_ms = 1000
@@ -26,7 +26,7 @@ offline_identifications_max = 100
 retention_months = 6
 [title]
 ky = "Машыгуу: кичинекей мисал"
-ru = "Учения: малый пример"
+ru = "Тренировка: малый пример"
 en = "Rehearsal: a small example"
 [decree]
 number = "example"
@@ -40,19 +40,15 @@ fn genesis_is_drafted_from_the_definition_alone_and_signers_compare_the_two() {
     let _snapshot = snapshot!();
     let desk = Desk::new();
     definition(&desk, "", "");
-    for rules in ["1", "2", "3"] {
-        let drafted = desk.ceremony("draft", &["--election", "election", "--rules", rules]).ended_with(0);
-        assert!(drafted.out.contains(&format!("rules version {rules}")), "{drafted:?}");
-        let shown = desk.ceremony("show", &["--election", "election/election.toml"]).ended_with(0);
-        let embargo = shown.out.lines().rfind(|line| line.contains("2026-05-17T18:00:00.000Z"));
-        snapshot::add(&format!("The embargo under rules version {rules}"), embargo.unwrap());
-    }
+    assert_prints(&desk.ceremony("draft", &["--election", "election"]), 0, &["rules version 6"]);
+    let shown = desk.ceremony("show", &["--election", "election/election.toml"]).ended_with(0);
+    snapshot::add("The embargo", shown.out.lines().find(|line| line.contains("2026-05-18 00:00")).unwrap());
     // A reader whose definition differs from the drafter's sees the differences, even if the parts are identical.
     for (from, to) in [
         ("embargo = 2026-05-18T00:00:00+06:00", "embargo = 2026-05-18T10:00:00+06:00"),
         ("member_quorum = 2", "member_quorum = 3"),
         ("\"12:00\", \"20:00\"", "\"14:00\", \"20:00\""),
-        ("rehearsal.small.example", "rehearsal.other.example"),
+        ("rehearsal.small-v6.example", "rehearsal.other.example"),
         ("date = \"2026-01-01\"", "date = \"2026-01-02\""),
     ] {
         definition(&desk, from, to);
@@ -71,7 +67,9 @@ fn ceremony_plan_that_contradicts_the_definition_is_rejected() {
     // An old plan that agrees with the definition still works, both with the definition and with only its parts.
     assert_eq!(with_plan(&["--election", "election"]).code, 0);
     desk.run("election parts election --out parts").ended_with(0);
-    let parts: Vec<String> = (0..4).flat_map(|part| ["--part".to_owned(), format!("parts/part-{part}.cbor")]).collect();
+    let count = ElectionPlan::from_shipped("example-small-v6").unwrap().parts().len();
+    let parts: Vec<String> =
+        (0..count).flat_map(|part| ["--part".to_owned(), format!("parts/part-{part}.cbor")]).collect();
     let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
     assert_eq!(with_plan(&parts).code, 0);
     for (from, to) in [
@@ -133,14 +131,14 @@ fn ceremony_folder_reports_its_stage_and_the_next_command() {
         printed
     };
     let fine = |line: &str| desk.run(line).ended_with(0);
-    step("definition", "tamga election copy example-small --day today --out round/election");
+    step("definition", "tamga election copy example-small-v6 --day today --out round/election");
     // Files that macOS leaves in folders and on USB sticks are ignored.
     desk.write("round/election/.DS_Store", "\0\0\0\u{1}Bud1");
     for name in ["._a.card.json", "._cec.share.json"] {
         desk.write(&format!("round/{name}"), "\0\u{5}\u{16}\u{7}\0\u{2}\0\0Mac OS X");
     }
-    fine("election copy example-small --day 2027-02-07 --out round/election");
-    assert_eq!(desk.run("election copy example-small --out round/election").code, 2, "nothing is lost");
+    fine("election copy example-small-v6 --day 2027-02-07 --out round/election");
+    assert_eq!(desk.run("election copy example-small-v6 --out round/election").code, 2, "nothing is lost");
     step("cards", "tamga ceremony card");
     // Sorted by name, the commission would come second.
     for (name, file) in [("cec", "z"), ("university", "b"), ("observers", "a")] {
@@ -162,7 +160,8 @@ fn ceremony_folder_reports_its_stage_and_the_next_command() {
     let again = step("signatures", "tamga ceremony sign");
     assert_eq!((&again["election_id"], &again["missing"]), (&json!(id), &json!(["cec", "observers"])));
     // A signature over an earlier draft does not count.
-    fine("ceremony draft round --rules 1");
+    desk.write("plan.toml", "cluster_epoch = 2\n");
+    fine("ceremony draft round --plan plan.toml");
     let drafted = step("signatures", "tamga ceremony sign");
     assert_eq!(drafted["missing"], json!(ORGANISATIONS));
     let id = drafted["election_id"].as_str().unwrap();

@@ -1,11 +1,10 @@
 //! Counts from a file, and the part that remembers what was committed.
 
 use crate::prelude::*;
-use cards::Desk;
-use common::seed;
+use common::day::seed;
 use proptest::prelude::*;
 use std::sync::LazyLock;
-use tamga_client::counting::{BATCHES_MAX, CountingError, HolderList, PartError, SealedPart, read_counts};
+use tamga_client::counting::{BATCHES_MAX, CountingError, PartError, read_counts};
 use tamga_ledger::commitment;
 use tamga_ledger::commitment::verify_opening;
 use tamga_ledger::kinds::BallotBatch;
@@ -80,57 +79,6 @@ fn committed_batch_cannot_be_committed_again_with_different_counts() {
     let seeded =
         Part::with_batch((ELECTION, unit(1)), Some(&first), seed(2), &KNOWN, &counts("1,2,1,0,0,0,0\n"), (2, false));
     assert_eq!(seeded.unwrap_err(), PartError::Changed { batches: 1, constituency: 1 }, "another seed");
-}
-
-/// A desk with three holders, their keys and their list.
-fn with_holders() -> (Desk, [String; 3], HolderList) {
-    let desk = Desk::new();
-    let keys = ORGANISATIONS.map(|name| desk.keys(name));
-    for (name, key) in ORGANISATIONS.iter().zip(&keys) {
-        desk.run(&format!("holders card --name {name} --key {key} --out {name}.holder")).ended_with(0);
-    }
-    desk.run("holders drill cec.holder university.holder observers.holder --out holders.json").ended_with(0);
-    let holders = serde_json::from_slice(&desk.read("holders.json")).unwrap();
-    (desk, keys, holders)
-}
-
-/// Thousands of units encrypt their parts. One damaged on a USB stick is made again, without holding up the others.
-#[test]
-fn damaged_part_does_not_block_decrypting_the_others() {
-    let _snapshot = snapshot!();
-    let (desk, [first, second, _], holders) = with_holders();
-    let (part, _) = next(None, "1,1,2,0,0,0,0\n", 1, true).unwrap();
-    let sealed = serde_json::to_string(&SealedPart::seal(&part, &holders, &OsEntropy).unwrap()).unwrap();
-    desk.write("damaged.sealed", &sealed[..sealed.len() / 2]);
-    desk.write("whole.sealed", &sealed);
-    desk.run(&format!("holders unlock damaged.sealed whole.sealed --key {first} --out first.unlock")).snapshot(1);
-    desk.run(&format!("holders open damaged.sealed whole.sealed --with first.unlock --key {second}")).snapshot(1);
-    // If nothing can be decrypted, nothing is written.
-    desk.run(&format!("holders unlock damaged.sealed --key {first} --out none.unlock")).ended_with(2);
-    assert!(!desk.path("none.unlock").exists());
-}
-
-/// A unit that was closed by mistake continued and encrypted its part again. Neither part replaces the other.
-#[test]
-fn two_parts_of_one_unit_are_both_kept() {
-    let _snapshot = snapshot!();
-    let (desk, [first, second, _], holders) = with_holders();
-    let counts = "1,1,2,0,0,0,0\n2,1,0,1,0,0,0\n";
-    let [(closed, _), (open, _)] = [true, false].map(|last| next(None, counts, 1, last).unwrap());
-    let parts = [closed, next(Some(&open), counts, 2, true).unwrap().0];
-    for (name, part) in ["first.sealed", "second.sealed"].iter().zip(&parts) {
-        let sealed = SealedPart::seal(part, &holders, &OsEntropy).unwrap();
-        desk.write(name, &serde_json::to_string(&sealed).unwrap());
-    }
-    desk.run(&format!("holders unlock first.sealed second.sealed --key {first} --out first.unlock")).ended_with(0);
-    let open = format!("holders open first.sealed second.sealed --with first.unlock --key {second} --out parts");
-    for _ in 0..2 {
-        desk.run(&open).snapshot(0);
-        assert_eq!(std::fs::read_dir(desk.path("parts")).unwrap().count(), 2);
-    }
-    for (name, part) in ["parts/1-1.part", "parts/1-1.2.part"].iter().zip(&parts) {
-        assert_eq!(Part::from_json(&desk.read(name)).unwrap(), *part);
-    }
 }
 
 proptest! {

@@ -1,13 +1,11 @@
 //! Tests election files: the shipped ones are valid, and all errors in a definition are reported at once.
 
-use crate::legal_choices::MainFile;
+use crate::legal_choices::{MainFile, shipped_text, without_placeholders};
 use crate::prelude::*;
 use tamga_client::election::{ElectionFile, shipped_elections};
 use tamga_ledger::kinds::{Candidate, Station};
 use tamga_tables::write::workbook;
 use tamga_words::Language;
-
-const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/data/elections/");
 
 fn json_of(arguments: &[&str]) -> (i32, Value) {
     program().line("--json election").args(arguments).run_blocking().code_and_json()
@@ -15,7 +13,7 @@ fn json_of(arguments: &[&str]) -> (i32, Value) {
 
 #[test]
 fn shipped_2025_election_has_the_expected_structure() {
-    let election = ElectionFile::from_shipped("kg-2025-11-30").unwrap();
+    let election = ElectionFile::from_shipped("kg-2025-parliament-v6").unwrap();
     let definition = &election.definition;
     assert!(election.rehearsal && election.origin_prefix.starts_with("rehearsal."));
     assert_eq!(definition.constituencies.len(), 30);
@@ -41,13 +39,12 @@ fn shipped_2025_election_has_the_expected_structure() {
 
 #[test]
 fn every_shipped_election_is_valid_and_marked_as_a_rehearsal() {
-    assert_eq!(shipped_elections().len(), 15);
+    assert_eq!(shipped_elections().len(), 4);
     for shipped in shipped_elections() {
         let election = ElectionFile::from_shipped(shipped.code).unwrap_or_else(|problems| panic!("{problems}"));
         assert!(election.rehearsal, "{}", shipped.code);
         let (code, answer) = json_of(&["check", shipped.code]);
         assert_eq!((code, &answer["outcome"], &answer["rehearsal"]), (0, &json!("clean"), &json!(true)));
-        // A copy has every file, including those that two built-in elections share.
         let folder = tempfile::tempdir().unwrap();
         let copy = folder.path().join("election");
         assert_eq!(json_of(&["copy", shipped.code, "--out", copy.to_str().unwrap()]).0, 0);
@@ -60,15 +57,20 @@ fn every_shipped_election_is_valid_and_marked_as_a_rehearsal() {
 
 #[test]
 fn small_example_lists_its_units_and_withdrawn_candidates() {
-    let election = ElectionFile::from_shipped("example-small").unwrap();
+    let election = ElectionFile::read(&MainFile(small()), "e").unwrap();
     let station = election.definition.stations.iter().find(|one| one.number == 3).unwrap();
     assert_eq!((&station.units[..], election.mobile_units), (&[1, 2][..], 1));
     assert_eq!(election.not_on_ballot[0].status, "withdrawn");
     assert_eq!(election.definition.constituencies[0].candidates.len(), 3);
 }
 
+/// Returns the small example, with a range of stations and a mobile box, but without placeholders.
 fn small() -> String {
-    std::fs::read_to_string(Path::new(DATA).join("example-small/election.toml")).unwrap()
+    let text = without_placeholders(&shipped_text("example-small-v6"));
+    let [start, end] = ["number = 1\nkind", "[[stations]]\nnumber = 3"].map(|part| text.find(part).unwrap());
+    let range =
+        "numbers = \"1-2\"\nkind = \"ordinary\"\nconstituencies = \"1-2\"\nterritory = 2\ntitle = \"УИК № {number}\"";
+    format!("{}{range}\n\n{}", &text[..start], text[end..].replacen("ящиком\"\n", "ящиком\"\nmobile_units = 1\n", 1))
 }
 
 /// Line and column of a text's first occurrence in a definition.
@@ -96,10 +98,10 @@ fn assert_problem(from: &str, to: &str, at: &str) {
 #[test]
 fn rehearsal_cannot_be_mistaken_for_a_real_election() {
     let _snapshot = snapshot!();
-    assert_problem("rehearsal = true", "rehearsal = false", "\"rehearsal.small.example\"");
+    assert_problem("rehearsal = true", "rehearsal = false", "\"rehearsal.small-v6.example\"");
     assert_problem("rehearsal = true", "rehearsal = false", "title =");
-    assert_problem("\"rehearsal.small", "\"small", "\"small.example\"");
-    assert_problem("Учения: малый", "Малый", "title =");
+    assert_problem("\"rehearsal.small", "\"small", "\"small-v6.example\"");
+    assert_problem("Тренировка: малый", "Малый", "title =");
     assert_problem("rehearsal = true\n", "", "# The");
 }
 
@@ -114,7 +116,7 @@ fn definition_errors_are_reported_with_their_location() {
     assert_problem("numbers = \"1-2\"", "numbers = \"1-3\"", "[[stations]]\nnumber = 3");
     assert_problem("constituency = 1\n", "constituency = 7\n", "[[stations]]\nnumber = 3");
     assert_problem("constituencies = \"1-2\"", "constituencies = \"2-1\"", "\"2-1\"");
-    assert_problem("kind = \"abroad\"", "kind = \"abroad\"\nconstituency = 1", "1\ntitle = \"Бер");
+    assert_problem("kind = \"abroad\"", "kind = \"abroad\"\nconstituency = 1", "1\nterritory = 3");
     assert_problem(
         "embargo = 2026-05-18T00:00:00+06:00",
         "embargo = 2026-05-17T23:00:00+06:00",
@@ -122,7 +124,7 @@ fn definition_errors_are_reported_with_their_location() {
     );
     assert_problem("day = 2026-05-17", "day = \"2026-05-17\"", "\"2026-05-17\"");
     assert_problem("\"12:00\", \"20:00\"", "\"20:00\", \"12:00\"", "\"12:00\"");
-    assert_problem("member_quorum = 2", "member_quorum = 0", "0\nsame");
+    assert_problem("member_quorum = 2", "member_quorum = 0", "0\nseats");
     assert_problem("same_sex_max = 1", "same_sex_max = 3", "3\nballot");
     assert_problem("retention_months", "retention_month", "retention_month");
     assert_problem("\"kg-2025-rehearsal\"", "\"form.toml\"", "\"form.toml\"");
@@ -175,7 +177,7 @@ fn candidates_and_stations_are_imported_from_tables() {
     let path = |name: &str| folder.path().join(name).display().to_string();
     let write = |name: &str, text: &str| std::fs::write(path(name), text).unwrap();
     let election = path("election");
-    assert_eq!(json_of(&["copy", "example-small", "--out", &election]).0, 0);
+    assert_eq!(json_of(&["copy", "example-small-v6", "--out", &election]).0, 0);
     write(
         "candidates.csv",
         "\u{feff}Список кандидатов;;;;\r\nОкруг;№;ФИО;Пол;Статус\r\n1;2.;Мисалова Үлгү;ж;зарегистрирован\r\n\
@@ -218,7 +220,7 @@ fn candidates_and_stations_are_imported_from_tables() {
         "{printed:#}"
     );
     let copy = path("copy");
-    assert_eq!(json_of(&["copy", "example-small", "--out", &copy]).0, 0);
+    assert_eq!(json_of(&["copy", "example-small-v6", "--out", &copy]).0, 0);
     let (_, taken) = json_of(&["import", &copy, "--candidates", &path("book.xlsx"), "--sheet", "кандидаты"]);
     assert_eq!(taken["candidates"]["first_and_last"][0], "Үлгүев Көчүрмө", "{taken:#}");
     for (table, due) in [
@@ -240,7 +242,7 @@ fn station_abroad_must_state_its_time_zone() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).display().to_string();
     let election = path("election");
-    assert_eq!(json_of(&["copy", "example-small", "--out", &election]).0, 0);
+    assert_eq!(json_of(&["copy", "example-small-v6", "--out", &election]).0, 0);
     let import = |table: &str| {
         std::fs::write(path("stations.csv"), table).unwrap();
         json_of(&["import", &election, "--stations", &path("stations.csv")])
@@ -260,7 +262,7 @@ fn stations_that_inherit_the_constituency_of_the_row_above_are_reported() {
     let path = |name: &str| folder.path().join(name).display().to_string();
     let election = path("election");
     let table = path("stations.csv");
-    assert_eq!(json_of(&["copy", "example-small", "--out", &election]).0, 0);
+    assert_eq!(json_of(&["copy", "example-small-v6", "--out", &election]).0, 0);
     let merged = "УИК,Округ,Вид,Часовой пояс\n1,1,,\n2,,,\n3,,,\n4,2,,\n5,,за рубежом,+09:00\n6,,,\n";
     std::fs::write(&table, merged).unwrap();
     let (code, taken) = json_of(&["import", &election, "--stations", &table]);

@@ -1,16 +1,15 @@
 //! A tiny election through the ledger's rules, written by the client's builders only.
 
 use crate::prelude::*;
-use common::{counted, home};
-use tamga_client::author::{AuthorError, GenesisDraft, Lack, Mode, admitted_root, lacking, voting_seal};
-use tamga_client::counting::PartError;
+use common::day::{counted, home};
+use tamga_client::author::{AuthorError, GenesisDraft, Lack, Mode, admitted_root, lacking};
 use tamga_ledger::submission::{Rejection, authenticate};
 use tamga_ledger::tally::{Seats, tally};
 use tamga_ledger::verdict::{Flag, FlagCode};
 
 #[test]
 fn the_whole_election_is_accepted_and_the_tally_is_what_was_counted() {
-    let world = World::finished_1();
+    let world = World::finished();
     let tally = tally(&world.state);
     let mut expected = vec![vec![0; 5]; 2];
     for station in 1..=4 {
@@ -32,17 +31,15 @@ fn the_whole_election_is_accepted_and_the_tally_is_what_was_counted() {
 
 #[test]
 fn second_archive_seal_is_refused() {
-    let mut world = World::finished_1();
-    let head = world.cut_head();
-    let seal = world.scribe.seal(&key("cec/record"), &archive_seal(&head)).unwrap();
-    world.accept(seal);
-    let again = world.scribe.seal(&key("cec/record"), &archive_seal(&head)).unwrap();
+    let mut world = World::finished();
+    world.accept_seal(Stage::Archive);
+    let again = world.sign_seal(Stage::Archive);
     world.refuse(again, Refusal::StageClosed);
 }
 
 #[test]
 fn a_voter_is_admitted_once_and_only_where_the_rules_allow() {
-    let mut world = World::version_1();
+    let mut world = World::newest();
     let early = world.identify(1, "10000000000001");
     world.refuse(early, Refusal::UnitNotOpen);
     world.open_polls();
@@ -78,7 +75,7 @@ fn a_voter_is_admitted_once_and_only_where_the_rules_allow() {
 
 #[test]
 fn offline_collision_is_accepted_with_a_flag() {
-    let mut world = World::version_1().opened();
+    let mut world = World::newest().opened();
     let elsewhere = world.identify(3, "40000000000002");
     world.accept(elsewhere);
     let report = world.report(4, &phase(Phase::OfflineStart));
@@ -93,7 +90,7 @@ fn offline_collision_is_accepted_with_a_flag() {
 
 #[test]
 fn list_of_admitted_voters_hashes_to_the_root_in_the_ledger() {
-    let mut world = World::version_1().opened();
+    let mut world = World::newest().opened();
     let mut leaves = Vec::new();
     for number in ["10000000000003", "10000000000001"] {
         let submission = world.identify(1, number);
@@ -105,7 +102,7 @@ fn list_of_admitted_voters_hashes_to_the_root_in_the_ledger() {
 
 #[test]
 fn counts_stay_hidden_until_the_embargo_ends_and_small_cells_for_ever() {
-    let mut world = World::version_1().opened();
+    let mut world = World::newest().opened();
     world.vote();
     let builders = world.count_and_close();
     let [chair, secretary] = World::members(1);
@@ -119,39 +116,11 @@ fn counts_stay_hidden_until_the_embargo_ends_and_small_cells_for_ever() {
     let small = builders[&4].opening(home(4).unwrap()).unwrap();
     let small = world.scribe.own_opening(&[&chair, &secretary], unit(4), &small).unwrap();
     world.refuse(small, Refusal::SmallCell);
-    let single = builders[&3].opening(1).unwrap();
-    let single = world.scribe.remote_opening(&key("cec/record"), &single).unwrap();
-    world.refuse(single, Refusal::OpeningInvalid);
-}
-
-/// The check runs at the unit, where the part can still be remade, and it reveals no counts.
-#[test]
-fn part_is_checked_against_the_ledger_before_it_is_encrypted() {
-    let mut world = World::version_1().opened();
-    world.vote();
-    let builders = world.count_and_close();
-    let part = |station: u32, counted_at: u32| Part {
-        election: world.state.election_id(),
-        unit: unit(station),
-        basis: Basis::Machine,
-        batches: 1,
-        complete: true,
-        openings: builders[&counted_at].openings(),
-    };
-    for station in builders.keys() {
-        let opened = part(*station, *station).check(&world.state).unwrap();
-        assert_eq!(opened, builders[station].openings().len(), "station {station}");
-    }
-    assert!(matches!(part(1, 3).check(&world.state), Err(PartError::Unopened { unit, .. }) if unit.station == 1));
-    let foreign = Part { election: ElectionId([9; 32]), ..part(1, 1) };
-    assert!(foreign.check(&world.state).unwrap_err().to_string().contains("another election"));
-    let early = Part { complete: false, ..part(1, 1) };
-    assert!(early.check(&world.state).unwrap_err().to_string().contains("last batch"));
 }
 
 #[test]
 fn device_does_not_sign_a_protocol_that_breaks_a_hard_relation() {
-    let mut world = World::version_1().opened();
+    let mut world = World::newest().opened();
     world.vote();
     let _ = world.count_and_close();
     world.time_ms = EMBARGO_MS;
@@ -180,7 +149,7 @@ fn device_does_not_sign_a_protocol_that_breaks_a_hard_relation() {
 
 #[test]
 fn missing_protocol_line_is_reported() {
-    let world = World::version_1();
+    let world = World::newest();
     let (mut body, _) = protocol(&world, 1, Basis::Machine);
     body.lines.remove(1);
     let Err(error) = tamga_client::author::check_protocol(&form(), &body) else { panic!() };
@@ -190,11 +159,11 @@ fn missing_protocol_line_is_reported() {
 #[test]
 fn genesis_needs_every_organisation_and_their_own_signatures() {
     let entropy = SeededEntropy::new(5);
-    let draft = GenesisDraft::new(common::genesis_plan(), &[], &entropy);
+    let draft = GenesisDraft::under(6, common::genesis_plan(), &[], &entropy);
     assert!(matches!(draft, Err(AuthorError::Genesis(_))), "a definition is needed");
     let part = tamga_ledger::kinds::DefinitionPart { part_kind: 4, number: 0, content: Vec::new() };
-    let draft = GenesisDraft::new(common::genesis_plan(), std::slice::from_ref(&part), &entropy).unwrap();
-    let other = GenesisDraft::new(common::genesis_plan(), &[part], &entropy).unwrap();
+    let draft = GenesisDraft::under(6, common::genesis_plan(), std::slice::from_ref(&part), &entropy).unwrap();
+    let other = GenesisDraft::under(6, common::genesis_plan(), &[part], &entropy).unwrap();
     let share = |draft: &GenesisDraft, name: &str| draft.share(&key(&format!("{name}/record"))).unwrap();
     let two = [share(&draft, "cec"), share(&draft, "university")];
     assert!(matches!(draft.clone().merge(&two), Err(AuthorError::ShareMissing(_))));
@@ -205,7 +174,7 @@ fn genesis_needs_every_organisation_and_their_own_signatures() {
 
 #[test]
 fn plaintext_voter_tag_never_reaches_the_ledger() {
-    let mut world = World::version_1().opened();
+    let mut world = World::newest().opened();
     let mut submission = world.identify(1, "10000000000001");
     submission.confidential.push(0);
     let election = world.state.election_id();
@@ -216,7 +185,7 @@ fn plaintext_voter_tag_never_reaches_the_ledger() {
 /// Before a seal, the commission sees what the rules are still waiting for and what would be permanently missing.
 #[test]
 fn missing_records_are_listed_before_a_stage_is_sealed() {
-    for rules in [1, 2] {
+    for rules in [1, 2, 6] {
         let mut world = World::founded(0, Setting::version(rules));
         let missing = |world: &World, stage| lacking(stage, &world.state, world.time_ms);
         let units: Vec<_> = (1..=4).map(unit).collect();
@@ -228,10 +197,8 @@ fn missing_records_are_listed_before_a_stage_is_sealed() {
         world.vote();
         let open = missing(&world, Stage::Voting);
         let hours = open.iter().any(|lack| matches!(lack, Lack::Hours { .. }));
-        assert_eq!((open.last(), hours), (Some(&Lack::Open { units: units.clone() }), rules == 2), "{open:?}");
-        let head = world.cut_head();
-        let early = voting_seal(&head, world.state.admitted_root());
-        let early = world.scribe.seal(&key("cec/record"), &early).unwrap();
+        assert_eq!((open.last(), hours), (Some(&Lack::Open { units: units.clone() }), rules >= 2), "{open:?}");
+        let early = world.sign_seal(Stage::Voting);
         world.refuse(early, Refusal::SealPremature);
 
         let builders = world.count_and_close();

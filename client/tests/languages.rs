@@ -39,12 +39,12 @@ fn definition_output_is_translated() {
     for (lang, first, seats) in [("ky", "МАШЫГУУ", "мандат"), ("ru", "ТРЕНИРОВКА", "мандатов")]
     {
         for step in ["check", "show"] {
-            let (text, code) = run_for_text(&["election", step, "example-small", "--lang", lang]);
+            let (text, code) = run_for_text(&["election", step, "example-small-v6", "--lang", lang]);
             assert!(text.starts_with(first) && text.contains(seats) && code == Some(0), "{text}");
             no_english(&text, &words);
         }
     }
-    let (text, _) = run_for_text(&["election", "check", "example-small"]);
+    let (text, _) = run_for_text(&["election", "check", "example-small-v6"]);
     assert!(text.starts_with("REHEARSAL") && text.contains("2 constituencies"), "{text}");
 
     let folder = tempfile::tempdir().unwrap();
@@ -219,8 +219,8 @@ fn input_errors_are_translated_but_json_errors_stay_in_english() {
 #[test]
 fn language_can_be_set_by_an_environment_variable() {
     let run = |arguments: &[&str]| program().env("TAMGA_LANG", "ky").args(arguments).run_blocking().out;
-    assert!(run(&["election", "show", "example-small"]).starts_with("МАШЫГУУ"));
-    assert!(run(&["--lang", "ru", "election", "show", "example-small"]).starts_with("ТРЕНИРОВКА"));
+    assert!(run(&["election", "show", "example-small-v6"]).starts_with("МАШЫГУУ"));
+    assert!(run(&["--lang", "ru", "election", "show", "example-small-v6"]).starts_with("ТРЕНИРОВКА"));
 }
 
 #[test]

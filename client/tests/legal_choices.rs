@@ -1,4 +1,4 @@
-//! Election files of rules version 4: legal choices, territories, imports, the founders' text and the second round.
+//! Election files: legal choices, territories, imports, the founders' text and the second round.
 
 pub(crate) use crate::cards::assert_prints;
 use crate::prelude::*;
@@ -10,7 +10,7 @@ use tamga_ledger::kinds::KeyRevocation;
 use tamga_test_election as kit;
 use tamga_test_election::World;
 
-const SMALL: &str = "example-president-small";
+const SMALL: &str = "example-president-small-v6";
 
 pub(crate) struct MainFile(pub(crate) String);
 
@@ -27,6 +27,10 @@ pub(crate) fn shipped_text(code: &str) -> String {
 pub(crate) fn real(text: &str) -> String {
     let text = text.replace("rehearsal = true", "rehearsal = false").replace("\"rehearsal.", "\"");
     ["Машыгуу: ", "Учения: ", "Тренировка: ", "Rehearsal: "].iter().fold(text, |text, mark| text.replace(mark, ""))
+}
+
+pub(crate) fn without_placeholders(text: &str) -> String {
+    text.split_inclusive('\n').filter(|line| !line.starts_with("placeholders")).collect()
 }
 
 pub(crate) fn read_folder(desk: &Desk, folder: &str) -> ElectionPlan {
@@ -48,10 +52,10 @@ pub(crate) fn assert_one_error(text: &str, from: &str, to: &str, at: &str) {
 
 #[test]
 fn the_election_of_2027_sets_every_choice_and_confirms_none() {
-    let plan = ElectionPlan::from_shipped("kg-2027-president").unwrap();
+    let plan = ElectionPlan::from_shipped("kg-2027-president-v6").unwrap();
     let definition = plan.definition();
     let choices = definition.choices();
-    assert_eq!((plan.rules_version(), plan.notices()), (4, &[][..]));
+    assert_eq!((plan.rules_version(), plan.notices()), (6, &[][..]));
     assert!(Choice::ALL.iter().all(|one| choices.source(*one).unwrap().confirmation == Confirmation::Unconfirmed));
     assert_eq!(choices.majority_base, Base::Line("4".to_owned()));
     assert_eq!(choices.cancelled_limit(), Some(CancelledLimit::new(1, 3, StruckVotes::Counted)));
@@ -59,21 +63,14 @@ fn the_election_of_2027_sets_every_choice_and_confirms_none() {
     assert!(definition.admits(1, 2_000) && definition.shown_constituency(2_619) == 1);
     let regions = definition.territories().iter().filter(|territory| territory.is_region());
     assert_eq!(regions.map(|region| definition.stations_in(region.number).len()).sum::<usize>(), 2_619);
-    assert_eq!(definition.units_without_scanner().len(), 2_492);
-    for code in ["kg-2025-11-30", "example-small", "example-president", "example-local"] {
-        let old = ElectionPlan::from_shipped(code).unwrap();
-        assert!(
-            old.rules_version() == 3 && old.parts().iter().all(|part| part.part_kind < CHOICES_PART_KIND),
-            "{code}"
-        );
-    }
+    assert!(definition.units().all(|unit| !unit.is_mobile()));
 }
 
 #[test]
 fn the_reference_page_gives_the_source_of_every_choice() {
     let page = include_str!("../../docs/reference/legal-choices.md");
     let (_, table) = page.split_once("## Articles and sources").unwrap();
-    let text = shipped_text("kg-2027-president");
+    let text = shipped_text("kg-2027-president-v6");
     let (_, sources) = text.split_once("\n[law.sources]\n").unwrap();
     let keys: Vec<&str> = sources.lines().map_while(|line| line.split_once(" = ")).map(|(key, _)| key).collect();
     assert_eq!(keys.len(), Choice::ALL.len());
@@ -86,9 +83,9 @@ fn the_reference_page_gives_the_source_of_every_choice() {
 #[test]
 fn each_mistake_gives_one_error_on_its_line() {
     let _snapshot = snapshot!();
-    let text = shipped_text(SMALL);
+    let text = without_placeholders(&shipped_text(SMALL));
     let on_own_line = [
-        ("version = 4", "version = 7"),
+        ("version = 6\n", "version = 7\n"),
         ("visitors = \"everybody\"", "visitors = \"all\""),
         ("majority_base = \"line 4\"", "majority_base = \"line 44\""),
         ("majority_base = \"line 4\"", "majority_base = \"signatures\""),
@@ -106,14 +103,13 @@ fn each_mistake_gives_one_error_on_its_line() {
     for (from, to) in on_own_line {
         assert_one_error(&text, from, to, to.trim_start_matches('\n'));
     }
-    assert_one_error(&text, "version = 4\n", "", "[law]");
     assert_one_error(&text, "territory = 5\n", "", "[[stations]]\nnumber = 1002");
     assert_one_error(&text, "territory = 5", "territory = 4", "[[territory]]\nnumber = 5");
     assert_one_error(&text, "number = 5\nregion = 1", "number = 5\nregion = 4", "[[territory]]\nnumber = 5");
     assert_one_error(&text, "tile = [0, 1]", "tile = [1, 0]", "[[territory]]\nnumber = 2");
-    assert_one_error(&real(&text), "ties = \"earlier-registration\"\n", "", "[law]");
+    assert_one_error(&real(&text), "ties = \"earlier-registration\"", "", "[law]");
     let joined = "visitor_counts = \"joined\"";
-    assert_one_error(&shipped_text("example-small-v4"), "visitor_counts = \"hidden\"", joined, joined);
+    assert_one_error(&shipped_text("example-small-v6"), "visitor_counts = \"hidden\"", joined, joined);
 }
 
 #[test]
@@ -125,11 +121,11 @@ fn founders_read_names_local_times_and_choices() {
         "Every voter may vote at any station [not confirmed]",
         "A winner needs more than half of: line 4 of the protocols [article 55(4), 37(3), not confirmed]",
         "(not checked by the ledger)",
-        "rules version 4",
+        "rules version 6",
         "any one of them can stop publication",
     ];
     assert_prints(&desk.ceremony("draft", &["--election", SMALL]), 0, &words);
-    assert_prints(&desk.ceremony("draft", &["--election", SMALL, "--rules", "3"]), 2, &["needs rules version 4"]);
+    assert_prints(&desk.ceremony("draft", &["--election", SMALL, "--rules", "5"]), 2, &["needs rules version 6"]);
     assert_prints(&desk.tamga(&["election", "show", SMALL]), 0, &["Regions: 3; districts: 2", "(stations: 3)"]);
 }
 
@@ -137,10 +133,10 @@ fn founders_read_names_local_times_and_choices() {
 fn check_asks_to_confirm_the_disputed_day_of_the_presidential_election() {
     let desk = Desk::new();
     for (code, day, is_disputed) in [
-        ("kg-2027-president", "2027-01-24", true),
+        ("kg-2027-president-v6", "2027-01-24", true),
         (SMALL, "2027-01-27", true),
         (SMALL, "2027-01-25", false),
-        ("example-small", "2027-01-24", false),
+        ("example-small-v6", "2027-01-24", false),
     ] {
         let folder = format!("{code}-{day}");
         assert_prints(&desk.tamga(&["election", "copy", code, "--day", day, "--out", &folder]), 0, &[]);
@@ -154,12 +150,12 @@ fn check_asks_to_confirm_the_disputed_day_of_the_presidential_election() {
 #[test]
 fn a_real_election_is_warned_of_the_rehearsal_form_and_needs_four_organisations() {
     let desk = Desk::new();
-    desk.write("real/election.toml", &real(&shipped_text(SMALL)));
+    desk.write("real/election.toml", &real(&without_placeholders(&shipped_text(SMALL))));
     assert_prints(&desk.tamga(&["election", "check", "real"]), 0, &["WARNING: form kg-president-rehearsal"]);
     assert_prints(&desk.ceremony("draft", &["--election", "real"]), 2, &["at least 4 organisations"]);
-    desk.write("old/election.toml", &real(&shipped_text("example-president")));
-    assert_prints(&desk.tamga(&["election", "check", "old"]), 0, &["only the voters on their own roll"]);
-    assert_prints(&desk.ceremony("draft", &["--election", "old"]), 0, &["WARNING: form kg-2025-rehearsal", "Асанов"]);
+    let closed = shipped_text(SMALL).replace("\"everybody\"", "\"other-constituencies\"");
+    desk.write("closed/election.toml", &closed);
+    assert_prints(&desk.tamga(&["election", "check", "closed"]), 0, &["only the voters on their own roll"]);
 }
 
 #[test]
@@ -204,7 +200,7 @@ fn revoke(world: &mut World, station: u32) {
     assert!(world.by_organisations(&[1], Scope::Election, &revocation).is_accepted());
 }
 
-/// Returns a counted first round without a majority, in which candidates 1 and 3 lead and one key is revoked.
+/// Returns a counted first round of version 4 without a majority, in which candidates 1 and 3 lead and one key is revoked.
 fn first_round() -> (Plan4, World) {
     first_round_with(AgainstAllOption::OnBallot)
 }

@@ -10,8 +10,8 @@ const BASE_MS: u64 = 1_800_756_000_000 - common::OPENS_MS;
 /// Writes a finished first round to the desk's folder `first`, and returns its id. In constituency 1, two of the three
 /// candidates have 3 and 2 of the 6 ballots, and one ballot is against all. In constituency 2, each has one of the 3
 /// ballots, and one is invalid.
-fn first_round() -> (Desk, World, String) {
-    let world = World::finished_in(Setting { base_ms: BASE_MS, majority: true, rules: 2 });
+fn first_round(rules: u32) -> (Desk, World, String) {
+    let world = World::finished_in(Setting { base_ms: BASE_MS, majority: true, rules });
     let desk = Desk::new();
     world.save_copy(&desk.path("first"));
     let id = world.scribe.election().to_string();
@@ -20,7 +20,7 @@ fn first_round() -> (Desk, World, String) {
 
 #[test]
 fn results_show_who_advances_to_the_second_round_and_why() {
-    let (desk, _, id) = first_round();
+    let (desk, _, id) = first_round(2);
     let results = |more: &[&str]| desk.tamga(&[&["results", "first", "--genesis", &id], more].concat());
     for (lang, words) in [
         ("en", "advancing to a second round: K1, K2; nobody has more than half of the 6 who took part"),
@@ -52,7 +52,7 @@ fn results_show_who_advances_to_the_second_round_and_why() {
 /// In constituency 2 each candidate has one of two valid votes, but only one of three ballots.
 #[test]
 fn the_share_that_decides_a_majority_is_shown_with_its_base() {
-    let (desk, _, id) = first_round();
+    let (desk, _, id) = first_round(2);
     let results = ["results", "first", "--genesis", &id, "--constituency", "2"];
     let text = desk.tamga(&results).out;
     assert!(text.contains("shares are of all ballots counted by hand, including invalid ones: 3"), "{text}");
@@ -72,7 +72,7 @@ fn the_share_that_decides_a_majority_is_shown_with_its_base() {
 
 #[test]
 fn one_command_makes_the_second_round_and_it_can_be_founded() {
-    let (desk, world, id) = first_round();
+    let (desk, world, id) = first_round(6);
     let make = |out: &str| {
         desk.tamga(&["election", "second-round", "first", "--genesis", &id, "--day", "2027-02-07", "--out", out])
     };
@@ -103,7 +103,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
 
     // The second round is founded like any election, and its roll is built from the same table with the same two keys.
     let drafted = desk.ceremony("draft", &["--election", "second", "--json"]);
-    assert_eq!(drafted.code, 0, "{drafted:?}");
+    assert_prints(&drafted, 0, &["rules version 6"]);
     let new = drafted.json()["election_id"].as_str().unwrap().to_owned();
     desk.write("voters.csv", ROLL);
     desk.write("registry.hex", &"03".repeat(32));
@@ -114,15 +114,13 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
     assert_eq!(imported.code, 0, "{imported:?}");
     assert!(made.out.contains("10 voters") && made.out.contains("roll import"), "{made:?}");
 
-    // Each earlier key holder is listed with a registration request: the registry, and four keys at each station.
-    let list = std::fs::read_to_string(desk.path("second/keys.csv")).unwrap();
-    assert_eq!(list.lines().count(), 1 + 1 + 4 * 4, "{list}");
-    assert!(list.contains("--class device --station 4 --unit 1"), "{list}");
+    // The registry's key carries over, and so do the four keys of each station.
+    assert_eq!((plan.rules_version(), second.carried_keys().unwrap().keys.len()), (6, 1 + 4 * 4));
 }
 
 #[test]
 fn second_round_is_refused_when_a_candidate_is_elected() {
-    let world = World::finished_in(Setting { base_ms: BASE_MS, ..Setting::version(1) });
+    let world = World::finished_in(Setting { base_ms: BASE_MS, ..Setting::NEWEST });
     let desk = Desk::new();
     world.save_copy(&desk.path("first"));
     let id = world.scribe.election().to_string();

@@ -35,9 +35,16 @@ impl Desk {
     pub fn new() -> Self {
         let desk = Self(tempfile::tempdir().unwrap());
         for (name, id) in ORGANISATIONS.into_iter().zip(1..) {
-            desk.write(&format!("{name}.card.json"), &serde_json::to_string(&card(name, id)).unwrap());
+            desk.add_card(name, id);
         }
         desk
+    }
+
+    /// Writes the card of an organisation with one node, and returns its path.
+    pub fn add_card(&self, name: &str, node: u32) -> String {
+        let path = format!("{name}.card.json");
+        self.write(&path, &serde_json::to_string(&card(name, node)).unwrap());
+        path
     }
 
     pub fn path(&self, name: &str) -> PathBuf {

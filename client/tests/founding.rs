@@ -1,7 +1,7 @@
-//! Founding under rules version 5: stations' limits, warnings about earlier versions, and the second round.
+//! Founding: stations' limits, placeholders, parallel counts, and the second round of an election of version 5.
 
 use crate::legal_choices::{
-    assert_one_error, assert_prints, first_round_of, read_folder, real, save_ledger, shipped_text,
+    assert_one_error, assert_prints, first_round_of, read_folder, real, save_ledger, shipped_text, without_placeholders,
 };
 use crate::prelude::*;
 use tamga_ledger::definition::{AgainstAllOption, StationLimits, TieRule};
@@ -10,31 +10,17 @@ use tamga_ledger::kinds::KeyRegistration;
 use tamga_test_election::version_4::{member_kinds, replacement};
 use tamga_test_election::{World, id, key, unit};
 
-const SMALL: &str = "example-president-small-v5";
+const SMALL: &str = "example-president-small-v6";
 
 #[test]
-fn national_elections_of_version_5_keep_their_stations_and_break_ties_by_filing_order() {
-    for (code, earlier) in [("kg-2025-parliament-v5", "kg-2025-11-30"), ("kg-2027-president-v5", "kg-2027-president")] {
+fn national_elections_limit_their_stations_and_break_ties_by_filing_order() {
+    for (code, desks) in [("kg-2025-parliament-v6", 2), ("kg-2027-president-v6", 1)] {
         let plan = ElectionPlan::from_shipped(code).unwrap();
-        let earlier = ElectionPlan::from_shipped(earlier).unwrap();
         let definition = plan.definition();
-        assert_eq!((plan.rules_version(), plan.notices()), (5, &[][..]), "{code}");
-        assert_eq!(definition.stations(), earlier.definition().stations());
-        assert_eq!(definition.constituencies(), earlier.definition().constituencies());
+        assert_eq!((plan.rules_version(), plan.notices()), (6, &[][..]), "{code}");
         assert_eq!(definition.choices().ties, TieRule::EarlierRegistration);
-        assert_eq!(definition.station_limits(), [StationLimits::new(0, 5, 1, 3_000)]);
-        assert!(earlier.definition().station_limits().is_empty());
-    }
-}
-
-#[test]
-fn definitions_of_version_6_differ_only_in_counting_each_box_with_its_room() {
-    for name in ["example-small", "example-president-small", "kg-2025-parliament", "kg-2027-president"] {
-        let [earlier, plan] = [5, 6].map(|rules| ElectionPlan::from_shipped(&format!("{name}-v{rules}")).unwrap());
-        assert_eq!(plan.rules_version(), 6);
-        assert!(plan.definition().units().eq(earlier.definition().units().filter(|unit| !unit.is_mobile())), "{name}");
-        assert_eq!(plan.definition().constituencies(), earlier.definition().constituencies());
-        assert_eq!(plan.definition().choices(), earlier.definition().choices());
+        assert_eq!(definition.station_limits(), [StationLimits::new(0, 5, desks, 3_000)]);
+        assert!(definition.units().all(|unit| !unit.is_mobile()), "{code}");
     }
 }
 
@@ -49,13 +35,12 @@ fn a_station_overrides_the_usual_limits_and_founders_read_both() {
     assert_eq!(read_folder(&desk, "e").definition().station_limits(), limits);
     assert_eq!(desk.tamga(&["--json", "election", "check", "e"]).json()["station_limits"], json!(limits));
     let words = [
-        "rules version 5",
+        "rules version 6",
         "Usual limits of a station: seats: 5 (a majority is 3); desks per unit: 1; ceiling on a unit's voters: 3000",
         "Stations 5001 have their own limits: seats: 9 (a majority is 5); desks per unit: 2",
     ];
     assert_prints(&desk.tamga(&["election", "show", "e"]), 0, &words);
     assert_prints(&desk.ceremony("draft", &["--election", "e"]), 0, &words);
-    assert_prints(&desk.ceremony("draft", &["--election", "e", "--rules", "4"]), 2, &["needs rules version 5"]);
 }
 
 #[test]
@@ -86,26 +71,31 @@ fn a_real_election_is_not_founded_until_its_placeholders_are_filled() {
     desk.write("p/election.toml", &shipped_text(SMALL));
     desk.tamga(&["election", "import", "p", "--candidates", "c.csv"]);
     assert!(!std::fs::read_to_string(desk.path("p/constituencies.toml")).unwrap().contains("Kyrgyz Republic"));
-    let older = real(&shipped_text("example-small"));
-    let title = older.lines().skip_while(|line| *line != "[[constituency]]").find(|line| line.starts_with("title"));
+    let small = real(&without_placeholders(&shipped_text("example-small-v6")));
+    let title = small.lines().skip_while(|line| *line != "[[constituency]]").find(|line| line.starts_with("title"));
     let inherited = r#"title = { ky = "Кыргызстан", ru = "Кыргызстан", en = "Kyrgyz Republic" }"#;
-    desk.write("old/election.toml", &older.replace(title.unwrap(), inherited));
-    assert_prints(&desk.tamga(&["election", "check", "old"]), 0, &[]);
-    assert_prints(&desk.ceremony("draft", &["--election", "old"]), 2, &["constituency 1 is one of several"]);
+    desk.write("titled/election.toml", &small.replace(title.unwrap(), inherited));
+    assert_prints(&desk.tamga(&["election", "check", "titled"]), 0, &[]);
+    let drafted = desk.ceremony("draft", &["--election", "titled", "--card", &desk.add_card("press", 4)]);
+    assert_prints(&drafted, 2, &["constituency 1 is one of several"]);
 }
 
 #[test]
-fn a_file_without_limits_is_still_founded_under_version_5() {
+fn a_file_without_limits_gets_the_implied_ones() {
     let desk = Desk::new();
-    desk.write("e/election.toml", &shipped_text("example-small-v4").replace("version = 4\n", "version = 5\n"));
-    let words = ["rules version 5", "seats: 3 (a majority is 2); desks per unit: 1; ceiling on a unit's voters: none"];
+    let limits = ["seats = 3", "desks = 1", "voters_max = 3000"];
+    desk.write(
+        "e/election.toml",
+        &limits.iter().fold(shipped_text("example-small-v6"), |text, line| text.replace(line, "#")),
+    );
+    let words = ["rules version 6", "seats: 3 (a majority is 2); desks per unit: 1; ceiling on a unit's voters: none"];
     assert_prints(&desk.ceremony("draft", &["--election", "e"]), 0, &words);
 }
 
 #[test]
 fn each_wrong_limit_gives_one_error_on_its_line() {
     let _snapshot = snapshot!();
-    let text = shipped_text(SMALL);
+    let text = without_placeholders(&shipped_text(SMALL));
     for (from, to) in [
         ("seats = 5", "seats = 2"),
         ("seats = 5", "seats = 64"),
@@ -115,7 +105,7 @@ fn each_wrong_limit_gives_one_error_on_its_line() {
         assert_one_error(&text, from, to, to);
     }
     assert_one_error(&text, "number = 5001\n", "number = 5001\nseats = 2\n", "seats = 2");
-    assert_one_error(&text, "version = 5", "version = 4", "seats = 5");
+    assert_one_error(&text, "version = 6\n", "version = 4\n", "seats = 5");
     assert_one_error(&real(&text), "seats = 5", "#", "[rules]");
 }
 
@@ -124,7 +114,7 @@ fn parallel_text() -> String {
     let commitment = "ab".repeat(32);
     let section = format!("[parallel]\nsample_size = 2\nsample_commitment = \"{commitment}\"\n\n[rules]\n");
     let text = real(&shipped_text(SMALL)).replace("origin = \"", "origin = \"unofficial.");
-    let text = text.replace("\"line 4\"", "\"all-ballots\"").replace("mobile_units = 1", "# no box");
+    let text = text.replace("\"line 4\"", "\"all-ballots\"");
     text.replace("[rules]\n", &section).replace("seats = 5", "#")
 }
 
@@ -145,7 +135,7 @@ fn each_wrong_setting_of_a_parallel_count_is_named() {
     assert_one_error(&text, "sample_size = 2", "sample_size = 1", "sample_size = 1");
     assert_one_error(&text, "sample_size = 2", "#", "[parallel]");
     let problems = [
-        ("# no box", "mobile_units = 1 #", "no mobile boxes"),
+        ("number = 5001\n", "number = 5001\nmobile_units = 1\n", "no mobile boxes"),
         ("voters_max = 3000", "#", "voters_max is missing"),
         ("\"joined\"", "\"hidden\"", "remote_ballots_max is missing"),
         ("\"all-ballots\"", "\"line 4\"", "against valid ballots or all ballots"),
@@ -154,36 +144,6 @@ fn each_wrong_setting_of_a_parallel_count_is_named() {
         let desk = Desk::new();
         desk.write("e/election.toml", &text.replace(from, to));
         assert_prints(&desk.tamga(&["election", "check", "e"]), 1, &[words]);
-    }
-}
-
-#[test]
-fn real_election_under_an_earlier_version_lists_its_weaknesses_first() {
-    const MOVES_VOTES: &str = "The commission can move votes";
-    let desk = Desk::new();
-    desk.write("old/election.toml", &real(&shipped_text("example-small")));
-    let drafted = desk.ceremony("draft", &["--election", "old"]);
-    assert_prints(&drafted, 0, &["should have at least 4 organisations", "any one of them can stop publication"]);
-    let id = desk.ceremony("show", &["--election", "old", "--json"]).json()["election_id"].clone();
-    let key = desk.keys("cec");
-    let sign = ["--election", "old", "--key", &key, "--id", id.as_str().unwrap(), "--out", "share.json"];
-    let shown = desk.ceremony("show", &["--election", "old"]);
-    for ran in [drafted, shown, desk.ceremony("sign", &sign), desk.tamga(&["election", "check", "old"])] {
-        let top: Vec<&str> = ran.out.lines().take(3).collect();
-        assert!(top[1].contains("version 3 has known weaknesses") && top[2].contains(MOVES_VOTES), "{ran:?}");
-    }
-    let shown = desk.ceremony("show", &["--election", "old", "--json", "--lang", "ru"]);
-    for ran in [shown, desk.tamga(&["--json", "election", "check", "old"])] {
-        assert!(ran.json()["weaknesses"][1].as_str().unwrap().contains(MOVES_VOTES), "{ran:?}");
-    }
-
-    desk.write("fourth/election.toml", &real(&shipped_text("example-small-v4")));
-    let fourth = desk.tamga(&["election", "check", "fourth"]).out;
-    assert!(fourth.contains("can never be filed") && !fourth.contains(MOVES_VOTES), "{fourth}");
-    desk.write("fifth/election.toml", &real(&shipped_text("example-small-v5")));
-    for unwarned in ["fifth", "example-small"] {
-        let ran = desk.tamga(&["election", "check", unwarned]);
-        assert!(ran.code == 0 && !ran.out.contains("weaknesses"), "{ran:?}");
     }
 }
 
@@ -234,6 +194,19 @@ fn second_round_keeps_the_limits_drops_surplus_keys_and_lists_imposed_ones() {
     assert_prints(&verify(&desk, &world, "first"), 0, &warning);
     let plan = read_folder(&desk, "second");
     assert_eq!(plan.rules_version(), 5);
+    let drafted = desk.ceremony("draft", &["--election", "second", "--json"]).ended_with(0).json();
+    let key_file = desk.keys("cec");
+    let sign = [
+        "--election",
+        "second",
+        "--key",
+        &key_file,
+        "--out",
+        "share.json",
+        "--id",
+        drafted["election_id"].as_str().unwrap(),
+    ];
+    assert_prints(&desk.ceremony("sign", &sign), 0, &["rules version 5 has known weaknesses"]);
     assert_eq!(plan.definition().station_limits(), world.state.definition().station_limits());
     let carried = &plan.definition().carried_keys().unwrap().keys;
     let is_carried = |id: KeyId| carried.iter().any(|one| one.key.id() == id);
