@@ -42,7 +42,7 @@ fn genesis_is_drafted_from_the_definition_alone_and_signers_compare_the_two() {
     definition(&desk, "", "");
     assert_prints(&desk.ceremony("draft", &["--election", "election"]), 0, &["rules version 6"]);
     let shown = desk.ceremony("show", &["--election", "election/election.toml"]).ended_with(0);
-    snapshot::add("The embargo", shown.out.lines().find(|line| line.contains("2026-05-18 00:00")).unwrap());
+    snapshot::add("The embargo", shown.out.lines().rfind(|line| line.contains("2026-05-18 00:00")).unwrap());
     // A reader whose definition differs from the drafter's sees the differences, even if the parts are identical.
     for (from, to) in [
         ("embargo = 2026-05-18T00:00:00+06:00", "embargo = 2026-05-18T10:00:00+06:00"),

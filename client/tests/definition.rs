@@ -108,7 +108,7 @@ fn rehearsal_cannot_be_mistaken_for_a_real_election() {
 #[test]
 fn definition_errors_are_reported_with_their_location() {
     let _snapshot = snapshot!();
-    assert_problem("seats = 2", "seats = 9", "9");
+    assert_problem("seats = 2", "seats = 9", "9\ntitle");
     assert_problem("seats = 2", "seats = \"2\"", "\"2\"");
     assert_problem("position = 2", "position = 3", "3, name");
     assert_problem("sex = \"man\"", "sex = \"m\"", "\"m\"");
@@ -178,6 +178,8 @@ fn candidates_and_stations_are_imported_from_tables() {
     let write = |name: &str, text: &str| std::fs::write(path(name), text).unwrap();
     let election = path("election");
     assert_eq!(json_of(&["copy", "example-small-v6", "--out", &election]).0, 0);
+    // These tables have no order of registration.
+    write("election/election.toml", &shipped_text("example-small-v6").replace("\"earlier-registration\"", "\"lot\""));
     write(
         "candidates.csv",
         "\u{feff}Список кандидатов;;;;\r\nОкруг;№;ФИО;Пол;Статус\r\n1;2.;Мисалова Үлгү;ж;зарегистрирован\r\n\

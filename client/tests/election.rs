@@ -20,8 +20,10 @@ fn the_whole_election_is_accepted_and_the_tally_is_what_was_counted() {
         }
     }
     for (row, expected) in tally.constituencies.iter().zip(&expected) {
-        assert_eq!((&row.hand.counts, &row.machine.counts), (expected, expected), "constituency {}", row.constituency);
-        assert!(row.hand.is_complete() && row.machine.is_complete());
+        assert_eq!(&row.hand.counts, expected, "constituency {}", row.constituency);
+        assert!(row.hand.is_complete());
+        // No total of the scanners' hidden cells is opened. Stations 1 and 2 show those of their own constituencies.
+        assert_eq!(row.machine.counts, counted(row.constituency)[&row.constituency]);
     }
     assert!(matches!(&tally.constituencies[0].seats, Seats::Filled { elected } if elected.len() == 2));
     assert!(tally.hand_protocols.is_complete() && tally.blocked.is_empty());
@@ -204,7 +206,9 @@ fn missing_records_are_listed_before_a_stage_is_sealed() {
         let builders = world.count_and_close();
         assert_eq!(missing(&world, Stage::Voting), []);
         world.seal_voting();
-        let counts = [Lack::Protocols { units }, Lack::Totals { constituencies: vec![1, 2] }];
+        let mut counts = vec![Lack::Protocols { units }];
+        // Holders have nothing to open until the protocols are in.
+        counts.extend((rules < 4).then(|| Lack::Totals { constituencies: vec![1, 2] }));
         assert_eq!(missing(&world, Stage::Results), counts);
         assert!(!counts.iter().any(Lack::refuses), "the ledger would take the seal");
         world.publish_counts(&builders);

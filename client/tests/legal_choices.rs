@@ -200,7 +200,8 @@ fn revoke(world: &mut World, station: u32) {
     assert!(world.by_organisations(&[1], Scope::Election, &revocation).is_accepted());
 }
 
-/// Returns a counted first round of version 4 without a majority, in which candidates 1 and 3 lead and one key is revoked.
+/// Returns a counted first round of version 4 without a majority, in which candidates 1 and 3 lead and one key is
+/// revoked.
 fn first_round() -> (Plan4, World) {
     first_round_with(AgainstAllOption::OnBallot)
 }

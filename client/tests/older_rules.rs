@@ -102,11 +102,12 @@ fn commands_write_only_what_keeps_a_ledger_of_version_3_served() {
     for command in [
         "record draft suspend copy --station 1 --unit 1 --by cec --out out",
         "record draft seal results copy --out out",
-        "record draft act annul copy --station 1 --number 1 --date 2025-12-05 --issuer central --document any.txt --out out",
+        "record draft act annul copy --station 1 --number 1 --date 2025-12-05 --issuer central --document any.txt \
+         --out out",
         "record draft case copy --by cec --category complaint --state filed --document any.txt --out out",
         "record draft keys copy any.txt --out out",
         "record draft holders copy any.txt --out out",
-        "protocols enter any.txt copy --scans . --out out",
+        "protocols enter copy any.txt --scans . --out out",
         "election second-round copy --day 2027-02-07 --out out",
         &format!("roll amend any.txt copy --basis court --document any.txt --key {key} --records out"),
     ] {
@@ -114,7 +115,10 @@ fn commands_write_only_what_keeps_a_ledger_of_version_3_served() {
         assert!(!saved.desk.path("out").exists(), "{command}");
     }
     let device = public_key(&common::key("device 1")).id();
-    saved.run(&format!("record draft revoke copy {device} --reason lost --by cec --out revocation.cbor")).ended_with(0);
+    let signers = "--by cec --by university --by observers";
+    saved
+        .run(&format!("record draft governance revoke copy --key {device} --reason lost {signers} --out revocation"))
+        .ended_with(0);
     saved.run("record draft seal archive copy --yes --out archive.cbor").ended_with(0);
     saved.run("audit copy").ended_with(0);
 }

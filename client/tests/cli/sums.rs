@@ -37,16 +37,21 @@ fn without_two_machines(setting: Setting) -> (World, Vec<Part>) {
 #[test]
 fn unit_with_a_failed_scanner_opens_the_batches_that_it_sent() {
     let (mut world, parts) = without_two_machines(Setting::NEWEST);
+    let members = World::members(1);
+    // Without a closing report, only the hand protocol shows that the scanner has all the ballots.
+    let (hand, _) = protocol(&world, 1, Basis::Hand);
+    let hand = world.scribe.protocol(&members.each_ref(), unit(1), &form(), &hand, None).unwrap();
+    assert!(world.submit(hand).is_accepted());
     let saved = SavedLedger::from_world(&world);
     saved.desk.write("1.part", &parts[0].to_json());
-    let members = World::members(1);
     let [chair, secretary] = members.each_ref().map(public_key);
     let signers = format!("--by {chair} --by {secretary}");
     saved
         .run(&format!("record draft opening copy --part 1.part --station 1 --unit 1 {signers} --out draft.cbor"))
         .ended_with(0);
     let draft = Draft::from_bytes(&saved.desk.read("draft.cbor")).unwrap();
-    assert!(world.submit(draft.sign(&members.each_ref()).unwrap()).is_accepted());
+    let verdict = world.submit(draft.sign(&members.each_ref()).unwrap());
+    assert!(verdict.is_accepted(), "{verdict:?}");
 }
 
 /// A signed total of rules version 2 waits while the ledger changes. The rejected total and the next one would differ

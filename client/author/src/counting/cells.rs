@@ -85,7 +85,7 @@ fn commit_hand_cell(
 ///
 /// Different counts give different numbers, so two cells only share a blinding factor if they are identical. Anyone
 /// with the unit's seed and the counts on paper can recompute this number.
-fn protocol_number(unit: UnitId, basis: ProtocolBasis, counts: &CountsByConstituency) -> u64 {
+pub(super) fn protocol_number(unit: UnitId, basis: ProtocolBasis, counts: &CountsByConstituency) -> u64 {
     let mut hasher = blake3::Hasher::new_derive_key("tamga 2025 hand protocol number v1");
     hasher.update(&unit.station.to_be_bytes()).update(&unit.unit.to_be_bytes()).update(&[basis as u8]);
     for (constituency, counts) in counts {

@@ -111,7 +111,9 @@ pub(super) fn enqueue_proposal(console: &Console, proposal: Proposal, language: 
     let _numbering = console.numbering.lock();
     let view = console.view();
     let state = &view.state;
-    state.election().map_or(Ok(()), check_writable).map_err(|error| language.translate_error(&error))?;
+    if let Some(election) = state.election() {
+        check_writable(election).map_err(|error| language.translate_error(&error))?;
+    }
     let now_ms = console.plan.clock.now_ms();
     let claimed = proposal.drafts.into_iter().map(|draft| draft.with_claim(state, now_ms));
     let claimed: Vec<Draft> = claimed.collect::<Result<_, _>>().map_err(|error| language.translate_error(&error))?;

@@ -15,6 +15,7 @@ use tamga_author::author::iso_date;
 use tamga_author::election::ElectionPlan;
 use tamga_author::election::import::{LimitsAbroad, TERRITORIES_FILE};
 use tamga_import_page::{TableField, is_check, render_check_button};
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_station::enrolment::HexBytes;
@@ -406,7 +407,6 @@ fn submit(round: &Round<'_>, form: &mut FormData) -> CliResult {
 mod tests {
     use super::*;
     use tamga_ledger::definition::StationLimits;
-    use tamga_ledger::judge::RULES_VERSION;
     use tamga_workflows::support::outcome::Outcome;
     use tamga_workflows::tasks::Tasks;
 
