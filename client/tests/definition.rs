@@ -178,8 +178,11 @@ fn candidates_and_stations_are_imported_from_tables() {
     let write = |name: &str, text: &str| std::fs::write(path(name), text).unwrap();
     let election = path("election");
     assert_eq!(json_of(&["copy", "example-small-v6", "--out", &election]).0, 0);
-    // These tables have no order of registration.
-    write("election/election.toml", &shipped_text("example-small-v6").replace("\"earlier-registration\"", "\"lot\""));
+    // These tables have no order of registration, and the titles are to be kept.
+    write(
+        "election/election.toml",
+        &without_placeholders(&shipped_text("example-small-v6")).replace("\"earlier-registration\"", "\"lot\""),
+    );
     write(
         "candidates.csv",
         "\u{feff}Список кандидатов;;;;\r\nОкруг;№;ФИО;Пол;Статус\r\n1;2.;Мисалова Үлгү;ж;зарегистрирован\r\n\
