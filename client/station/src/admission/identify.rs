@@ -15,7 +15,7 @@ use super::{Admission, DeskAnswer};
 use crate::context::DeskError;
 use crate::storage::{Visit, VisitState};
 use std::sync::PoisonError;
-use tamga_author::author::{IdentificationFacts, Mode};
+use tamga_author::author::{IdentificationFacts, Mode, check_writable};
 use tamga_author::registry::{PersonalNumber, RollEntry};
 use tamga_device::{DeliveryError, DeviceError, SubmitOutcome};
 use tamga_ledger::ids::RollLeaf;
@@ -128,6 +128,7 @@ impl Admission {
         attestation: Option<Attestation>,
         method: u8,
     ) -> Result<Submission, DeskError> {
+        check_writable(self.context.election())?;
         let _numbering = self.numbering.lock().unwrap_or_else(PoisonError::into_inner);
         let is_offline = attestation.is_none();
         let remote = home_station != self.context.unit().station;

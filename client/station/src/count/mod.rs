@@ -16,7 +16,7 @@
 //! | `ballot_checks` | compares the counted ballots with those handed out |
 //! | `signing` | drafts, signs and sends the protocol |
 //! | `proofs` | drafts and sends its notice and its proofs (rules version 4) |
-//! | `secrets` | the seed and, up to rules version 3, the part |
+//! | `secrets` | the seed, and any part that was stored under rules versions 1 to 3 |
 //! | `spare` | gives a spare computer the seed and the members' key files |
 //! | `scanner` | a ballot scanner's counts, entered here and signed by the members (rules version 4) |
 //! | `scanner_secrecy` | withholds those counts if they may lack a few ballots |

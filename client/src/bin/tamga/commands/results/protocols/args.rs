@@ -103,7 +103,7 @@ pub(crate) struct ProtocolsEnterArgs {
     /// Confirm that these rows match their paper protocols, although they or their scans look copied or incomplete.
     #[arg(long, value_name = "ROW,…", value_delimiter = ',')]
     pub(crate) confirm_rows: Vec<u64>,
-    /// A folder for the secret files that open the protocols' cells.
+    /// A folder for the secret seeds of the protocols' hidden cells.
     #[arg(long, value_name = "DIR")]
     pub(crate) secrets: Option<PathBuf>,
     /// The folder of audit codes from the stations' secret sheets, for units with hidden votes. For example, 12-1.txt
@@ -117,8 +117,7 @@ pub(crate) struct ProtocolsEnterArgs {
     /// differ.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["out", "submit_with", "secrets"])]
     pub(crate) compare: Option<PathBuf>,
-    /// A signer; the first is the author. Default: the commission alone. Rules version 4 also needs a second
-    /// organisation.
+    /// A signer; the first is the author. Name the commission and a second organisation.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) by: Vec<String>,
     /// A folder for the drafts.
