@@ -59,7 +59,7 @@ class Rehearsal:
             text = re.sub(r"(?<=127\.0\.0\.1:)[789]00[123]\b", lambda port: str(self.ports[int(port[0])]), text)
             file.write_text(text, encoding="utf-8")
         day = datetime.date.today() - datetime.timedelta(days=2)
-        self.tamga("election", "copy", "example-president-small", "--day", str(day), "--out", "founding/election")
+        self.tamga("election", "copy", "example-president-small-v6", "--day", str(day), "--out", "founding/election")
         file = self.folder / "founding/election/election.toml"
         head = file.read_text(encoding="utf-8").split("[[territory]]")[0]
         fields = 'kind = "ordinary"\nconstituency = 1\ntitle = "{number}"\nscanner = false\n'

@@ -112,5 +112,5 @@ def start_day(bench: Bench, name: str, options: Command, nodes: int = 3) -> Iter
     folder = bench.work / name
     report = bench.work / f"{name}.json"
     command: Command = [bench.programs / "election-day", "--nodes", nodes, "--dir", folder, "--report", report]
-    with bench.start(name, [*command, "--rules", "newest", *options]) as child:
+    with bench.start(name, [*command, *options]) as child:
         yield Day(child, folder, report, nodes)

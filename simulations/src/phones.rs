@@ -31,7 +31,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_rustls::TlsConnector;
 
 /// The built-in election with the most ballots. It has 2,619 stations.
-const ELECTION: &str = "kg-2025-parliament-v5";
+const ELECTION: &str = "kg-2025-parliament-v6";
 const HOST: &str = "localhost";
 const ANSWER_BYTES_MAX: usize = 1 << 20;
 const RETRY_PAUSE: Duration = Duration::from_secs(1);

@@ -12,7 +12,7 @@ const SECOND_VOTES: usize = 20;
 
 fn everything_at_once(scale: f64, stations: u32, each: u64) {
     let folder = tempfile::tempdir().unwrap();
-    let mut dry = DryRun::with_rules(3, 21, scale, folder.path());
+    let mut dry = DryRun::new(21, scale, folder.path());
     dry.set_up();
     let offline: Vec<u32> = (1..=stations).collect();
     for station in &offline {

@@ -3,22 +3,34 @@
 
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeSet;
+use std::sync::{Arc, LazyLock};
+use tamga_author::counting::{AuditCode, BatchBuilder, CountsByConstituency, UnitSeed};
 use tamga_ledger::commitment::{Blinding, Counts, commit};
 use tamga_ledger::entry::{Entry, Payload};
+use tamga_ledger::hidden::{HolderSecret, Share};
 use tamga_ledger::ids::{Digest, Maybe, Nonce, RollLeaf};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::remote::ReleaseSet;
 use tamga_ledger::verdict::Verdict;
 use tamga_simulations::attack::{AttackerKnowledge, CapturedHolder, Report, Truth, attack, attack_with_holders, score};
 use tamga_simulations::dry::DryRun;
 use tamga_simulations::population::Voter;
+use tamga_test_election::signed;
+use tamga_test_election::version_4::legal_act;
+
+/// The tests share one day, because proving its cells takes most of their time.
+static HONEST: LazyLock<Day> = LazyLock::new(|| Day::run(11, 0.001));
+/// A unit that has a scanner, and cells with only a few ballots.
+const UNIT: UnitId = UnitId { station: 3, unit: 1 };
 
 /// The ledger's bytes after an election day, and the true votes.
+#[derive(Clone)]
 struct Day {
-    dry: DryRun,
+    dry: Arc<DryRun>,
     entries: Vec<Vec<u8>>,
     bodies: Vec<Vec<u8>>,
-    truth: Truth,
+    truth: Arc<Truth>,
     register: Vec<String>,
     /// The size of every published checkpoint: one wherever the ledger's time enters a new interval, and the final one.
     sizes: Vec<usize>,
@@ -29,9 +41,9 @@ fn number(voter: u64) -> String {
 }
 
 impl Day {
-    fn with_rules(rules: u32, seed: u64, scale: f64) -> Self {
+    fn run(seed: u64, scale: f64) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let mut dry = DryRun::with_rules(rules, seed, scale, folder.path());
+        let mut dry = DryRun::new(seed, scale, folder.path());
         dry.set_up();
         dry.vote();
         dry.count();
@@ -51,7 +63,7 @@ impl Day {
         let crossed = (1..entries.len()).filter(|at| interval(&entries[at - 1]) < interval(&entries[*at]));
         let sizes = crossed.chain([entries.len()]).collect();
         let register = (0..size.roll).map(number).collect();
-        Self { truth, register, sizes, entries, bodies, dry }
+        Self { truth: Arc::new(truth), register, sizes, entries, bodies, dry: Arc::new(dry) }
     }
 
     fn attack(&self, size: usize, with_bodies: bool) -> Report {
@@ -89,8 +101,9 @@ impl Day {
         self.entries[leaf] = entry.to_bytes();
     }
 
-    fn append<B: Body>(&mut self, scope: Scope, body: &B) {
-        let key = SigningKey::from_bytes(&[7; 32]);
+    /// Adds an accepted record. Signers 1 to 3 are the holders.
+    fn append<B: Body>(&mut self, signer: u8, scope: Scope, body: &B) {
+        let key = SigningKey::from_bytes(&[signer; 32]);
         let election = self.dry.state.election_id();
         let record = Record::draft(election, scope, &[&key], self.entries.len() as u64, Nonce([1; 16]), body);
         let payload = Payload::Full(record.sign(&[&key]).unwrap());
@@ -114,8 +127,7 @@ fn all(day: &Day, with_bodies: bool) -> Report {
     day.attack(day.entries.len(), with_bodies)
 }
 
-fn nothing_is_gained(seed: u64, scale: f64) {
-    let day = Day::with_rules(3, seed, scale);
+fn nothing_is_gained(day: &Day) {
     let mut seen = day.nothing_seen();
     let mut read = 0;
     println!("{} checkpoints", day.sizes.len());
@@ -125,7 +137,7 @@ fn nothing_is_gained(seed: u64, scale: f64) {
         let public = day.judge(&seen, *size);
         assert!(public.is_secret(), "the public at {size}: {public}");
     }
-    let node = all(&day, true);
+    let node = all(day, true);
     println!("a node, in the end: {node}");
     assert!(node.is_secret(), "a node: {node}");
     assert_eq!(node.voters, day.truth.votes.len() as u64, "the attack reads what there is");
@@ -134,21 +146,19 @@ fn nothing_is_gained(seed: u64, scale: f64) {
 
 #[test]
 fn attacker_learns_no_votes_from_any_checkpoint_or_a_nodes_storage() {
-    nothing_is_gained(11, 0.001);
+    nothing_is_gained(&HONEST);
 }
 
 #[test]
 #[ignore = "manual: a larger day, for a release build"]
 fn attacker_learns_no_votes_in_a_larger_election() {
-    nothing_is_gained(12, 0.02);
+    nothing_is_gained(&Day::run(12, 0.02));
 }
 
-/// One test, because proving the day's cells takes most of its time.
 #[test]
-#[ignore = ".ci/release stories: slow"]
-fn under_version_4_one_holder_with_a_nodes_disk_gains_nothing_and_two_holders_read_every_cell() {
-    let day = Day::with_rules(4, 19, 0.002);
-    let DryRun { world, measures, state, .. } = &day.dry;
+fn one_holder_with_a_nodes_disk_gains_nothing_and_two_holders_read_every_cell() {
+    let day = &*HONEST;
+    let DryRun { world, measures, state, .. } = &*day.dry;
     let differences = tamga_simulations::truth::Truth::from_world(world).differences(world, measures, state);
     assert_eq!(differences, Vec::<String>::new());
     let released = (1..=30).filter(|constituency| state.opened_total(*constituency).is_some()).count();
@@ -187,27 +197,52 @@ fn under_version_4_one_holder_with_a_nodes_disk_gains_nothing_and_two_holders_re
     assert_eq!(leaked.opened, together.opened, "another holder's key in a file should be found");
 }
 
-/// Matches the hand protocol of station 3, which also has cells with only a few ballots.
-fn hand(record: &Record, body: &Protocol) -> bool {
-    body.basis == 1 && record.scope == Scope::Unit(UnitId { station: 3, unit: 1 })
+/// Writes `secret` where the hand protocol of [`UNIT`] names its scan.
+fn leak_in_protocol(day: &mut Day, secret: [u8; 32]) {
+    let leaf = day.find(|record, _: &Protocol| record.scope == Scope::Unit(UNIT));
+    day.rewrite(leaf, |body: &mut Protocol| body.scan = Maybe(Some(Digest(secret))));
+}
+
+fn assert_seed_is_found(day: &Day) {
+    // An attacker who also has the confidential bodies learns whose ballot it was.
+    let node = all(day, true);
+    assert!(node.how.contains("a seed that slipped out") && node.right > node.by_guessing, "{node}");
 }
 
 #[test]
 fn attacker_finds_a_seed_leaked_in_a_protocol_and_opens_its_cells() {
-    let mut day = Day::with_rules(3, 13, 0.001);
-    let seed = day.dry.world.keys.unit_seed_bytes(3);
-    let leaf = day.find(hand);
-    day.rewrite(leaf, |body: &mut Protocol| body.scan = Maybe(Some(Digest(seed))));
-    let report = all(&day, false);
-    assert!(report.how.contains("a seed that slipped out") && !report.is_secret(), "{report}");
-    // An attacker who also has the confidential bodies learns whose ballot it was.
-    let node = all(&day, true);
-    assert!(node.right > node.by_guessing, "{node}");
+    let keys = &HONEST.dry.world.keys;
+    let code = AuditCode::new(&keys.unit_seed(UNIT.station), &HONEST.dry.state.election_id(), UNIT);
+    let code: Digest = code.to_text().replace(' ', "")[..64].parse().unwrap();
+    for secret in [keys.unit_seed_bytes(UNIT.station), code.0] {
+        let mut day = HONEST.clone();
+        leak_in_protocol(&mut day, secret);
+        assert_seed_is_found(&day);
+    }
+}
+
+#[test]
+fn attacker_guesses_a_scanners_weak_seed_and_opens_its_cells() {
+    let mut day = HONEST.clone();
+    let DryRun { world, state, admitted, .. } = &*HONEST.dry;
+    let mut counts = CountsByConstituency::new();
+    for (_, visit) in admitted.iter().filter(|(_, visit)| visit.station == UNIT.station) {
+        let home = world.population.home(visit.voter);
+        let row = counts.entry(home).or_insert_with(|| vec![0; world.population.positions(home)]);
+        row[world.population.choice(visit.voter)] += 1;
+    }
+    let seed = UnitSeed::new([0; 32]).of_unit(&state.election_id(), UNIT);
+    let mut scanner = BatchBuilder::new(seed, state.definition()).unwrap();
+    let leaf = day.find(|record, _: &BallotBatch| record.scope == Scope::Unit(UNIT));
+    day.rewrite(leaf, |body| *body = scanner.batch(&counts, true).unwrap());
+    let leaf = day.find(|record, _: &TotalOpening| record.scope == Scope::Unit(UNIT));
+    day.rewrite(leaf, |body: &mut TotalOpening| *body = scanner.opening(body.constituency).unwrap().body());
+    assert_seed_is_found(&day);
 }
 
 #[test]
 fn attacker_opens_a_cell_without_blinding() {
-    let mut day = Day::with_rules(3, 14, 0.001);
+    let mut day = HONEST.clone();
     let leaf = day.find(|_, body: &BallotBatch| body.cells.iter().any(|cell| cell.papers == 1));
     day.rewrite(leaf, |body: &mut BallotBatch| {
         let cell = body.cells.iter_mut().find(|cell| cell.papers == 1).unwrap();
@@ -217,44 +252,41 @@ fn attacker_opens_a_cell_without_blinding() {
     assert!(report.how.contains("no blinding"), "{report}");
 }
 
+/// Returns the record in which a holder publishes the sum of its shares of the cells in `set`.
+fn sum_shares(dry: &DryRun, holder: u8, set: &ReleaseSet) -> Release {
+    let secret = HolderSecret::from_seed(&DryRun::share_seed(holder));
+    let holders = dry.state.holder_set().unwrap();
+    let mut sum = Share::zero(dry.world.population.positions(set.constituency));
+    for cell in &set.cells {
+        let leaf = &dry.leaves[cell.proof_leaf as usize];
+        let body = CellProof::from_bytes(&signed(leaf).parse().unwrap().body).unwrap();
+        let ciphertext = body.ciphertext(&leaf.confidential, holder).unwrap();
+        let shares = secret.decrypt_shares(&holders, cell.unit, &body.proof, ciphertext).unwrap();
+        let index = body.proof.cells.iter().position(|proven| proven.constituency == set.constituency).unwrap();
+        sum.add(&shares[index]).unwrap();
+    }
+    let item = ReleaseItem { constituency: set.constituency, set: Maybe(None), sum: sum.reveal().0 };
+    Release { step: ReleaseStep::Sum as u8, items: vec![item] }
+}
+
+/// Honest holders refuse to open a total again without an annulled unit's few ballots.
 #[test]
 fn attacker_subtracts_two_totals_that_differ_by_one_unit() {
-    let mut day = Day::with_rules(3, 15, 0.001);
-    let leaf = day.find(|record, body: &TotalOpening| {
-        matches!(record.scope, Scope::Constituency(_)) && body.basis == 0 && body.counts.iter().max() > Some(&2)
-    });
-    let Payload::Full(signed) = Entry::from_bytes(&day.entries[leaf]).unwrap().payload else { panic!("a stub") };
-    let opening = TotalOpening::from_bytes(&signed.parse().unwrap().body).unwrap();
-    let place = opening.constituency as usize - 1;
-    let most = opening.counts.iter().copied().max().unwrap();
-    let few = |unit: &UnitId| {
-        let state = day.dry.state.unit(*unit).unwrap();
-        (1..=most).contains(&u64::from(state.cells[place].papers))
-            && day.dry.state.definition().station(unit.station).unwrap().constituency != opening.constituency
-    };
-    let unit = day.dry.state.definition().units().find(few).unwrap();
-    let papers = u64::from(day.dry.state.unit(unit).unwrap().cells[place].papers);
-    let annul = LegalAct {
-        number: "1".into(),
-        date: "2025-12-05".into(),
-        issuer: Issuer::Central as u8,
-        issuer_number: 0,
-        effect: ActEffect::Annul,
-        effective_ms: 0,
-        final_act: 0,
-        document: Digest([1; 32]),
-    };
-    day.append(Scope::Unit(unit), &annul);
-    let mut second = opening.clone();
-    *second.counts.iter_mut().find(|count| **count == most).unwrap() -= papers;
-    day.append(Scope::Constituency(opening.constituency), &second);
+    let mut day = HONEST.clone();
+    let (opened, _) = (1..=30).find_map(|constituency| HONEST.dry.state.opened_total(constituency)).unwrap();
+    let mut set = opened.clone();
+    let annulled = set.cells.remove(0).unit;
+    day.append(7, Scope::Unit(annulled), &legal_act("1", Issuer::Central, ActEffect::Annul));
+    for holder in [2, 3] {
+        day.append(holder, Scope::Election, &sum_shares(&HONEST.dry, holder, &set));
+    }
     let report = all(&day, false);
     assert!(report.how.contains("one total less another"), "{report}");
 }
 
 #[test]
 fn attacker_reads_votes_from_an_observers_copy_of_three_ballots() {
-    let mut day = Day::with_rules(3, 16, 0.001);
+    let mut day = HONEST.clone();
     let copy = Countersign {
         target: Maybe(None),
         finding: Finding::Copy as u8,
@@ -262,14 +294,14 @@ fn attacker_reads_votes_from_an_observers_copy_of_three_ballots() {
         counts: vec![2, 0, 1],
         photo: Maybe(None),
     };
-    day.append(Scope::Unit(UnitId { station: 2, unit: 1 }), &copy);
+    day.append(7, Scope::Unit(UnitId { station: 2, unit: 1 }), &copy);
     let report = all(&day, false);
     assert!(report.how.contains("published"), "{report}");
 }
 
 #[test]
 fn attacker_identifies_abstainers_from_a_roll_of_unkeyed_hashes() {
-    let mut day = Day::with_rules(3, 17, 0.001);
+    let mut day = HONEST.clone();
     let voters: Vec<u64> = day.dry.world.population.roll(1).collect();
     let leaf = day.find(|record, _: &RollChunk| record.scope == Scope::Station(1));
     let plain = |voter: &u64| RollLeaf(*blake3::hash(number(*voter).as_bytes()).as_bytes().first_chunk().unwrap());
@@ -281,9 +313,8 @@ fn attacker_identifies_abstainers_from_a_roll_of_unkeyed_hashes() {
 
 #[test]
 fn attacker_finds_a_plaintext_voter_tag() {
-    let mut day = Day::with_rules(3, 18, 0.001);
+    let mut day = HONEST.clone();
     let tag = day.dry.world.tag(Voter(5));
-    let leaf = day.find(hand);
-    day.rewrite(leaf, |body: &mut Protocol| body.scan = Maybe(Some(Digest(tag.0))));
+    leak_in_protocol(&mut day, tag.0);
     assert_eq!(all(&day, false).tags_in_the_clear, 1);
 }

@@ -8,30 +8,19 @@ use std::sync::LazyLock;
 use tamga_author::author::{AuthorError, DefinitionPlan, GenesisPlan};
 use tamga_author::election::ElectionPlan;
 use tamga_ledger::definition::{Definition, ExtraParts, Round, StationLimits, Territory};
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{Candidate, DefinitionPart, MajorityRule, Station};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_verify::evidence::Language;
 
-/// Since rules version 4, a station has no scanner if its number is divisible by this value. Such a station counts its
-/// ballots only by hand.
+/// A station has no scanner if its number is divisible by this value. Such a station counts its ballots only by hand.
 const WITHOUT_SCANNER_EVERY: u32 = 12;
 
-/// Since rules version 5, this station expects far fewer voters than it gets, so its protocol needs a confirmation.
+/// This station expects far fewer voters than it gets, so its protocol needs a confirmation.
 const UNDERESTIMATED_STATION: u32 = 3;
 
-static PARLIAMENT_5: LazyLock<ElectionPlan> = LazyLock::new(|| load_shipped("kg-2025-parliament-v5"));
-static PRESIDENT_4: LazyLock<ElectionPlan> = LazyLock::new(|| load_shipped("kg-2027-president"));
-static PRESIDENT_5: LazyLock<ElectionPlan> = LazyLock::new(|| load_shipped("kg-2027-president-v5"));
-
-fn load_shipped(name: &str) -> ElectionPlan {
-    // It is compiled into the program, and the client's tests read it.
-    ElectionPlan::from_shipped(name).unwrap_or_else(|problems| panic!("a shipped definition: {problems}"))
-}
-
-fn shipped_president(rules: u32) -> &'static ElectionPlan {
-    if rules >= 5 { &PRESIDENT_5 } else { &PRESIDENT_4 }
-}
+static PRESIDENT: LazyLock<ElectionPlan> = LazyLock::new(|| definition::load_shipped("kg-2027-president-v6"));
 
 /// The inputs for founding an election, except the organisations' keys.
 #[derive(Debug, Clone)]
@@ -56,33 +45,26 @@ impl Blueprint {
         Ok(Self { rules, parts, definition, genesis })
     }
 
-    /// Returns the parliamentary election of 2025 under rules version 3 or later.
+    /// Returns the parliamentary election of 2025.
     ///
     /// # Errors
     /// [`AuthorError`] if the ledger would reject the definition.
-    pub fn parliament(size: &Size, schedule: &Schedule, rules: u32) -> Result<Self, AuthorError> {
-        let mut plan = definition::plan(size, schedule);
+    pub fn parliament(size: &Size, schedule: &Schedule) -> Result<Self, AuthorError> {
+        let shipped = &*definition::PARLIAMENT;
+        let plan = definition::plan(size, schedule);
         let mut extra = ExtraParts::default();
-        let mut genesis = definition::genesis_plan(schedule, Vec::new());
-        if rules >= 5 {
-            plan = DefinitionPlan { stations: plan.stations, ..PARLIAMENT_5.file().definition.clone() };
-            extra.choices = PARLIAMENT_5.definition().extra_parts().choices;
-            extra.station_limits = station_limits(PARLIAMENT_5.definition(), size);
-            genesis = plan_genesis(&PARLIAMENT_5, schedule);
-        }
-        if rules >= 4 {
-            extra.without_scanner = units_without_scanner(&plan.stations);
-        }
+        extra.choices = shipped.definition().extra_parts().choices;
+        extra.station_limits = station_limits(shipped.definition(), size);
+        extra.without_scanner = units_without_scanner(&plan.stations);
         let (parts, definition) = plan.into_all_parts(None, &extra)?;
-        Ok(Self { rules, parts, definition, genesis })
+        Ok(Self { rules: RULES_VERSION, parts, definition, genesis: plan_genesis(shipped, schedule) })
     }
 
-    /// Returns the first round of the presidential election under rules version 4 or later.
-    pub(crate) fn president(size: &Size, schedule: &Schedule, rules: u32) -> Result<Self, AuthorError> {
-        let shipped = shipped_president(rules);
-        let (plan, extra) = plan_presidential(shipped, size, schedule);
+    /// Returns the first round of the presidential election.
+    pub(crate) fn president(size: &Size, schedule: &Schedule) -> Result<Self, AuthorError> {
+        let (plan, extra) = plan_presidential(&PRESIDENT, size, schedule);
         let (parts, definition) = plan.into_all_parts(Some(MajorityRule::OF_ALL_WHO_TOOK_PART), &extra)?;
-        Ok(Self { rules, parts, definition, genesis: plan_genesis(shipped, schedule) })
+        Ok(Self { rules: RULES_VERSION, parts, definition, genesis: plan_genesis(&PRESIDENT, schedule) })
     }
 
     /// Returns the blueprint for a run-off between the candidates at the `advancing` ballot positions. Keys are carried
@@ -99,8 +81,7 @@ impl Blueprint {
         first_round: &State,
         advancing: &[u32],
     ) -> Result<Self, AuthorError> {
-        let rules = first_round.rules();
-        let shipped = shipped_president(rules);
+        let shipped = &*PRESIDENT;
         let (mut plan, mut extra) = plan_presidential(shipped, size, schedule);
         let new_position =
             |old: &u32| advancing.contains(old).then(|| advancing.iter().filter(|other| *other <= old).count() as u32);
@@ -131,7 +112,7 @@ impl Blueprint {
         {
             *text = format!("{text}, {}", language.say("second round"));
         }
-        Ok(Self { rules, parts, definition, genesis })
+        Ok(Self { rules: first_round.rules(), parts, definition, genesis })
     }
 }
 
@@ -207,14 +188,13 @@ fn units_without_scanner(stations: &[Station]) -> Vec<UnitId> {
 mod tests {
     use super::*;
     use crate::definition::kind_of;
-    use tamga_ledger::judge::RULES_VERSION;
 
     #[test]
     fn the_presidential_election_has_every_kind_of_station_and_most_regions_at_any_scale() {
         for scale in [0.0005, 0.1, 1.0] {
             let size = Size::at(scale).unwrap();
             let schedule = Schedule::new(&size, 1_000, 500.0, 100);
-            let definition = Blueprint::president(&size, &schedule, RULES_VERSION).unwrap().definition;
+            let definition = Blueprint::president(&size, &schedule).unwrap().definition;
             assert_eq!(definition.stations().len(), size.stations() as usize);
             for station in definition.stations().values() {
                 assert_eq!(station.station_kind, kind_of(&size, station.number) as u8);

@@ -18,7 +18,7 @@ const DISK_RESERVE_BYTES: u64 = 64 << 20;
 
 /// The real clock, minus a lag that only ever shrinks.
 #[derive(Debug)]
-pub(crate) struct SimulatedClock {
+pub struct SimulatedClock {
     /// The file from which the nodes read the lag.
     file: PathBuf,
     lag_ms: AtomicU64,
@@ -26,7 +26,10 @@ pub(crate) struct SimulatedClock {
 
 impl SimulatedClock {
     /// Starts the clock at `start_ms`, which must be in the past, and writes its file into `folder`.
-    pub(crate) fn start(folder: &Path, start_ms: u64) -> io::Result<Self> {
+    ///
+    /// # Errors
+    /// Fails if the file cannot be written.
+    pub fn start(folder: &Path, start_ms: u64) -> io::Result<Self> {
         std::fs::create_dir_all(folder)?;
         let lag_ms = SystemClock.now_ms().saturating_sub(start_ms);
         let clock = Self { file: folder.join("clock-offset-ms"), lag_ms: AtomicU64::new(lag_ms) };
@@ -38,11 +41,20 @@ impl SimulatedClock {
     ///
     /// Every submitted record must be published first. Otherwise the nodes would miss the deadlines of their promises.
     /// This blocks briefly, until every node has the new time.
-    pub(crate) fn skip_to(&self, at_ms: u64) -> io::Result<()> {
+    ///
+    /// # Errors
+    /// Fails if the clock's file cannot be written.
+    pub fn skip_to(&self, at_ms: u64) -> io::Result<()> {
         let lag_ms = SystemClock.now_ms().saturating_sub(at_ms).min(self.lag_ms.load(Ordering::Relaxed));
         self.write(lag_ms)?;
         self.lag_ms.store(lag_ms, Ordering::Relaxed);
         Ok(())
+    }
+
+    /// Returns the file that a program follows if [`CLOCK_VARIABLE`] names it.
+    #[must_use]
+    pub fn file(&self) -> &Path {
+        &self.file
     }
 
     fn write(&self, lag_ms: u64) -> io::Result<()> {

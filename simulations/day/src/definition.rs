@@ -1,30 +1,31 @@
 //! A rehearsal of the election of 30 November 2025. It uses the definition that ships with `tamga`
-//! (`client/data/elections/kg-2025-11-30`), scaled to the run's size and moved to its hours.
+//! (`client/data/elections/kg-2025-parliament-v6`), scaled to the run's size and moved to its hours.
 
 use crate::scale::{CONSTITUENCIES, Size};
 use crate::schedule::Schedule;
 use std::sync::LazyLock;
 use tamga_author::author::{DefinitionPlan, GenesisPlan};
-use tamga_author::election::ElectionFile;
-use tamga_ledger::kinds::{Constituency, Decree, Form, OfficialHour, Organisation, Station};
+use tamga_author::election::{ElectionFile, ElectionPlan};
+use tamga_ledger::kinds::{Constituency, Decree, Form, OfficialHour, Station};
 
 /// The name of the built-in election definition that the simulation uses.
-pub const ELECTION: &str = "kg-2025-11-30";
+pub const ELECTION: &str = "kg-2025-parliament-v6";
 /// The code of the protocol form.
 pub const FORM: &str = "kg-2025-rehearsal";
 /// The version of the protocol form.
 pub const FORM_VERSION: u32 = 1;
 
-static FILE: LazyLock<ElectionFile> = LazyLock::new(|| {
+pub(crate) static PARLIAMENT: LazyLock<ElectionPlan> = LazyLock::new(|| load_shipped(ELECTION));
+
+pub(crate) fn load_shipped(name: &str) -> ElectionPlan {
     // The definition is compiled into the program, and the client's tests check that it is valid.
-    ElectionFile::from_shipped(ELECTION)
-        .unwrap_or_else(|problems| panic!("the shipped definition is sound: {problems}"))
-});
+    ElectionPlan::from_shipped(name).unwrap_or_else(|problems| panic!("a shipped definition: {problems}"))
+}
 
 /// Returns the built-in definition of the 2025 election, unchanged.
 #[must_use]
 pub fn election() -> &'static ElectionFile {
-    &FILE
+    PARLIAMENT.file()
 }
 
 /// The validity period of an attestation in a simulated election. On an overloaded machine, an identification can wait
@@ -116,12 +117,6 @@ pub fn form() -> Form {
 #[must_use]
 pub fn plan(size: &Size, schedule: &Schedule) -> DefinitionPlan {
     DefinitionPlan { stations: stations(size, schedule), ..election().definition.clone() }
-}
-
-/// Returns the settings for the genesis record: those of the built-in election, with the times taken from `schedule`.
-#[must_use]
-pub fn genesis_plan(schedule: &Schedule, organisations: Vec<Organisation>) -> GenesisPlan {
-    reschedule_genesis(election().genesis_plan(organisations), schedule)
 }
 
 /// Replaces the times in a genesis plan with those of the run.

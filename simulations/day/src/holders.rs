@@ -37,7 +37,9 @@ const SHARES_AT_ONCE: usize = 512;
 #[error("a holder saw no checkpoint over leaf {0} in {seconds} s", seconds = CHECKPOINT_WITHIN.as_secs())]
 struct NoCheckpoint(u64);
 
-pub(crate) struct HolderOffice {
+/// One holder's files and connections.
+#[expect(missing_debug_implementations, reason = "`HttpSource` has none")]
+pub struct HolderOffice {
     organisation: String,
     folder: PathBuf,
     election: ElectionId,
@@ -54,8 +56,11 @@ pub(crate) struct HolderOffice {
 }
 
 impl HolderOffice {
-    /// Generates the holder's keys in `folder`. The holder reads the ledger from the node at `address`.
-    pub(crate) fn create(
+    /// Creates the office of a holder whose files are in `folder`, and who reads the ledger from the node at `address`.
+    ///
+    /// # Errors
+    /// Fails if the address is not valid in a URL.
+    pub fn new(
         organisation: &str,
         folder: &Path,
         election: ElectionId,
@@ -63,8 +68,6 @@ impl HolderOffice {
         client: DeviceClient,
         clock: Arc<dyn Clock>,
     ) -> RunResult<Self> {
-        OsDisk.create_dir_all(folder)?;
-        HolderKeys::create(&OsDisk, folder, None, &OsEntropy)?;
         Ok(Self {
             organisation: organisation.to_owned(),
             folder: folder.to_owned(),
@@ -79,6 +82,13 @@ impl HolderOffice {
             audit_time_before_seal: Duration::ZERO,
             release_time: None,
         })
+    }
+
+    /// Generates the holder's keys.
+    pub(crate) fn create_keys(&self) -> RunResult {
+        OsDisk.create_dir_all(&self.folder)?;
+        HolderKeys::create(&OsDisk, &self.folder, None, &OsEntropy)?;
+        Ok(())
     }
 
     pub(crate) fn organisation(&self) -> &str {
@@ -154,7 +164,10 @@ impl HolderOffice {
     /// publishes its sums. Returns once every eligible total has been opened.
     ///
     /// The holder first audits the ledger at least up to `leaf`. Call this on one of the runtime's blocking threads.
-    pub(crate) fn release(&mut self, leaf: u64, submit: impl Fn(&Submission) -> RunResult<LeafIndex>) -> RunResult {
+    ///
+    /// # Errors
+    /// Fails if the audit has a finding, a total stays closed, or the other holder does not take part.
+    pub fn release(&mut self, leaf: u64, submit: impl Fn(&Submission) -> RunResult<LeafIndex>) -> RunResult {
         let began = Instant::now();
         let audit_time_before = self.audit_time;
         let mut state = self.audit_until(leaf, None, |_| true)?;

@@ -23,9 +23,9 @@
 //! | the plan | [`scale`], [`schedule`], [`definition`], [`blueprint`] | sizes, hours, and the contents of the genesis record |
 //! | the people | [`random`], [`population`] | voters, visits, votes and hand counts, derived from a seed |
 //! | the stations | [`keys`], [`world`] | authors' keys, ballot boxes, and the records that stations sign |
-//! | the cluster | [`cluster`], [`nodes`], `clock` | `tamga-node` processes, their clients, and the simulated time |
+//! | the cluster | [`cluster`], [`nodes`], [`clock`] | `tamga-node` processes, their clients, and the simulated time |
 //! | the day | [`day`], [`measure`], [`console`] | the phases in order, measurements and progress output |
-//! | other parties | `holders`, `readers` | holders who audit and release the hidden totals; anonymous readers of the site |
+//! | other parties | [`holders`], `readers` | holders who audit and release the hidden totals; anonymous readers of the site |
 //! | afterwards | [`truth`], [`aftermath`], [`report`], [`tables`], `summary` | audit of a copy, comparison with the voters, the report |
 //! | the program | [`arguments`], [`command`], [`election_day`], [`error`], `round` | the options and steps of a run |
 //!
@@ -35,7 +35,7 @@
 pub mod aftermath;
 pub mod arguments;
 pub mod blueprint;
-mod clock;
+pub mod clock;
 pub mod cluster;
 pub mod command;
 pub mod console;
@@ -46,7 +46,7 @@ pub mod devices;
 pub mod election_day;
 pub mod error;
 pub mod folder;
-mod holders;
+pub mod holders;
 pub mod keys;
 pub mod measure;
 pub mod nodes;

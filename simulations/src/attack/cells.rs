@@ -1,15 +1,16 @@
-//! Attacks on hidden cells: subtracting published totals, and opening commitments whose blinding is weak or has leaked.
+//! Attacks on hidden cells: subtracting published totals, and opening commitments that have no blinding.
 
 use super::knowledge::{AttackerKnowledge, CommittedCell, Statement};
+use super::seeds::open_with_leaked_seeds;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
-use tamga_ledger::commitment::{Blinding, BlindingPurpose, Commitment, Counts, POSITIONS_MAX, commit, sum};
+use tamga_ledger::commitment::{Blinding, Commitment, Counts, POSITIONS_MAX, commit, sum};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
 
 /// For each ballot position, the commitment to a single ballot without a blinding factor. Adding these is much faster
 /// than committing to each guess.
-static SINGLE_BALLOTS: LazyLock<Vec<Commitment>> = LazyLock::new(|| {
+pub(super) static SINGLE_BALLOTS: LazyLock<Vec<Commitment>> = LazyLock::new(|| {
     let unblinded = |position| {
         let counts = Counts::new(count_ballots(POSITIONS_MAX, &[position])).ok()?;
         Some(commit(&counts, &Blinding::from_canonical_bytes([0; 32]).ok()?))
@@ -18,7 +19,7 @@ static SINGLE_BALLOTS: LazyLock<Vec<Commitment>> = LazyLock::new(|| {
 });
 
 /// Returns the number of votes for each position, given the position that each ballot chose.
-fn count_ballots(positions: usize, choices: &[usize]) -> Vec<u64> {
+pub(super) fn count_ballots(positions: usize, choices: &[usize]) -> Vec<u64> {
     (0..positions).map(|position| choices.iter().filter(|choice| **choice == position).count() as u64).collect()
 }
 
@@ -128,61 +129,7 @@ fn open_unblinded(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     cells.filter(|(_, cell)| cell.papers > 0).filter_map(open).collect()
 }
 
-fn claim_cell(how: &'static str, unit: UnitId, cell: &CommittedCell, counts: Vec<u64>) -> ExposedBallots {
+pub(super) fn claim_cell(how: &'static str, unit: UnitId, cell: &CommittedCell, counts: Vec<u64>) -> ExposedBallots {
     let units = BTreeSet::from([unit]);
     ExposedBallots { how, basis: cell.basis, constituency: cell.constituency, units, counts, papers: cell.papers }
-}
-
-/// Searches for the seed from which each unit derives its blinding factors. It tries every 32-byte string in the unit's
-/// records, and a few obvious values.
-fn open_with_leaked_seeds(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
-    let mut found = Vec::new();
-    for (unit, cells) in &seen.cells {
-        let mut candidates = seen.strings.get(unit).cloned().unwrap_or_default();
-        candidates.insert([0; 32]);
-        candidates.insert([unit.station as u8; 32]);
-        candidates.insert(seen.election.0);
-        candidates.insert(*blake3::hash(&unit.station.to_be_bytes()).as_bytes());
-        let seed = candidates.into_iter().find(|seed| is_units_seed(seen, *unit, cells, seed));
-        if let Some(seed) = seed {
-            let hidden = cells.iter().filter(|cell| cell.papers > 0 && cell.papers < seen.minimum);
-            found.extend(hidden.map(|cell| {
-                let counts = open_single_ballot(seen, cell, &seed).unwrap_or_default();
-                claim_cell("a seed that slipped out", *unit, cell, counts)
-            }));
-        }
-    }
-    found
-}
-
-/// Returns whether `seed` reproduces the blinding factor that the unit published to open its scanner's count. If the
-/// unit published none, checks whether the seed opens a cell with a single ballot.
-fn is_units_seed(seen: &AttackerKnowledge, unit: UnitId, cells: &[CommittedCell], seed: &[u8; 32]) -> bool {
-    let own = seen.statements.iter().find(|one| {
-        one.basis == Basis::Machine && one.blinding.is_some() && one.units.len() == 1 && one.units.contains(&unit)
-    });
-    if let Some(own) = own {
-        let batches = cells.iter().filter(|cell| cell.basis == Basis::Machine && cell.constituency == own.constituency);
-        let sum = batches.map(|cell| blinding(cell, seed)).reduce(|sum, one| sum.add(&one));
-        return sum.map(|sum| sum.reveal()) == own.blinding;
-    }
-    cells.iter().filter(|cell| cell.papers == 1).take(2).any(|cell| open_single_ballot(seen, cell, seed).is_some())
-}
-
-fn blinding(cell: &CommittedCell, seed: &[u8; 32]) -> Blinding {
-    let purpose = if cell.basis == Basis::Machine { BlindingPurpose::BallotBatch } else { BlindingPurpose::Protocol };
-    Blinding::derive(seed, cell.number, u16::try_from(cell.constituency).unwrap_or(0), purpose)
-}
-
-/// Recovers the vote in a single-ballot cell from the unit's seed. Returns `None` if the seed is wrong, or if the cell
-/// does not have exactly one ballot.
-fn open_single_ballot(seen: &AttackerKnowledge, cell: &CommittedCell, seed: &[u8; 32]) -> Option<Vec<u64>> {
-    if cell.papers != 1 {
-        return None;
-    }
-    let positions = seen.definition.constituency(cell.constituency)?.positions();
-    let empty_cell = commit(&Counts::new(vec![0; positions]).ok()?, &blinding(cell, seed));
-    let choice =
-        SINGLE_BALLOTS.iter().take(positions).position(|ballot| sum(&[empty_cell, *ballot]) == cell.commitment)?;
-    Some(count_ballots(positions, &[choice]))
 }

@@ -70,6 +70,8 @@ pub struct AttackerKnowledge {
     pub(super) cells: BTreeMap<UnitId, Vec<CommittedCell>>,
     /// Every 32-byte string in each unit's records and confidential bodies. Any of them might be a leaked secret.
     pub(super) strings: BTreeMap<UnitId, BTreeSet<[u8; 32]>>,
+    /// The strings that are not from identifications.
+    pub(super) members_strings: BTreeMap<UnitId, BTreeSet<[u8; 32]>>,
     /// The units whose counts are hidden but whose protocols still leak votes through a line of the form. Each is
     /// paired with the number of ballots leaked.
     pub(super) disclosing_lines: Vec<(UnitId, u64)>,
@@ -92,6 +94,7 @@ impl AttackerKnowledge {
             rolls: BTreeMap::new(),
             cells: BTreeMap::new(),
             strings: BTreeMap::new(),
+            members_strings: BTreeMap::new(),
             disclosing_lines: Vec::new(),
             shares: ShareRecords::default(),
             annulled: BTreeMap::new(),
@@ -105,10 +108,14 @@ impl AttackerKnowledge {
         let Payload::Full(signed) = &entry.payload else { return };
         let Ok(record) = signed.parse() else { return };
         if let Scope::Unit(unit) = record.scope {
-            let strings = self.strings.entry(unit).or_default();
-            collect_strings(&signed.record, strings);
-            collect_strings(&record.body, strings);
-            collect_strings(confidential, strings);
+            let mut strings = BTreeSet::new();
+            for bytes in [&signed.record[..], &record.body, confidential] {
+                collect_strings(bytes, &mut strings);
+            }
+            if record.kind != Kind::Identification as u16 {
+                self.members_strings.entry(unit).or_default().extend(&strings);
+            }
+            self.strings.entry(unit).or_default().extend(strings);
         }
         if entry.verdict.is_accepted() {
             let collided = entry.verdict.flags().iter().any(|flag| flag.code == 10);
@@ -205,7 +212,6 @@ impl AttackerKnowledge {
         if basis == Basis::Hand {
             // A corrected protocol replaces the cells of the earlier one.
             self.cells.entry(unit).or_default().retain(|cell| cell.basis != Basis::Hand);
-            // The protocol's number depends on its hidden counts, so a leaked seed only opens the scanner's cells.
             self.add_cells(unit, basis, 0, &protocol.cells);
         }
         let form = self.definition.form(&protocol.form, protocol.form_version);

@@ -4,8 +4,9 @@
 //! | file | purpose |
 //! |---|---|
 //! | `knowledge` | reads the public entries, and optionally the confidential bodies that a node stores |
-//! | `cells` | opens cells by subtraction, or through weak or leaked blinding factors |
-//! | `shares` | opens cells under rules version 4, with the keys and files of some holders |
+//! | `cells` | opens cells by subtraction, or because they have no blinding |
+//! | `seeds` | opens cells whose seed has leaked or is easy to guess |
+//! | `shares` | opens cells with the keys and files of some holders |
 //! | `people` | links personal numbers to tags and rolls, to find out who did not vote |
 //! | `score` | compares the attack with the true votes and with plain guessing |
 //!
@@ -18,6 +19,7 @@ mod cells;
 mod knowledge;
 mod people;
 mod score;
+mod seeds;
 mod shares;
 
 pub use cells::{ExposedBallots, open_cells};

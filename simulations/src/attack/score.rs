@@ -115,7 +115,7 @@ impl<'s> Guess<'s> {
     fn new(seen: &'s AttackerKnowledge, claims: &Claims) -> Self {
         let mut by_unit = BTreeMap::new();
         let mut elsewhere = BTreeMap::new();
-        // Machine counts come last and so take precedence. Under rules version 4, some ballots only have a hand count.
+        // Machine counts come last and so take precedence. Some ballots only have a hand count.
         let of_basis = |basis| seen.statements.iter().filter(move |one| one.basis == basis);
         for one in of_basis(Basis::Hand).chain(of_basis(Basis::Machine)) {
             match one.units.first() {

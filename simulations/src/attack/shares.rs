@@ -1,4 +1,4 @@
-//! Attacks on the shares of rules version 4, by someone who has a node's disk and everything that some holders know.
+//! Attacks on the holders' shares, by someone who has a node's disk and everything that some holders know.
 //!
 //! | attempt | succeeds if |
 //! |---|---|

@@ -4,8 +4,8 @@
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a test fixture")]
 
+mod counting;
 pub mod national;
-mod version_4;
 
 use crate::blueprint::Blueprint;
 use crate::cluster::{FoundedElection, found_election};
@@ -14,13 +14,11 @@ use crate::measure::Measures;
 use crate::population::{Event, Population, Visit};
 use crate::scale::Size;
 use crate::schedule::{HOURS, INTERVALS, Schedule};
-use crate::truth::Truth;
-use crate::world::{Desk, Sums, World};
+use crate::world::{Desk, World};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_author::author::{results_seal, roll_seal, voting_seal_of_units};
+use tamga_author::author::{roll_seal, voting_seal_of_units};
 use tamga_ledger::judge::{CandidateHead, IntegrationOutcome, NewLeaf};
-use tamga_ledger::kinds::Basis;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Authentic, Submission, authenticate};
 use tamga_ledger::tree::TreeHead;
@@ -46,17 +44,16 @@ pub struct DryRun {
 }
 
 impl DryRun {
-    pub fn with_rules(rules: u32, seed: u64, scale: f64, folder: &Path) -> Self {
+    pub fn new(seed: u64, scale: f64, folder: &Path) -> Self {
         let population = Population::new(seed, Size::at(scale).unwrap());
         let schedule = Schedule::new(population.size(), 2_000_000, 1_000.0, 400);
-        Self::new(rules, seed, population, schedule, folder)
+        Self::with_schedule(seed, population, schedule, folder)
     }
 
-    fn new(rules: u32, seed: u64, population: Population, schedule: Schedule, folder: &Path) -> Self {
+    fn with_schedule(seed: u64, population: Population, schedule: Schedule, folder: &Path) -> Self {
         let entropy: Arc<dyn Entropy> = Arc::new(SeededEntropy::new(seed));
-        let blueprint = Blueprint::parliament(population.size(), &schedule, rules).unwrap();
-        let organisations = if rules >= 4 { 4 } else { 3 };
-        let founded = found_election(blueprint, organisations, folder, &entropy).unwrap();
+        let blueprint = Blueprint::parliament(population.size(), &schedule).unwrap();
+        let founded = found_election(blueprint, 4, folder, &entropy).unwrap();
         let clock = Arc::new(ManualClock::at(schedule.opens_ms - 1_000_000));
         let keys = AuthorKeys::new(&*entropy);
         let world = World::new(&founded, population, schedule, keys, Arc::<ManualClock>::clone(&clock), entropy);
@@ -122,13 +119,10 @@ impl DryRun {
         for record in self.world.scribe.definition(&self.world.commission, &self.founded.parts).unwrap() {
             self.clean(&record);
         }
-        if self.world.has_rules_4() {
-            self.appoint_holders();
-        }
+        self.appoint_holders();
         let mut grants = self.world.national_grants();
         let stations = self.world.population.size().stations();
-        let grants_of = if self.state.rules() >= 5 { World::grants_without_scanner } else { World::station_grants };
-        grants.extend(self.world.desks.iter().flat_map(|desk| grants_of(&self.world, desk)));
+        grants.extend(self.world.desks.iter().flat_map(|desk| self.world.station_grants(desk)));
         for record in self.world.register_keys(None, &grants).unwrap() {
             self.clean(&record);
         }
@@ -194,20 +188,11 @@ impl DryRun {
             // The ledger would flag a station that closes early.
             self.clock.set(self.world.schedule.ends_ms[interval] + 1);
             let closes = |desk: &Desk| if desk.abroad { interval == HOURS } else { interval + 1 == HOURS };
-            if self.state.rules() >= 5 {
-                let closing = self.world.desks.iter().filter(|desk| closes(desk));
-                let records: Vec<_> = closing.flat_map(|desk| self.world.close_station(desk).unwrap()).collect();
-                for record in &records {
-                    self.clean(record);
-                }
-                continue;
+            let closing = self.world.desks.iter().filter(|desk| closes(desk));
+            let records: Vec<_> = closing.flat_map(|desk| self.world.close_station(desk).unwrap()).collect();
+            for record in &records {
+                self.clean(record);
             }
-            // Under the older rules, every scanner sends its own batches and protocol.
-            let open = |desk: &Desk| desk.has_scanner() && (desk.abroad || interval < HOURS);
-            self.at_desks(open, |world, desk| Some(world.staff(desk).batch(closes(desk)).unwrap()));
-            self.at_desks(closes, |world, desk| {
-                Some(world.staff(desk).closing(tamga_ledger::ids::Nonce([7; 16])).unwrap())
-            });
         }
         self.clock.set(self.world.schedule.embargo_ms() + 1);
     }
@@ -216,26 +201,5 @@ impl DryRun {
         let seal = voting_seal_of_units(&self.head(), self.world.admitted_root(), Vec::new());
         let seal = self.world.scribe.seal_voting(&self.world.commission, &seal).unwrap();
         self.clean(&seal);
-    }
-
-    pub fn count(&mut self) {
-        if self.world.has_rules_4() {
-            return self.count_with_holders();
-        }
-        let sums = Sums::new(30);
-        self.at_desks(|_| true, |world, desk| Some(world.staff(desk).machine_protocol().unwrap()));
-        self.at_desks(|_| true, |world, desk| world.staff(desk).own_opening().unwrap());
-        self.at_desks(|_| true, |world, desk| Some(world.staff(desk).hand_protocol(&sums).unwrap()));
-        for basis in Basis::ALL {
-            for constituency in 1..=30 {
-                if let Some(opening) = self.world.remote_opening(&sums, basis, constituency).unwrap() {
-                    self.clean(&opening);
-                }
-            }
-        }
-        self.seal_voting();
-        let head = self.head();
-        let digest = Truth::from_world(&self.world).tally().digest();
-        self.seal(&results_seal(&head, digest));
     }
 }

@@ -13,7 +13,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use tamga_author::counting::ShareRecipients;
 use tamga_ledger::documents::Document;
-use tamga_ledger::judge::{CandidateHead, RULES_VERSION};
+use tamga_ledger::judge::CandidateHead;
 use tamga_ledger::submission::{Confidential, KeyRing, RandomnessSource, Submission, authenticate_all};
 use tamga_test_election::audited::sign_checkpoint;
 use tamga_test_election::copy::{Copy as LedgerCopy, write};
@@ -54,7 +54,7 @@ pub fn write_copies(arguments: &Arguments) -> RunResult {
     let mut schedule = Schedule::new(&size, OPENS_MS, VOTERS_PER_SECOND as f64, 1_000);
     // Stations abroad close an hour later, so that the day's attestations have expired before the count.
     schedule.ends_ms[HOURS] += 3_600_000;
-    let mut dry = DryRun::new(RULES_VERSION, SEED, Population::new(SEED, size), schedule, &folder.path);
+    let mut dry = DryRun::with_schedule(SEED, Population::new(SEED, size), schedule, &folder.path);
     std::fs::write(folder.path.join("genesis-digest"), dry.state.election_id().to_string())?;
     dry.set_up();
     dry.vote_with(|dry, interval| dry.identify_in_batches(interval, arguments.full_proofs_every));

@@ -17,7 +17,6 @@ use serde::Deserialize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_ledger::judge::RULES_VERSION;
 use tamga_platform::clock::{Clock, SystemClock};
 use tamga_platform::entropy::{Entropy, OsEntropy};
 use tokio::time::{Instant, sleep, timeout};
@@ -74,7 +73,7 @@ impl TestBed {
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         let interval_ms = u64::try_from(interval.as_millis()).unwrap_or(u64::MAX);
         let schedule = Schedule::new(&size, clock.now_ms(), RATE, interval_ms);
-        let blueprint = Blueprint::parliament(&size, &schedule, RULES_VERSION)?;
+        let blueprint = Blueprint::parliament(&size, &schedule)?;
         let founded = found_election(blueprint, nodes, folder, &entropy)?;
         let population = Population::with_definition(seed, size, &founded.definition);
         let cluster = Cluster::start_on(ground, &founded, folder, &binary).await?;
@@ -83,7 +82,7 @@ impl TestBed {
         let nodes = Nodes::new(&Arc::new(founded.trust.clone()), &cluster.endpoints(), &entropy, size.stations())?;
         let day = Day::new(world, nodes, None);
         let addresses: Vec<_> = cluster.nodes.iter().map(NodeProcess::public_address).collect();
-        day.prepare_with_holders(&founded.parts, folder, &addresses, &Console::default()).await?;
+        day.prepare(&founded.parts, folder, &addresses, &Console::default()).await?;
         Ok(Self { folder: folder.to_owned(), founded, cluster, day })
     }
 

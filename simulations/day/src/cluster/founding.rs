@@ -110,7 +110,6 @@ mod tests {
     use crate::definition;
     use crate::scale::Size;
     use crate::schedule::Schedule;
-    use tamga_ledger::judge::RULES_VERSION;
     use tamga_platform::entropy::SeededEntropy;
 
     #[test]
@@ -121,7 +120,7 @@ mod tests {
         let schedule = Schedule::new(&size, 1_000, 500.0, 100);
         for (nodes, quorum) in [(3, 3), (5, 4), (7, 5)] {
             let folder = folder.path().join(nodes.to_string());
-            let blueprint = Blueprint::parliament(&size, &schedule, RULES_VERSION).unwrap();
+            let blueprint = Blueprint::parliament(&size, &schedule).unwrap();
             let founded = found_election(blueprint, nodes, &folder, &entropy).unwrap();
             assert_eq!(founded.nodes.len(), nodes as usize);
             let election = founded.trust.election();

@@ -6,8 +6,8 @@
 //! | `setup` | definition, keys, roll, Roll seal |
 //! | `voting` | zero reports, identifications that follow the turnout curve, closing |
 //! | `identify` | one voter at one device, or at two devices at once |
-//! | `counting` | final reports, protocols, openings, the last two seals |
-//! | `version_4` | the order of phases under rules versions 4 and 5, with confirmations, holders and tables |
+//! | `counting` | final reports, the scanners' openings, the Voting seal |
+//! | `phases` | the order of phases, with confirmations, holders and tables |
 //! | `proving` | hand protocols with the proofs of their hidden cells |
 //! | `scans` | images of the signed protocols |
 //! | `paper_audit` | the plan, the dice roll and the audit boards' counts |
@@ -16,14 +16,14 @@
 mod counting;
 mod identify;
 mod paper_audit;
+mod phases;
 mod proving;
 mod scans;
 mod setup;
 mod tasks;
-mod version_4;
 mod voting;
 
-pub(crate) use version_4::ProvenDay;
+pub(crate) use phases::ProvenDay;
 
 use crate::clock::SimulatedClock;
 use crate::console::Console;
@@ -35,7 +35,6 @@ use futures::TryFutureExt as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
-use tamga_ledger::kinds::DefinitionPart;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::{LeafIndex, TreeHead};
 use tamga_ledger::verdict::FlagCode;
@@ -95,23 +94,6 @@ impl Day {
     /// Makes the day skip its idle hours. The world and the nodes must run on `clock`.
     pub(crate) fn with_clock(self, clock: Arc<SimulatedClock>) -> Self {
         Self { clock: Some(clock), ..self }
-    }
-
-    /// Runs all phases of an election under rules version 3, and returns the leaf of the last record.
-    ///
-    /// # Errors
-    /// Returns an error if the day cannot continue. Other unexpected outcomes are recorded as problems in [`Measures`].
-    pub async fn run(&self, parts: &[DefinitionPart], console: &Console) -> RunResult<LeafIndex> {
-        self.define(parts, console).await?;
-        self.enrol_and_open(console).await?;
-        self.vote(console).await?;
-        let sums = self.count(console).await?;
-        self.attach_scans(console).await?;
-        self.open_remote_totals(&sums, console).await?;
-        self.seal_voting(console).await?;
-        let last = self.seal_results(console).await?;
-        self.collect_receipts().await?;
-        Ok(last)
     }
 
     /// Fetches all outstanding receipts, including those for the records of the commission and the stations' members.

@@ -1,4 +1,4 @@
-//! Hand protocols under rules version 4.
+//! Hand protocols, with the proofs of their hidden cells.
 //!
 //! All stations prove their hidden cells before any of them submits, so that the time to accept the proofs does not
 //! include proving them. In between, the records wait in files: the nation's would take about 200 MB of memory.

@@ -5,7 +5,7 @@ use super::tasks::for_each;
 use crate::console::Console;
 use crate::error::RunResult;
 use crate::keys::MEMBERS;
-use crate::world::{Desk, World};
+use crate::world::Desk;
 use tamga_author::author::roll_seal;
 use tamga_ledger::kinds::{DefinitionPart, GRANTS_MAX, KeyGrant};
 
@@ -36,13 +36,12 @@ impl Day {
         let phase = console.phase("keys", world.desks.len() as u64);
         self.register(None, &world.national_grants()).await?;
         let territory_of = |desk: &Desk| world.definition.territory_of(desk.unit.station).map(|own| own.number);
-        let grants_of = if world.has_rules_4() { World::grants_without_scanner } else { World::station_grants };
         let territories = world.desks.chunk_by(|one, next| territory_of(one) == territory_of(next));
         let groups = territories.flat_map(|desks| desks.chunks(STATIONS_PER_REGISTRATION));
         for_each(Some(&phase), groups, AT_ONCE, |desks| {
             let day = self.clone();
             let territory = desks.first().and_then(territory_of);
-            let grants: Vec<KeyGrant> = desks.iter().flat_map(|desk| grants_of(world, desk)).collect();
+            let grants: Vec<KeyGrant> = desks.iter().flat_map(|desk| world.station_grants(desk)).collect();
             let stations = desks.len() as u64;
             async move {
                 day.register(territory, &grants).await?;

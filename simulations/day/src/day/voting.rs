@@ -20,8 +20,8 @@ const VOTERS_AT_ONCE: usize = 1_024;
 /// The maximum number of voters waiting for a verdict when voters arrive at a fixed rate. Once it is reached, further
 /// arrivals are delayed.
 const VOTERS_WAITING_MAX: usize = 4_096;
-/// The maximum number of scanners that submit a batch at the same time during voting.
-const BATCHES_AT_ONCE: usize = 32;
+/// The maximum number of stations that end an interval at the same time.
+const ENDINGS_AT_ONCE: usize = 32;
 /// How often to poll while waiting for the verdict on a voter's first attempt to vote.
 const ANSWER_POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// The number of receipts whose latency is sampled over the whole day.
@@ -152,8 +152,8 @@ impl Day {
         Ok(())
     }
 
-    /// Ends an interval at each open station: its device loses power, and under rules version 3 its scanner sends a
-    /// batch. Domestic stations close at 20:00, and stations abroad close after the last interval.
+    /// Ends an interval at each open station, whose device then loses power. Domestic stations close at 20:00, and
+    /// stations abroad close after the last interval.
     async fn end_interval(&self, interval: usize) -> RunResult {
         let country_closes = interval + 1 == HOURS;
         let all_close = interval == HOURS;
@@ -161,15 +161,11 @@ impl Day {
             let abroad = self.world.desks.get(*place).is_some_and(|desk| desk.abroad);
             abroad || !all_close
         });
-        for_each(None, open, BATCHES_AT_ONCE, |place| {
+        for_each(None, open, ENDINGS_AT_ONCE, |place| {
             let day = self.clone();
             async move {
                 let desk = day.desk_at(place)?;
                 let last = all_close || (country_closes && !desk.abroad);
-                if !day.world.has_rules_4() {
-                    day.send_from(desk, "a ballot batch", &day.world.staff(desk).batch(last)?).await?;
-                    day.measures.batches.count();
-                }
                 if last {
                     day.close(place).await?;
                 }

@@ -91,12 +91,11 @@ mod tests {
     use crate::blueprint::Blueprint;
     use crate::scale::Size;
     use crate::schedule::Schedule;
-    use tamga_ledger::judge::RULES_VERSION;
 
     #[test]
     fn presidential_ballot_counts_at_the_station_that_admitted_the_voter_first() {
         let size = Size::at(0.001).unwrap();
-        let blueprint = Blueprint::president(&size, &Schedule::new(&size, 1_000, 500.0, 100), RULES_VERSION).unwrap();
+        let blueprint = Blueprint::president(&size, &Schedule::new(&size, 1_000, 500.0, 100)).unwrap();
         let population = Population::with_definition(11, size, &blueprint.definition);
         let visit = (0..size.voting).map(|place| population.visit(place)).find(|visit| visit.remote).unwrap();
         let winner = visit.station % size.stations() + 1;

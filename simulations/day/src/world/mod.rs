@@ -7,10 +7,8 @@
 //! | `station_records` | the records that a station's members sign: reports, protocols and openings |
 //! | `staff` | the count and the protocols behind those records, which the end-to-end tests share |
 //! | `scans` | a picture of a station's paper protocol, and the record that names it |
-//! | `commission` | the nationwide sums that the commission opens under rules version 3 |
-//! | `organisations` | the records of rules version 4 that organisations and territorial commissions sign |
+//! | `organisations` | the records that organisations and territorial commissions sign |
 
-mod commission;
 mod desk;
 mod organisations;
 mod paper_audit;
@@ -18,7 +16,6 @@ mod scans;
 mod staff;
 mod station_records;
 
-pub use commission::Sums;
 pub use desk::{Desk, Device};
 pub use organisations::{HOLDERS, THRESHOLD};
 pub use staff::StationStaff;
@@ -32,10 +29,10 @@ use crate::schedule::Schedule;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use tamga_author::author::{IdentificationFacts, Mode, RecordBuilder};
+use tamga_author::author::{IdentificationFacts, Mode, RecordBuilder, admitted_root};
 use tamga_author::registry::{PersonalNumber, Registry, TagKeys};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::ids::{RollLeaf, Tag};
+use tamga_ledger::ids::{Digest, RollLeaf, Tag};
 use tamga_ledger::kinds::{AttestedVoter, Form};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
@@ -71,7 +68,7 @@ pub struct World {
     pub desks: Vec<Desk>,
     /// The secrecy threshold: counts may be published only for groups of at least this many ballots.
     pub cell_papers_min: u64,
-    /// The record keys of all organisations, starting with the commission. Only rules version 4 needs them.
+    /// The record keys of all organisations, starting with the commission.
     organisations: Vec<SigningKey>,
     /// Whether some stations report counts that do not match their paper ballots.
     is_falsified: bool,
@@ -122,17 +119,6 @@ impl World {
         })
     }
 
-    /// Returns whether the election runs under rules version 4 or later.
-    #[must_use]
-    pub fn has_rules_4(&self) -> bool {
-        self.trust.election().rules_version >= 4
-    }
-
-    /// Returns whether the election runs under rules version 5 or later.
-    pub(crate) fn has_rules_5(&self) -> bool {
-        self.trust.election().rules_version >= 5
-    }
-
     /// Locks and returns the winners of identification races. For each voter who tried to vote at two stations at once,
     /// the map holds the station that admitted them.
     pub(crate) fn race_winners(&self) -> MutexGuard<'_, BTreeMap<Voter, u32>> {
@@ -167,6 +153,12 @@ impl World {
         let number = (PERSONAL_NUMBER_FIRST + voter.0).to_string().parse::<PersonalNumber>();
         // There are far fewer than 10¹³ voters, so the number always has 14 digits.
         number.map_or(Tag([0; 32]), |number| self.tags.tag(&number))
+    }
+
+    /// Computes the Merkle root over all admitted voters.
+    #[must_use]
+    pub fn admitted_root(&self) -> Digest {
+        admitted_root(self.population.admitted().map(|voter| self.tag(voter).roll_leaf()).collect())
     }
 
     /// Builds the records that carry one station's voter roll.

@@ -1,4 +1,4 @@
-//! The records that organisations and territorial commissions sign since rules version 4.
+//! The records that organisations and territorial commissions sign.
 
 use super::{Desk, World};
 use crate::error::{OutOfOrder, RunResult};
@@ -45,19 +45,11 @@ impl World {
         std::iter::once(self.keys.registry_grant(election)).chain(territorial).collect()
     }
 
-    /// Returns the requests to register a station's keys, leaving out the scanner's if it has none.
+    /// Returns the requests to register a station's keys. Its scanner gets none, because the members may only sign the
+    /// counts of a scanner that has no key of its own.
     #[must_use]
     pub fn station_grants(&self, desk: &Desk) -> Vec<KeyGrant> {
         let mut grants = self.keys.station_grants(self.scribe.election(), desk.unit.station);
-        grants.retain(|grant| desk.has_scanner() || grant.class != HolderClass::Scanner as u8);
-        grants
-    }
-
-    /// Like [`station_grants`](Self::station_grants), for a station whose members enter the scanner's counts. They may
-    /// only sign those if the scanner has no key of its own.
-    #[must_use]
-    pub fn grants_without_scanner(&self, desk: &Desk) -> Vec<KeyGrant> {
-        let mut grants = self.station_grants(desk);
         grants.retain(|grant| grant.class != HolderClass::Scanner as u8);
         grants
     }
@@ -66,9 +58,6 @@ impl World {
     /// commission if that is `None`.
     pub fn register_keys(&self, territory: Option<u32>, grants: &[KeyGrant]) -> RunResult<Vec<Submission>> {
         let author = territory.map_or_else(|| self.commission.clone(), |number| self.keys.territory(number));
-        if !self.has_rules_4() {
-            return Ok(self.scribe.register_keys(&author, grants)?);
-        }
         Ok(self.scribe.register_keys_jointly(&[&author, self.second_signer()?], grants)?)
     }
 
@@ -79,7 +68,7 @@ impl World {
     }
 
     /// Builds the acts in which the commission and a second organisation confirm the hand protocols that the ledger
-    /// cannot corroborate (rules version 5). They confirm a protocol only if its station counted the ballots honestly.
+    /// cannot corroborate. They confirm a protocol only if its station counted the ballots honestly.
     /// Each act comes with the document that it names.
     pub fn confirm_protocols(&self, state: &State) -> RunResult<Vec<(Submission, Document)>> {
         let causes = certain_results(state).into_iter().flat_map(|result| result.bound.causes);

@@ -2,7 +2,6 @@
 //!
 //! The simulated members only supply figures. The station program's own [`UnitRecords`] turns them into records.
 
-use super::Sums;
 use super::desk::{Boxes, Desk};
 use crate::definition::FORM;
 use crate::error::{OutOfOrder, RunResult};
@@ -36,7 +35,7 @@ pub struct StationStaff<'a> {
 }
 
 impl StationStaff<'_> {
-    /// Builds the next ballot batch of a scanner that sends its own records, as all scanners do under rules version 3.
+    /// Builds the next ballot batch of a scanner that sends its own records.
     pub fn batch(&self, last: bool) -> RunResult<Submission> {
         let batch = self.desk.batch(last)?;
         Ok(self.builder.ballot_batch(&self.keys.scanner(self.desk.unit.station), self.desk.unit, &batch)?)
@@ -71,22 +70,6 @@ impl StationStaff<'_> {
         self.sign(self.desk.unit, &opening.body()).map(Some)
     }
 
-    /// Builds the hand protocol under rules version 3, after the last batch. The openings of its hidden cells and of
-    /// the scanner's are added to the commission's `sums`.
-    pub fn hand_protocol(&self, sums: &Sums) -> RunResult<Submission> {
-        let (protocol, openings) = self.count_by_hand()?;
-        for opening in &openings {
-            sums.add(opening)?;
-        }
-        let boxes = self.desk.boxes();
-        let shown = self.shown_constituency(&boxes);
-        for constituency in self.definition.constituencies().iter().filter(|one| Some(one.number) != shown) {
-            let opening = boxes.builder.opening(constituency.number);
-            sums.add(&opening.ok_or(OutOfOrder("a hand count before the last batch"))?)?;
-        }
-        Ok(protocol)
-    }
-
     /// Has all members sign a record about `unit`.
     pub(super) fn sign(&self, unit: UnitId, body: &impl Body) -> RunResult<Submission> {
         Ok(self.builder.write(
@@ -107,7 +90,7 @@ impl StationStaff<'_> {
     }
 
     /// Counts the ballots, and returns the signed protocol and the openings of its cells.
-    pub(super) fn count_by_hand(&self) -> RunResult<(Submission, Vec<Opening>)> {
+    pub fn count_by_hand(&self) -> RunResult<(Submission, Vec<Opening>)> {
         let mut boxes = self.desk.boxes();
         let mut counts = boxes.counted.clone();
         if let Some(randomness) = self.miscounts

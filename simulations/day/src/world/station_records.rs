@@ -51,8 +51,7 @@ impl World {
     }
 
     /// Builds the records of the station program's closing form, in the order in which they are sent: the scanner's
-    /// counts, the unused mobile boxes (no simulated voter votes at home) and the final report. The members can only
-    /// enter a scanner's counts since rules version 4.
+    /// counts, the unused mobile boxes (no simulated voter votes at home) and the final report.
     ///
     /// # Errors
     /// Fails if the scanner's counts cannot be committed to, or if a record cannot be built.
@@ -85,7 +84,7 @@ impl World {
         safe.map(|opening| self.staff(desk).sign(desk.unit, opening)).transpose()
     }
 
-    /// Builds the hand protocol under rules version 4, followed by the proofs of its hidden cells, if it has any.
+    /// Builds the hand protocol, followed by the proofs of its hidden cells, if it has any.
     ///
     /// # Errors
     /// Fails if a cell cannot be proven or a record cannot be signed.

@@ -1,16 +1,16 @@
-//! Compares the results of a ledger under rules version 4 or 5 with the simulated votes.
+//! Compares the results of a ledger with the simulated votes.
 
 use super::Truth;
 use crate::population::{add, hand_count};
 use crate::world::World;
 use std::fmt::Debug;
-use tamga_ledger::kinds::{Basis, Constituency};
+use tamga_ledger::kinds::Constituency;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{
     CertainResult, Coverage, ElectedCandidate, Outcome, Seats, certain_results, seats, tally, territory_results,
 };
 
-/// Under rules version 5, the fewest stations whose hidden cells a released total may cover.
+/// The fewest stations whose hidden cells a released total may cover.
 const RELEASED_STATIONS_MIN: usize = 3;
 
 fn compare<T: PartialEq + Debug>(found: &mut Vec<String>, what: &str, ledger: &T, simulated: &T) {
@@ -32,13 +32,17 @@ impl Truth {
         for ((constituency, row), result) in constituencies.zip(&tally.constituencies).zip(certain_results(state)) {
             let number = constituency.number;
             let what = |figure: &str| format!("constituency {number}, {figure}");
-            compare(found, &what("hand count"), &result.counts, &self.counts(Basis::Hand, number));
             compare(found, &what("machine count"), &row.machine.counts, &self.machine_counts(world, constituency));
 
             let hidden = self.elsewhere(number);
             let ballots: u64 = hidden.iter().sum();
-            let is_narrow = world.has_rules_5() && hiding[number as usize - 1] < RELEASED_STATIONS_MIN;
+            let is_narrow = hiding[number as usize - 1] < RELEASED_STATIONS_MIN;
             let is_released = ballots >= self.cell_papers_min && !is_narrow;
+            let mut counts = self.expected.hand[number as usize - 1].clone();
+            if !is_released {
+                counts.iter_mut().zip(&hidden).for_each(|(count, closed)| *count -= closed);
+            }
+            compare(found, &what("hand count"), &result.counts, &counts);
             let released = if is_released { hidden } else { Vec::new() };
             compare(found, &what("released total"), &result.remote_counts, &released);
             compare(found, &what("uncounted ballots"), &result.bound.total(), &if is_released { 0 } else { ballots });

@@ -1,4 +1,4 @@
-//! The day under rules versions 4 and 5: stations prove their hidden cells, and holders release the totals.
+//! The order of the day's phases. Stations prove their hidden cells, and holders release the totals.
 //!
 //! The commission's holder tests its key and then stays away, so the totals are opened without the commission.
 
@@ -20,7 +20,7 @@ use tamga_ledger::tree::LeafIndex;
 use tokio::runtime::Handle;
 use tokio::task::{JoinSet, block_in_place};
 
-/// The measurements from a simulated election day under rules version 4, and the leaf index of its last record.
+/// The measurements from a simulated election day, and the leaf index of its last record.
 pub(crate) struct ProvenDay {
     pub(crate) last: LeafIndex,
     pub(crate) proofs: ProofFigures,
@@ -28,10 +28,10 @@ pub(crate) struct ProvenDay {
 }
 
 impl Day {
-    /// Runs all phases of an election with holders, who keep their files under `folder`. `addresses` lists
-    /// the nodes' public addresses, and each holder reads the ledger from a different node. The day ends with the paper
+    /// Runs all phases of the election. The holders keep their files under `folder`. `addresses` lists the
+    /// nodes' public addresses, and each holder reads the ledger from a different node. The day ends with the paper
     /// audit and then the Results seal. Both are left to the user unless `audits_paper` is set.
-    pub(crate) async fn run_version_4(
+    pub(crate) async fn run(
         &self,
         parts: &[DefinitionPart],
         folder: &Path,
@@ -55,10 +55,8 @@ impl Day {
         self.send_machine_counts(console).await?;
         let proofs = self.prove_and_submit(recipients, &folder.join("proven"), console).await?;
         self.attach_scans(console).await?;
-        if self.world.has_rules_5() {
-            // The holders leave a blocked protocol's hidden cells out of the totals, so this comes first.
-            self.confirm_protocols(second, console).await?;
-        }
+        // The holders leave a blocked protocol's hidden cells out of the totals, so this comes first.
+        self.confirm_protocols(second, console).await?;
 
         let mut offices = self.release_totals(offices, console).await?;
         let holders = std::iter::once(absent).chain(offices.iter().map(HolderOffice::figures)).collect();
@@ -75,12 +73,12 @@ impl Day {
         Ok(ProvenDay { last, proofs, holders })
     }
 
-    /// Runs the phases before the first voter arrives, in an election with holders. They keep their files under
-    /// `folder`, and read the ledger from `addresses`.
+    /// Runs the phases before the first voter arrives. The holders keep their files under `folder`, and
+    /// read the ledger from `addresses`.
     ///
     /// # Errors
-    /// Same as [`run`](Self::run).
-    pub async fn prepare_with_holders(
+    /// Fails if the day cannot continue. Other unexpected outcomes are recorded as problems in its measures.
+    pub async fn prepare(
         &self,
         parts: &[DefinitionPart],
         folder: &Path,
@@ -120,7 +118,9 @@ impl Day {
         for (index, (name, address)) in self.world.holder_organisations().zip(addresses).enumerate() {
             let folder = folder.join("holders").join(name);
             let client = self.nodes.new_client(index)?;
-            offices.push(HolderOffice::create(name, &folder, election, *address, client, self.world.clock())?);
+            let office = HolderOffice::new(name, &folder, election, *address, client, self.world.clock())?;
+            office.create_keys()?;
+            offices.push(office);
         }
         let cards = offices.iter().map(HolderOffice::card).collect::<Result<_, _>>()?;
         let named = self.send("the Holders record", &self.world.name_holders(cards)?).await?;

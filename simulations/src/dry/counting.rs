@@ -1,4 +1,4 @@
-//! The steps that rules versions 4 and 5 add to a day without a cluster.
+//! The holders and the count of a day without a cluster.
 
 use super::DryRun;
 use crate::world::{Desk, HOLDERS};
@@ -47,7 +47,7 @@ impl DryRun {
         }
     }
 
-    pub(super) fn count_with_holders(&mut self) {
+    pub fn count(&mut self) {
         let recipients = self.begin_counting();
         for index in 0..self.world.desks.len() {
             for record in self.world.prove_hand_count(&self.world.desks[index], &recipients).unwrap() {
@@ -63,12 +63,7 @@ impl DryRun {
             self.clean(&self.world.scribe.write(Scope::Election, &[&self.world.commission], &table).unwrap());
         }
         self.seal_voting();
-        if self.state.rules() >= 5 {
-            self.at_desks(Desk::has_scanner, |world, desk| world.scanner_opening(desk).unwrap());
-        } else {
-            self.at_desks(Desk::has_scanner, |world, desk| Some(world.staff(desk).machine_protocol().unwrap()));
-            self.at_desks(Desk::has_scanner, |world, desk| world.staff(desk).own_opening().unwrap());
-        }
+        self.at_desks(Desk::has_scanner, |world, desk| world.scanner_opening(desk).unwrap());
         ShareRecipients::from_state(&self.state).unwrap()
     }
 
