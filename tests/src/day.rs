@@ -1,13 +1,15 @@
 //! A small election day that leaves a wide range of records in the ledger, for tests of what the public sees.
 
+use crate::holders::release_totals;
 use crate::rehearsal::Rehearsal;
-use crate::station::{ClosingRecords, Sums};
-use crate::world::{CONSTITUENCIES, STATIONS, Voter, unit};
-use std::sync::Arc;
-use tamga_client::author::{admitted_root, voting_seal};
+use crate::wait::until;
+use crate::world::{STATIONS, Voter, unit};
+use tamga_client::author::admitted_root;
+use tamga_client::counting::ShareRecipients;
+use tamga_client::drafting::draft_stage_seal;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::{
-    ActEffect, CHECKS_ALL, Case, CaseState, Custody, CustodyEvent, EquipmentKind, Issuer, LegalAct,
+    ActEffect, CHECKS_ALL, Case, CaseState, Custody, CustodyEvent, EquipmentKind, Issuer, LegalAct, Stage,
 };
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::Scope;
@@ -32,24 +34,24 @@ pub struct Day {
     pub hand_protocols: Vec<u64>,
 }
 
-/// Returns each voter with the station that they visit. That station is either the voter's own, a station in the other
-/// constituency, or the station for remote voters.
+/// Returns each voter with the station that they visit. Each constituency has six remote voters, two at each of three
+/// stations, which is the fewest stations whose total the holders open.
 #[must_use]
 pub fn visits() -> Vec<(u32, Voter)> {
     let voter = |home, number| Voter { home, number };
     let local = (1..=4).flat_map(|home| (0..8).map(move |number| (home, voter(home, number))));
-    let away = (8..12).flat_map(|number| [(3, voter(1, number)), (1, voter(4, number)), (5, voter(2, number))]);
-    local.chain(away).collect()
+    let trips = [(3, 1, 8), (4, 2, 8), (5, 1, 10), (1, 4, 8), (2, 3, 8), (5, 3, 10)];
+    let away = trips.map(|(station, home, first)| [first, first + 1].map(|number| (station, voter(home, number))));
+    local.chain(away.into_iter().flatten()).collect()
 }
 
-/// Runs the whole election day: voting (in which one voter tries to vote twice), the closing of all stations, and the
-/// Voting seal. If `one_missing` is set, the last hand protocol is left out.
+/// Runs a [`Plan::whole_day`](crate::Plan::whole_day): [`vote`], and then [`count`].
 ///
 /// # Panics
 /// If a record is unexpectedly rejected.
-pub async fn pass(rehearsal: &Rehearsal, one_missing: bool) -> Day {
+pub async fn pass(rehearsal: &Rehearsal) -> Day {
     let voted = vote(rehearsal).await;
-    count(rehearsal, voted, one_missing).await
+    count(rehearsal, voted).await
 }
 
 /// The state of a test election after the voters have voted, while the stations are still open.
@@ -75,42 +77,58 @@ pub async fn vote(rehearsal: &Rehearsal) -> AfterVoting {
     AfterVoting { identifications, voters, second_attempt: again.leaf.get() }
 }
 
-/// Runs the second half of the day: the stations close and count, and voting is sealed.
+/// Runs the second half of the day: the stations close, voting is sealed, the stations count, the holders open the
+/// totals, and a court cancels an annulment.
 ///
 /// # Panics
 /// If a record is rejected.
-pub async fn count(rehearsal: &Rehearsal, voted: AfterVoting, one_missing: bool) -> Day {
+pub async fn count(rehearsal: &Rehearsal, voted: AfterVoting) -> Day {
     let AfterVoting { identifications, voters, second_attempt } = voted;
-    let world = Arc::clone(&rehearsal.world);
-    let sums = Sums::new(CONSTITUENCIES);
-    let closings: Vec<ClosingRecords> = STATIONS.iter().map(|(station, _)| world.close(*station, &sums)).collect();
-    for closing in &closings {
-        rehearsal.accepted(&closing.batch).await;
-        rehearsal.accepted(&closing.report).await;
+    let world = &rehearsal.world;
+    rehearsal.end_voting_hours().await;
+    let closings = STATIONS.map(|(station, _)| (station, world.close(station)));
+    for (_, closing) in &closings {
+        rehearsal.clean(&closing.batch).await;
+        rehearsal.clean(&closing.report).await;
     }
-    let applied = rehearsal.applied(1).await;
-    let head = rehearsal.published(1, applied).await.checkpoint().head();
-    let leaves = voters.iter().map(|(_, voter)| world.tag(*voter).roll_leaf()).collect();
-    let seal = world.record_builder.seal(&world.commission, &voting_seal(&head, admitted_root(leaves))).unwrap();
-    let voting_seal = rehearsal.accepted(&seal).await.leaf.get();
+    let voting_seal = seal(rehearsal, Stage::Voting, &voters).await.1.leaf.get();
+    let holders = ShareRecipients::from_state(&rehearsal.audit().await.state).unwrap();
     let mut hand_protocols = Vec::new();
-    let last = closings.len() - 1;
-    for (place, closing) in closings.into_iter().enumerate() {
-        rehearsal.accepted(&closing.machine).await;
-        if let Some(opening) = &closing.opening {
-            rehearsal.accepted(opening).await;
+    for (station, closing) in closings {
+        for record in [Some(closing.machine), closing.opening].iter().flatten() {
+            rehearsal.clean(record).await;
         }
-        if !(one_missing && place == last) {
-            hand_protocols.push(rehearsal.accepted(&closing.hand).await.leaf.get());
-        }
-    }
-    if !one_missing {
-        for record in world.remote_openings(&sums) {
-            rehearsal.accepted(&record).await;
+        hand_protocols.push(rehearsal.clean(&closing.hand).await.leaf.get());
+        for proof in world.prove(station, &closing.hidden, &holders) {
+            rehearsal.clean(&proof).await;
         }
     }
+    release_totals(rehearsal).await;
     court(rehearsal).await;
     Day { identifications, voters, second_attempt, voting_seal, hand_protocols }
+}
+
+/// Seals a stage after the polls have closed. `voters` are the admitted ones, which only the Voting seal needs.
+///
+/// # Panics
+/// If the seal is rejected or flagged.
+pub async fn seal(rehearsal: &Rehearsal, stage: Stage, voters: &[(u32, Voter)]) -> (Submission, Judgement) {
+    let world = &rehearsal.world;
+    let state = until("the nodes to publish the admission table", async || {
+        rehearsal.agreed(rehearsal.ids()).await;
+        let state = rehearsal.audit().await.state;
+        let waiting = state.units_without_admissions().count();
+        if waiting == 0 { Ok(state) } else { Err(waiting) }
+    })
+    .await;
+    let organisations = rehearsal.founded.organisations.iter().take(if stage == Stage::Voting { 1 } else { 2 });
+    let signers: Vec<_> = organisations.map(|organisation| &organisation.record).collect();
+    let keys: Vec<_> = signers.iter().copied().map(sign::public_key).collect();
+    let root = admitted_root(voters.iter().map(|(_, voter)| world.tag(*voter).roll_leaf()).collect());
+    let draft = draft_stage_seal(&world.record_builder, &state, stage, &keys, Some(root), world.clock().now_ms());
+    let record = draft.unwrap().sign(&signers).unwrap();
+    let judged = rehearsal.clean(&record).await;
+    (record, judged)
 }
 
 /// The serial numbers of three pieces of equipment. The first is a scanner that passed its checklist and is in use at

@@ -3,7 +3,7 @@
 #![allow(clippy::missing_panics_doc, reason = "a command that fails unexpectedly fails the test")]
 
 use crate::Rehearsal;
-use crate::program::{Program, ProgramOutput, WITHIN, tamga};
+use crate::program::{Program, ProgramOutput};
 use serde_json::Value;
 
 /// A commission's workstation. Its commands run in the rehearsal's folder.
@@ -55,7 +55,7 @@ impl<'a> Desk<'a> {
 
     /// Prepares `tamga` with this command line.
     pub fn program(&self, line: &str) -> Program {
-        Program::new(tamga()).in_folder(self.rehearsal.folder()).within(WITHIN).line(line)
+        self.rehearsal.program().in_folder(self.rehearsal.folder()).line(line)
     }
 
     /// Runs `tamga --json` with this command line.
@@ -92,22 +92,21 @@ impl<'a> Desk<'a> {
         Person { key, public: format!("org-{number}"), id: String::new() }
     }
 
-    /// Signs a draft with each key and merges the signatures, by running `tamga FAMILY sign` and `tamga FAMILY merge`.
-    /// `family` is a command group such as `day`.
-    pub async fn sign_and_merge(&self, family: &str, draft: &str, by: &[&Person], record: &str) {
+    /// Signs a draft with each key and merges the signatures into the file `record`.
+    pub async fn sign_and_merge(&self, draft: &str, by: &[&Person], record: &str) {
         let mut shares = String::new();
         for (number, Person { key, .. }) in by.iter().enumerate() {
-            let sign = format!("{family} sign {draft} --key {key} --out share-{number}.json --lang ky");
+            let sign = format!("record sign {draft} --key {key} --out share-{number}.json --lang ky");
             self.run(&sign).await.ended_with(0);
             shares += &format!(" share-{number}.json");
         }
-        self.run(&format!("{family} merge {draft} {shares} --out {record}")).await.ended_with(0);
+        self.run(&format!("record merge {draft} {shares} --out {record}")).await.ended_with(0);
     }
 
     /// Signs a draft with each key, merges the signatures, and submits the record. Returns the JSON output of `submit`.
     pub async fn sign_and_submit(&self, draft: &str, by: &[&Person]) -> Value {
-        self.sign_and_merge("day", draft, by, "day.record").await;
-        self.run(&format!("day submit day.record {} {}", self.ledger, self.node)).await.json()
+        self.sign_and_merge(draft, by, "day.record").await;
+        self.run(&format!("record submit day.record {} {} --yes", self.ledger, self.node)).await.json()
     }
 
     /// Asks for a person's key to be registered. `class` may be followed by further options.
@@ -124,19 +123,15 @@ impl<'a> Desk<'a> {
             requests += &format!(" request-{number}.cbor");
         }
         let signers = [&self.organisation(1), &self.organisation(2)];
-        let (by, signers) = if self.rehearsal.world.plan.rules >= 4 {
-            (name_signers(&signers), &signers[..])
-        } else {
-            (String::new(), &signers[..1])
-        };
-        self.run(&format!("key draft --out keys.cbor {} {requests} {by}", self.ledger)).await.ended_with(0);
-        let judged = self.sign_and_submit("keys.cbor", signers).await;
+        let by = name_signers(&signers);
+        self.run(&format!("record draft keys --out keys.cbor {} {requests} {by}", self.ledger)).await.ended_with(0);
+        let judged = self.sign_and_submit("keys.cbor", &signers).await;
         assert_eq!(judged["verdict"], "accepted", "{judged:#}");
     }
 
-    /// Runs `tamga day draft`, which writes `day.cbor`. `place` has the options that precede the record's kind.
+    /// Runs `tamga record draft`, which writes `day.cbor`. `what` is the record's kind, followed by its own options.
     pub async fn draft(&self, by: &[&Person], place: &str, what: &str) -> ProgramOutput {
-        self.run(&format!("day draft {} --out day.cbor {} {place} {what}", self.ledger, name_signers(by))).await
+        self.run(&format!("record draft {what} {} --out day.cbor {} {place}", self.ledger, name_signers(by))).await
     }
 
     /// Drafts, signs and submits a record, checks its verdict, and returns its id.

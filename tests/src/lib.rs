@@ -16,7 +16,7 @@
 //! |---|---|
 //! | [`world`] | everything outside the cluster: a small rehearsal election, its keys, voters and authors |
 //! | [`station`] | casts ballots at the demo's stations, and closes them |
-//! | [`holders`] | appoints the holders |
+//! | [`holders`] | appoints the holders, and has them open the totals |
 //! | [`rehearsal`] | the cluster under test: starts, kills and restarts `tamga-node` processes |
 //! | [`load`] | stations that submit until they are stopped, and keep every promise |
 //! | [`copy`] | a copy of one node's published ledger, checked with third-party hash functions |
@@ -79,4 +79,4 @@ pub mod world;
 
 pub use rehearsal::Rehearsal;
 pub use tamga_test_support::{files, http, wait};
-pub use world::{Plan, Voter, World};
+pub use world::{Hours, Plan, Voter, World};

@@ -28,8 +28,11 @@ use tamga_ledger::verdict::Verdict;
 use tamga_node::config::{Config, Peer};
 use tamga_node::provision::{GeneratedNode, generate_node};
 use tamga_platform::entropy::OsEntropy;
+use tamga_platform::practice::CLOCK_VARIABLE;
+use tamga_simulations::clock::SimulatedClock;
 use tamga_simulations::cluster::{Cluster, ClusterError, FoundedElection, Ground, NodeProcess};
 use tempfile::TempDir;
+use tokio::process::{Child, Command};
 
 /// The number of log lines per node that a failing test prints.
 const LOG_LINES: usize = 30;
@@ -39,13 +42,27 @@ const LOG_LINES: usize = 30;
 struct SmallRaftLog {
     /// The hash of the nodes' executable, or `None` to let each node compute it.
     executable_sha256: Option<Digest>,
+    clock: Option<Arc<SimulatedClock>>,
+}
+
+impl SmallRaftLog {
+    fn for_world(world: &World, executable_sha256: Option<Digest>) -> Arc<dyn Ground> {
+        Arc::new(Self { executable_sha256, clock: world.simulated_clock.clone() })
+    }
 }
 
 impl Ground for SmallRaftLog {
-    fn prepare(&self, _: u32, _: &Path, config: &mut Config) -> std::io::Result<()> {
+    fn prepare(&self, node: u32, data: &Path, config: &mut Config) -> std::io::Result<()> {
         config.tuning.raft_segment_bytes = Some(4 << 20);
         config.tuning.executable_sha256 = self.executable_sha256;
-        Ok(())
+        self.clock.as_ref().map_or(Ok(()), |clock| clock.prepare(node, data, config))
+    }
+
+    fn spawn(&self, node: u32, mut command: Command) -> std::io::Result<Child> {
+        match &self.clock {
+            Some(clock) => clock.spawn(node, command),
+            None => command.spawn(),
+        }
     }
 }
 
@@ -66,19 +83,20 @@ impl Rehearsal {
     /// Starts a cluster and waits until it is ready. The ledger then holds the genesis record and one record from each
     /// node that identifies its software build.
     pub async fn start(plan: Plan) -> Self {
-        let ground = SmallRaftLog { executable_sha256: Some(program::tamga_node_sha256()) };
-        Self::start_with(plan, Arc::new(ground), &program::tamga_node()).await
+        let ground = |world: &World| SmallRaftLog::for_world(world, Some(program::tamga_node_sha256()));
+        Self::start_with(plan, ground, &program::tamga_node()).await
     }
 
     /// Like [`start`](Self::start), but runs the nodes in the given environment instead of directly on the loopback
     /// interface.
     pub async fn start_on(plan: Plan, ground: Arc<dyn Ground>) -> Self {
-        Self::start_with(plan, ground, &program::tamga_node()).await
+        Self::start_with(plan, |_| ground, &program::tamga_node()).await
     }
 
-    async fn start_with(plan: Plan, ground: Arc<dyn Ground>, binary: &Path) -> Self {
+    async fn start_with(plan: Plan, ground: impl FnOnce(&World) -> Arc<dyn Ground>, binary: &Path) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let (world, founded) = World::found(plan, folder.path());
+        let ground = ground(&world);
         let cluster = Cluster::start_on(Arc::clone(&ground), &founded, folder.path(), binary).await;
         let cluster = cluster.unwrap_or_else(|error| panic!("{error}"));
         let rehearsal = Self { world: Arc::new(world), cluster, founded, ground, folder };
@@ -122,14 +140,15 @@ impl Rehearsal {
     /// # Panics
     /// If a record is not accepted.
     pub async fn open_with(plan: Plan, binary: &Path) -> Self {
-        let ground = SmallRaftLog { executable_sha256: None };
-        Self::open_stations(Self::start_with(plan, Arc::new(ground), binary).await).await
+        Self::open_stations(Self::start_with(plan, |world| SmallRaftLog::for_world(world, None), binary).await).await
     }
 
     async fn open_stations(rehearsal: Self) -> Self {
         let rehearsal = Self::prepare_election(rehearsal).await;
         for (station, _) in STATIONS {
-            rehearsal.open_station(station).await;
+            if rehearsal.world.plan.vacant_station != Some(station) {
+                rehearsal.open_station(station).await;
+            }
         }
         rehearsal
     }
@@ -301,7 +320,18 @@ impl Rehearsal {
     /// Runs `tamga --json` with these arguments and the election's digest.
     pub async fn tamga(&self, arguments: &[&str]) -> program::ProgramOutput {
         let genesis = self.world.trust.election_id().to_string();
-        program::run(program::tamga(), &[arguments, &["--genesis", &genesis, "--json"]].concat()).await
+        self.program().args(arguments).args(["--genesis", &genesis, "--json"]).run().await
+    }
+
+    /// Prepares `tamga` to run on the nodes' clock.
+    pub fn program(&self) -> program::Program {
+        program::Program::new(program::tamga()).env(CLOCK_VARIABLE, self.world.clock_file()).within(program::WITHIN)
+    }
+
+    /// Moves the clock of a [`Plan::whole_day`] past the closing time and the embargo, to the present.
+    pub async fn end_voting_hours(&self) {
+        self.agreed(self.ids()).await;
+        self.world.simulated_clock.as_ref().expect("the plan has simulated hours").skip_to(u64::MAX).unwrap();
     }
 
     /// Audits what node 1 has published.

@@ -1,14 +1,15 @@
-//! Casts a test's ballots at the demo's stations, and closes them under rules versions 1 to 3.
+//! Casts a test's ballots at the demo's stations, and closes them.
 
-use crate::world::{CELL_PAPERS_MIN, CONSTITUENCIES, POSITIONS, Voter, World, constituency_of, unit};
+use crate::world::{POSITIONS, Voter, World, constituency_of, unit};
 use ed25519_dalek::SigningKey;
+use tamga_client::counting::{Opening, ShareRecipients};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::Nonce;
-use tamga_ledger::kinds::{Basis, Body as _, Protocol};
+use tamga_ledger::kinds::{Body as _, Protocol};
 use tamga_ledger::submission::Submission;
 use tamga_simulations::definition::form;
+pub use tamga_simulations::world::Desk;
 use tamga_simulations::world::StationStaff;
-pub use tamga_simulations::world::{Desk, Sums};
 
 /// The records that a station submits after its last voter, in order.
 #[derive(Debug)]
@@ -21,6 +22,8 @@ pub struct ClosingRecords {
     pub machine: Submission,
     /// The protocol of the hand count.
     pub hand: Submission,
+    /// The counts and blinding factors of the hand protocol's hidden cells.
+    pub hidden: Vec<Opening>,
     /// The record that reveals the scanner's count for the station's constituency, if that count may be shown.
     pub opening: Option<Submission>,
 }
@@ -32,12 +35,12 @@ impl World {
         self.desk(station).cast_for(constituency_of(voter.home), POSITIONS, choice, voter.home == station);
     }
 
-    /// Closes a station, and adds the openings (counts and blinding factors) of its hidden cells to `sums`.
+    /// Closes a station and counts its ballots.
     ///
     /// # Panics
     /// If it is closed twice.
     #[must_use]
-    pub fn close(&self, station: u32, sums: &Sums) -> ClosingRecords {
+    pub fn close(&self, station: u32) -> ClosingRecords {
         let staff = StationStaff {
             builder: &self.record_builder,
             trust: &self.trust,
@@ -48,13 +51,21 @@ impl World {
             list_total: self.list_total(station),
             miscounts: None,
         };
-        ClosingRecords {
-            batch: staff.batch(true).unwrap(),
-            report: staff.closing(Nonce([9; 16])).unwrap(),
-            machine: staff.machine_protocol().unwrap(),
-            hand: staff.hand_protocol(sums).unwrap(),
-            opening: staff.own_opening().unwrap(),
-        }
+        let batch = staff.batch(true).unwrap();
+        let report = staff.closing(Nonce([9; 16])).unwrap();
+        let machine = staff.machine_protocol().unwrap();
+        let (hand, hidden) = staff.count_by_hand().unwrap();
+        ClosingRecords { batch, report, machine, hand, hidden, opening: staff.own_opening().unwrap() }
+    }
+
+    /// Builds the proofs of a station's `hidden` cells. There are none if the list is empty.
+    ///
+    /// # Panics
+    /// If a cell cannot be proven.
+    #[must_use]
+    pub fn prove(&self, station: u32, hidden: &[Opening], holders: &ShareRecipients) -> Vec<Submission> {
+        let members = self.keys.members(station);
+        self.record_builder.cell_proofs(&members.iter().collect::<Vec<_>>(), unit(station), holders, hidden).unwrap()
     }
 
     /// Builds a correction of the protocol in `entry`. It has the same figures, and gives reason code 1 as its
@@ -71,18 +82,5 @@ impl World {
         let members = self.keys.members(station);
         let members: Vec<&SigningKey> = members.iter().collect();
         self.record_builder.protocol(&members, unit(station), &form(), &protocol, Some(entry.record_id())).unwrap()
-    }
-
-    /// Builds one opening record for each nationwide sum of hidden cells. Skips any sum that is not empty but has too
-    /// few ballots to be published.
-    ///
-    /// # Panics
-    /// If no station was closed.
-    #[must_use]
-    pub fn remote_openings(&self, sums: &Sums) -> Vec<Submission> {
-        let open = |basis| (1..=CONSTITUENCIES).map(move |number| sums.opening(basis, number).unwrap());
-        let openings = Basis::ALL.into_iter().flat_map(open);
-        let shown = openings.filter(|opening| !(1..u64::from(CELL_PAPERS_MIN)).contains(&opening.papers()));
-        shown.map(|opening| self.record_builder.remote_opening(&self.commission, &opening).unwrap()).collect()
     }
 }

@@ -1,7 +1,7 @@
 //! A small rehearsal election and all parties outside its cluster: organisations, registry, stations and voters.
 //!
 //! Unlike in `tests/election`, the keys are stored in files and the polling hours are today's, because real programs
-//! read them. The founding, the keys, the cluster, the stations' counts and the commission's sums are the demo's
+//! read them. The founding, the keys, the cluster, the stations' counts and the holders are the demo's
 //! (`simulations/day`). This module only adds voters whom a test names one by one, where the demo draws a population.
 //!
 //! There are two constituencies, each with three candidates for two seats. Stations 1 and 2 belong to the first, and 3
@@ -20,15 +20,17 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, RollLeaf, Tag};
 use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{
-    AttestedVoter, Candidate, Constituency, Decree, DefinitionPart, KeyGrant, OfficialHour, SeatRule, Station,
+    AttestedVoter, Candidate, Constituency, Decree, DefinitionPart, HolderClass, KeyGrant, OfficialHour, SeatRule,
+    Station,
 };
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::TreeHead;
 use tamga_ledger::trust::Trust;
-use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::clock::{Clock, SystemClock};
 use tamga_platform::entropy::{Entropy, OsEntropy};
 use tamga_simulations::blueprint::Blueprint;
+use tamga_simulations::clock::SimulatedClock;
 use tamga_simulations::cluster::{FoundedElection, found_with_organisations};
 use tamga_simulations::definition::form;
 use tamga_simulations::keys::{AuthorKeys, MEMBER_QUORUM};
@@ -47,6 +49,17 @@ pub const CELL_PAPERS_MIN: u32 = 3;
 const PERSONAL_NUMBER_FIRST: u64 = 90_000_000_000_000;
 const HOUR_MS: u64 = 3_600_000;
 
+/// The closing time of a rehearsal's polls.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Hours {
+    /// The polls stay open for the whole test.
+    Open,
+    /// The closing time has already passed. Admissions are flagged, but voting can be sealed at once.
+    Past,
+    /// The polls are open on a simulated clock, and closed on the real one.
+    Simulated,
+}
+
 /// The settings that differ between rehearsals.
 #[derive(Debug, Clone, Copy)]
 pub struct Plan {
@@ -58,9 +71,11 @@ pub struct Plan {
     pub checkpoint_interval_ms: u64,
     /// Whether the embargo lasts for the whole test. Otherwise it ends before the test starts.
     pub embargoed: bool,
-    /// Whether the closing time has already passed. Admissions are then flagged, but voting can be sealed at once.
-    pub after_hours: bool,
-    /// The rules version.
+    /// When the polls close.
+    pub hours: Hours,
+    /// A station whose members and scanner the test registers itself. It is not opened either.
+    pub vacant_station: Option<u32>,
+    /// The rules version. Only tests of old ledgers and old programs change it.
     pub rules: u32,
     /// Builds the election from the rules version and the default settings, which it may change.
     pub blueprint: fn(u32, DefinitionPlan, GenesisPlan) -> Result<Blueprint, AuthorError>,
@@ -76,23 +91,18 @@ impl Plan {
             voters: 50,
             checkpoint_interval_ms: 250,
             embargoed: false,
-            after_hours: false,
+            hours: Hours::Open,
+            vacant_station: None,
             rules: RULES_VERSION,
             blueprint: Blueprint::new,
         }
     }
 
-    /// Returns a plan under rules version 3, which needs no holders and no second organisation.
+    /// Returns a plan whose polls the test closes on time, with
+    /// [`Rehearsal::end_voting_hours`](crate::Rehearsal::end_voting_hours). Until then, the clock is an hour behind.
     #[must_use]
-    pub const fn version_3(nodes: u32) -> Self {
-        Self { rules: 3, ..Self::with_nodes(nodes) }
-    }
-
-    /// Returns a plan in which the units close and the Voting seal is recorded hours before the official closing time.
-    /// It uses rules version 1, because version 2 flags early closings and rejects the seal.
-    #[must_use]
-    pub const fn version_1(nodes: u32) -> Self {
-        Self { rules: 1, ..Self::with_nodes(nodes) }
+    pub const fn whole_day(nodes: u32) -> Self {
+        Self { hours: Hours::Simulated, ..Self::with_nodes(nodes) }
     }
 }
 
@@ -124,6 +134,8 @@ pub struct World {
     pub record_builder: RecordBuilder,
     /// The registry, which attests voters.
     pub registry: Registry,
+    /// The clock of a plan with [`Hours::Simulated`].
+    pub(crate) simulated_clock: Option<Arc<SimulatedClock>>,
     /// The stations in order, starting with station 1.
     pub desks: Vec<Desk>,
     /// The number of identifications at each station so far.
@@ -142,12 +154,14 @@ impl World {
     #[must_use]
     pub fn found(plan: Plan, folder: &Path) -> (Self, FoundedElection) {
         let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
-        let now_ms = SystemClock.now_ms();
+        let is_simulated = plan.hours == Hours::Simulated;
+        let now_ms = SystemClock.now_ms() - if is_simulated { HOUR_MS } else { 0 };
+        let simulated_clock = is_simulated.then(|| Arc::new(SimulatedClock::start(folder, now_ms).unwrap()));
         let blueprint =
             (plan.blueprint)(plan.rules, definition_plan(&plan, now_ms), genesis_plan(&plan, now_ms)).unwrap();
         let names = (1..=plan.nodes).map(|id| format!("org-{id}")).map(|name| (name.clone(), title(&name)));
         let founded = found_with_organisations(blueprint, names, folder, &entropy).unwrap();
-        (Self::new(plan, &founded, &entropy), founded)
+        (Self { simulated_clock, ..Self::new(plan, &founded, &entropy) }, founded)
     }
 
     fn new(plan: Plan, founded: &FoundedElection, entropy: &Arc<dyn Entropy>) -> Self {
@@ -165,12 +179,28 @@ impl World {
             record_builder: RecordBuilder::new(election, Arc::clone(entropy)),
             registry: Registry::new(election, keys.registry(), Arc::clone(entropy)),
             desks: stations.map(|station| Desk::new(&keys, station, &founded.definition).unwrap()).collect(),
+            simulated_clock: None,
             device_counters: Default::default(),
             second_signer: second.map(|organisation| organisation.record.clone()),
             parts: founded.parts.clone(),
             tags: TagKeys::new(election, registry_half, commission_half),
             keys,
         }
+    }
+
+    /// Returns the clock that the nodes follow.
+    #[must_use]
+    pub fn clock(&self) -> Arc<dyn Clock> {
+        match &self.simulated_clock {
+            Some(clock) => Arc::<SimulatedClock>::clone(clock),
+            None => Arc::new(SystemClock),
+        }
+    }
+
+    /// Returns the value of `TAMGA_REHEARSAL_CLOCK` with which a program follows [`clock`](Self::clock).
+    #[must_use]
+    pub fn clock_file(&self) -> &Path {
+        self.simulated_clock.as_ref().map_or(Path::new(""), |clock| clock.file())
     }
 
     /// Returns the records that define the election, in order.
@@ -184,7 +214,11 @@ impl World {
     pub fn key_records(&self) -> Vec<Submission> {
         let election = *self.trust.election_id();
         let mut grants: Vec<KeyGrant> = vec![self.keys.registry_grant(&election)];
-        STATIONS.iter().for_each(|(station, _)| grants.extend(self.keys.station_grants(&election, *station)));
+        for (station, _) in STATIONS {
+            let is_vacant = self.plan.vacant_station == Some(station);
+            let own = self.keys.station_grants(&election, station).into_iter();
+            grants.extend(own.filter(|grant| !is_vacant || grant.class == HolderClass::Device as u8));
+        }
         match &self.second_signer {
             Some(second) => self.record_builder.register_keys_jointly(&[&self.commission, second], &grants).unwrap(),
             None => self.record_builder.register_keys(&self.commission, &grants).unwrap(),
@@ -263,7 +297,7 @@ impl World {
             method,
             mode: if voter.home == station { Mode::Local } else { Mode::Remote },
             device_counter: self.device_counters[station as usize - 1].fetch_add(1, Ordering::Relaxed) + 1,
-            attestation: Some(self.registry.attest(&attested, SystemClock.now_ms())),
+            attestation: Some(self.registry.attest(&attested, self.clock().now_ms())),
         }
     }
 }
@@ -285,7 +319,11 @@ fn definition_plan(plan: &Plan, now_ms: u64) -> DefinitionPlan {
         seats: 2,
         candidates: vec![candidate(1, 0), candidate(2, 1), candidate(3, 0)],
     };
-    let closes_ms = if plan.after_hours { now_ms - HOUR_MS } else { now_ms + 24 * HOUR_MS };
+    let closes_ms = match plan.hours {
+        Hours::Open => now_ms + 24 * HOUR_MS,
+        Hours::Past => now_ms - HOUR_MS,
+        Hours::Simulated => now_ms + HOUR_MS,
+    };
     let station = |(number, constituency): (u32, u32)| Station {
         number,
         station_kind: u8::from(constituency == 0),

@@ -17,10 +17,10 @@ use tamga_simulations::definition::form;
 use tamga_simulations::keys::AuthorKeys;
 use tamga_test_support::pages::{PageClient, find_value};
 use tamga_tests::program::{Process, Program, tamga};
-use tamga_tests::station::{ClosingRecords, Sums};
+use tamga_tests::station::ClosingRecords;
 use tamga_tests::wait::until;
-use tamga_tests::world::{CONSTITUENCIES, POSITIONS, constituency_of, unit};
-use tamga_tests::{Plan, Rehearsal, Voter, http};
+use tamga_tests::world::{POSITIONS, constituency_of, unit};
+use tamga_tests::{Hours, Plan, Rehearsal, Voter, http};
 
 const CONSTITUENCY: &str = "/en/constituencies/1";
 const STILL_IN_TOTAL: &str = "Ballots of annulled stations that are still in the total";
@@ -36,7 +36,7 @@ struct ClosedElection {
 
 impl ClosedElection {
     async fn start() -> Self {
-        let rehearsal = Rehearsal::open(Plan { after_hours: true, ..Plan::with_nodes(3) }).await;
+        let rehearsal = Rehearsal::open(Plan { hours: Hours::Past, ..Plan::with_nodes(3) }).await;
         let site = PageClient::open(&format!("http://{}/en/", rehearsal.public(1))).await;
         let mut evening = Self { services: Vec::new(), consoles: Vec::new(), site, rehearsal };
         for number in 1..=3 {
@@ -92,7 +92,7 @@ impl ClosedElection {
         for &number in numbers {
             self.rehearsal.admit(station, Voter { home, number }).await;
         }
-        let closing = self.rehearsal.world.close(station, &Sums::new(CONSTITUENCIES));
+        let closing = self.rehearsal.world.close(station);
         self.rehearsal.accepted(&closing.batch).await;
         self.rehearsal.accepted(&closing.report).await;
         closing
@@ -227,7 +227,7 @@ async fn late_couriers_admissions_count_once_two_organisations_confirm_them() {
         content.submissions.push(record.to_bytes().into());
         world.desk(1).cast_for(1, POSITIONS, 0, true);
     }
-    content.submissions.push(world.close(1, &Sums::new(CONSTITUENCIES)).report.to_bytes().into());
+    content.submissions.push(world.close(1).report.to_bytes().into());
     let nodes: Vec<_> = world.trust.registry().members().map(|(_, node)| node.keys.promise_key).collect();
     let file = CourierFile::encrypt(*world.trust.election_id(), unit(1), &content, &nodes, &OsEntropy).unwrap();
     evening.vote_and_close(3, 1, &[0, 7]).await;

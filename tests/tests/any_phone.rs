@@ -7,7 +7,7 @@ use crate::prelude::*;
 #[ignore = ".ci/run: needs Chromium and the npm packages"]
 async fn receipts_and_bundles_verify_without_webcrypto() {
     let chromium = tools::chromium();
-    let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let act = legal_act("12/3", Issuer::Court, ActEffect::Annul);
     let world = &rehearsal.world;
     let act = world.record_builder.legal_act(&[public_key(&world.commission)], Scope::Station(1), &act).unwrap();

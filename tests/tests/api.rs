@@ -9,9 +9,9 @@ use tonic::Code;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn api_serves_a_whole_election_day_with_pagination() {
-    let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
+    let rehearsal = Rehearsal::open(Plan::whole_day(3)).await;
     let early = Stream::open(rehearsal.public(2), None).await;
-    let day = day::pass(&rehearsal, false).await;
+    let day = day::pass(&rehearsal).await;
     let agreed = rehearsal.signed_by_all(2).await.checkpoint().size.get();
     let address = rehearsal.public(2);
     lists_have_come_up_to(address, agreed).await;
@@ -249,8 +249,8 @@ const CHECKS: &str = "not_a_server_error,status_code_conformance,content_type_co
 #[ignore = ".ci/run: needs Schemathesis"]
 async fn schemathesis_finds_no_answer_that_the_document_does_not_describe() {
     let tool = std::env::var("TAMGA_SCHEMATHESIS").unwrap_or_else(|_| "schemathesis".to_owned());
-    let mut rehearsal = Rehearsal::open(Plan::version_1(1)).await;
-    day::pass(&rehearsal, false).await;
+    let mut rehearsal = Rehearsal::open(Plan::whole_day(3)).await;
+    day::pass(&rehearsal).await;
     // The tool asks for receipts that will never be there, and would wait half a minute for each.
     rehearsal.node(1).configure(|config| config.limits.wait_ms_max = 100).unwrap();
     rehearsal.node_mut(1).kill().await;
@@ -315,7 +315,8 @@ async fn lists_are_paged_without_gap(address: SocketAddr) {
     }
     let records = whole_list(address, "/api/v1/stations/1/records?", 200).await;
     let kinds: Vec<&str> = records.iter().filter_map(|record| record["kind"].as_str()).collect();
-    let expected = ["station-phase", "ballot-batch", "station-phase", "protocol", "total-opening", "protocol"];
+    let expected =
+        ["station-phase", "ballot-batch", "station-phase", "protocol", "total-opening", "protocol", "cell-proof"];
     assert_eq!(kinds, expected, "identifications are not listed");
     assert_eq!(records[2]["what"], json!("close"));
 }

@@ -12,14 +12,14 @@ use tamga_ledger::kinds::LegalAct;
 #[ignore = ".ci/run: needs Chromium and the npm packages"]
 async fn site_can_be_read_and_verified_in_a_browser() {
     let chromium = tools::chromium();
-    let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
+    let rehearsal = Rehearsal::open(Plan::whole_day(3)).await;
     day::enter_equipment(&rehearsal).await;
     let nodes: Vec<String> = rehearsal.ids().map(|id| rehearsal.url(id)).collect();
     let pictures = Pictures { folder: rehearsal.folder() };
     let seen = json!({ "nodes": nodes, "chromium": chromium });
     let voted = day::vote(&rehearsal).await;
     pictures.taken("day", &seen).await;
-    let day = day::count(&rehearsal, voted, false).await;
+    let day = day::count(&rehearsal, voted).await;
     // Wait for a second checkpoint, so that the court bundles contain a consistency proof.
     rehearsal.agreed(rehearsal.ids()).await;
     day::enter_printer(&rehearsal).await;

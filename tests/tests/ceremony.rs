@@ -147,7 +147,7 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
     assert_eq!(fingerprints.len(), 5);
     // The commission has the definition and the plan, assembles, and hands everything out.
     let commission = &all[0];
-    let parts = World::found(Plan::version_3(1), &root.path().join("elsewhere")).1.parts;
+    let parts = World::found(Plan::with_nodes(1), &root.path().join("elsewhere")).1.parts;
     for (number, part) in parts.iter().enumerate() {
         std::fs::write(commission.desk(&format!("part-{number}.cbor")), part.to_bytes()).unwrap();
         hand_out(commission, &all, &format!("part-{number}.cbor"));

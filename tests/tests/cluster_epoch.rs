@@ -23,9 +23,12 @@ async fn decided(desk: &Desk<'_>, name: &str, voters: &[&str]) -> (String, Value
     let signers = [1, 2, 3, 4].map(|number| desk.organisation(number));
     let by = name_signers(&signers.each_ref());
     let what = format!("cluster-epoch --voter {}", voters.join(" --voter "));
-    let drafted =
-        desk.run(&format!("governance draft {} {by} --out {name}.cbor {what}", desk.ledger)).await.ended_with(0).json();
-    desk.sign_and_merge("governance", &format!("{name}.cbor"), &signers.each_ref(), &record).await;
+    let drafted = desk
+        .run(&format!("record draft governance {what} {} {by} --out {name}.cbor", desk.ledger))
+        .await
+        .ended_with(0)
+        .json();
+    desk.sign_and_merge(&format!("{name}.cbor"), &signers.each_ref(), &record).await;
     (record, drafted)
 }
 

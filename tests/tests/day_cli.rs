@@ -7,13 +7,16 @@ use tamga_ledger::kinds::{Body as _, KeyRegistration};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
 use tamga_node::proto::GetDocumentRequest;
 use tamga_node::proto::reading_client::ReadingClient;
-use tamga_tests::station::Sums;
-use tamga_tests::world::{CONSTITUENCIES, Voter};
+use tamga_platform::practice::CLOCK_VARIABLE;
+use tamga_tests::holders::{appoint_holders, release_totals};
+
+/// The tests register the people of station 1 with commands.
+const PLAN: Plan = Plan { vacant_station: Some(1), ..Plan::whole_day(3) };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: slow"]
 async fn commission_runs_a_whole_election_day_from_the_command_line() {
-    let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
+    let rehearsal = Rehearsal::open(PLAN).await;
     let desk = Desk::new(&rehearsal);
     let a = desk.person("chair").await;
     let b = desk.person("secretary").await;
@@ -23,6 +26,7 @@ async fn commission_runs_a_whole_election_day_from_the_command_line() {
     let member = "member --station 1";
     desk.register(&[(&a, member), (&b, member), (&c, member), (&keeper, "custodian"), (&observer, "observer")]).await;
 
+    desk.record(&[&a, &b, &c], UNIT, "open --list-total 50", "accepted").await;
     equipment(&desk, &keeper, &a).await;
     everybody_sees_the_equipment(&desk).await;
     phases(&desk, &[&a, &b, &c]).await;
@@ -109,7 +113,7 @@ async fn everybody_sees_the_equipment(desk: &Desk<'_>) {
 
 async fn phases(desk: &Desk<'_>, members: &[&Person; 3]) {
     let say = async |what: &str, verdict: &str| desk.record(members, UNIT, what, verdict).await;
-    desk.draft(members, UNIT, "close-unit --reason members").await.failed_with("version 1 of the rules");
+    desk.draft(members, UNIT, "close-unit --reason members").await.ended_with(2);
     say("suspend --seal S-1", "accepted").await;
     say("suspend", "refused: phase-invalid").await;
     say("resume --seal S-2", "accepted with flags seals-differ").await;
@@ -122,6 +126,7 @@ async fn phases(desk: &Desk<'_>, members: &[&Person; 3]) {
     let id = admitted.signed.id().to_string();
     desk.record(&members[..2], UNIT, &format!("void {id}"), "accepted").await;
     say("balance --list-total 50 --identified-local 1 --signatures 1", "accepted").await;
+    desk.rehearsal.end_voting_hours().await;
     say(
         "close --list-total 50 --identified-local 1 --signatures 1 --printed-own 1",
         "accepted with flags balance-broken",
@@ -169,15 +174,15 @@ async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/release stories: slow"]
 async fn scanner_counts_are_committed_and_opened_from_the_command_line() {
-    let mut rehearsal = Rehearsal::start(Plan::version_1(3)).await;
+    let mut rehearsal = Rehearsal::start(PLAN).await;
     let desk = Desk::new(&rehearsal);
     roll_sealed(&desk).await;
     let mut scanners = Vec::new();
     for station in 1..=5_u32 {
         scanners.push(desk.person(&format!("scanner-{station}")).await);
-        desk.run(&format!("day seed --out {station}.seed")).await.ended_with(0);
+        desk.run(&format!("record seed --out {station}.seed")).await.ended_with(0);
     }
-    desk.run("day seed --out 1.seed").await.ended_with(2);
+    desk.run("record seed --out 1.seed").await.ended_with(2);
     let a = desk.person("chair").await;
     let b = desk.person("secretary").await;
     let c = desk.person("member").await;
@@ -189,50 +194,41 @@ async fn scanner_counts_are_committed_and_opened_from_the_command_line() {
     for station in 2..=5 {
         rehearsal.open_station(station).await;
     }
-    // Station 1 has four local voters and one from constituency 2. Station 2 has one voter, and station 5 has two from
-    // station 1.
+    // Station 1 has four local voters and one from constituency 2. Station 2 has one voter. Station 3 has one from
+    // station 1, and station 5 has two.
     for (station, home, number) in
-        [(1, 1, 0), (1, 1, 1), (1, 1, 2), (1, 1, 3), (1, 3, 0), (2, 2, 0), (5, 1, 4), (5, 1, 5)]
+        [(1, 1, 0), (1, 1, 1), (1, 1, 2), (1, 1, 3), (1, 3, 0), (2, 2, 0), (3, 1, 6), (5, 1, 4), (5, 1, 5)]
     {
         rehearsal.admit(station, Voter { home, number }).await;
     }
+    rehearsal.end_voting_hours().await;
 
     first_unit(&desk, &scanners[0], &[&a, &b, &c]).await;
-    let commission = desk.organisation(1);
-    let total = async |constituency: u32, parts: &str| {
-        desk.draft(&[&commission], &format!("--constituency {constituency}"), &format!("total --basis machine {parts}"))
-            .await
-    };
-    total(1, "1.part").await.failed_with("Waiting for units 2/1, 3/1, 4/1, 5/1.");
-    for (station, counts) in [(2, "1,1,0,1,0,0,0\n"), (3, "# nobody came\n"), (4, ""), (5, "1;1;1;0;0;1;0\n")] {
+    for (station, counts) in
+        [(2, "1,1,0,1,0,0,0\n"), (3, "1,1,0,0,1,0,0\n"), (4, "# nobody came\n"), (5, "1;1;1;0;0;1;0\n")]
+    {
         desk.write(&format!("{station}.counts"), counts);
         let unit = format!("--station {station} --unit 1");
         desk.record(&[&scanners[station - 1]], &unit, &batch(station, "1 --last"), "accepted").await;
     }
-
-    total(1, "1.part 2.part 3.part 4.part").await.failed_with("missing: 5/1");
-    let mut reader = parts_go_through_the_holders(&desk).await;
-    let all = [1, 2, 3, 4, 5].map(|station| format!("{}/parts/{station}-1.part", reader.desk().display())).join(" ");
-    // One ballot would be shown.
-    total(2, &all).await.failed_with("small-cell");
-    reader.substitute("parts/1.part parts/2.part parts/3.part kg-2025", &format!("parts/*.part {}", desk.url));
-    reader.substitute("--constituency 7", &format!("--constituency 1 --genesis {}", desk.genesis));
-    reader.follow("docs/guides/older-versions.md", "Open the totals of remote ballots").await;
-    desk.record(&[&commission], "--constituency 1", &format!("total --basis machine {all}"), "accepted").await;
-    by_hand(&desk, &commission).await;
+    voting_sealed(&desk, &[&a, &b, &c]).await;
+    by_hand(&desk).await;
+    release_totals(&rehearsal).await;
 
     let audit = desk.query("audit").await.ended_with(0).json();
     assert_eq!(audit["audit"]["findings"], json!([]), "{audit:#}");
     let results = desk.query("results").await.ended_with(0).json();
-    let machine = &results["results"]["tally"]["constituencies"][0]["machine"];
-    // The ballots above: [2,0,0,0,0] + [0,1,0,0,1] at station 1, and [0,1,0,0,0] + [1,0,0,1,0] at stations 2 and 5.
-    assert_eq!((&machine["counts"], &machine["remote_counts"]), (&json!([3, 2, 0, 1, 1]), &json!([1, 1, 0, 1, 0])));
-    let hand = &results["results"]["tally"]["constituencies"][0]["hand"];
-    assert_eq!((&hand["counts"], &hand["remote_counts"]), (&machine["counts"], &machine["remote_counts"]), "{hand:#}");
+    let [first, second] = [0, 1].map(|index| &results["results"]["tally"]["constituencies"][index]);
+    // Station 1 shows [2,0,0,0,0] + [0,1,0,0,1]. Stations 2, 3 and 5 hide [0,1,0,0,0], [0,0,1,0,0] and [1,0,0,1,0].
+    assert_eq!(first["machine"]["counts"], json!([2, 1, 0, 0, 1]), "{first:#}");
+    let hand = &first["hand"];
+    assert_eq!((&hand["counts"], &hand["remote_counts"]), (&json!([3, 2, 1, 1, 1]), &json!([1, 1, 1, 1, 0])));
+    assert_eq!(second["hand"]["counts"], json!([0, 0, 0, 0, 0]), "a single remote ballot stays hidden: {second:#}");
     let unit = desk.query("unit --station 1").await.ended_with(0).json();
     assert_eq!(unit["report"]["papers"], 5, "{unit:#}");
-    stages_sealed(&desk).await;
+    results_sealed(&desk).await;
 
+    let mut reader = Reader::new();
     let config = rehearsal.data(1).parent().unwrap().join("node.toml");
     assert!(rehearsal.node_mut(1).end_in_order().await.is_some_and(|status| status.success()));
     reader.substitute("node.toml", config.to_str().unwrap());
@@ -245,12 +241,14 @@ async fn seal(desk: &Desk<'_>, stage: &str) -> ProgramOutput {
     desk.run(&format!("record draft seal {stage} {} --out seal.cbor --reserve-with {key}", desk.ledger)).await
 }
 
-/// Signs and submits the seal in one step, since its only key is available. This needs confirmation.
-async fn seal_submitted(desk: &Desk<'_>, verdict: &str) {
-    let submit = format!("record submit seal.cbor {} --key {}", desk.ledger, desk.organisation(1).key);
+/// Signs and submits the seal in one step, since the keys of its first `signers` organisations are available. This
+/// needs confirmation.
+async fn seal_submitted(desk: &Desk<'_>, signers: u32) {
+    let keys: String = (1..=signers).map(|number| format!(" --key {}", desk.organisation(number).key)).collect();
+    let submit = format!("record submit seal.cbor {} {keys}", desk.ledger);
     desk.run(&submit).await.failed_with("give --yes");
     let judged = desk.run(&format!("{submit} --yes")).await.ended_with(0).json();
-    assert_eq!(judged["verdict"], verdict, "{judged:#}");
+    assert_eq!(judged["verdict"], "accepted", "{judged:#}");
 }
 
 /// The roll is sealed by a command, once all of its parts are there.
@@ -261,6 +259,7 @@ async fn roll_sealed(desk: &Desk<'_>) {
     for record in &records {
         desk.rehearsal.accepted(record).await;
     }
+    appoint_holders(desk.rehearsal).await;
     // A station without a roll would lose its voters permanently, so this needs confirmation.
     let lacking = until("the rolls to be published", async || {
         let said = seal(desk, "roll").await;
@@ -271,93 +270,57 @@ async fn roll_sealed(desk: &Desk<'_>) {
     desk.rehearsal.published(1, judged.leaf.get() + 1).await;
     let drafted = seal(desk, "roll").await.ended_with(0).json();
     assert_eq!(drafted["expected"], "accepted", "{drafted:#}");
-    seal_submitted(desk, "accepted").await;
-    seal(desk, "roll").await.failed_with("is there already");
+    seal_submitted(desk, 1).await;
+    seal(desk, "roll").await.failed_with("is already recorded");
 }
 
-/// Seals the voting, the results and the archive. Each command first reports what is still missing.
-async fn stages_sealed(desk: &Desk<'_>) {
-    let world = &desk.rehearsal.world;
-    seal(desk, "results").await.failed_with("the seal of the voting comes first");
-    let sums = Sums::new(CONSTITUENCIES);
-    for station in 1..=5 {
+/// Closes the stations and seals the voting. The command first reports what is still missing.
+async fn voting_sealed(desk: &Desk<'_>, members: &[&Person; 3]) {
+    seal(desk, "results --by org-1 --by org-2").await.failed_with("the seal of the voting comes first");
+    seal(desk, "voting").await.failed_with("not closed: 1/1, 2/1, 3/1, 4/1, 5/1");
+    let voters = "--identified-local 4 --identified-remote 1 --slips 5 --signatures 5";
+    let close = format!("close --list-total 50 {voters} --printed-own 4 --printed-other 1 --scanned 5");
+    desk.record(members, UNIT, &close, "accepted").await;
+    for station in 2..=5 {
         let units = (station..=5).map(|station| format!("{station}/1")).collect::<Vec<_>>().join(", ");
         seal(desk, "voting").await.failed_with(&format!("not closed: {units}"));
-        let judged = desk.rehearsal.accepted(&world.close(station, &sums).report).await;
+        let judged = desk.rehearsal.accepted(&desk.rehearsal.world.close(station).report).await;
         desk.rehearsal.published(1, judged.leaf.get() + 1).await;
     }
     let drafted = seal(desk, "voting").await.ended_with(0).json();
     assert_eq!(drafted["expected"], "accepted", "the node has told the root over admitted voters: {drafted:#}");
-    seal_submitted(desk, "accepted").await;
+    seal_submitted(desk, 1).await;
+}
 
-    // Constituency 2 has a single remote ballot, so its total may never be opened.
-    let lacking = seal(desk, "results").await.ended_with(2);
-    assert!(lacking.err.contains("remote ballots have not been opened: 2"), "{lacking:?}");
-    seal(desk, "results --yes").await.ended_with(0);
-    seal_submitted(desk, "accepted").await;
-    seal(desk, "archive").await.ended_with(0);
-    seal_submitted(desk, "accepted").await;
+/// Seals the results and the archive, which need a second organisation.
+async fn results_sealed(desk: &Desk<'_>) {
+    seal(desk, "results --yes").await.failed_with("a second organisation must sign");
+    for stage in ["results", "archive"] {
+        seal(desk, &format!("{stage} --by org-1 --by org-2 --yes")).await.ended_with(0);
+        seal_submitted(desk, 2).await;
+    }
     assert_eq!(desk.query("results").await.ended_with(0).json()["results"]["sealed"], true);
 }
 
-/// Follows docs/guides/older-versions.md: runs a drill, checks and encrypts each unit's part, and has two holders
-/// decrypt them.
-async fn parts_go_through_the_holders(desk: &Desk<'_>) -> Reader {
-    let page = "docs/guides/older-versions.md";
-    let mut reader = Reader::new();
-    reader.substitute("DIGEST", &desk.genesis);
-    reader.substitute("http://HOST:PORT", &desk.url);
-    let file = |name: &str| reader.desk().join(name).to_str().unwrap().to_owned();
-    let mut people = Vec::new();
-    for name in ["asanov", "bekova", "samatov"] {
-        people.push(desk.create_key(&file(name), &format!("--class custodian --genesis {}", desk.genesis)).await);
-    }
-    let custodians: Vec<_> = people.iter().map(|one| (one, "custodian")).collect();
-    desk.register(&custodians).await;
-    std::fs::create_dir(file("sealed")).unwrap();
-    let unit = file("unit.part");
-    reader.follow(page, "The drill").await;
-    let inventory = desk.query("custody").await.ended_with(0).json();
-    assert_eq!(inventory["pieces"][0]["missing"], json!([]), "the ledger shows who has answered: {inventory:#}");
-    for station in 1..=5 {
-        std::fs::copy(desk.path(&format!("{station}.part")), &unit).unwrap();
-        reader.substitute("1-1.sealed", &format!("sealed/{station}-1.sealed"));
-        reader.follow(page, "A unit encrypts its part").await;
-    }
-    // A part that does not match the ledger's commitments is detected at the station.
-    let other = std::fs::read_to_string(desk.path("1.part")).unwrap().replace("\"station\": 1", "\"station\": 5");
-    std::fs::write(&unit, other).unwrap();
-    let mut seal = reader.steps(page, "A unit encrypts its part").remove(0);
-    seal.code = 2;
-    let refused = reader.run_step(&seal).await.unwrap();
-    assert!(refused.err.contains("does not open the commitment of unit 5/1 for constituency 1"), "{refused:?}");
-    reader.follow(page, "A station installs the holders' keys").await;
-    reader.follow(page, "Each holder inspects the files").await;
-    reader.follow(page, "Two holders decrypt the parts").await;
-    reader
-}
-
-/// Records the hand counts of the same ballots, transcribed by the commission, and opens their nationwide sum.
-async fn by_hand(desk: &Desk<'_>, commission: &Person) {
+/// Has two organisations transcribe the hand counts of the same ballots, with the proofs of their hidden cells.
+async fn by_hand(desk: &Desk<'_>) {
     desk.write("scan", "a photograph");
+    let keys = [1, 2].map(|number| desk.organisation(number).key).join(" ");
     // Each station's number, roll size, local ballots, remote ballots and votes.
     for (station, list, own, other, votes) in [
         (1, 50, 4, 1, "--counts 2,1,0,0,1 --remote 2=0,1,0,0,0"),
         (2, 50, 1, 0, "--remote 1=0,1,0,0,0"),
-        (3, 50, 0, 0, ""),
+        (3, 50, 0, 1, "--remote 1=0,0,1,0,0"),
         (4, 50, 0, 0, ""),
         (5, 0, 0, 2, "--remote 1=1,0,0,1,0"),
     ] {
         let (invalid, valid) = if station == 1 { (1, 3) } else { (0, 0) };
         let lines = format_lines([list, own, other, own, other, 0, own, other, invalid, valid]);
-        let files = format!("--scan scan --seed {station}.seed --part {station}.hand");
-        let protocol = format!("protocol --form kg-2025-rehearsal --basis transcribed {files} {votes} {lines}");
-        let unit = format!("--station {station} --unit 1");
-        desk.record(&[commission], &unit, &protocol, "accepted with flags transcribed").await;
+        let protocol = format!("protocol --basis transcribed --scan scan --seed {station}.seed {votes} {lines}");
+        let place = format!("--station {station} --unit 1 --by org-1 --by org-2 --yes --submit-with {keys}");
+        let filed = desk.draft(&[], &place, &protocol).await.ended_with(0);
+        assert!(filed.out.contains("accepted with flags transcribed"), "{filed:?}");
     }
-    let total = "total --basis hand 1.hand 2.hand 3.hand 4.hand 5.hand";
-    desk.record(&[commission], "--constituency 1", total, "accepted").await;
-    desk.draft(&[commission], "--constituency 1", "total --basis machine 1.hand").await.failed_with("opening-exists");
 }
 
 /// Opens station 1 with its members' roles, equipment, seals, roll size and zero counts.
@@ -436,8 +399,11 @@ async fn concurrent_drafts_for_one_author_at_different_nodes_get_distinct_number
     let draft = async |number: u32, options: &str| {
         let ledger = format!("http://{} --genesis {}", rehearsal.public(1 + number % 3), desk.genesis);
         let out = desk.path(&format!("{number}.cbor"));
-        let drafted =
-            desk.run(&format!("key draft {ledger} {number}.request --out {out} {options}")).await.ended_with(0).json();
+        let drafted = desk
+            .run(&format!("record draft keys {ledger} {number}.request --out {out} {options}"))
+            .await
+            .ended_with(0)
+            .json();
         assert_eq!(drafted["expected"], "accepted", "{drafted:#}");
         (drafted["sequence"].as_u64().unwrap(), drafted["signers"][0].as_str().unwrap().to_owned(), out)
     };
@@ -488,7 +454,8 @@ async fn bad_key_is_reported_before_anybody_signs() {
     let elsewhere = Desk { genesis: "ab".repeat(32), ..Desk::new(&rehearsal) };
     elsewhere.request_key(&good, "member --station 1", "foreign.request").await.ended_with(0);
     for (bad, why) in [("foreign.request", "for another election"), ("twice.request", "registered")] {
-        let draft = format!("key draft {} sound.request {bad} --out bad.cbor --by org-1 --by org-2", desk.ledger);
+        let draft =
+            format!("record draft keys {} sound.request {bad} --out bad.cbor --by org-1 --by org-2", desk.ledger);
         let refused = desk.run(&draft).await.failed_with(why).failed_with(bad);
         assert!(!refused.out.contains("sound.request"), "{refused:?}");
         assert!(!rehearsal.folder().join("bad.cbor").exists());
@@ -499,28 +466,41 @@ async fn bad_key_is_reported_before_anybody_signs() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn commission_runs_election_day_with_the_commands_in_the_manual() {
     const PAGE: &str = "docs/guides/election-day.md";
-    const OLDER: &str = "docs/guides/older-versions.md";
-    let rehearsal = Rehearsal::start(Plan::version_1(3)).await;
+    let rehearsal = Rehearsal::start(PLAN).await;
     let world = &rehearsal.world;
     for record in [world.definition_records(), world.key_records(), world.roll_records()].concat() {
         rehearsal.accepted(&record).await;
     }
-    rehearsal.published(1, rehearsal.applied(1).await).await;
+    appoint_holders(&rehearsal).await;
+    rehearsal.agreed(rehearsal.ids()).await;
     let mut reader = Reader::new();
+    reader.set(CLOCK_VARIABLE, world.clock_file().to_str().unwrap());
     reader.set("TAMGA_PASSPHRASE", "six words that nobody else knows");
     reader.substitute("DIGEST", &world.trust.election_id().to_string());
     reader.substitute("HOST:PORT", &rehearsal.public(1).to_string());
     reader.substitute("LEAF", "9");
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     let desk = reader.desk();
-    let key = rehearsal.folder().join("organisations/org-1/record.key");
-    std::fs::create_dir(desk.join("commission")).unwrap();
-    std::fs::copy(key, desk.join("commission/record.key")).unwrap();
+    for (name, folder, organisation) in [("cec", "commission", "org-1"), ("university", "university", "org-2")] {
+        let key = rehearsal.folder().join(format!("organisations/{organisation}/record.key"));
+        std::fs::create_dir(desk.join(folder)).unwrap();
+        std::fs::copy(key, desk.join(folder).join("record.key")).unwrap();
+        reader.substitute(&format!("--by {name}"), &format!("--by {organisation}"));
+    }
     for (file, text) in [("counts.csv", "1,1,3,1,1,0,0\n"), ("act.pdf", "an act"), ("complaint.pdf", "a complaint")] {
         std::fs::write(desk.join(file), text).unwrap();
     }
     reader.follow(PAGE, "Before the first command").await;
-    reader.follow(OLDER, "Register people's keys").await;
+    for command in [
+        "tamga key new --out chair secretary member --class member --station 1",
+        "tamga key new --out scanner --class scanner --station 1 --unit 1",
+        "tamga key new --out keeper --class custodian",
+        "tamga key new --out observer --class observer",
+        "tamga record draft keys kg-2025 *.request --by cec --by university --out keys.cbor \
+         --submit-with commission/record.key university/record.key",
+    ] {
+        reader.run(0, command).await;
+    }
     for heading in ["Equipment", "Seal the roll", "Open the polls"] {
         reader.follow(PAGE, heading).await;
     }
@@ -530,20 +510,25 @@ async fn commission_runs_election_day_with_the_commands_in_the_manual() {
     for number in 0..5 {
         rehearsal.admit(1, Voter { home: 1, number }).await;
     }
+    rehearsal.end_voting_hours().await;
     reader.follow(PAGE, "The count").await;
     let closed = reader.follow(PAGE, "Close the polls").await;
     assert!(closed.iter().all(|ran| !ran.out.contains("flag") && !ran.err.contains("flag")), "{closed:#?}");
-    let sums = Sums::new(CONSTITUENCIES);
     for station in 2..=5 {
-        let closing = world.close(station, &sums);
+        let closing = world.close(station);
         rehearsal.accepted(&closing.batch).await;
         rehearsal.accepted(&closing.report).await;
     }
     rehearsal.published(1, rehearsal.applied(1).await).await;
-    for heading in ["Seal the voting", "Open the counts"] {
-        reader.follow(PAGE, heading).await;
+    reader.follow(PAGE, "Seal the voting").await;
+    // The unit already has its seed. It has no remote voters, and a majority of its seats is three.
+    reader.substitute("--lines 50,5,2,5,2,0,5,2,0,5", "--by member --lines 50,5,0,5,0,0,5,0,0,5");
+    reader.substitute("--remote 2=1,1,0,0", "");
+    reader.substitute("--key secretary/record.key", "--key secretary/record.key --key member/record.key");
+    for step in reader.steps(PAGE, "A protocol and its proofs").iter().skip(1) {
+        reader.follow_step(step).await;
     }
-    reader.follow(OLDER, "Protocols").await;
+    reader.follow(PAGE, "Open the counts").await;
     let entry = until("the protocol is listed", async || {
         let listed = found(rehearsal.public(1), "/api/v1/records?kind=protocol").await.json();
         listed["items"][0]["entry"].as_str().map(str::to_owned).ok_or_else(|| listed.to_string())
@@ -551,13 +536,12 @@ async fn commission_runs_election_day_with_the_commands_in_the_manual() {
     .await;
     let protocol = found(rehearsal.public(1), &entry).await.json();
     reader.substitute("RECORD", protocol["record_id"].as_str().unwrap());
-    reader.substitute("cec", "org-1");
     std::fs::write(desk.join("copy.jpg"), "a photograph").unwrap();
     for heading in ["Observers' copies and summary tables", "Legal acts", "Complaints and incidents"] {
         reader.follow(PAGE, heading).await;
     }
-    let shown = reader.follow(OLDER, "Seal the results").await;
-    assert!(shown[0].out.contains("waiting for units 3/1, 4/1, 5/1"), "what is missing is named: {}", shown[0].out);
+    let shown = reader.follow(PAGE, "The last two seals").await;
+    assert!(shown[0].err.contains("3/1, 4/1, 5/1"), "what is missing is named: {shown:#?}");
     let audit = Desk::new(&rehearsal).query("audit").await.ended_with(0).json();
     assert_eq!(audit["audit"]["findings"], json!([]), "{audit:#}");
 }

@@ -39,8 +39,8 @@ async fn file_act(desk: &Desk<'_>) -> (String, ProgramOutput) {
     let original = desk.path("act.jpg");
     fs::write(&original, photograph(b"\xff\xfe\0\x0842.87N", 1)).unwrap();
     let act = ["--number", "1", "--date", "2025-12-05", "--issuer", "central", "--station", "1"];
-    let details = [&act[..], &["--document", &original, "annul"]].concat();
-    let submitted = submit(desk, "org-1", &["act", "draft"], &details).await;
+    let details = [&act[..], &["--document", &original]].concat();
+    let submitted = submit(desk, "org-1", &["record", "draft", "act", "annul"], &details).await;
     (original, submitted)
 }
 
@@ -82,13 +82,20 @@ async fn filed_documents_survive_faults_reach_copies_and_can_be_taken_down() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn version_3_keeps_documents_beside_the_bundle_and_can_take_them_down() {
-    let rehearsal = Rehearsal::open(Plan::version_3(4)).await;
+    let rehearsal = Rehearsal::start(Plan { rules: 3, ..Plan::with_nodes(4) }).await;
+    for record in rehearsal.world.definition_records() {
+        rehearsal.accepted(&record).await;
+    }
     let desk = Desk::new(&rehearsal);
     let scan = photograph(b"", 1);
     let name = format!("documents/{}", digest_of(&scan));
-    let (original, _) = file_act(&desk).await;
+    // Commands no longer draft acts for such a ledger.
+    let document = Document::from_file(&scan).unwrap();
+    let record = publish_act(&rehearsal, &document).await;
+    rehearsal.client(1).upload_document(record, &document, Secrecy::Public).await.unwrap();
     until_served(&rehearsal, 1, &scan).await;
-    check_bundle(&desk, &original).await;
+    desk.write("act.jpg", &scan);
+    check_bundle(&desk, &desk.path("act.jpg")).await;
     desk.tamga(&["mirror", &desk.url, &desk.path("mirror"), "--genesis", &desk.genesis]).await.ended_with(0);
     check_takedown(&desk, &name, digest_of(&scan)).await;
 }
@@ -127,8 +134,8 @@ async fn check_ranges(desk: &Desk<'_>, name: &str, scan: &[u8]) {
 async fn check_complaint(desk: &Desk<'_>) {
     let text = desk.path("complaint.txt");
     fs::write(&text, "Aibek was refused a ballot").unwrap();
-    let details = ["--station", "1", "--state", "filed", "--deadline-ms", "9000000000000", "--document", &text];
-    submit(desk, "org-2", &["case", "draft"], &details).await;
+    let details = ["--station", "1", "--state", "filed", "--deadline", "2255-01-01 00:00", "--document", &text];
+    submit(desk, "org-2", &["record", "draft", "case"], &details).await;
     let listed = until("the complaint to be listed", async || {
         let listed = found(desk.rehearsal.public(1), "/api/v1/documents?station=1").await.json();
         if listed["items"][1]["status"] == "encrypted" { Ok(listed) } else { Err(listed.to_string()) }
@@ -269,7 +276,7 @@ async fn uploads_and_downloads_wait_for_the_rate_limit_of_the_only_reachable_nod
 async fn upload_waits_for_an_upgraded_majority_and_the_last_node_fetches_the_file() {
     let before = PathBuf::from(std::env::var_os("TAMGA_NODE_BEFORE").expect("TAMGA_NODE_BEFORE names the older node"));
     let after = tamga_node();
-    let mut rehearsal = Rehearsal::open_with(Plan::version_3(3), &before).await;
+    let mut rehearsal = Rehearsal::open_with(Plan::with_nodes(3), &before).await;
     rehearsal.keep_addresses();
     let switch = async |rehearsal: &mut Rehearsal, node, program: &PathBuf| {
         rehearsal.node_mut(node).upgrade(program);
@@ -283,11 +290,6 @@ async fn upload_waits_for_an_upgraded_majority_and_the_last_node_fetches_the_fil
         async |rehearsal: &Rehearsal| rehearsal.client(3).upload_document(record, &document, Secrecy::Public).await;
 
     switch(&mut rehearsal, 1, &after).await;
-    // Nodes store documents since version 0.3.0, so a later program already has a majority.
-    if run(before.clone(), &["--version"]).await.out.contains(" 0.2.") {
-        let early = upload(&rehearsal).await;
-        assert!(matches!(early, Err(UploadError::Nodes(_))), "{early:?}");
-    }
     switch(&mut rehearsal, 2, &after).await;
     until("a majority to store the file", async || upload(&rehearsal).await.map_err(|error| error.to_string())).await;
     // The older program must also continue from a folder that has documents.

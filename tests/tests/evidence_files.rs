@@ -18,8 +18,8 @@ fn signed_pdf_with_attachment() -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn code_on_a_paper_protocol_leads_to_a_receipt_that_verifies_offline() {
-    let rehearsal = Rehearsal::open(Plan::version_1(1)).await;
-    let leaf = day::pass(&rehearsal, false).await.hand_protocols[0];
+    let rehearsal = Rehearsal::open(Plan::whole_day(3)).await;
+    let leaf = day::pass(&rehearsal).await.hand_protocols[0];
     rehearsal.agreed(rehearsal.ids()).await;
     let node = rehearsal.public(1);
     let entry = found(node, &format!("/api/v1/entries/{leaf}")).await.json();
@@ -55,7 +55,7 @@ async fn signature_is_only_broken_with_consent_and_converted_originals_are_never
     let draft_act = async |station: &str, more: &[&str]| {
         let act = ["--by", "org-1", "--number", station, "--date", "2025-12-05", "--issuer", "central"];
         let files = ["--station", station, "--document", &original, "--out", &draft];
-        desk.tamga(&[&["act", "draft"], &ledger[..], &act, &files, more, &["annul"]].concat()).await
+        desk.tamga(&[&["record", "draft", "act", "annul"], &ledger[..], &act, &files, more].concat()).await
     };
     let submit = [&["record", "submit", &draft], &ledger[..], &["--yes", "--key", &key]].concat();
     let verify = ["verify", &original, "--ledger", &desk.url, "--genesis", &desk.genesis];

@@ -30,7 +30,7 @@ async fn definition(desk: &Desk<'_>, reader: &mut Reader) {
         desk.run(&format!("election submit {} {} --key {key} --records {records} {parts}", desk.ledger, desk.node))
             .await
     };
-    desk.run("election parts example-small --out other").await.ended_with(0);
+    desk.run("election parts example-small-v6 --out other").await.ended_with(0);
     submit("other/part-0.cbor", "other.records").await.failed_with("Rehearsal: a small example");
     reader.follow(PAGE, "Start from a built-in definition").await;
     let own = reader.desk().join("organisation");

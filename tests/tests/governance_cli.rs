@@ -14,20 +14,20 @@ const OLD: u32 = 5;
 /// Four of five are the policy's quorum; the organisation of the node that joins has to be among them.
 const SIGNERS: [u32; 4] = [2, 1, 3, 5];
 
-/// Drafts a decision for these organisations. `what` is the end of the command line.
+/// Drafts a decision for these organisations. `what` begins with the kind of decision.
 async fn draft(desk: &Desk<'_>, by: &[u32], out: &str, what: &str) -> ProgramOutput {
     let by: Vec<String> = by.iter().map(|number| format!("--by org-{number}")).collect();
-    desk.run(&format!("governance draft {} {} --out {out} {what}", desk.ledger, by.join(" "))).await
+    desk.run(&format!("record draft governance {what} {} {} --out {out}", desk.ledger, by.join(" "))).await
 }
 
 async fn sign(desk: &Desk<'_>, draft: &str, organisation: u32) -> ProgramOutput {
     let key = desk.organisation(organisation).key;
-    desk.run(&format!("governance sign {draft} --key {key} --out org-{organisation}.json")).await
+    desk.run(&format!("record sign {draft} --key {key} --out org-{organisation}.json")).await
 }
 
 async fn submit(desk: &Desk<'_>) -> ProgramOutput {
     let nodes = format!("{} --node 2={}", desk.node, desk.rehearsal.public(2));
-    desk.run(&format!("governance submit decision.record {} {nodes}", desk.ledger)).await
+    desk.run(&format!("record submit decision.record {} {nodes} --yes", desk.ledger)).await
 }
 
 /// Drafts, signs and submits a decision as these organisations, and returns the output of `submit`.
@@ -41,10 +41,10 @@ async fn sign_and_submit(desk: &Desk<'_>, by: &[u32], draft: &str, drafted: &Val
     for organisation in by {
         // Every signer sees the same decision.
         let signed = sign(desk, draft, *organisation).await.ended_with(0).json();
-        assert_eq!((&signed["decision"], &signed["record"]), (&drafted["decision"], &drafted["record"]));
+        assert_eq!((&signed["says"], &signed["record"]), (&drafted["says"], &drafted["record"]));
         shares += &format!(" org-{organisation}.json");
     }
-    desk.run(&format!("governance merge {draft} {shares} --out decision.record")).await.ended_with(0);
+    desk.run(&format!("record merge {draft} {shares} --out decision.record")).await.ended_with(0);
     submit(desk).await
 }
 
@@ -74,8 +74,7 @@ async fn keys(desk: &Desk<'_>) -> (GeneratedNode, String) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn five_organisations_replace_a_node_one_decision_at_a_time() {
-    // An old ledger, whose organisations cannot name programs.
-    let mut rehearsal = Rehearsal::open(Plan { rules: 1, ..Plan::with_nodes(5) }).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(5)).await;
     rehearsal.keep_addresses();
     let desk = Desk::new(&rehearsal);
     let (node, public) = keys(&desk).await;
@@ -91,7 +90,7 @@ async fn five_organisations_replace_a_node_one_decision_at_a_time() {
         stranger.out.contains("not one of the record's signers") && !rehearsal.folder().join("org-4.json").exists()
     );
     sign(&desk, "refused.cbor", 1).await;
-    desk.run("governance merge refused.cbor org-1.json --out refused.record").await.ended_with(2);
+    desk.run("record merge refused.cbor org-1.json --out refused.record").await.ended_with(2);
     assert!(!rehearsal.folder().join("refused.record").exists());
 
     let foreign = format!("node --card {public} --replaces 1 --reason lost");
@@ -160,11 +159,7 @@ async fn draft_the_manuals_other_decisions(desk: &Desk<'_>) {
     NAMES.iter().for_each(|(word, name)| reader.substitute(word, name));
     for heading in ["Restart and upgrade", "No majority is left, or the nodes contradict each other"] {
         // Another story covers the commands that need a stopped node.
-        for mut step in reader.steps(PAGE, heading).into_iter().filter(|step| step.command.starts_with("tamga ")) {
-            // Nodes name their programs in elections of version 2.
-            if step.command.contains(" release ") {
-                step.code = 2;
-            }
+        for step in reader.steps(PAGE, heading).into_iter().filter(|step| step.command.starts_with("tamga ")) {
             // Each organisation signs in the folder that has its key.
             let signs = step.command.contains("record sign");
             for (word, name) in NAMES.iter().take(if signs { 4 } else { 1 }) {

@@ -1,4 +1,4 @@
-//! An election under rules version 5, from its founding to opened totals, with the commands of the manual.
+//! An election, from its founding to opened totals, with the commands of the manual.
 //!
 //! The commission's holder is absent on election night, and one station sends another holder an invalid share. A
 //! quorum of the other organisations closes a unit, and seals all later stages, without the commission.
@@ -43,12 +43,13 @@ async fn add_court(reader: &mut Reader) {
     }
 }
 
-/// Lets a quorum act for the commission one second after the polls close, and adds a fifth station. A total needs three
-/// stations whose counts are unknown, and the story discloses those of stations 1 and 2.
+/// Lets a quorum act for the commission one second after the polls close, and adds a mobile box and a fifth station. A
+/// total needs three stations whose counts are unknown, and the story discloses those of stations 1 and 2.
 fn adjust_definition(reader: &Reader) {
     let path = reader.desk().join("founding/election/election.toml");
     let text = std::fs::read_to_string(&path).unwrap();
     let text = text.replace("closing_grace = \"2 hours\"", "closing_grace = \"1 second\"");
+    let text = text.replace("territory = 4\n", "territory = 4\nmobile_units = 1\n");
     let text = text + "\n[[stations]]\nnumber = 5\nkind = \"abroad\"\nterritory = 3\ntitle = \"Сеул\"\n";
     std::fs::write(&path, text.replace("result = \"20 days\"", "result = \"none\"")).unwrap();
 }
@@ -56,7 +57,7 @@ fn adjust_definition(reader: &Reader) {
 /// Founds the rehearsal as docs/guides/founding.md says, but with four organisations, and pins it.
 async fn found(reader: &mut Reader, closes_ms: u64) -> ElectionId {
     let minutes = (closes_ms + BISHKEK_OFFSET_MS) % DAY_MS / MINUTE_MS;
-    let election = format!("example-small-v5 --closes {:02}:{:02}", minutes / 60, minutes % 60);
+    let election = format!("example-small-v6 --closes {:02}:{:02}", minutes / 60, minutes % 60);
     reader.use_free_ports("127.0.0.1:", &["7001", "7002", "7003", "8001", "8002", "8003", "9001", "9002", "9003"]);
     reader.use_free_ports("127.0.0.1:", &["7004"]);
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
@@ -256,8 +257,6 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     reader.follow(DAY, "A new proof").await;
     reader.follow(HOLDERS, "Each holder checks its shares").await;
 
-    let old = reader.run(2, "tamga record draft total 1.part kg-2025 --constituency 2 --basis hand --out x").await;
-    assert!(old.err.contains("tamga holders release"), "{old:?}");
     let alone = reader.run(2, "tamga holders release kg-2025 --folder samatov --timeout 0").await;
     assert!(alone.out.contains("waiting for the other holders"), "{alone:?}");
     let mut steps = reader.steps(HOLDERS, "The holders open the totals");

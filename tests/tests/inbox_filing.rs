@@ -104,7 +104,7 @@ fn held(report: &Value) -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn inbox_files_on_an_official_ledger_whose_site_shows_the_difference() {
     let mut rehearsal = Rehearsal::new("2027-01-24T17:00Z").await;
-    rehearsal.tamga("election copy example-president-small-v5 --out founding/election").await;
+    rehearsal.tamga("election copy example-president-small-v6 --out founding/election").await;
     let draft = rehearsal.tamga("ceremony draft founding").await;
     rehearsal.reader.set("TAMGA_GENESIS", draft["election_id"].as_str().unwrap());
     rehearsal.tamga(&format!("ceremony sign founding --key {RECORD_KEYS}")).await;
@@ -162,8 +162,7 @@ async fn inbox_files_on_an_official_ledger_whose_site_shows_the_difference() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn parallel_count_of_three_organisations_keeps_the_embargo_and_survives_an_outage_and_a_crash() {
     let mut rehearsal = Rehearsal::new("2027-01-24T04:00Z").await;
-    rehearsal.tamga("election copy example-president-small-v5 --out election").await;
-    rehearsal.run("sed -i /^mobile_units/d election/election.toml", 0).await;
+    rehearsal.tamga("election copy example-president-small-v6 --out election").await;
     rehearsal.tamga("inbox create inbox --election election --url https://inbox.example").await;
     // A first attempt at founding, without a sample, and a later one must not get in the way of the count that is used.
     rehearsal.run("cp -r founding early && cp -r founding late", 0).await;

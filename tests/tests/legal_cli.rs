@@ -4,14 +4,13 @@
 use crate::prelude::*;
 use tamga_client::author::time_in_words;
 
-/// Drafts, signs and submits a record, and returns the output of `submit`. `what` is the end of the draft's command
-/// line.
-async fn recorded(desk: &Desk<'_>, command: &str, by: u32, what: &str) -> Value {
+/// Drafts, signs and submits a record, and returns the output of `submit`. `what` begins with the kind of record.
+async fn recorded(desk: &Desk<'_>, by: u32, what: &str) -> Value {
     let Person { key, public: by, .. } = desk.organisation(by);
     desk.write("document.pdf", &by);
-    let draft = format!("{command} draft {} --by {by} --document document.pdf --out a.cbor {what}", desk.ledger);
+    let draft = format!("record draft {what} {} --by {by} --document document.pdf --out a.cbor", desk.ledger);
     desk.run(&draft).await.ended_with(0);
-    let sign = format!("{command} sign a.cbor --key {key}");
+    let sign = format!("record sign a.cbor --key {key}");
     desk.run(&format!("{sign} --out a.json")).await.ended_with(0);
     // The signer reviews the record in their own language.
     for (lang, words) in [("ky", "кол коюшу керек"), ("ru", "должны подписать"), ("en", "to be signed by")]
@@ -21,9 +20,9 @@ async fn recorded(desk: &Desk<'_>, command: &str, by: u32, what: &str) -> Value 
         let about_station = told.out.contains(place) || what.contains("cancel") || what.contains("--unit");
         assert!(told.out.contains(words) && about_station, "{}", told.out);
     }
-    desk.run(&format!("{command} merge a.cbor a.json --out a.record")).await.ended_with(0);
-    let said = desk.run(&format!("{command} submit a.record {} {}", desk.ledger, desk.node)).await.ended_with(0).json();
-    assert_eq!(said["command"], command, "{said:#}");
+    desk.run(&format!("record merge a.cbor a.json --out a.record")).await.ended_with(0);
+    let said =
+        desk.run(&format!("record submit a.record {} {} --yes", desk.ledger, desk.node)).await.ended_with(0).json();
     said
 }
 
@@ -33,10 +32,9 @@ async fn results(desk: &Desk<'_>, options: &str) -> Value {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn command_line_shows_results_before_and_after_an_act() {
-    let mut rehearsal = Rehearsal::open(Plan::version_1(3)).await;
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
     let desk = Desk::new(&rehearsal);
-    let annulled =
-        recorded(&desk, "act", 1, "--number 12/3 --date 2025-12-05 --issuer central --station 1 annul").await;
+    let annulled = recorded(&desk, 1, "act annul --number 12/3 --date 2025-12-05 --issuer central --station 1").await;
     assert_eq!((&annulled["accepted"], &annulled["verdict"]), (&json!(true), &json!("accepted")), "{annulled:#}");
     let after = results(&desk, "").await;
     assert_eq!(after["tally"]["annulled"][0]["station"], 1, "{after:#}");
@@ -44,14 +42,14 @@ async fn command_line_shows_results_before_and_after_an_act() {
 
     let court = "--number S-1 --date 2025-12-09 --issuer supreme --final";
     let id = annulled["record"].as_str().unwrap();
-    let cancelled = recorded(&desk, "act", 1, &format!("{court} cancel {id}")).await;
+    let cancelled = recorded(&desk, 1, &format!("act cancel {id} {court}")).await;
     let leaf = cancelled["leaf"].as_u64().unwrap();
     assert_eq!(results(&desk, "").await["tally"]["annulled"], json!([]));
     let before = results(&desk, &format!("--before {leaf}")).await;
     assert_eq!(before["tally"]["annulled"][0]["station"], 1, "before the court's decision");
 
     extended(&desk, court).await;
-    let case = recorded(&desk, "case", 2, "--station 1 --unit 1 --state filed --deadline-ms 9000000000000").await;
+    let case = recorded(&desk, 2, "case --station 1 --unit 1 --state filed --deadline '2255-01-01 00:00'").await;
     assert_eq!(case["accepted"], true, "{case:#}");
     assert_eq!(results(&desk, "").await["tally"]["open_cases"], 1);
     let show = async |lang| desk.program(&format!("results {} --lang {lang}", desk.ledger)).run().await.ended_with(0);
@@ -94,17 +92,18 @@ async fn moments_outlast_a_start(rehearsal: &mut Rehearsal) {
 /// Extends voting until a time in human-readable form. A time in 1970, or before the station's closing, is rejected.
 async fn extended(desk: &Desk<'_>, court: &str) {
     let now_ms = SystemClock.now_ms();
-    let draft = format!("act draft {} --by org-1 --document document.pdf --out extended.cbor", desk.ledger);
+    let options = format!("{} --by org-1 --document document.pdf --out extended.cbor", desk.ledger);
     let before = time_in_words(now_ms + 3_600_000);
     for (until, why) in
         [("3600000", "1970-01-01 07:00"), (&before[..16], "closes at"), ("tomorrow", "write the time as 20:45")]
     {
-        let refused = desk.run(&format!("{draft} --station 2 {court} extend '{until}'")).await.ended_with(2);
+        let refused =
+            desk.run(&format!("record draft act extend '{until}' {options} --station 2 {court}")).await.ended_with(2);
         assert!(refused.text().contains(why), "{until}: {refused:?}");
     }
     // The world's stations close a day after its founding.
     let [from, until] = [now_ms, now_ms + 25 * 3_600_000].map(time_in_words);
-    let what = format!("{court} --station 2 --effective '{}' extend '{}'", &from[..16], &until[..16]);
-    let act = recorded(desk, "act", 1, &what).await;
+    let what = format!("act extend '{}' {court} --station 2 --effective '{}'", &until[..16], &from[..16]);
+    let act = recorded(desk, 1, &what).await;
     assert_eq!(act["accepted"], true, "{act:#}");
 }

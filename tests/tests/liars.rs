@@ -46,7 +46,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 /// Returns the program's report on an evidence file.
 async fn verify_evidence(rehearsal: &Rehearsal, file: &Path) -> ProgramOutput {
     let genesis = rehearsal.world.trust.election_id().to_string();
-    run(tamga(), &["evidence", "verify", file.to_str().unwrap(), "--genesis", &genesis]).await
+    run(tamga(), &["verify", file.to_str().unwrap(), "--genesis", &genesis]).await
 }
 
 async fn watch(rehearsal: &Rehearsal, state: &Path, sources: &[String]) -> ProgramOutput {
@@ -80,7 +80,7 @@ async fn a_cosigner_of_wrong_roots_is_named_by_every_node_and_the_program_confir
             assert!(told.out.contains(organisation.as_str()), "{told:?}");
             // It proves nothing under another election's digest.
             let other = "ab".repeat(32);
-            run(tamga(), &["evidence", "verify", file.to_str().unwrap(), "--genesis", &other]).await.ended_with(2);
+            run(tamga(), &["verify", file.to_str().unwrap(), "--genesis", &other]).await.ended_with(2);
         }
     }
     // Nothing false was published, and publication continues.

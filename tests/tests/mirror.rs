@@ -91,7 +91,7 @@ fn size(answer: &Value) -> u64 {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs Python"]
 async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_not_audited() {
-    let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
+    let rehearsal = Rehearsal::open(Plan::whole_day(3)).await;
     let mirror = rehearsal.folder().join("published");
     std::fs::create_dir(&mirror).unwrap();
     let (_server, server) = serve(&mirror).await;
@@ -106,7 +106,7 @@ async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_no
     assert_eq!(size(&page), size(&made));
 
     // Update it from another node.
-    let day = day::pass(&story.rehearsal, false).await;
+    let day = day::pass(&story.rehearsal).await;
     story.rehearsal.agreed(story.rehearsal.ids()).await;
     let grown = story.update(&format!("http://{}", story.node(2))).await.ended_with(0).json();
     assert_eq!((&grown["before"], size(&grown) > size(&made)), (&made["checkpoint"]["size"], true), "{grown:#}");

@@ -40,7 +40,7 @@ async fn page_runner_reports_the_page_and_line_of_a_misbehaving_command() {
     let places: Vec<&str> = steps.iter().map(|step| step.place.as_str()).collect();
     assert_eq!(places, ["page:7", "page:8", "page:11", "page:13", "page:14", "page:23", "page:24"]);
     let mut reader = Reader::new();
-    reader.substitute("WORD", "example-small");
+    reader.substitute("WORD", "example-small-v6");
     for step in &steps[..6] {
         reader.run_step(step).await.unwrap();
     }

@@ -10,17 +10,17 @@ use tamga_simulations::election_day::run_election;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/release: slow; needs Chromium and the npm packages"]
 async fn a_board_counts_the_drawn_ballots_in_a_browser() {
-    play_story(4, "audit-board.mjs").await;
+    play_story("audit-board.mjs").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/release stories: needs Chromium and the npm packages"]
 async fn boards_with_their_own_keys_correct_a_miscount_and_confirm_the_outcome() {
-    play_story(5, "audit-second-count.mjs").await;
+    play_story("audit-second-count.mjs").await;
 }
 
 /// Runs a small presidential election up to its paper audit, and then the script `story`.
-async fn play_story(rules: u32, story: &str) {
+async fn play_story(story: &str) {
     let chromium = tools::chromium();
     let tamga = tamga();
     let folder = tempfile::tempdir().unwrap();
@@ -28,7 +28,6 @@ async fn play_story(rules: u32, story: &str) {
     let mut options =
         Options::from(Arguments { scale: 0.0005, nodes: 3, seed: 2025, report: None, dir, serve: true, rate: None });
     options.election = ElectionKind::President;
-    options.rules = rules;
     options.manual_audit = true;
 
     let verdict = OnceLock::new();

@@ -40,7 +40,7 @@ async fn last_record_is_published_after_a_pause_without_further_records() {
     let id = rehearsal.world.trust.election_id().to_string();
     let url = format!("http://{}", rehearsal.public(awake[0]));
     let node = format!("{}={}", awake[0], rehearsal.public(awake[0]));
-    let arguments = ["day", "submit", record.to_str().unwrap(), &url, "--genesis", &id, "--node", &node];
+    let arguments = ["record", "submit", record.to_str().unwrap(), &url, "--genesis", &id, "--node", &node];
     let mut submitting = Program::new(tamga()).args(arguments).spawn();
     let said = async |read: fn(&Process) -> String, what: &str| {
         until(what, async || if read(&submitting).contains(what) { Ok(()) } else { Err(read(&submitting)) }).await;

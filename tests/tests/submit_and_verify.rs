@@ -1,91 +1,27 @@
-//! Runs a small election day with every kind of record on real nodes. `tamga` then verifies everything, trusting only
+//! Runs a small election day on real nodes, up to the Archive seal. `tamga` then verifies everything, trusting only
 //! the genesis digest.
 
 use crate::prelude::*;
-use tamga_client::author::{archive_seal, results_seal, voting_seal};
 use tamga_client::verify::{ProofFile, read_proof};
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::{Kind, Seal};
+use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::receipt::Receipt;
-use tamga_ledger::tally::tally;
-use tamga_ledger::tree::TreeHead;
-use tamga_tests::day::visits;
-use tamga_tests::station::{ClosingRecords, Sums};
-use tamga_tests::world::{CONSTITUENCIES, STATIONS, constituency_of};
+use tamga_tests::world::{POSITIONS, constituency_of};
 
 struct Story {
     rehearsal: Rehearsal,
-    /// Everything that was submitted and judged.
+    /// The identifications and the last two seals.
     records: Vec<(Submission, Judgement)>,
-}
-
-impl Story {
-    async fn submit(&mut self, record: Submission) {
-        let judged = self.rehearsal.clean(&record).await;
-        self.records.push((record, judged));
-    }
-
-    async fn head(&self) -> TreeHead {
-        let applied = self.rehearsal.applied(1).await;
-        self.rehearsal.published(1, applied).await.checkpoint().head()
-    }
-
-    async fn seal(&mut self, seal: Seal) {
-        let world = Arc::clone(&self.rehearsal.world);
-        self.submit(world.record_builder.seal(&world.commission, &seal).unwrap()).await;
-    }
-
-    async fn vote(&mut self) {
-        for (station, voter) in visits() {
-            let admitted = self.rehearsal.admit(station, voter).await;
-            self.records.push(admitted);
-        }
-    }
-
-    /// Closes all stations, submits their records, and seals the stages.
-    async fn count(&mut self) -> Vec<Vec<u64>> {
-        let world = Arc::clone(&self.rehearsal.world);
-        let sums = Sums::new(CONSTITUENCIES);
-        let closings: Vec<ClosingRecords> = STATIONS.iter().map(|(station, _)| world.close(*station, &sums)).collect();
-        let mut own = vec![vec![0_u64; 5]; 2];
-        for (_, voter) in visits().into_iter().filter(|(station, voter)| *station == voter.home) {
-            own[constituency_of(voter.home) as usize - 1][voter.number as usize % 5] += 1;
-        }
-        for closing in &closings {
-            self.submit(closing.batch.clone()).await;
-            self.submit(closing.report.clone()).await;
-        }
-        let leaves = visits().into_iter().map(|(_, voter)| world.tag(voter).roll_leaf()).collect();
-        let seal = voting_seal(&self.head().await, tamga_client::author::admitted_root(leaves));
-        self.seal(seal).await;
-        for closing in closings {
-            for record in [Some(closing.machine), closing.opening, Some(closing.hand)].into_iter().flatten() {
-                self.submit(record).await;
-            }
-        }
-        for record in world.remote_openings(&sums) {
-            self.submit(record).await;
-        }
-        own
-    }
-
-    async fn results(&mut self) {
-        let head = self.head().await;
-        let audited = self.rehearsal.audit().await;
-        assert!(audited.report.ok, "{:?}", audited.report.findings);
-        self.seal(results_seal(&head, tally(&audited.state).digest())).await;
-        let seal = archive_seal(&self.head().await);
-        self.seal(seal).await;
-    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_whole_day_is_judged_published_and_verified_without_trusting_a_node() {
-    let rehearsal = Rehearsal::open(Plan::version_1(3)).await;
-    let mut story = Story { rehearsal, records: Vec::new() };
-    story.vote().await;
-    let own = story.count().await;
-    story.results().await;
+    let rehearsal = Rehearsal::open(Plan::whole_day(3)).await;
+    let day = day::pass(&rehearsal).await;
+    let mut story = Story { rehearsal, records: day.identifications };
+    for stage in [Stage::Results, Stage::Archive] {
+        story.records.push(day::seal(&story.rehearsal, stage, &[]).await);
+    }
 
     // Every receipt verifies against the pinned digest, at the leaf that was promised.
     let last = story.records.len() - 1;
@@ -100,7 +36,7 @@ async fn a_whole_day_is_judged_published_and_verified_without_trusting_a_node() 
         let again = tamga_tests::rehearsal::judged(&story.rehearsal.client_alone(node), record).await;
         assert_eq!(again, *judged);
     }
-    // All three publish the same, and every kind of record of an election is in it.
+    // All three publish the same, and every step of the day is in it.
     let agreed = story.rehearsal.agreed(1..=3).await;
     let copy = Copy::fetch(story.rehearsal.public(2), &story.rehearsal.world.trust).await;
     assert_eq!(copy.checkpoint.checkpoint(), agreed.checkpoint());
@@ -109,32 +45,32 @@ async fn a_whole_day_is_judged_published_and_verified_without_trusting_a_node() 
         .iter()
         .map(|entry| match tamga_ledger::entry::Entry::from_bytes(entry).unwrap().payload {
             tamga_ledger::entry::Payload::Full(signed) => signed.parse().unwrap().kind,
-            tamga_ledger::entry::Payload::Stub(_) => panic!("nothing was refused"),
+            tamga_ledger::entry::Payload::Stub(_) => panic!("no counts were refused"),
         })
         .collect();
-    // Other stories cover changes of the cluster, keys and roll, legal acts, complaints, refusals, voids, observers'
-    // copies, summary tables and custody.
-    let elsewhere = [
-        Kind::Governance,
-        Kind::KeyRevocation,
-        Kind::RollAmendment,
+    let expected = [
+        Kind::Election,
+        Kind::Statement,
+        Kind::DefinitionPart,
+        Kind::Key,
+        Kind::RollChunk,
+        Kind::Holders,
+        Kind::Seal,
+        Kind::StationPhase,
+        Kind::Identification,
+        Kind::BallotBatch,
+        Kind::AdmissionTable,
+        Kind::TotalOpening,
+        Kind::Protocol,
+        Kind::CellProof,
+        Kind::Release,
         Kind::LegalAct,
         Kind::Case,
-        Kind::RefusalSummary,
-        Kind::IdentificationVoid,
-        Kind::Countersign,
-        Kind::SummaryTable,
-        Kind::Custody,
-        // These kinds exist only from version 2 of the rules.
-        Kind::UnitClosure,
-        Kind::Statement,
     ];
-    let all = Kind::ALL.into_iter().filter(|kind| !elsewhere.contains(kind) && kind.rules_of(1) < Some(4));
-    let all = all.map(|kind| kind as u16);
-    assert_eq!(kinds, all.collect(), "{kinds:?}");
+    assert_eq!(kinds, expected.map(|kind| kind as u16).into());
 
     the_program_checks_a_node(&story).await;
-    the_program_shows_results(&story, &own).await;
+    the_program_shows_results(&story, &day.voters).await;
     the_program_proves_offline(&story).await;
     the_program_finds_one_changed_byte(&story).await;
     a_node_that_is_asked_to_end_ends_in_order(&mut story).await;
@@ -167,18 +103,21 @@ async fn the_program_checks_a_node(story: &Story) {
     assert_eq!(run(tamga(), &["checkpoint"]).await.code, 2, "wrong use");
 }
 
-async fn the_program_shows_results(story: &Story, own: &[Vec<u64>]) {
+async fn the_program_shows_results(story: &Story, voters: &[(u32, Voter)]) {
     let shown = story.rehearsal.tamga(&["results", &story.rehearsal.url(3)]).await.ended_with(0).json();
     let results = &shown["results"];
     assert_eq!(results["sealed"], json!(true), "{shown}");
-    for (place, row) in results["tally"]["constituencies"].as_array().unwrap().iter().enumerate() {
-        let sum = |basis: &str| -> Vec<u64> {
-            row[basis]["counts"].as_array().unwrap().iter().map(|count| count.as_u64().unwrap()).collect()
-        };
-        assert_eq!(sum("hand"), sum("machine"), "{row}");
-        // Away: four of constituency 1 at station 3, four at the remote station; four of constituency 2 at station 1.
-        let away = if place == 0 { 8 } else { 4 };
-        assert_eq!(sum("hand").iter().sum::<u64>(), own[place].iter().sum::<u64>() + away, "{row}");
+    let mut cast = [[0; POSITIONS]; 2];
+    let mut shown_by_scanners = cast;
+    for (station, voter) in voters {
+        let constituency = constituency_of(voter.home) as usize - 1;
+        cast[constituency][voter.number as usize % POSITIONS] += 1;
+        shown_by_scanners[constituency][voter.number as usize % POSITIONS] += u64::from(*station == voter.home);
+    }
+    for place in 0..2 {
+        let row = &results["tally"]["constituencies"][place];
+        assert_eq!(row["hand"]["counts"], json!(cast[place]), "{row}");
+        assert_eq!(row["machine"]["counts"], json!(shown_by_scanners[place]), "{row}");
     }
 }
 
