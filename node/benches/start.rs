@@ -2,7 +2,7 @@
 //!
 //! Method: a ledger of identifications (two signatures each, confidential bodies, a published checkpoint every 1,000
 //! entries) is built straight into a node's folder. The node is started with everything to replay, and then with the
-//! state that it saved at its end. A start is timed until `Core::start` returns. The cluster has this one node, so it
+//! state that it saved at its end. A start is timed until `Core::start` returns. The log has this one member, so it
 //! spends no time catching up with others.
 //!
 //! Then the node is used: 500 verdicts and 500 receipts one after the other, and 20,000 verdicts with 64 in flight.
@@ -24,7 +24,7 @@ use rayon::prelude::*;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::judge::{IntegrationOutcome, NewLeaf};
-use tamga_ledger::kinds::Phase;
+use tamga_ledger::kinds::{Phase, Stage};
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, SignedNote};
 use tamga_ledger::state::State;
 use tamga_ledger::store::{LogPosition, NewEntry, Options, Store};
@@ -34,13 +34,14 @@ use tamga_ledger::submission::{
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_node::core::Answer;
-use tamga_node::testing::{TestElection, secrets};
+use tamga_node::testing::{AloneSetup, TestElection, alone_deps, secrets};
+use tamga_platform::blocking::ThreadPool;
+use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::OsDisk;
+use tamga_platform::entropy::OsEntropy;
 
 use cluster::{Cluster, now_ms};
 
-/// Since version 4, a single organisation cannot open the polls.
-const RULES: u32 = 1;
 const VOTERS: u32 = 3_400;
 /// A timeout longer than any answer takes.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -59,7 +60,13 @@ async fn main() {
     let entries = std::env::var("TAMGA_BENCH_ENTRIES").ok().and_then(|text| text.parse().ok()).unwrap_or(50_000_u64);
     let voters = entries + ONE_BY_ONE + AT_ONCE;
     let stations = u32::try_from(voters / u64::from(VOTERS) + 1).unwrap();
-    let founded = |folder: &Path, at_ms| Cluster::new(folder, TestElection::in_a_hurry(RULES, stations, VOTERS, at_ms));
+    let founded = |folder: &Path, at_ms| {
+        let mut cluster = Cluster::new(folder, TestElection::in_a_hurry(stations, VOTERS, at_ms));
+        // The other nodes never run, so they must not become members of the log.
+        cluster.tuning.reconcile = false;
+        cluster.tuning.recall = false;
+        cluster
+    };
     if let Ok(alone) = std::env::var(ALONE) {
         let (founded_ms, folder) = alone.split_once(' ').unwrap();
         return start_alone(founded(Path::new(folder), founded_ms.parse().unwrap())).await;
@@ -68,7 +75,9 @@ async fn main() {
     let founded_ms = now_ms();
     let mut cluster = founded(folder.path(), founded_ms);
     cluster.tuning.save_entries = u64::MAX;
-    // Create a log with its members, and a ledger with the genesis record.
+    // Create a log whose only member is node 1, and a ledger with the genesis record.
+    let deps = alone_deps(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
+    AloneSetup::new(&cluster.election, &cluster.node_folder(1), deps).begin().await.unwrap();
     cluster.start_node(1).await;
     cluster.wait_ready().await;
     cluster.stop_node(1).await;
@@ -207,12 +216,20 @@ impl Builder {
         let written = self.store.entry(LeafIndex::ZERO).unwrap();
         self.state.replay(&Entry::from_bytes(&written).unwrap(), &written, genesis).unwrap();
         assert_eq!(self.state.head(), self.store.head(), "only the genesis record is there");
-        let mut records = self.election.preparation();
-        records.extend((1..=self.stations).map(|station| self.election.phase(station, Phase::Open)));
-        for record in records {
-            let record = authenticate(&record, &self.election.id(), &self.state).unwrap();
-            self.append(vec![record]);
+        let election = Arc::clone(&self.election);
+        for record in election.preparation().into_iter().chain(election.appointment()) {
+            self.accept(&record);
         }
+        // A seal must name the head at the end of a checkpoint interval.
+        std::thread::sleep(Duration::from_millis(self.trust.election().checkpoint_interval_ms));
+        self.accept(&election.seal(Stage::Roll, &self.state.head(), None));
+        for station in 1..=self.stations {
+            self.accept(&election.phase(station, Phase::Open));
+        }
+    }
+
+    fn accept(&mut self, record: &[u8]) {
+        self.append(vec![authenticate(record, &self.election.id(), &self.state).unwrap()]);
     }
 
     fn identify(&mut self, entries: u64) {
@@ -251,7 +268,7 @@ impl Builder {
         let leaves: Vec<NewLeaf> = records
             .into_iter()
             .map(|record| match self.state.integrate(now_ms(), record) {
-                IntegrationOutcome::Leaf(leaf) => *leaf,
+                IntegrationOutcome::Leaf(leaf) if leaf.verdict.is_accepted() => *leaf,
                 other => panic!("{other:?}"),
             })
             .collect();

@@ -199,8 +199,8 @@ fn a_node_raises_its_limit_of_open_files_or_takes_fewer_connections() {
 }
 
 #[test]
-fn a_node_of_a_version_2_ledger_states_the_digest_of_its_own_executable() {
-    let cluster = Cluster::under_rules(2, 1);
+fn a_node_states_the_digest_of_its_own_executable() {
+    let cluster = Cluster::new(1);
     let data = cluster.path(1).join("data");
     let mut child = program(&cluster, RUN).spawn();
     let addresses = wait_until_started(&mut child, &data);

@@ -111,7 +111,7 @@ pub async fn count(rehearsal: &Rehearsal, voted: AfterVoting) -> Day {
 /// Seals a stage after the polls have closed. `voters` are the admitted ones, which only the Voting seal needs.
 ///
 /// # Panics
-/// If the seal is rejected or flagged.
+/// If the seal is rejected.
 pub async fn seal(rehearsal: &Rehearsal, stage: Stage, voters: &[(u32, Voter)]) -> (Submission, Judgement) {
     let world = &rehearsal.world;
     let state = until("the nodes to publish the admission table", async || {
@@ -127,7 +127,7 @@ pub async fn seal(rehearsal: &Rehearsal, stage: Stage, voters: &[(u32, Voter)]) 
     let root = admitted_root(voters.iter().map(|(_, voter)| world.tag(*voter).roll_leaf()).collect());
     let draft = draft_stage_seal(&world.record_builder, &state, stage, &keys, Some(root), world.clock().now_ms());
     let record = draft.unwrap().sign(&signers).unwrap();
-    let judged = rehearsal.clean(&record).await;
+    let judged = rehearsal.accepted(&record).await;
     (record, judged)
 }
 

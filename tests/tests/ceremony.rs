@@ -155,7 +155,8 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
     std::fs::write(commission.desk("plan.toml"), PLAN).unwrap();
     std::fs::write(commission.desk("decree.txt"), "the decree").unwrap();
     let papers = commission.papers(&all, parts.len());
-    let drafted = commission.ceremony("draft", &papers, &["--plan", &commission.desk("plan.toml")]).await.ended_with(0);
+    let plan = ["--plan", &commission.desk("plan.toml"), "--rules", "6"];
+    let drafted = commission.ceremony("draft", &papers, &plan).await.ended_with(0);
     let id = drafted.json()["election_id"].as_str().unwrap().to_owned();
     hand_out(commission, &all, "draft.cbor");
 
@@ -255,17 +256,15 @@ async fn somebody_deceives(all: &[Organisation], parts: usize, id: &str) {
 async fn the_cluster_starts(all: &[Organisation], id: &str) {
     let mut running: Vec<(Process, PathBuf)> = Vec::new();
     for one in all {
-        // Every organisation checks the record with its own program, and its own keys in it.
+        // `join` checks the record against the id, and that it lists the node's keys.
         let genesis = one.desk("genesis.cbor");
         let file = one.secret("node/node.toml");
-        run(tamga(), &["ceremony", "check", &genesis, "--id", id]).await.ended_with(0);
         let join = ["join", &genesis, "--config", &file, "--id", id];
         let alone = one.node(&join).await.ended_with(2);
         assert!(alone.err.contains("the address of node") && alone.err.contains("is unknown"), "{alone:?}");
         let cards: Vec<String> = all.iter().map(|other| one.desk(&format!("{}.card.json", other.name))).collect();
         let cards: Vec<&str> = std::iter::once("--card").chain(cards.iter().map(String::as_str)).collect();
         one.node(&[&join[..], &cards].concat()).await.ended_with(0);
-        one.node(&["check-genesis", "--config", &file, "--id", id]).await.ended_with(0);
         let text = std::fs::read_to_string(&file).unwrap();
         assert!(text.contains("# secret: these files stay on this machine"), "comments are gone: {text}");
         let node = Program::new(tamga_node()).args(["run", "--config", &file, "--passphrase-file", &one.passphrase]);

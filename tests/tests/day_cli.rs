@@ -113,7 +113,8 @@ async fn everybody_sees_the_equipment(desk: &Desk<'_>) {
 
 async fn phases(desk: &Desk<'_>, members: &[&Person; 3]) {
     let say = async |what: &str, verdict: &str| desk.record(members, UNIT, what, verdict).await;
-    desk.draft(members, UNIT, "close-unit --reason members").await.ended_with(2);
+    let closure = desk.draft(members, UNIT, "close-unit --reason members").await.ended_with(0).json();
+    assert_eq!(closure["expected"], "refused: key-not-authorised", "only the commission signs a closure");
     say("suspend --seal S-1", "accepted").await;
     say("suspend", "refused: phase-invalid").await;
     say("resume --seal S-2", "accepted with flags seals-differ").await;
@@ -271,12 +272,13 @@ async fn roll_sealed(desk: &Desk<'_>) {
     let drafted = seal(desk, "roll").await.ended_with(0).json();
     assert_eq!(drafted["expected"], "accepted", "{drafted:#}");
     seal_submitted(desk, 1).await;
-    seal(desk, "roll").await.failed_with("is already recorded");
+    assert_eq!(seal(desk, "roll").await.ended_with(2).json()["code"], "cli.seal_exists");
 }
 
 /// Closes the stations and seals the voting. The command first reports what is still missing.
 async fn voting_sealed(desk: &Desk<'_>, members: &[&Person; 3]) {
-    seal(desk, "results --by org-1 --by org-2").await.failed_with("the seal of the voting comes first");
+    let early = seal(desk, "results --by org-1 --by org-2").await.ended_with(2).json();
+    assert_eq!(early["code"], "cli.seal_prerequisites_missing", "{early:#}");
     seal(desk, "voting").await.failed_with("not closed: 1/1, 2/1, 3/1, 4/1, 5/1");
     let voters = "--identified-local 4 --identified-remote 1 --slips 5 --signatures 5";
     let close = format!("close --list-total 50 {voters} --printed-own 4 --printed-other 1 --scanned 5");
@@ -294,7 +296,8 @@ async fn voting_sealed(desk: &Desk<'_>, members: &[&Person; 3]) {
 
 /// Seals the results and the archive, which need a second organisation.
 async fn results_sealed(desk: &Desk<'_>) {
-    seal(desk, "results --yes").await.failed_with("a second organisation must sign");
+    let alone = seal(desk, "results --yes").await.ended_with(2);
+    assert!(alone.out.contains("a second organisation must sign"), "{alone:?}");
     for stage in ["results", "archive"] {
         seal(desk, &format!("{stage} --by org-1 --by org-2 --yes")).await.ended_with(0);
         seal_submitted(desk, 2).await;

@@ -1,9 +1,11 @@
 //! Organisations change their cluster with the programs alone, each with its own key file: by the commands of
-//! docs/guides/operations.md, and by the older ones that make one decision at a time.
+//! docs/guides/operations.md, and by those that make one decision at a time.
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "test code")]
 
 use crate::prelude::*;
+use tamga_client::author::node_add;
+use tamga_ledger::kinds::NodeRole;
 use tamga_tests::page::steps;
 use tamga_tests::program::WITHIN;
 
@@ -80,11 +82,11 @@ async fn five_organisations_replace_a_node_one_decision_at_a_time() {
     let (node, public) = keys(&desk).await;
 
     // An impossible decision is reported before anyone signs.
-    let add = format!("add --organisation org-5 --role learner --keys {public}");
-    let few = draft(&desk, &SIGNERS[..3], "refused.cbor", &add).await.ended_with(2);
+    let demote = format!("role --node {OLD} --role learner");
+    let few = draft(&desk, &SIGNERS[..3], "refused.cbor", &demote).await.ended_with(2);
     assert!(few.out.contains("name more with --by"), "{few:?}");
-    draft(&desk, &[1, 9], "refused.cbor", &add).await.failed_with("org-9");
-    draft(&desk, &SIGNERS, "refused.cbor", &add).await.ended_with(0);
+    draft(&desk, &[1, 9], "refused.cbor", &demote).await.failed_with("org-9");
+    draft(&desk, &SIGNERS, "refused.cbor", &demote).await.ended_with(0);
     let stranger = sign(&desk, "refused.cbor", 4).await.ended_with(2);
     assert!(
         stranger.out.contains("not one of the record's signers") && !rehearsal.folder().join("org-4.json").exists()
@@ -98,16 +100,18 @@ async fn five_organisations_replace_a_node_one_decision_at_a_time() {
 
     // The new node is added, and then promoted.
     rehearsal.join(&node);
-    let added = decide(&Desk::new(&rehearsal), &SIGNERS, &add).await.ended_with(0).json();
-    assert_eq!(added["accepted"], true, "{added:#}");
+    rehearsal.accepted(&rehearsal.decision(&node_add("org-5", NodeRole::Learner, node.public.clone()))).await;
     is(&rehearsal, NEW, Some("learner")).await;
     rehearsal.serves(NEW).await;
-    // Resubmitting the record adds nothing and gets the same answer.
-    let again = submit(&Desk::new(&rehearsal)).await.ended_with(0).json();
-    assert_eq!(again["leaf"], added["leaf"]);
+    rehearsal.agreed(rehearsal.ids()).await;
     // Another author, whose number nobody has to remember either.
     let others = [4, 1, 2, 3];
-    decide(&Desk::new(&rehearsal), &others, &format!("role --node {NEW} --role voter")).await.ended_with(0);
+    let promote = format!("role --node {NEW} --role voter");
+    let promoted = decide(&Desk::new(&rehearsal), &others, &promote).await.ended_with(0).json();
+    assert_eq!(promoted["accepted"], true, "{promoted:#}");
+    // Resubmitting the record adds nothing and gets the same answer.
+    let again = submit(&Desk::new(&rehearsal)).await.ended_with(0).json();
+    assert_eq!(again["leaf"], promoted["leaf"]);
     is(&rehearsal, NEW, Some("voter")).await;
 
     // The old node is removed.
@@ -155,6 +159,8 @@ async fn draft_the_manuals_other_decisions(desk: &Desk<'_>) {
     reader.set("XDG_CONFIG_HOME", reader.desk().to_str().unwrap());
     reader.substitute("DIGEST", &desk.genesis);
     reader.substitute("HOST:PORT", &desk.rehearsal.public(1).to_string());
+    reader.substitute("--program tamga-node", "--program program");
+    std::fs::write(reader.desk().join("program"), "an executable").unwrap();
     reader.substitute("--learner 7", &format!("--learner {NEW}"));
     NAMES.iter().for_each(|(word, name)| reader.substitute(word, name));
     for heading in ["Restart and upgrade", "No majority is left, or the nodes contradict each other"] {

@@ -80,17 +80,18 @@ mod tests {
 
     use super::*;
     use crate::testing::{TestElection, device_key, registry_key};
+    use tamga_ledger::judge::RULES_VERSION;
 
     #[test]
     fn precomputed_table_is_used_only_for_the_registry_key() {
         let now_ms = 1_800_000_000_000;
-        let election = TestElection::under_rules(1, 1, 1, 1, now_ms);
+        let election = TestElection::new(2, 1, 1, now_ms);
         let mut state = State::empty();
         state.integrate(now_ms, authenticate(&election.genesis().to_bytes(), &ElectionId::ZERO, &state).unwrap());
         for record in election.preparation() {
             state.integrate(now_ms, authenticate(&record, &election.id(), &state).unwrap());
         }
-        let cache = KeyCache::new(Arc::new(Lock::new(state)), 1, RandomnessSource::Public);
+        let cache = KeyCache::new(Arc::new(Lock::new(state)), RULES_VERSION, RandomnessSource::Public);
         let secrets = [registry_key(), device_key(1)];
         let keys = secrets.each_ref().map(|secret| cache.find(&public_key(secret).id()).unwrap());
         let tables: Vec<_> = cache.tables.read().iter().map(|table| keys.map(|key| table.is_for(&key))).collect();

@@ -68,7 +68,7 @@ mod tests {
 
     #[test]
     fn offline_identifications_are_not_pipelined() {
-        let election = TestElection::under_rules(1, 1, 1, 1, 1_800_000_000_000);
+        let election = TestElection::new(1, 1, 1, 1_800_000_000_000);
         let scope = Scope::Unit(UnitId { station: 1, unit: 1 });
         for online in [0, 1] {
             let body = Identification { mode: 0, online, device_counter: 1 };

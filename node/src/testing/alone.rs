@@ -255,6 +255,13 @@ impl Alone {
         }
         self.core.published().borrow().clone()
     }
+
+    /// Like [`publish`](Self::publish), for everything that this node has applied, with all other organisations.
+    pub async fn publish_applied(&self, election: &TestElection, now_ms: u64) -> Option<Arc<PublishedState>> {
+        let size = self.core.store().size().get();
+        self.eventually(|alone| alone.core.status().cut_size >= size).await;
+        self.publish(&other_cosigners(election), now_ms / 1_000).await
+    }
 }
 
 /// Returns the cosigner keys of all nodes except node 1, the only one that runs.

@@ -139,8 +139,7 @@ impl TestElection {
         Self::from_founding(founding(version, nodes, stations, now_ms), voters, now_ms)
     }
 
-    /// Creates a single-node election for load tests with thousands of voters per second. Its polls open only
-    /// under a rules `version` below 4, because later ones need several organisations.
+    /// Creates an election of three nodes for load tests with thousands of voters per second.
     ///
     /// Its attestations are valid for 30 seconds instead of the usual hour. A node keeps each used attestation in
     /// memory until it expires, so with an hour's validity none would be freed during the test.
@@ -148,8 +147,9 @@ impl TestElection {
     /// # Panics
     /// Panics if the arguments do not describe a valid election.
     #[must_use]
-    pub fn in_a_hurry(version: u32, stations: u32, voters: u32, now_ms: u64) -> Self {
-        let founding = ElectionSettings { attestation_validity_ms: 30_000, ..founding(version, 1, stations, now_ms) };
+    pub fn in_a_hurry(stations: u32, voters: u32, now_ms: u64) -> Self {
+        let founding =
+            ElectionSettings { attestation_validity_ms: 30_000, ..founding(RULES_VERSION, 3, stations, now_ms) };
         Self::from_founding(founding, voters, now_ms)
     }
 

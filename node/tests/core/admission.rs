@@ -6,7 +6,7 @@ use tamga_ledger::entry::Stub;
 use tamga_ledger::kinds::{Basis, Body, Protocol};
 use tamga_ledger::store::{NewEntry, Options, Store};
 use tamga_test_election::counted::{hand_protocol, opening};
-use tamga_test_election::version_2::election_under;
+use tamga_test_election::version_4::Plan4;
 use tamga_test_election::{member_key, record_key};
 
 const WAIT: Duration = Duration::from_secs(10);
@@ -17,8 +17,8 @@ async fn start_with(world: &World) -> (Alone, AloneSetup) {
     let entropy = Arc::new(SeededEntropy::new(1));
 
     let setup = AloneSetup {
-        genesis: kit::sign_genesis(&election_under(3)),
-        nodes: 3,
+        genesis: Submission::public(kit::signed(&world.leaves[0])),
+        nodes: world.state.election().unwrap().organisations.len() as u32,
         secrets: world_secrets(1).into(),
         folder: Path::new("/data/node").to_owned(),
         seams: alone_deps(Arc::new(SimDisk::new(1)), Arc::clone(&clock) as _, entropy, Arc::new(Inline)),
@@ -51,7 +51,7 @@ fn refusal_code(answer: Answer) -> String {
 /// The call is large enough for batch verification, whose result says nothing about which signature is invalid.
 #[tokio::test(start_paused = true)]
 async fn a_forgery_in_a_forwarded_burst_is_dropped_and_the_other_records_are_kept() {
-    let mut world = World::open_under(3, &[1]);
+    let mut world = World::open_4(&Plan4::newest(), &[1]);
     let (alone, _) = start_with(&world).await;
     let mut burst: Vec<_> = (0..300).map(|number| world.identification(1, 1, kit::voter(1, number % 10))).collect();
     burst[70].signed.signatures[0].0[40] ^= 1;
@@ -62,7 +62,8 @@ async fn a_forgery_in_a_forwarded_burst_is_dropped_and_the_other_records_are_kep
     alone.core.shutdown().await;
 }
 
-/// Election night. Station 3 corrects its protocol by one ballot, which makes a drafted total stale.
+/// Election night under rules version 3, in which the commission opens the totals. Station 3 corrects its protocol by
+/// one ballot, which makes a drafted total stale.
 struct Night {
     alone: Alone,
     correction: Bytes,
@@ -99,7 +100,7 @@ fn two_ballots() -> Protocol {
 
 #[tokio::test(start_paused = true)]
 async fn counts_of_a_record_that_lacks_a_signature_reach_no_leaf() {
-    let mut world = World::open_under(3, &[1]);
+    let mut world = World::open_4(&Plan4::newest(), &[1]);
     let (alone, _) = start_with(&world).await;
     let mut by_one_member = |body: &Protocol| sign(&mut world, Scope::Unit(unit(1)), &[&member_key(1, 1)], body);
     let secret = by_one_member(&two_ballots());
@@ -181,7 +182,7 @@ async fn possibly_stale_node_answers_unavailable_for_doubtful_counts() {
 /// A real collision takes 2⁶⁴ hashes. A stub only states its record's id, so the test appends one to the ledger.
 #[tokio::test(start_paused = true)]
 async fn a_record_that_shares_half_its_id_with_a_leaf_gets_no_promise() {
-    let mut world = World::open_under(3, &[1]);
+    let mut world = World::open_4(&Plan4::newest(), &[1]);
     let (alone, setup) = start_with(&world).await;
     alone.core.shutdown().await;
     drop(alone);

@@ -1,6 +1,7 @@
 //! A cosigner refuses a backdated entry, and signs again after a clock was corrected. One node, on simulated time.
 
 use crate::prelude::*;
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::KeyRegistration;
 
 const START_MS: u64 = 1_760_000_000_000;
@@ -48,7 +49,7 @@ impl Node {
 
 #[tokio::test(start_paused = true)]
 async fn a_cosigner_refuses_an_entry_dated_before_a_checkpoint_that_it_signed() {
-    for (rules, restarts) in [(3, false), (3, true), (4, false), (4, true)] {
+    for (rules, restarts) in [(3, false), (3, true), (RULES_VERSION, false), (RULES_VERSION, true)] {
         let mut node = Node::start(rules).await;
         assert!(node.cosigns(node.append_at(NIGHT_MS).await).await);
         if restarts {
@@ -71,7 +72,7 @@ async fn a_cosigner_refuses_an_entry_dated_before_a_checkpoint_that_it_signed() 
 
 #[tokio::test(start_paused = true)]
 async fn a_cosigner_signs_the_step_back_after_all_clocks_were_ahead() {
-    for rules in [3, 4] {
+    for rules in [3, RULES_VERSION] {
         let node = Node::start(rules).await;
         assert!(node.cosigns(node.append_at(NIGHT_MS).await).await);
         node.alone.publish(&other_cosigners(&node.election), NIGHT_MS / 1_000).await.unwrap();
@@ -84,7 +85,7 @@ async fn a_cosigner_signs_the_step_back_after_all_clocks_were_ahead() {
 
 #[tokio::test(start_paused = true)]
 async fn a_cosigner_signs_the_step_back_after_one_batch_was_ahead() {
-    let node = Node::start(3).await;
+    let node = Node::start(RULES_VERSION).await;
     assert!(node.cosigns(node.append_at(START_MS + 1_000).await).await);
     node.append_at(NIGHT_MS).await;
     assert!(node.cosigns(node.append_at(START_MS + 2_000).await).await);

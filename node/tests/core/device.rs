@@ -48,7 +48,7 @@ impl Signer for Device {
 #[tokio::test(flavor = "current_thread")]
 async fn hardware_signer_runs_on_a_blocking_thread_and_the_node_survives_its_failure() {
     let folder = tempfile::tempdir().unwrap();
-    let election = TestElection::under_rules(1, 1, 1, 10, now_ms());
+    let election = TestElection::new(1, 1, 10, now_ms());
     let own = secrets(1);
     let devices = [own.cosigner.clone(), own.log.clone(), own.promise.clone(), own.batch.clone()].map(Device::new);
     let [cosigner, log, promise, batch] = devices.clone().map(|device| device as Arc<dyn Signer>);

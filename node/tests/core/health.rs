@@ -93,7 +93,7 @@ async fn a_panic_in_an_essential_task_stops_the_node_and_names_the_task() {
     for (fault, part, task) in parts {
         let folder = tempfile::tempdir().unwrap();
         let disk = FaultyDisk::default();
-        let election = TestElection::under_rules(1, 1, 1, 10, now_ms());
+        let election = TestElection::new(1, 1, 10, now_ms());
         let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
         assert!(alone.eventually(|alone| alone.core.status().published_size >= 1).await);
         disk.has(Some(fault));
@@ -114,7 +114,7 @@ async fn a_panic_in_an_essential_task_stops_the_node_and_names_the_task() {
 async fn side_task_that_panics_is_reported_and_restarted_while_the_node_serves() {
     let folder = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
-    let election = TestElection::under_rules(1, 1, 1, 10, now_ms());
+    let election = TestElection::new(1, 1, 10, now_ms());
     let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
     disk.has(Some(Fault::PanicOnFreeSpace));
     assert!(alone.eventually(|alone| failures(alone, "free space") >= 2).await, "it fails, and fails again");
@@ -134,7 +134,7 @@ async fn side_task_that_panics_is_reported_and_restarted_while_the_node_serves()
 async fn unwritable_index_does_not_stop_the_node_and_is_rebuilt() {
     let folder = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
-    let election = TestElection::under_rules(1, 1, 1, 10, now_ms());
+    let election = TestElection::new(1, 1, 10, now_ms());
     let mut setup = setup(&election, folder.path(), &disk).await;
     setup.tuning.index = Index::Sled;
     let records = election.preparation();
@@ -264,7 +264,7 @@ async fn a_leader_whose_disk_hangs_hands_over_and_is_not_ready_until_the_disk_re
 async fn a_batch_that_is_committed_but_not_applied_is_not_proposed_again() {
     let folder = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
-    let election = TestElection::under_rules(1, 1, 1, 10, now_ms());
+    let election = TestElection::new(1, 1, 10, now_ms());
     let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
     assert!(alone.eventually(|alone| alone.core.status().published_size >= 1).await);
     let log_end = || alone.core.consensus().unwrap().status().last_log_index;
@@ -309,7 +309,7 @@ async fn a_leader_without_a_quorum_is_not_ready_until_the_quorum_returns() {
 async fn damage_found_while_answering_a_peer_does_not_stop_the_node() {
     let folder = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
-    let election = TestElection::under_rules(1, 1, 1, 10, now_ms());
+    let election = TestElection::new(1, 1, 10, now_ms());
     let alone = setup(&election, folder.path(), &disk).await.start().await.unwrap();
     assert!(alone.eventually(|alone| alone.core.status().published_size >= 1).await);
     let archive = folder.path().join("ledger/checkpoints/archive.log");

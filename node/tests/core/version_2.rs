@@ -1,4 +1,4 @@
-//! Tests what a node does on its own initiative in a ledger under rules version 2.
+//! Tests what a node does on its own initiative.
 
 use crate::prelude::*;
 use http::Request;
@@ -35,7 +35,7 @@ fn statements(alone: &Alone) -> Vec<Statement> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_states_which_program_it_runs_once_for_each_executable() {
     let folder = tempfile::tempdir().unwrap();
-    let election = TestElection::under_rules(2, 1, 1, 10, now_ms());
+    let election = TestElection::new(1, 1, 10, now_ms());
     let mut setup = setup(&election, folder.path()).await;
     let mut records = election.preparation().into_iter();
     let programs = [Digest([1; 32]), Digest([2; 32])];
@@ -76,7 +76,7 @@ async fn a_ledger_of_version_1_gets_no_statement() {
 async fn overdue_roll_seal_is_reported_until_the_roll_is_sealed() {
     let folder = tempfile::tempdir().unwrap();
     // This election's stations open immediately.
-    let election = TestElection::under_rules(2, 1, 1, 10, now_ms());
+    let election = TestElection::new(3, 1, 10, now_ms());
     let alone = setup(&election, folder.path()).await.start().await.unwrap();
     let (_stopper, stop) = Stopper::new();
     let blocking = Arc::new(ThreadPool);
@@ -99,9 +99,10 @@ async fn overdue_roll_seal_is_reported_until_the_roll_is_sealed() {
     ];
     // Without a definition, the opening time is unknown.
     assert!(!alone.core.status().roll_not_sealed);
-    for record in election.preparation() {
+    for record in election.preparation().into_iter().chain(election.appointment()) {
         alone.submit(record, PATIENCE).await.unwrap().judged.unwrap();
     }
+    alone.publish_applied(&election, now_ms()).await.unwrap();
     assert!(alone.eventually(|alone| alone.core.status().roll_not_sealed).await);
     for (path, words) in shown {
         assert!(says(path, words).await, "{path}");
@@ -111,6 +112,7 @@ async fn overdue_roll_seal_is_reported_until_the_roll_is_sealed() {
     let head = TreeHead { size, roots: alone.core.store().roots_at(size).unwrap() };
     let sealed = alone.submit(election.seal(Stage::Roll, &head, None), PATIENCE).await.unwrap().judged.unwrap();
     assert!(sealed.verdict.is_accepted(), "{sealed:?}");
+    alone.publish_applied(&election, now_ms()).await.unwrap();
     assert!(alone.eventually(|alone| !alone.core.status().roll_not_sealed).await);
     for (path, words) in shown {
         assert!(!says(path, words).await, "{path}");

@@ -28,13 +28,13 @@ struct TestSite {
 
 impl TestSite {
     async fn start(folder: &Path, limits: Limits, address: Option<&str>) -> Self {
-        let election = TestElection::under_rules(1, 1, 20, 1_000, SystemClock.now_ms());
+        let election = TestElection::new(2, 20, 1_000, SystemClock.now_ms());
         let alone = crate::version_2::setup(&election, folder).await.start().await.unwrap();
         for record in election.preparation() {
             alone.submit(record, PATIENCE).await.unwrap().judged.unwrap();
         }
         let size = alone.core.store().size().get();
-        assert!(alone.eventually(|alone| alone.core.status().published_size >= size).await);
+        alone.publish_applied(&election, SystemClock.now_ms()).await.unwrap();
         let (stopper, stop) = Stopper::new();
         let address = address.map(|address| address.parse().unwrap());
         let core = Arc::clone(&alone.core);

@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{Election, Organisation};
 use tamga_ledger::trust::Trust;
 use tamga_node::config::{Config, CoreTuning, Peer};
@@ -26,11 +25,6 @@ pub(crate) struct Cluster {
 impl Cluster {
     /// Creates an election under the newest rules. Only the `tamga-node` program adds a record after the genesis.
     pub(crate) fn new(n: u32) -> Self {
-        Self::under_rules(RULES_VERSION, n)
-    }
-
-    /// Creates an election under the given rules version.
-    pub(crate) fn under_rules(version: u32, n: u32) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let entropy = SeededEntropy::new(42);
         let mut organisations = Vec::new();
@@ -43,7 +37,7 @@ impl Cluster {
             registered.push(organisation.organisation(vec![node.public]));
             organisations.push(organisation);
         }
-        let election = election(version, registered);
+        let election = election(registered);
         let (genesis, _) = sign_genesis(&entropy, &election, &organisations).unwrap();
         let path = folder.path().join("genesis.cbor");
         write_genesis(&OsDisk, &path, &genesis).unwrap();
@@ -83,7 +77,7 @@ impl Cluster {
 }
 
 /// Returns the in-memory test election, with these organisations' keys.
-fn election(rules: u32, organisations: Vec<Organisation>) -> Election {
-    let settings = ElectionSettings { rules, checkpoint_interval_ms: 200, ..founding(organisations.len() as u32) };
+fn election(organisations: Vec<Organisation>) -> Election {
+    let settings = ElectionSettings { checkpoint_interval_ms: 200, ..founding(organisations.len() as u32) };
     Election { trust_policy: trust_policy(&organisations).unwrap(), organisations, ..settings.election() }
 }

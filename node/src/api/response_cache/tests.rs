@@ -76,7 +76,7 @@ impl TestSite {
     async fn start_empty(limits: Limits) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let clock = Arc::<SlowClock>::default();
-        let election = TestElection::under_rules(2, 1, 2, 10, clock.now_ms());
+        let election = TestElection::new(3, 2, 10, clock.now_ms());
         let deps = alone_deps(Arc::new(OsDisk), clock.clone(), Arc::new(OsEntropy), Arc::new(ThreadPool));
         let mut setup = AloneSetup::new(&election, folder.path(), deps);
         setup.tuning.ledger_reserve_bytes = 0;
@@ -97,6 +97,7 @@ impl TestSite {
             last = Some((promise.record, promise.judged.unwrap().leaf));
         }
         let size = self.alone.core.store().size();
+        self.alone.publish_applied(&self.election, self.clock.now_ms()).await.unwrap();
         assert!(self.alone.eventually(|_| self.site.published_size().is_ok_and(|published| published >= size)).await);
         last.unwrap()
     }

@@ -46,7 +46,7 @@ fn note(trust: &Trust, head: TreeHead) -> String {
 
 /// Builds a ledger of 24 records with checkpoints at sizes 9, 10 and 24.
 fn source() -> TestSource {
-    let election = TestElection::under_rules(1, 3, 2, 20, NOW_MS);
+    let election = TestElection::new(3, 2, 20, NOW_MS);
     let mut records = vec![Bytes::from(election.genesis().to_bytes())];
     records.extend(election.preparation());
     records.extend((1..=2).map(|station| election.phase(station, tamga_ledger::kinds::Phase::Open)));
@@ -209,7 +209,7 @@ fn checkpoints_within_a_transfer_are_verified_and_compared() {
 /// policy, and another organisation's node was down when the checkpoint was published.
 #[test]
 fn checkpoint_valid_only_under_a_later_policy_verifies_once_that_policy_is_known() {
-    let election = TestElection::under_rules(1, 5, 2, 20, NOW_MS);
+    let election = TestElection::new(5, 2, 20, NOW_MS);
     let genesis = Trust::from_submission(election.genesis().clone(), None).unwrap();
     let stays = |line: &&str| !line.contains("org5") && !line.starts_with("quorum");
     let mut policy: String =

@@ -97,7 +97,7 @@ fn definition(plan: &Plan4) -> Vec<DefinitionPart> {
 }
 
 fn open_polls() -> (Submission, World) {
-    let plan = Plan4::new();
+    let plan = Plan4::newest();
     let parts = definition(&plan);
     let digests = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
     let genesis = kit::sign_genesis(&Election { parts: digests, ..plan.election() });
