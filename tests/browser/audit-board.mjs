@@ -1,11 +1,11 @@
 // @ts-check
-// A paper audit that fails, under rules version 4. The organisations plan it with the commands, a board counts with their
-// record keys, and the commission orders the recounts in its console. audit-steps.mjs describes the arguments.
+// A paper audit that fails. The organisations plan it with the commands, a board counts with its
+// own keys, and the commission orders the recounts in its console. audit-steps.mjs describes the arguments.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  QUORUM, bags, countRemainingUnits, countsOf, enterCounts, finish, follow, inspect, keyOf, openUnit, readAudit, serve, signCount,
-  signDraft, startConsole, tamga, totalOf, visit, waitUntilRecorded,
+  QUORUM, bags, countRemainingUnits, countsOf, enterCounts, finish, follow, inspect, keyOf, openUnit, readAudit, signCount, signDraft,
+  startBoard, startConsole, tamga, totalOf, visit, waitUntilRecorded,
 } from "./audit-steps.mjs";
 
 /** @typedef {import("./audit-steps.mjs").Bag} Bag */
@@ -37,9 +37,15 @@ function moveVotes(bag, votes) {
 }
 
 await planAndRoll();
-assert.match(tamga(2, "paper-audit", "board", "demo", "--key", keyOf("cec"), "--key", keyOf("cec")), /two different/);
-assert.match(tamga(2, "paper-audit", "board", "demo", "--folder", "board"), /give them with --key/);
-const page = await serve("paper-audit", "board", "demo", "--key", keyOf("university"), "--key", keyOf("observers-1"));
+const BOARD = ["university", "observers-1"];
+const page = await startBoard("board", BOARD);
+const stations = readAudit(2).sample.flatMap((/** @type {Bag} */ { unit }) => ["--station", String(unit.station)]);
+for (const name of BOARD) {
+  const assign = `paper-audit assign demo --request board-${name}.request --out assign.cbor`.split(" ");
+  tamga(0, ...assign, ...stations, "--yes", "--submit-with", keyOf(name));
+}
+await follow(page, "#refresh");
+await visit(page, "/en");
 assert.equal((await fetch(`http://127.0.0.1:${new URL(page.url()).port}/en`)).status, 403, "the page must refuse a browser without the start token");
 assert.equal(await page.getAttribute("#decision", "data-decision"), "count-everything");
 await inspect(page, "board-list-en");
@@ -93,7 +99,7 @@ assert.equal(audit.units_counted, 3);
 assert.equal(await page.locator("#open a").count(), audit.units - 3);
 
 // The remaining bags hold the votes in the opposite order, so the audit fails.
-await countRemainingUnits(page, (bag) => [...countsOf(bag)].reverse(), "");
+await countRemainingUnits(page, (bag) => [...countsOf(bag)].reverse());
 assert.equal(readAudit(1).decision, "not-confirmed");
 const seal = "record draft seal results demo --by cec --by university --yes --out seal.cbor".split(" ");
 assert.match(tamga(0, ...seal), /The paper audit has not confirmed the outcome/);

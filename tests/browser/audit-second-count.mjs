@@ -1,30 +1,22 @@
 // @ts-check
-// A paper audit under rules version 5, from the console's plan to the public site. Two boards create their own keys, the first
+// A paper audit, from the console's plan to the public site. Two boards create their own keys, the first
 // insists on a typing error, and the second puts it right. audit-steps.mjs describes the arguments.
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  QUORUM, bags, countRemainingUnits, countsOf, enterCounts, finish, folder, follow, inspect, keyOf, node, openPage, openUnit, readAudit,
-  serve, signCount, signDraft, startConsole, sumOf, tamga, totalOf, visit, waitUntilRecorded,
+  QUORUM, bags, countRemainingUnits, countsOf, download, enterCounts, finish, folder, follow, inspect, keyOf, node, openPage, openUnit,
+  readAudit, signCount, signDraft, startBoard, startConsole, sumOf, tamga, totalOf, visit, waitUntilRecorded,
 } from "./audit-steps.mjs";
 import { workWithDailyKey } from "./daily-key.mjs";
 import { until } from "./founding.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 
-const PASSPHRASE = "тоо суу талаа асман";
 const DESKTOP = [1280];
 
 /** Formats an instant as people in Bishkek type it. @param {number} ms */
 const localTime = (ms) => new Date(ms + 6 * 3600000).toISOString().slice(0, 19).replace("T", " ");
-
-/** Follows a link to a file, and returns where it was saved. @param {Page} page @param {string} selector @param {string} name */
-async function download(page, selector, name) {
-  const [file] = await Promise.all([page.waitForEvent("download"), page.click(selector)]);
-  await file.saveAs(join(folder, name));
-  return join(folder, name);
-}
 
 // The central console holds a quorum's keys only to keep this story short. country.mjs passes drafts between consoles.
 const central = await startConsole(...QUORUM);
@@ -56,20 +48,6 @@ async function recordPlan() {
     await central.waitForSelector("[data-progress=recorded], [data-progress=rejected], #objection");
   }
   throw new Error(`the plan was not recorded: ${await central.innerText("main")}`);
-}
-
-/** Starts a board, creates a key for each organisation, and saves the request files. @param {string} name @param {string[]} organisations */
-async function startBoard(name, organisations) {
-  const page = await serve("paper-audit", "board", "demo", "--folder", name);
-  await follow(page, "main a.button");
-  for (const organisation of organisations) {
-    await page.selectOption("#organisation", organisation);
-    await page.fill("#passphrase", PASSPHRASE);
-    await page.fill("#passphrase-again", PASSPHRASE);
-    await follow(page, "#create");
-    await download(page, `[data-organisation=${organisation}] a`, `${name}-${organisation}.request`);
-  }
-  return page;
 }
 
 /**
@@ -154,8 +132,8 @@ await first.check("#recounted");
 await follow(first, "#review");
 assert.ok(await first.isVisible("#unbalanced"));
 await inspect(first, "board-slip-review");
-assert.equal(await signCount(first, PASSPHRASE), "impossible");
-await countRemainingUnits(first, countsOf, PASSPHRASE);
+assert.equal(await signCount(first), "impossible");
+await countRemainingUnits(first, countsOf);
 await visit(first, "/en");
 assert.ok(await first.isVisible("#elsewhere"));
 assert.notEqual(readAudit(2).decision, "confirmed");
@@ -176,7 +154,7 @@ await openUnit(second, "en", bag);
 assert.ok((await second.isVisible("#second")) && !(await second.innerText("main")).includes(String(mistyped[2])));
 await enterCounts(second, countsOf(bag), totalOf(bag), bag.signatures);
 await follow(second, "#review");
-assert.equal(await signCount(second, PASSPHRASE), "matches");
+assert.equal(await signCount(second), "matches");
 
 const audit = readAudit(0);
 const sampled = audit.sample.find((/** @type {{ unit: { station: number } }} */ one) => one.unit.station === bag.unit.station);

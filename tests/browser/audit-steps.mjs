@@ -28,6 +28,7 @@ export const { genesis, node, bags } = JSON.parse(readFileSync(join(folder, "bal
 const homes = { XDG_CONFIG_HOME: join(folder, "config"), XDG_CACHE_HOME: join(folder, "cache") };
 const env = { ...process.env, ...homes, BROWSER: "none" };
 
+const PASSPHRASE = "тоо суу талаа асман";
 export const QUORUM = ["cec", "university", "observers-1"];
 export const keyOf = (/** @type {string} */ name) => `organisations/${name}/record.key`;
 export const countsOf = (/** @type {Bag} */ bag) => bag.counts["1"] ?? [];
@@ -91,6 +92,27 @@ export async function follow(page, selector) {
   await Promise.all([page.waitForEvent("load"), page.click(selector)]);
 }
 
+/** Follows a link to a file, and returns where it was saved. @param {Page} page @param {string} selector @param {string} name */
+export async function download(page, selector, name) {
+  const [file] = await Promise.all([page.waitForEvent("download"), page.click(selector)]);
+  await file.saveAs(join(folder, name));
+  return join(folder, name);
+}
+
+/** Starts a board, creates a key for each organisation, and saves the request files. @param {string} name @param {string[]} organisations */
+export async function startBoard(name, organisations) {
+  const page = await serve("paper-audit", "board", "demo", "--folder", name);
+  await follow(page, "main a.button");
+  for (const organisation of organisations) {
+    await page.selectOption("#organisation", organisation);
+    await page.fill("#passphrase", PASSPHRASE);
+    await page.fill("#passphrase-again", PASSPHRASE);
+    await follow(page, "#create");
+    await download(page, `[data-organisation=${organisation}] a`, `${name}-${organisation}.request`);
+  }
+  return page;
+}
+
 /** Sends a form without the browser, and returns the page that it leads to. @param {Page} page @param {string} path @param {Record<string, string>} form */
 export async function post(page, path, form) {
   const { origin } = new URL(page.url());
@@ -132,18 +154,18 @@ export async function enterCounts(page, counts, total, signatures) {
 }
 
 /** Signs a board's reviewed count, and returns its finding. @param {Page} page */
-export async function signCount(page, passphrase = "") {
+export async function signCount(page) {
   await page.check("#independent");
-  for (const field of await page.locator("input[type=password]").all()) await field.fill(passphrase);
+  for (const field of await page.locator("input[type=password]").all()) await field.fill(PASSPHRASE);
   await follow(page, "#sign");
   return page.getAttribute("[data-finding]", "data-finding");
 }
 
 /**
  * Has a board count until its list is empty. It sends the forms without the browser, which is much quicker.
- * @param {Page} page @param {(bag: Bag) => number[]} count @param {string} passphrase
+ * @param {Page} page @param {(bag: Bag) => number[]} count
  */
-export async function countRemainingUnits(page, count, passphrase) {
+export async function countRemainingUnits(page, count) {
   for (;;) {
     const path = /id="open">.*?href="([^"]+)"/.exec(await (await page.request.get(new URL("/en", page.url()).href)).text())?.[1];
     if (!path) return;
@@ -151,7 +173,7 @@ export async function countRemainingUnits(page, count, passphrase) {
     assert.ok(bag, path);
     const votes = Object.fromEntries(count(bag).map((figure, index) => [`votes-1-${index + 1}`, String(figure)]));
     const figures = { ...votes, "total-1": String(totalOf(bag)), line: String(bag.signatures), code: bag.audit_code };
-    const signatures = { independent: "yes", passphrase0: passphrase, passphrase1: passphrase };
+    const signatures = { independent: "yes", passphrase0: PASSPHRASE, passphrase1: PASSPHRASE };
     const confirmation = { recounted: "yes", queried: `${totalOf(bag)}-${bag.signatures}` };
     assert.match(await post(page, path, { step: "sign", condition: "1", ...figures, ...confirmation, ...signatures }), /id="recorded"/);
   }

@@ -6,7 +6,7 @@
 // the voting at once, so no test waits for a clock, and neither a slow voter nor a quick closing is flagged.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { NODES, found } from "./founding.mjs";
+import { found } from "./founding.mjs";
 
 /** The name under which the election is pinned. */
 export const ELECTION = "kg";
@@ -60,7 +60,7 @@ number = "example"
 date = "2026-01-01"
 text = "A decision that exists in this example only."
 [rules]
-version = 4
+version = 6
 member_quorum = 3
 majority = true
 same_sex_max = 0
@@ -133,9 +133,7 @@ export async function country(tamga, tamgaNode, options = {}) {
   await run(tamga, "roll", "import", "voters.csv", "--definition", "founding/election", "--pin-column", "pin", "--station-column", "station", "--new-keys", ...TAG_KEYS, "--out", "roll.tamga");
   await run(tamga, "roll", "submit", "roll.tamga", ELECTION, "--key", "registry/record.key", "--records", "roll.records");
 
-  for (const name of NODES) await run(tamga, "holders", "new", "--clear", "--out", `${name}-holder`, "--organisation", name);
-  await submit(["holders", ELECTION, ...NODES.map((name) => `${name}-holder.holder`)], keys.cec, keys.university, keys.observers);
-  await Promise.all(NODES.map((name) => run(tamga, "holders", "test", ELECTION, "--folder", `${name}-holder`)));
+  await founded.appointHolders();
   if (!options.isRollOpen) await submit(["seal", "roll", ELECTION], keys.cec);
 
   writeFileSync(join(folder, "act.pdf"), "An act that exists in this example only.");

@@ -88,7 +88,8 @@ export async function found(tamga, tamgaNode, definition) {
   const draft = await run(tamga, "ceremony", "draft", "founding");
   const id = (/^\s*((?:[0-9a-f]{4} ){15}[0-9a-f]{4})$/m.exec(draft)?.[1] ?? "").replaceAll(" ", "");
   env.TAMGA_GENESIS = id;
-  await run(tamga, "ceremony", "sign", "founding", "--id", id, "--key", ...NODES.map((name) => `${name}/organisation/record.key`));
+  const recordKeys = NODES.map((name) => `${name}/organisation/record.key`);
+  await run(tamga, "ceremony", "sign", "founding", "--id", id, "--key", ...recordKeys);
 
   /** @type {import("node:child_process").ChildProcess[]} */
   const nodes = [];
@@ -103,5 +104,12 @@ export async function found(tamga, tamgaNode, definition) {
   const url = `http://127.0.0.1:${ports.get("8001")}`;
   const commission = "cec/organisation/record.key";
   await run(tamga, "election", "submit", url, "founding/election", "--key", commission, "--records", "definition.records");
-  return { folder, env, id, url, commission, ports, nodes, run, start, serving, kill, startNode };
+  /** Gives each organisation a holder, whose folder is NAME-holder, and runs their key tests. */
+  const appointHolders = async () => {
+    for (const name of NODES) await run(tamga, "holders", "new", "--clear", "--out", `${name}-holder`, "--organisation", name);
+    const cards = NODES.map((name) => `${name}-holder.holder`);
+    await run(tamga, "record", "draft", "holders", url, ...cards, "--yes", "--out", "holders.cbor", "--submit-with", ...recordKeys);
+    await Promise.all(NODES.map((name) => run(tamga, "holders", "test", url, "--folder", `${name}-holder`)));
+  };
+  return { folder, env, id, url, commission, recordKeys, ports, nodes, run, start, serving, kill, startNode, appointHolders };
 }

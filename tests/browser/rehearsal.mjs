@@ -35,7 +35,9 @@ number = "example"
 date = "2026-01-01"
 text = "A decision that exists in this example only."
 [rules]
+version = 6
 member_quorum = ${MEMBERS.length}
+seats = ${MEMBERS.length}
 same_sex_max = 1
 ballot_design = "example"
 cell_papers_min = 3
@@ -50,6 +52,7 @@ numbers = "1-2"
 kind = "ordinary"
 constituency = 1
 title = "УИК № {number}"
+scanner = false
 [[stations]]
 number = 3
 kind = "ordinary"
@@ -63,18 +66,19 @@ export const pin = (station, voter) => String(90000000000000 + station * 1000000
 
 /** @param {string} tamga @param {string} tamgaNode */
 export async function rehearsal(tamga, tamgaNode) {
-  const { folder, id, url, commission, ports, nodes, run, serving, kill, startNode } = await found(tamga, tamgaNode, definition());
+  const { folder, id, url, commission, recordKeys, ports, nodes, run, serving, kill, startNode, appointHolders } = await found(tamga, tamgaNode, definition());
   await run(tamga, "key", "new", "--clear", "--class", "member", "--station", "1", "--out", ...MEMBERS);
   await run(tamga, "key", "new", "--clear", "--class", "registry", "--out", "registry");
   await run(tamga, "key", "new", "--clear", "--class", "device", "--station", "1", "--unit", "1", "--out", "device");
   const spareKey = JSON.parse(await run(tamga, "--json", "key", "new", "--clear", "--class", "device", "--station", "1", "--unit", "1", "--out", "spare")).key;
   const requests = [...MEMBERS, "registry", "device", "spare"].map((name) => `${name}.request`);
-  await run(tamga, "record", "draft", "keys", url, ...requests, "--out", "keys.cbor", "--submit-with", commission);
+  await run(tamga, "record", "draft", "keys", url, ...requests, "--by", "cec", "--by", "university", "--out", "keys.cbor", "--submit-with", ...recordKeys.slice(0, 2));
   const voters = [1, 2, 3].flatMap((station) => [...Array(20).keys()].map((voter) => ({ station, voter })));
   writeFileSync(join(folder, "voters.csv"), ["pin,station", ...voters.map(({ station, voter }) => `${pin(station, voter)},${station}`), ""].join("\n"));
   writeFileSync(join(folder, "names.csv"), ["pin,name", ...voters.map(({ station, voter }) => `${pin(station, voter)},Voter ${voter}`), ""].join("\n"));
   await run(tamga, "roll", "import", "voters.csv", "--definition", "founding/election", "--new-keys", ...KEYS, "--out", "roll.tamga");
   await run(tamga, "roll", "submit", "roll.tamga", url, "--key", "registry/record.key", "--records", "roll.records");
+  await appointHolders();
   await run(tamga, "record", "draft", "seal", "roll", url, "--out", "roll.cbor", "--yes", "--submit-with", commission);
 
   // The station reaches everything through proxies, so that its connection can be cut.

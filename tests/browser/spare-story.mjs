@@ -24,7 +24,7 @@ const UNLOCKS_SPARE = "ай күн жылдыз төрт";
 
 const world = await country(tamga, tamgaNode, {
   stations: [{ number: HERE, title: "Сары-Таш, школа", scanner: false }],
-  edit: (definition) => definition.replace("version = 4", "version = 6\nseats = 4\ndesks = 2"),
+  edit: (definition) => definition.replace("version = 6", "$&\nseats = 4\ndesks = 2"),
 });
 const registry = await world.startRegistry({ isSigned: true });
 await world.serving("enrolment", "serve", ELECTION, "--folder", "enrolment", "--registry", registry);

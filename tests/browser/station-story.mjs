@@ -57,7 +57,7 @@ candidate = [${names.map((name, index) =>
 `;
   return definition
     .replace("kg-president-rehearsal", "kg-2025-rehearsal")
-    .replace("version = 4", "version = 6\nseats = 5\ndesks = 2")
+    .replace("version = 6", "$&\nseats = 5\ndesks = 2")
     .replace(/^title = .*$/m, 'title = { ky = "Машыгуу: Жогорку Кеңешти шайлоо", ru = "Тренировка: выборы Жогорку Кенеша", en = "Rehearsal: parliament" }')
     .replace(/^(majority|visitors|visitor_counts|\w+_base) = .*\n/gm, "")
     .replace(/\[\[constituency\]\][^]*?(?=\[\[territory\]\])/, constituency(1) + constituency(2))

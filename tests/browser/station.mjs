@@ -245,7 +245,7 @@ await go();
 await open("/day");
 await report(9, { seals: "B1" });
 await reads("Mobile box returned: recorded.", ".notice");
-const figures = { printed_own: "6", printed_other: "1", spoiled: "0", slips: "7", signatures: "7", scanned: "7" };
+const figures = { printed_own: "6", printed_other: "1", spoiled: "0", slips: "7", signatures: "7" };
 await report(6, { ...figures, slips: "5" });
 await reads("Slips kept: 5; voters admitted: 7.", "#slips-6-error");
 await picture("day");
