@@ -10,7 +10,7 @@ use tamga_test_election::version_2::election_under;
 use tamga_test_election::{World, unit};
 
 const WARNING: &str = "Warning: this outcome is doubtful";
-const LINE: &str = "The number of voters in the protocol differs from the ledger";
+const LINE: &str = "The ledger does not confirm the number of voters in the protocol";
 const HIDDEN: &str = "The protocol hides counts that it should show";
 const OTHER_SIGNERS: &str = "A correction has no signer in common";
 

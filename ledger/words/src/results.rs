@@ -44,7 +44,7 @@ pub fn reason(slug: &str, language: Language) -> &str {
         "annulled-without-protocol" => language.say("Annulled without a usable protocol"),
         "protocol-unconfirmed" => language.say("The hand protocol needs a confirmation"),
         "surplus-ballots" => language.say("More ballots than admitted voters"),
-        "line-unconfirmed" => language.say("The number of voters in the protocol differs from the ledger's"),
+        "line-unconfirmed" => language.say("The ledger does not confirm the number of voters in the protocol"),
         "counts-hidden" => language.say("The protocol hides counts that it should show"),
         "unusual-signers" => language.say("The protocol was not signed by the members who were first registered"),
         "above-ceiling" => language.say("The number of admitted voters is above the ceiling"),

@@ -13,7 +13,7 @@ use crate::json;
 use crate::view::Views;
 
 const WARNING: &str = "Warning: this outcome is doubtful";
-const LINE: &str = "The number of voters in the protocol differs from the ledger";
+const LINE: &str = "The ledger does not confirm the number of voters in the protocol";
 const HIDDEN: &str = "The protocol hides counts that it should show";
 const OTHER_SIGNERS: &str = "A correction has no signer in common";
 
