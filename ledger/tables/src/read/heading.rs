@@ -22,9 +22,6 @@ pub struct Column<'a> {
     pub names: &'a [&'a str],
     /// Whether the column is required.
     pub due: bool,
-    /// Whether an empty cell takes the value of the cell above it. This handles merged cells, whose value is saved only
-    /// in the first row. [`Table::import`] ignores this field.
-    pub down: bool,
     /// The importer's name for the column, used in messages.
     pub title: &'a str,
 }
@@ -33,7 +30,7 @@ impl<'a> Column<'a> {
     /// Creates a required column.
     #[must_use]
     pub const fn due(title: &'a str, names: &'a [&'a str]) -> Self {
-        Self { names, due: true, down: false, title }
+        Self { names, due: true, title }
     }
 
     /// Creates an optional column.
@@ -46,13 +43,6 @@ impl<'a> Column<'a> {
     #[must_use]
     pub const fn required(self) -> Self {
         Self { due: true, ..self }
-    }
-
-    /// Makes empty cells in this column take the value of the cell above.
-    #[must_use]
-    #[deprecated(note = "fills cells without reporting them: use `ImportPlan::filling_down`")]
-    pub const fn down(self) -> Self {
-        Self { down: true, ..self }
     }
 
     /// Returns the name to show to users, which is the first accepted name.

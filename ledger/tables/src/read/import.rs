@@ -122,10 +122,9 @@ impl<R: Read> Table<R> {
         from_defect: impl Fn(u64, Defect) -> F,
         convert: impl FnOnce(&TableContents, &mut Vec<(u64, F)>) -> Result<T, TableError>,
     ) -> Result<ImportOutcome<T>, ImportErrors<F>> {
-        // Only the plan may fill cells, because it reports them.
-        let columns: Vec<Column<'_>> = plan.columns.iter().map(|column| Column { down: false, ..*column }).collect();
+        let columns = plan.columns;
         let corrections = self.corrections.clone().unwrap_or_default();
-        let mut contents = self.read_contents(&columns, plan.first_summed, plan.rows_max, plan.error_values)?;
+        let mut contents = self.read_contents(columns, plan.first_summed, plan.rows_max, plan.error_values)?;
         if let Some((index, needs_value)) = plan.filled
             && let Some(column) = columns.get(index)
         {

@@ -92,40 +92,6 @@ pub(super) enum ErrorValues {
 }
 
 impl<R: Read> Table<R> {
-    /// Reads a table that fits into memory. Totals rows are skipped without being checked.
-    ///
-    /// # Errors
-    /// Returns a [`TableError`] for the first problem that makes the table unusable.
-    #[deprecated(note = "drops totals, subheadings and unread columns silently: use `Table::import`")]
-    pub fn records(self, columns: &[Column<'_>]) -> Result<Records, TableError> {
-        let TableContents { records, defects, .. } =
-            self.read_contents(columns, columns.len(), usize::MAX, ErrorValues::Stop)?;
-        let is_skipped =
-            |defect: &Defect| matches!(defect, Defect::WrongCount { .. } | Defect::WrongTotal | Defect::RemovalHeading);
-        match defects.into_iter().find(|(_, defect)| !is_skipped(defect)) {
-            Some((line, defect)) => Err(TableError::Row { line, defect }),
-            None => Ok(records),
-        }
-    }
-
-    /// Reads a table of at most `rows_max` data rows, and reports the rows and columns that were skipped or have
-    /// defects.
-    ///
-    /// A totals row must state the sum of each column in `columns[first_summed..]`. If there are no such columns, a
-    /// totals row must state the number of data rows instead.
-    ///
-    /// # Errors
-    /// [`TableError`] if the table cannot be used as a whole. Reading stops as soon as there are too many rows.
-    #[deprecated(note = "lets the caller overlook defects and unread columns: use `Table::import`")]
-    pub fn screen(
-        self,
-        columns: &[Column<'_>],
-        first_summed: usize,
-        rows_max: usize,
-    ) -> Result<TableContents, TableError> {
-        self.read_contents(columns, first_summed, rows_max, ErrorValues::Stop)
-    }
-
     pub(super) fn read_contents(
         mut self,
         columns: &[Column<'_>],
@@ -180,11 +146,8 @@ impl<R: Read> Table<R> {
             let cell = |place: &Option<usize>| {
                 place.map_or_else(Cell::default, |place| Cell { text: plain(&row.text(place)), kind: row.kind(place) })
             };
-            let mut cells: Vec<Cell> = heading.places.iter().map(cell).collect();
-            for (place, cell) in cells.iter_mut().enumerate() {
-                if cell.text.is_empty() && columns[place].down {
-                    *cell = rows.last().map(|(_, above)| above[place].clone()).unwrap_or_default();
-                }
+            let cells: Vec<Cell> = heading.places.iter().map(cell).collect();
+            for (place, cell) in cells.iter().enumerate() {
                 if cell.kind == Kind::Text {
                     marks[place].learn(&cell.text);
                 }

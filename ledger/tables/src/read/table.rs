@@ -293,16 +293,6 @@ impl<R: Read> Table<R> {
         self.line = 0;
     }
 
-    /// Returns the next row, which may be empty, or `None` at the end.
-    ///
-    /// # Errors
-    /// Returns [`TableError::Read`] if reading fails, and [`TableError::CutOff`] if the table ends exactly at a
-    /// spreadsheet's row limit, which suggests that it was truncated.
-    #[deprecated(note = "returns totals and damaged rows like any others: use `Table::import` or `Table::stream`")]
-    pub fn next_row(&mut self) -> Result<Option<Row<'_>>, TableError> {
-        self.next_unchecked_row()
-    }
-
     /// Returns the next row as it stands. Only for readers that account for every row themselves, because their
     /// tables have no fixed columns, or because they keep the damaged rows.
     pub fn next_unchecked_row(&mut self) -> Result<Option<Row<'_>>, TableError> {

@@ -2,7 +2,6 @@
 
 #![cfg(feature = "read")]
 #![allow(clippy::unwrap_used, reason = "a test")]
-#![allow(deprecated, reason = "older programs still read tables with `Table::records`")]
 
 mod formats;
 mod import;
@@ -12,7 +11,7 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use std::io::{Cursor, Write as _};
 use std::time::{Duration, Instant};
-use tamga_tables::read::{BOOK_CELLS_MAX, Column, Format, Kind, NotWhole, Records, Table, TableError, plain};
+use tamga_tables::read::{BOOK_CELLS_MAX, Column, Defect, Format, ImportErrors, ImportPlan, Kind, NotWhole, Records, Table, TableError, plain};
 use tamga_tables::write;
 use zip::write::SimpleFileOptions;
 
@@ -23,7 +22,22 @@ const COLUMNS: [Column<'static>; 3] = [
 ];
 
 fn read_records(bytes: &[u8], columns: &[Column<'_>]) -> Result<Records, TableError> {
-    Table::open(bytes, &Format::default())?.records(columns)
+    import_records(Table::open(bytes, &Format::default())?, columns)
+}
+
+/// Imports a table, ignoring its totals and unread columns, and fails with the first other error.
+fn import_records(table: Table<&[u8]>, columns: &[Column<'_>]) -> Result<Records, TableError> {
+    let mut read = None;
+    let plan = ImportPlan::new(columns, usize::MAX).confirming(&|_| false, &[]);
+    let outcome = table.import(&plan, |_, defect| defect, |contents, _| {
+ read = Some(contents.records.clone());
+ Ok(())
+ });
+    if let Err(ImportErrors { table, rows }) = outcome {
+        let mut rows = rows.into_iter().filter(|(_, defect)| !matches!(defect, Defect::WrongCount { .. }));
+        table.or_else(|| rows.next().map(|(line, defect)| TableError::Row { line, defect })).map_or(Ok(()), Err)?;
+    }
+    Ok(read.unwrap())
 }
 
 fn texts(records: &Records) -> Vec<Vec<String>> {
@@ -253,12 +267,12 @@ fn merged_missing_and_unexpected_headings_are_handled() {
     let mut table = Table::open(merged.as_bytes(), &Format::default()).unwrap();
     let heading = table.heading(&[]).unwrap();
     assert_eq!(heading.names, ["УИК", "Название", "Избирателей", "А", "Б"]);
-    assert_eq!((heading.rows, table.next_row().unwrap().unwrap().line), (2, 3));
+    assert_eq!((heading.rows, table.next_unchecked_row().unwrap().unwrap().line), (2, 3));
     assert_eq!(read(merged.as_bytes()), [["1", "Клуб", "10"]]);
     // The first row is data.
     let mut table = Table::open(&b"1;20;30\n2;40;50\n"[..], &Format::default()).unwrap();
     assert_eq!(table.heading(&[]).unwrap().rows, 0);
-    assert_eq!(table.next_row().unwrap().unwrap().text(1), "20");
+    assert_eq!(table.next_unchecked_row().unwrap().unwrap().text(1), "20");
     let error = read_records("УИК;Адрес\n1;Ленина 5\n".as_bytes(), &COLUMNS).unwrap_err().to_string();
     assert!(error.contains("line 1: the table has no column \"Название\"") && error.contains("\"Адрес\""), "{error}");
     let twice = read_records("УИК;Name;name\n1;a;b\n".as_bytes(), &COLUMNS);
@@ -322,11 +336,11 @@ fn workbook_reader_distinguishes_numbers_dates_and_sheets() {
     assert!(error.contains(r#"("Sheet1", "Sheet2")"#) && error.contains("--sheet"), "{error}");
     let of = |name: &str| Table::open(&bytes[..], &Format { sheet: Some(name.to_owned()), ..Format::default() });
     for name in ["Sheet1", "sheet1 "] {
-        assert_eq!(of(name).unwrap().records(&COLUMNS).unwrap(), records);
+        assert_eq!(import_records(of(name).unwrap(), &COLUMNS).unwrap(), records);
     }
     let error = of("Протоколы").unwrap_err().to_string();
     assert!(error.contains(r#"no sheet “Протоколы”; its sheets are "Sheet1", "Sheet2", "Пустой""#), "{error}");
-    assert!(matches!(of("Пустой").unwrap().records(&COLUMNS), Err(TableError::Empty)));
+    assert!(matches!(import_records(of("Пустой").unwrap(), &COLUMNS), Err(TableError::Empty)));
     let text = Table::open(&b"1;2"[..], &Format { sheet: Some("Sheet1".to_owned()), ..Format::default() });
     assert!(matches!(text, Err(TableError::NoSheets { .. })));
 }

@@ -212,7 +212,7 @@ fn a_table_that_ends_at_a_spreadsheets_last_row_needs_a_total() {
     let read_all = |rows: usize, last: &str| {
         let text = "1;2\n".repeat(rows) + last;
         let mut table = Table::open(text.as_bytes(), &Format::default())?;
-        while table.next_row()?.is_some() {}
+        while table.next_unchecked_row()?.is_some() {}
         Ok(())
     };
     for rows in [65_536, 1_048_576] {

@@ -33,8 +33,7 @@ fn import_reports_row_defects_and_unconfirmed_columns_together() {
 #[test]
 fn empty_cells_are_filled_down_only_if_the_plan_allows_and_are_listed() {
     let text = "УИК;ФИО\n1;А\n;Б\nУИК № 2;\n;В\n";
-    let silent = [COLUMNS[0].down(), COLUMNS[1]];
-    assert_eq!(import(text, &ImportPlan::new(&silent, 10)).unwrap().0, ["1", "", ""]);
+    assert_eq!(import(text, &ImportPlan::new(&COLUMNS, 10)).unwrap().0, ["1", "", ""]);
 
     let (stations, omitted) = import(text, &ImportPlan::new(&COLUMNS, 10).filling_down(0, &|_| true)).unwrap();
     assert_eq!(stations, ["1", "1", "УИК № 2"]);
