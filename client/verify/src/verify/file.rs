@@ -1,4 +1,4 @@
-//! Identifies a file that a user presents as a proof, undoing any unambiguous changes made by email or a text editor.
+//! Identifies a file that a user presents as a proof.
 //!
 //! A file that is not a proof gets a specific explanation. It is not reported as false, because it makes no claim about
 //! the election.
@@ -7,7 +7,6 @@ use super::bundle::{BundleFileError, ProofBundle};
 use super::unsigned::UnsignedProof;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use std::borrow::Cow;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::court::{CourtBundle, CourtFileError};
 use tamga_ledger::entry::Entry;
@@ -19,6 +18,8 @@ use tamga_ledger::receipt::{Receipt, ReceiptError, TlogProof};
 const MARK: &[u8] = b"\xef\xbb\xbf";
 /// U+FFFD in UTF-8. Programs substitute it for bytes that are not valid text, so the original byte is lost.
 const REPLACED: &[u8] = b"\xef\xbf\xbd";
+/// The start of a checkpoint's signature line, after its line endings were converted.
+const CR_LF_SIGNATURE: &[u8] = "\r\n— ".as_bytes();
 
 /// A decoded but unverified proof.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,18 +32,6 @@ pub enum ProofFile {
     Court(CourtBundle),
     /// A proof in the format for third-party tools. Its entry is in a separate file.
     Tlog(TlogProof),
-}
-
-/// A modification that a file underwent in transit, such as an added byte order mark, and that was reversed when the
-/// file was read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum TransitChange {
-    /// A UTF-8 byte order mark was prepended.
-    Mark,
-    /// Line feeds were converted to CRLF.
-    LineEnds,
-    /// The file was encoded as base64.
-    Base64,
 }
 
 /// The reason a file is not a proof.
@@ -150,65 +139,31 @@ fn is_mail(bytes: &[u8]) -> bool {
     text.lines().take_while(|line| !line.is_empty()).filter(|line| known(line)).count() >= 3
 }
 
-/// Decodes a proof file, undoing any changes made in transit, such as converted line endings. Returns the proof and the
-/// changes that were undone. Guessing at changes is safe: the encoding is canonical, so a wrong guess fails to decode.
+/// Decodes a proof file, or a node's JSON response that contains one.
 ///
 /// # Errors
 /// Returns [`NoReceipt`] if the file is not a proof, saying what it appears to be.
-pub fn read_proof(bytes: &[u8]) -> Result<(ProofFile, Vec<TransitChange>), NoReceipt> {
-    let mut cause = match parse(bytes) {
-        Ok(file) => return Ok((file, Vec::new())),
-        Err(cause) => cause,
+pub fn read_proof(bytes: &[u8]) -> Result<ProofFile, NoReceipt> {
+    #[derive(serde::Deserialize)]
+    struct NodeResponse {
+        cbor: String,
+    }
+    let proof = match serde_json::from_slice::<NodeResponse>(bytes) {
+        Ok(response) => BASE64.decode(response.cbor).map_err(|error| NoReceipt::Other(error.to_string()))?,
+        Err(_) => return parse(bytes).map_err(|fault| name_text_damage(fault, bytes)),
     };
-    for (changes, restored) in guess_originals(bytes) {
-        match parse(&restored) {
-            Ok(file) => return Ok((file, changes)),
-            Err(why @ (NoReceipt::CutOff | NoReceipt::Newer(_))) => cause = why,
-            Err(_) => {}
-        }
-    }
-    Err(cause)
+    parse(&proof)
 }
 
-/// Guesses what the file contained before it was altered in transit, for example by adding a byte order mark. The most
-/// likely guess comes first.
-fn guess_originals(bytes: &[u8]) -> Vec<(Vec<TransitChange>, Vec<u8>)> {
-    let (marked, rest) = bytes.strip_prefix(MARK).map_or((false, bytes), |rest| (true, rest));
-    let mut found = Vec::new();
-    let mark = || if marked { vec![TransitChange::Mark] } else { Vec::new() };
-    if marked {
-        found.push((mark(), rest.to_vec()));
-    }
-    if let Cow::Owned(unix) = without_returns(rest) {
-        found.push(([mark(), vec![TransitChange::LineEnds]].concat(), unix));
-    }
-    // A node's JSON response contains the receipt as base64, so that encoding is not a change.
-    let json: Option<serde_json::Value> = rest.starts_with(b"{").then(|| serde_json::from_slice(rest).ok()).flatten();
-    let field = json.as_ref().and_then(|answer| answer.get("cbor")?.as_str());
-    let written = field.map_or(rest, str::as_bytes);
-    let text: Vec<u8> = written.iter().copied().filter(|byte| !byte.is_ascii_whitespace()).collect();
-    // Drop an incomplete base64 group at the end of a truncated file.
-    let whole = text.get(..text.len() - text.len() % 4).unwrap_or_default();
-    if let Ok(decoded) = BASE64.decode(whole)
-        && !decoded.is_empty()
-    {
-        found.push((if field.is_some() { mark() } else { vec![TransitChange::Base64] }, decoded));
-    }
-    found
-}
-
-fn without_returns(bytes: &[u8]) -> Cow<'_, [u8]> {
-    if !bytes.windows(2).any(|pair| pair == b"\r\n") {
-        return Cow::Borrowed(bytes);
-    }
-    let mut kept = Vec::with_capacity(bytes.len());
-    let mut rest = bytes.iter().copied().peekable();
-    while let Some(byte) = rest.next() {
-        if byte != b'\r' || rest.peek() != Some(&b'\n') {
-            kept.push(byte);
+/// Names the cause if a proof that cannot be decoded has traces of a program that treated it as text.
+fn name_text_damage(fault: NoReceipt, bytes: &[u8]) -> NoReceipt {
+    let has = |part: &[u8]| bytes.windows(part.len()).any(|window| window == part);
+    match fault {
+        NoReceipt::CutOff | NoReceipt::Other(_) if bytes.starts_with(MARK) || has(REPLACED) || has(CR_LF_SIGNATURE) => {
+            NoReceipt::Replaced
         }
+        other => other,
     }
-    Cow::Owned(kept)
 }
 
 fn parse(bytes: &[u8]) -> Result<ProofFile, NoReceipt> {
@@ -222,7 +177,7 @@ fn parse(bytes: &[u8]) -> Result<ProofFile, NoReceipt> {
         return CourtBundle::from_bytes(bytes).map(ProofFile::Court).map_err(|error| match error {
             CourtFileError::Codec(CodecError::Truncated(_)) => NoReceipt::CutOff,
             CourtFileError::Version => NoReceipt::Newer(error.to_string()),
-            error => damaged(bytes, &error.to_string()),
+            error => NoReceipt::Other(error.to_string()),
         });
     }
     if let Some(text) = std::str::from_utf8(bytes).ok().filter(|text| !text.contains(is_binary)) {
@@ -238,20 +193,13 @@ fn parse(bytes: &[u8]) -> Result<ProofFile, NoReceipt> {
         (Err(_), fault @ BundleFileError::Version(_)) => Err(NoReceipt::Newer(fault.to_string())),
         _ if Evidence::from_bytes(bytes).is_ok() => Err(NoReceipt::Evidence),
         _ if Entry::from_bytes(bytes).is_ok() => Err(NoReceipt::Entry),
-        (Err(_), fault) => Err(damaged(bytes, &fault.to_string())),
+        (Err(_), fault) => Err(NoReceipt::Other(fault.to_string())),
     }
 }
 
 /// Returns whether `bytes` starts like a receipt or a bundle: a CBOR array of the right length, then a known version.
 fn starts_like_proof(bytes: &[u8]) -> bool {
     matches!(bytes, [0x83 | 0x84 | 0x86, 1 | 2, ..])
-}
-
-fn damaged(bytes: &[u8], what: &str) -> NoReceipt {
-    if bytes.windows(REPLACED.len()).any(|window| window == REPLACED) {
-        return NoReceipt::Replaced;
-    }
-    NoReceipt::Other(what.to_owned())
 }
 
 fn is_binary(character: char) -> bool {
