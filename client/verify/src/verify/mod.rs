@@ -49,7 +49,7 @@ pub use error::{FailureKind, VerifyError};
 pub use extends::check_extends;
 use extends::extends_head;
 pub(crate) use extends::{prove_heads_consistent, prove_root_at};
-pub use file::{Everyday, NoReceipt, ProofFile, TransitChange, read_proof};
+pub use file::{Everyday, NoReceipt, ProofFile, read_proof};
 pub use open::follow_history;
 pub use open::{VerifiedSource, trust_of};
 pub use prove::{find_record, last_sequence, prove, prove_entry};

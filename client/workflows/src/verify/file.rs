@@ -32,8 +32,7 @@ use tamga_verify::report::text_page;
 use tamga_verify::source::{LedgerFiles, Source, SourceError};
 use tamga_verify::stored::StoredFile;
 use tamga_verify::verify::{
-    NoReceipt, ProofFile, Refutation, TransitChange, UnsignedProof, VerifiedSource, VerifyError, follow_history,
-    read_proof, trust_of,
+    NoReceipt, ProofFile, UnsignedProof, VerifiedSource, VerifyError, follow_history, read_proof, trust_of,
 };
 use tamga_words::{Language, say};
 
@@ -44,10 +43,8 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
     };
     let is_checkpoint = |note: &Vec<u8>| matches!(read_proof(note), Err(NoReceipt::Checkpoint));
     let bytes = restore_note(&bytes).filter(is_checkpoint).unwrap_or(bytes);
-    // PowerShell's `>` saves a proof in text form as UTF-16. `read_proof` undoes and reports the other changes.
-    let is_utf16 = matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
-    let decoded = is_utf16.then(|| tamga_keys::decode_text(&bytes)).flatten();
-    let bytes = decoded.map_or(bytes, |text| text.as_bytes().to_vec());
+    // Windows may save a proof in text form as UTF-16 or with CR LF. A binary file never decodes as text.
+    let bytes = tamga_keys::decode_text(&bytes).map_or(bytes, |text| text.as_bytes().to_vec());
     let bytes = wrap_genesis_file(bytes);
     let pinned = &arguments.pinned.genesis;
     let ledger = arguments.ledger.as_deref();
@@ -73,13 +70,13 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         // Only receipts and bundles have records. Any other file would verify, and seem to vouch for the document.
         proof.as_ref().map_err(|fault| VerifyError::from(fault.clone()))?;
     }
-    let is_self_contained = matches!(proof, Ok((ProofFile::Bundle(_), _)) | Err(NoReceipt::Entry));
+    let is_self_contained = matches!(proof, Ok(ProofFile::Bundle(_)) | Err(NoReceipt::Entry));
     let warn_of_unused_ledger = || {
         if is_self_contained && ledger.is_some() && arguments.document.is_none() {
             output.print_notice(output.language().say("--ledger is ignored, because this file can be verified alone"));
         }
     };
-    let (file, changes) = match proof {
+    let file = match proof {
         Ok(file) => file,
         Err(NoReceipt::Evidence) => {
             let page = arguments.html.as_deref();
@@ -94,9 +91,8 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         }
         Err(fault) => return Err(VerifyError::from(fault).into()),
     };
-    let unless_damaged = |error: VerifyError, bytes: &[u8], path: &Path| {
-        downgrade_if_altered(error, &changes).unless_zero_filled(bytes, &path.display().to_string())
-    };
+    let unless_damaged =
+        |error: VerifyError, bytes: &[u8], path: &Path| error.unless_zero_filled(bytes, &path.display().to_string());
     let (trust, verified) = match file {
         ProofFile::Court(bundle) => {
             let documents = load_documents(&arguments.file, bytes, disk)?;
@@ -134,11 +130,10 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         _ => return Err(VerifyError::NoReceipt(NoReceipt::Text).into()),
     };
     let verified = verified.map_err(|error| unless_damaged(error.into(), &bytes, &arguments.file))?;
-    let note = (!changes.is_empty()).then(|| describe_repairs(&changes, output.language()));
     if find_counted_unit(&verified).is_none() {
         warn_of_unused_ledger();
     }
-    ProvenReceipt { verified: &verified, trust: &trust, ledger, note }.report(arguments, disk, output)
+    ProvenReceipt { verified: &verified, trust: &trust, ledger, note: None }.report(arguments, disk, output)
 }
 
 /// Turns a ceremony's `genesis.cbor`, which is a signed record, into the entry that it becomes. The genesis digest
@@ -268,15 +263,6 @@ fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn 
     Ok(())
 }
 
-/// Downgrades a "refuted" error to an "unreadable file" error if the file's line endings had to be repaired. Such a
-/// file was altered in transit, so a failed verification proves nothing about the ledger.
-fn downgrade_if_altered(error: VerifyError, changes: &[TransitChange]) -> VerifyError {
-    if changes.contains(&TransitChange::LineEnds) && Refutation::from_error(&error).is_some() {
-        return VerifyError::NoReceipt(NoReceipt::Other(error.to_string()));
-    }
-    error
-}
-
 /// Loads the election's keys and trust policy from the files or the source named on the command line. Falls back to the
 /// files stored next to the proof file.
 fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Result<Trust, VerifyError> {
@@ -321,17 +307,4 @@ fn read_input(disk: &dyn Disk, path: &Path, max: usize) -> Result<Vec<u8>, Sourc
     let fault =
         |error: std::io::Error| SourceError::Unreadable { place: path.display().to_string(), what: error.to_string() };
     disk.read(path, max as u64).map_err(fault)
-}
-
-/// Describes the changes made in transit that had to be undone before a file could be read.
-fn describe_repairs(changes: &[TransitChange], language: Language) -> String {
-    let what = |change: &TransitChange| match change {
-        TransitChange::Mark => language.say("a byte order mark"),
-        TransitChange::LineEnds => language.say("line endings"),
-        TransitChange::Base64 => language.say("base64 text"),
-        _ => language.say("another change"),
-    };
-    let list: Vec<&str> = changes.iter().map(what).collect();
-    let prefix = language.say("the file was altered in transit and has been restored");
-    format!("{prefix}: {}", list.join(", "))
 }
