@@ -1,8 +1,7 @@
 //! A submitted form's values, and the errors that a handler has found in them.
 
-use super::multipart;
 use axum::Form;
-use axum::body::Bytes;
+use axum::body::{Body, Bytes};
 use axum::extract::{FromRequest, Request};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
@@ -126,16 +125,22 @@ impl FormData {
         }
     }
 
-    fn from_multipart(body: &[u8], boundary: &str) -> Option<Self> {
+    async fn from_multipart(body: Bytes, boundary: String) -> multer::Result<Self> {
+        let mut parts = multer::Multipart::new(Body::from(body).into_data_stream(), boundary);
         let mut form = Self::default();
-        for part in multipart::parse(body, boundary)? {
-            match part.file_name {
-                None => form.push(part.name.to_owned(), String::from_utf8_lossy(part.content).into_owned()),
+        while let Some(part) = parts.next_field().await? {
+            let name = part.name().unwrap_or_default().to_owned();
+            match part.file_name() {
+                None => form.push(name, String::from_utf8_lossy(&part.bytes().await?).into_owned()),
+                // The user has chosen no file.
                 Some("") => {}
-                Some(_) => form.files.entry(part.name.to_owned()).or_default().push(part.content.to_vec()),
+                Some(_) => {
+                    let content = part.bytes().await?;
+                    form.files.entry(name).or_default().push(content.into());
+                }
             }
         }
-        Some(form)
+        Ok(form)
     }
 
     fn push(&mut self, name: String, value: String) {
@@ -162,11 +167,30 @@ impl<S: Send + Sync> FromRequest<S> for FormData {
 
     async fn from_request(request: Request, state: &S) -> Result<Self, Response> {
         let content_type = request.headers().get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
-        let Some(boundary) = content_type.and_then(multipart::boundary).map(str::to_owned) else {
+        let Some(boundary) = content_type.and_then(|value| multer::parse_boundary(value).ok()) else {
             let form = Form::<Vec<(String, String)>>::from_request(request, state).await;
             return form.map(|Form(pairs)| pairs.into_iter().collect()).map_err(|error| error.into_response());
         };
         let body = Bytes::from_request(request, state).await.map_err(|error| error.into_response())?;
-        Self::from_multipart(&body, &boundary).ok_or_else(|| StatusCode::BAD_REQUEST.into_response())
+        Self::from_multipart(body, boundary).await.map_err(|_| StatusCode::BAD_REQUEST.into_response())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn file_keeps_its_bytes_and_a_truncated_body_is_rejected() {
+        let body = b"--b\r\nContent-Disposition: form-data; name=\"step\"\r\n\r\n\r\n\
+            --b\r\nContent-Disposition: form-data; name=\"scan\"; filename=\"\"\r\n\r\n\r\n\
+            --b\r\nContent-Disposition: form-data; name=\"table\"; filename=\"a.csv\"\r\n\r\n\xff\r\n\r\n--\r\n--b--";
+        let parse = |length: usize| FormData::from_multipart(Bytes::from_static(&body[..length]), "b".to_owned());
+        let form = parse(body.len()).await.unwrap();
+        assert_eq!((form.get("step"), form.file("scan")), (Some(""), None));
+        assert_eq!(form.file("table"), Some(&b"\xff\r\n\r\n--"[..]));
+        for length in 0..body.len() {
+            assert!(parse(length).await.is_err(), "{length}");
+        }
     }
 }

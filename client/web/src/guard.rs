@@ -77,7 +77,6 @@ async fn check_host(State(access): State<Arc<Access>>, request: Request, next: N
 }
 
 async fn check_browser(State(access): State<Arc<Access>>, request: Request, next: Next) -> Response {
-    let cookie = cookie_name(&access.host);
     let token = &access.token;
     let started = request.uri().query().and_then(|query| query.strip_prefix("start="));
     if let Some((given, path)) = started.map(|query| query.split_once("&to=").unwrap_or((query, "/")))
@@ -85,9 +84,7 @@ async fn check_browser(State(access): State<Arc<Access>>, request: Request, next
     {
         return sign_in(&access, request.headers(), path);
     }
-    let cookies = header_text(request.headers(), &header::COOKIE).unwrap_or_default();
-    let given = cookies.split("; ").find_map(|one| one.strip_prefix(&cookie)?.strip_prefix('='));
-    if !given.is_some_and(|given| tokens_match(given, token)) {
+    if !read_cookie(request.headers(), &cookie_name(&access.host)).is_some_and(|given| tokens_match(&given, token)) {
         // This may be a page left open from before a power cut. Its language is unknown, so answer in all three.
         let what = Language::ALL.map(|language| {
             language.say(
@@ -129,6 +126,13 @@ fn sign_in(access: &Access, headers: &HeaderMap, path: &str) -> Response {
 fn resolves_private_host(headers: &HeaderMap) -> bool {
     let agent = header_text(headers, &header::USER_AGENT).unwrap_or_default();
     agent.contains("Chrome/") || agent.contains("Firefox/")
+}
+
+/// Returns the value of a request's cookie.
+#[must_use]
+pub fn read_cookie(headers: &HeaderMap, name: &str) -> Option<String> {
+    let mut cookies = cookie::Cookie::split_parse(header_text(headers, &header::COOKIE)?).flatten();
+    cookies.find(|cookie| cookie.name() == name).map(|cookie| cookie.value().to_owned())
 }
 
 fn cookie_name(host: &str) -> String {

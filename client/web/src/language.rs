@@ -24,10 +24,7 @@ impl<S: Send + Sync> FromRequestParts<S> for PageLanguage {
 #[must_use]
 pub fn first_language(program: Language, headers: &HeaderMap) -> Language {
     let accepted = headers.get(header::ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    // Browsers list their languages in order of preference.
-    let mut codes = accepted.split(',').filter_map(|range| range.trim().split(['-', ';']).next());
-    let find = |code: &str| Language::ALL.into_iter().find(|language| language_code(*language) == code);
-    codes.find_map(find).filter(|_| program == Language::En).unwrap_or(program)
+    Language::from_accept_language(accepted).filter(|_| program == Language::En).unwrap_or(program)
 }
 
 /// Returns the language's two-letter code.

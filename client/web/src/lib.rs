@@ -21,13 +21,12 @@ mod form;
 mod guard;
 mod language;
 mod layout;
-mod multipart;
 mod server;
 pub mod tls;
 
 pub use field::FormField;
 pub use form::FormData;
-pub use guard::{hand_over, require_device};
+pub use guard::{hand_over, read_cookie, require_device};
 pub use language::first_language;
 pub use language::{PageLanguage, language_code, redirect, url};
 pub use layout::language_name;

@@ -2,12 +2,14 @@
 //!
 //! A URI contains the token label, the object label and the path of the device's module. It never contains a PIN.
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use std::fmt;
 use std::path::PathBuf;
 use std::str::FromStr;
 
 /// The maximum length of a URI.
 const URI_BYTES_MAX: usize = 1_024;
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~').remove(b'/');
 
 /// Why a string is not a supported PKCS #11 URI.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
@@ -61,37 +63,20 @@ impl FromStr for TokenUri {
 }
 
 fn percent_decode(value: &str) -> Result<String, UriError> {
-    let mut bytes = Vec::with_capacity(value.len());
-    let mut rest = value.as_bytes();
-    while let Some((first, after)) = rest.split_first() {
-        rest = after;
-        if *first != b'%' {
-            bytes.push(*first);
-            continue;
-        }
-        let digits = rest.split_at_checked(2).ok_or(UriError("% without two hexadecimal digits"))?;
-        let mut byte = [0];
-        hex::decode_to_slice(digits.0, &mut byte).map_err(|_| UriError("% without two hexadecimal digits"))?;
-        bytes.push(byte[0]);
-        rest = digits.1;
+    // The decoder would keep a stray `%` as it is, and so name another key.
+    let is_escape = |rest: &str| rest.bytes().take(2).filter(u8::is_ascii_hexdigit).count() == 2;
+    if !value.split('%').skip(1).all(is_escape) {
+        return Err(UriError("% without two hexadecimal digits"));
     }
-    String::from_utf8(bytes).map_err(|_| UriError("it is not text"))
-}
-
-fn percent_encode(text: &str) -> String {
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~/".contains(&byte);
-    text.bytes().map(|byte| if plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") }).collect()
+    percent_decode_str(value).decode_utf8().map(String::from).map_err(|_| UriError("it is not text"))
 }
 
 impl fmt::Display for TokenUri {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let module = percent_encode(&self.module.to_string_lossy());
-        write!(
-            f,
-            "pkcs11:token={};object={}?module-path={module}",
-            percent_encode(&self.token),
-            percent_encode(&self.object)
-        )
+        let path = self.module.to_string_lossy();
+        let [token, object, module] =
+            [&*self.token, &self.object, &path].map(|text| utf8_percent_encode(text, ESCAPED));
+        write!(f, "pkcs11:token={token};object={object}?module-path={module}")
     }
 }
 

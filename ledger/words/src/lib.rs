@@ -14,6 +14,7 @@
 //! assert_eq!(say!(Language::Ru, "and {count} more", count = 7), "и ещё 7");
 //! ```
 
+mod accept_language;
 #[cfg(feature = "arguments")]
 pub mod arguments;
 mod catalogue;

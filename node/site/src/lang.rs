@@ -50,19 +50,8 @@ impl Lang {
     /// Picks the best match for `Accept-Language` (RFC 9110 §12.5.4), defaulting to Kyrgyz.
     pub fn accepted(headers: &HeaderMap) -> Self {
         let wanted = headers.get(header::ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        let mut best = (Self::Ky, 0);
-        for range in wanted.split(',').take(16) {
-            let mut parts = range.split(';');
-            let tag = parts.next().unwrap_or_default().trim();
-            let quality = parts.find_map(|part| part.trim().strip_prefix("q=")).map_or(Some(1_000), thousandths);
-            let primary = tag.split('-').next().unwrap_or_default().to_ascii_lowercase();
-            if let (Some(lang), Some(quality)) = (Self::parse(&primary), quality)
-                && quality > best.1
-            {
-                best = (lang, quality);
-            }
-        }
-        best.0
+        let preferred = Language::from_accept_language(wanted);
+        Self::ALL.into_iter().find(|lang| Some(lang.language()) == preferred).unwrap_or(Self::Ky)
     }
 
     /// Translates an English text into this language.
@@ -140,17 +129,6 @@ impl Lang {
         dotted.pop();
         dotted
     }
-}
-
-/// Parses an `Accept-Language` quality value into thousandths, so `0.8` becomes 800.
-fn thousandths(quality: &str) -> Option<u32> {
-    let (whole, part) = quality.trim().split_once('.').unwrap_or((quality.trim(), ""));
-    let whole: u32 = whole.parse().ok().filter(|whole| *whole <= 1)?;
-    if part.len() > 3 || !part.bytes().all(|byte| byte.is_ascii_digit()) {
-        return None;
-    }
-    let part: u32 = format!("{part:0<3}").parse().ok()?;
-    Some((whole * 1_000 + part).min(1_000))
 }
 
 #[cfg(test)]

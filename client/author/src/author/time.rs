@@ -1,7 +1,10 @@
 //! Parses and formats times for users. Local time is Bishkek time, which has been UTC+6 all year round since 2005.
 
+use crate::election::parse_utc_offset;
 use std::str::FromStr;
-use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, BISHKEK_OFFSET_MS, instant};
+use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, BISHKEK_OFFSET_MS};
+use time::macros::format_description;
+use time::{Date, Time};
 
 const DAY_MS: u64 = 86_400_000;
 /// 2000-01-01 in Unix milliseconds. A smaller timestamp is probably a duration, or in seconds rather than milliseconds.
@@ -61,9 +64,9 @@ impl FromStr for TypedTime {
         }
         let read = match text.split_once(['T', ' ']) {
             Some((date, time)) => parse_date_time(date, time.trim_start()).map(Self::At),
-            None => parse_time_of_day(text).map(|(hour, minute, second)| {
-                Self::OfDay((u64::from(hour) * 3_600 + u64::from(minute) * 60 + u64::from(second)) * 1_000)
-            }),
+            None => {
+                parse_time_of_day(text).map(|time| Self::OfDay((time - Time::MIDNIGHT).whole_milliseconds() as u64))
+            }
         };
         read.ok_or(TimeError::Form)
     }
@@ -80,59 +83,31 @@ pub struct DateError;
 /// # Errors
 /// [`DateError`] if the date does not exist, or if it is ambiguous like `05/12/2025`.
 pub fn iso_date(text: &str) -> Result<String, DateError> {
-    let (year, month, day) = calendar_date(text).ok_or(DateError)?;
-    Ok(format!("{year:04}-{month:02}-{day:02}"))
+    calendar_date(text).map(|date| date.to_string()).ok_or(DateError)
 }
 
-fn calendar_date(text: &str) -> Option<(u16, u16, u16)> {
+fn calendar_date(text: &str) -> Option<Date> {
     let text = text.trim().trim_end_matches('.').trim_end_matches(['г', 'ж']).trim_end_matches([' ', '-']);
-    let separator = text.chars().find(|letter| matches!(letter, '-' | '.' | '/'))?;
-    let short = |part: &str| parse_digits(part, 2).or_else(|| parse_digits(part, 1));
-    let (year, month, day) = match text.split(separator).collect::<Vec<_>>()[..] {
-        [year, month, day] if year.len() == 4 => (parse_digits(year, 4)?, short(month)?, short(day)?),
-        [day, month, year] => {
-            let day = short(day)?;
-            let month = short(month)?;
-            // Without dots the month may come first, as in the United States.
-            let is_certain = separator == '.' || day > 12 || day == month;
-            (parse_digits(year, 4).filter(|_| is_certain)?, month, day)
-        }
-        _ => return None,
-    };
-    instant((year, month, day, 0, 0, 0), 0).map(|_| (year, month, day))
+    let dashed = text.replace(['.', '/'], "-");
+    let year_first = Date::parse(&dashed, format_description!("[year]-[month padding:none]-[day padding:none]"));
+    let day_first = Date::parse(&dashed, format_description!("[day padding:none]-[month padding:none]-[year]"));
+    // Without dots the month may come first, as in the United States.
+    let is_certain = |date: &Date| text.contains('.') || date.day() > 12 || date.day() == u8::from(date.month());
+    year_first.ok().or(day_first.ok().filter(is_certain)).filter(|date| date.year() >= 1970)
 }
 
 fn parse_date_time(date: &str, time: &str) -> Option<u64> {
-    let (year, month, day) = calendar_date(date)?;
-    let (time, offset_minutes) = match (time.strip_suffix('Z'), time.find(['+', '-'])) {
-        (Some(time), _) => (time, 0),
-        (None, Some(place)) => (time.get(..place)?, parse_offset(time.get(place..)?)?),
-        (None, None) => (time, BISHKEK_OFFSET_MINUTES),
+    let (time, offset_minutes) = match time.find(['+', '-', 'Z']) {
+        Some(place) => (&time[..place], parse_utc_offset(&time[place..])?),
+        None => (time, BISHKEK_OFFSET_MINUTES),
     };
-    let (hour, minute, second) = parse_time_of_day(time)?;
-    instant((year, month, day, hour, minute, second), offset_minutes)
-}
-
-/// Parses a UTC offset such as `+06:00` or `-03:30` into minutes.
-fn parse_offset(text: &str) -> Option<i64> {
-    let (sign, rest) = text.split_at_checked(1)?;
-    let (hour, minute, _) = parse_time_of_day(rest).filter(|(hour, _, second)| *hour <= 14 && *second == 0)?;
-    let minutes = i64::from(hour) * 60 + i64::from(minute);
-    Some(if sign == "-" { -minutes } else { minutes })
+    let local_s = calendar_date(date)?.with_time(parse_time_of_day(time)?).assume_utc().unix_timestamp();
+    u64::try_from((local_s - offset_minutes * 60) * 1_000).ok()
 }
 
 /// Parses a time of day such as `20:45` or `20:45:30`.
-fn parse_time_of_day(text: &str) -> Option<(u16, u16, u16)> {
-    let mut parts = text.split(':');
-    let hour = parse_digits(parts.next()?, 2)?;
-    let minute = parse_digits(parts.next()?, 2)?;
-    let second = parts.next().map_or(Some(0), |second| parse_digits(second, 2))?;
-    (parts.next().is_none() && hour < 24 && minute < 60 && second < 60).then_some((hour, minute, second))
-}
-
-fn parse_digits(text: &str, count: usize) -> Option<u16> {
-    let fits = text.len() == count && text.bytes().all(|byte| byte.is_ascii_digit());
-    fits.then(|| text.parse().ok()).flatten()
+fn parse_time_of_day(text: &str) -> Option<Time> {
+    Time::parse(text, format_description!(version = 2, "[hour]:[minute][optional [:[second]]]")).ok()
 }
 
 /// Formats a timestamp in local time, for example `2026-12-18 20:45 (UTC+6)`.
@@ -168,6 +143,17 @@ mod tests {
             }
         }
         assert_eq!(time_in_words(EVENING_MS), "2026-12-18 20:45 (UTC+6)");
+    }
+
+    #[test]
+    fn dates_parse_only_if_they_exist_and_have_one_reading() {
+        for text in ["2025-12-05", "2025/12/5", "05.12.2025", "5.12.2025 г.", "5.12.2025-ж."] {
+            assert_eq!(iso_date(text).as_deref(), Ok("2025-12-05"), "{text}");
+        }
+        assert_eq!(iso_date("13/12/2025").as_deref(), Ok("2025-12-13"));
+        for text in ["05/12/2025", "05-12-2025", "29.02.2025", "05.12.25", "1969-12-31", "-2025-12-05"] {
+            assert_eq!(iso_date(text), Err(DateError), "{text}");
+        }
     }
 
     #[test]

@@ -2,6 +2,8 @@
 //! Definitions give UTC offsets rather than zone names, so that they do not depend on a time zone database.
 
 use tamga_platform::calendar;
+use time::UtcOffset;
+use time::macros::format_description;
 use toml::value::{Date, Time};
 
 /// Converts a local date and time to Unix milliseconds. Returns `None` before 1970.
@@ -17,23 +19,14 @@ pub fn offset_minutes(text: &str) -> Option<i64> {
     if text == "Z" {
         return Some(0);
     }
-    let (sign, rest) = match text.split_at_checked(1)? {
-        ("+", rest) => (1, rest),
-        ("-", rest) => (-1, rest),
-        _ => return None,
-    };
-    let time = time_of_day(rest)?;
-    (time.hour <= 14).then(|| sign * (i64::from(time.hour) * 60 + i64::from(time.minute)))
+    let offset = UtcOffset::parse(text, format_description!("[offset_hour sign:mandatory]:[offset_minute]")).ok()?;
+    (offset.whole_hours().abs() <= 14).then(|| offset.whole_minutes().into())
 }
 
 /// Parses a time of day written as `HH:MM`.
 pub(super) fn time_of_day(text: &str) -> Option<Time> {
-    let (hour, minute) = text.split_once(':')?;
-    let number = |text: &str, max: u8| {
-        let plain = text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_digit());
-        text.parse().ok().filter(|number: &u8| plain && *number <= max)
-    };
-    Some(Time { hour: number(hour, 23)?, minute: number(minute, 59)?, second: None, nanosecond: None })
+    let time = time::Time::parse(text, format_description!("[hour]:[minute]")).ok()?;
+    Some(Time { hour: time.hour(), minute: time.minute(), second: None, nanosecond: None })
 }
 
 #[cfg(test)]
@@ -59,6 +52,7 @@ mod tests {
     fn utc_offsets_and_times_of_day_parse_strictly() {
         assert_eq!(offset_minutes("+06:00"), Some(360));
         assert_eq!(offset_minutes("-03:30"), Some(-210));
+        assert_eq!(offset_minutes("-00:30"), Some(-30));
         for wrong in ["", "06:00", "+6:00", "+15:00", "+06:60", "x"] {
             assert_eq!(offset_minutes(wrong), None, "{wrong}");
         }

@@ -153,9 +153,7 @@ fn is_own_origin(inbox: &Inbox, headers: &HeaderMap) -> bool {
 }
 
 fn read_cookie(headers: &HeaderMap) -> Option<String> {
-    let name = cookie_name(headers);
-    let mut cookies = header_text(headers, &header::COOKIE).split("; ");
-    cookies.find_map(|cookie| cookie.strip_prefix(&name)?.strip_prefix('=')).map(str::to_owned)
+    tamga_web::read_cookie(headers, &cookie_name(headers))
 }
 
 /// Returns the cookie's name. It includes the port, because browsers share cookies between the ports of one host.

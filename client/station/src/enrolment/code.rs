@@ -7,12 +7,17 @@
 //! The code lets the station authenticate the service and the election before it reveals anything. Both hashes are
 //! salted with the secret, so only someone who has a station's sheet can start to search for a second preimage.
 
+use data_encoding::{Encoding, Specification};
 use std::fmt;
 use std::ops::Range;
+use std::sync::LazyLock;
 use tamga_keys::grouped;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 
-const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+const ALPHABET: &str = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+static BASE_32: LazyLock<Encoding> = LazyLock::new(|| {
+    Specification { symbols: ALPHABET.to_owned(), ..Specification::new() }.encoding().expect("32 distinct symbols")
+});
 /// The Cyrillic letters that look like a code's characters.
 #[rustfmt::skip]
 const CYRILLIC_LOOKALIKES: [(char, char); 13] = [
@@ -53,10 +58,7 @@ impl EnrolmentCode {
     #[must_use]
     pub fn parse(text: &str, station: u32) -> Option<Self> {
         let digits: [u8; CODE_BYTES * 8 / 5] = parse_digits(text)?;
-        let mut code = Self([0; CODE_BYTES]);
-        for bit in 0..CODE_BYTES * 8 {
-            code.0[bit / 8] |= (digits[bit / 5] >> (4 - bit % 5) & 1) << (7 - bit % 8);
-        }
+        let code = Self(BASE_32.decode(&digits).ok()?.try_into().ok()?);
         code.has_part(CHECKSUM, &station.to_be_bytes()).then_some(code)
     }
 
@@ -94,7 +96,7 @@ impl EnrolmentCode {
 
 impl fmt::Display for EnrolmentCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write_digits(f, &to_digits::<{ CODE_BYTES * 8 / 5 }>(&self.0))
+        write_digits(f, BASE_32.encode(&self.0).as_bytes())
     }
 }
 
@@ -110,7 +112,8 @@ pub struct FormCode([u8; FORM_CODE_DIGITS]);
 
 impl FormCode {
     pub(super) fn from_content(content: &[u8]) -> Self {
-        Self(to_digits(&blake3::derive_key("tamga 2025 enrolment form code v1", content)))
+        let digits = BASE_32.encode(&blake3::derive_key("tamga 2025 enrolment form code v1", content)).into_bytes();
+        Self(std::array::from_fn(|index| digits[index]))
     }
 
     /// Parses a typed form code, ignoring case, spaces and hyphens.
@@ -133,20 +136,13 @@ pub fn fingerprint(key: &PublicKey) -> String {
     grouped(&hex::encode(&key.id().0[..8]))
 }
 
-/// Returns the first `N` five-bit groups of `bytes`, which must be long enough.
-fn to_digits<const N: usize>(bytes: &[u8]) -> [u8; N] {
-    let bit = |index: usize| bytes[index / 8] >> (7 - index % 8) & 1;
-    std::array::from_fn(|digit| (digit * 5..digit * 5 + 5).fold(0, |value, index| value << 1 | bit(index)))
-}
-
 fn write_digits(f: &mut fmt::Formatter<'_>, digits: &[u8]) -> fmt::Result {
-    let letter = |digit: &u8| char::from(ALPHABET[usize::from(*digit)]);
-    let groups: Vec<String> = digits.chunks(GROUP_DIGITS).map(|group| group.iter().map(letter).collect()).collect();
+    let groups: Vec<_> = digits.chunks(GROUP_DIGITS).map(String::from_utf8_lossy).collect();
     f.write_str(&groups.join("-"))
 }
 
-/// Parses exactly `N` digits of an enrolment code. Codes never contain O, I or L, so those letters are read as the
-/// digits that they resemble.
+/// Normalises exactly `N` typed characters to those of the alphabet. Codes never contain O, I or L, so those letters
+/// are read as the digits that they resemble.
 fn parse_digits<const N: usize>(text: &str) -> Option<[u8; N]> {
     let digit = |letter: char| {
         let letter = letter.to_uppercase().next()?;
@@ -156,7 +152,7 @@ fn parse_digits<const N: usize>(text: &str) -> Option<[u8; N]> {
             'I' | 'L' => '1',
             other => other,
         };
-        ALPHABET.iter().position(|known| char::from(*known) == letter).map(|digit| digit as u8)
+        ALPHABET.contains(letter).then_some(letter as u8)
     };
     let letters = text.chars().filter(|letter| !letter.is_whitespace() && !matches!(letter, '-' | '–' | '—'));
     letters.take(N + 1).map(digit).collect::<Option<Vec<u8>>>()?.try_into().ok()
@@ -165,6 +161,14 @@ fn parse_digits<const N: usize>(text: &str) -> Option<[u8; N]> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Sheets and key forms are on paper, so their codes must never change.
+    #[test]
+    fn printed_codes_are_those_of_earlier_releases() {
+        let code = EnrolmentCode(std::array::from_fn(|index| (index * 37 % 256) as u8));
+        assert_eq!(code.to_string(), "00JMM-VWMQ7-F06A2-DEABV-SR865-D87B6-NZWG4-JWMVR");
+        assert_eq!(FormCode::from_content(b"form").to_string(), "2H15V-3S13Y-B2MCJ-7SAVX");
+    }
 
     #[test]
     fn enrolment_code_survives_retyping_and_is_bound_to_one_station_service_and_election() {

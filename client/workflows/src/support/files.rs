@@ -29,6 +29,12 @@ pub fn write_json(disk: &Arc<dyn Disk>, path: &Path, content: &impl Serialize) -
     )
 }
 
+/// Quotes a path or another argument for a command that the user should run.
+pub fn shell_quote(word: impl AsRef<Path>) -> String {
+    // Only a zero byte cannot be quoted, and no argument can have one.
+    shlex::try_quote(&word.as_ref().to_string_lossy()).unwrap_or_default().into_owned()
+}
+
 /// Reads a text file that an editor may have saved as UTF-16, with a byte order mark or with CR LF line endings.
 pub fn read_text(disk: &dyn Disk, path: &Path, max: u64) -> Result<String, Failure> {
     let bytes = disk.read(path, max).map_err(|error| read_error(path, error))?;
