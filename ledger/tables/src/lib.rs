@@ -3,8 +3,8 @@
 //! - The `read` feature reads rows and cells from CSV files, workbooks and web pages, however they were saved.
 //! - The `write` feature writes tables that open with a double click, and in which no cell can become a formula.
 //!
-//! An importer names the columns that it needs, and the encoding, the separator and the position of the heading are
-//! detected. The `read` module has an example.
+//! An importer names the columns that it needs, and the separator and the position of the heading are detected. The
+//! `read` module has an example.
 
 #[cfg(feature = "read")]
 #[cfg(feature = "read")]

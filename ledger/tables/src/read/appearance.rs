@@ -1,8 +1,9 @@
-//! Finds hidden rows and columns, struck-through rows and formulas without values in `.xlsx` and `.ods` files.
+//! Finds hidden rows and columns, struck-through rows, raised digits and uncomputed formulas in `.xlsx` and `.ods`.
 
 use super::error::{Measure, TableError};
 use super::grid::{Appearance, BOOK_CELLS_MAX, too_large};
 use super::memory::{MemoryBudget, STRING_BYTES, TEXT_BYTES_MAX, check_text, text_length};
+use super::raised::{OdsSpans, RaisedDigits, RaisedTexts, XlsxRuns};
 use super::workbook::{Archive, parse_error};
 use quick_xml::events::{BytesStart, Event};
 use std::collections::{BTreeMap, BTreeSet};
@@ -66,8 +67,22 @@ pub(super) fn related_part(parts: &mut Archive<'_>, relationships: &str, id: &st
     find_part(parts, &target.unwrap_or_else(|| id.to_owned()))
 }
 
+/// Finds the shared texts of an `.xlsx` file that have raised digits.
+pub(super) fn scan_shared_texts(parts: &mut Archive<'_>) -> Result<RaisedTexts, TableError> {
+    let mut raised = RaisedTexts::new();
+    let Ok(part) = find_part(parts, "sharedStrings.xml") else { return Ok(raised) };
+    let mut runs = XlsxRuns::default();
+    let mut index = 0;
+    for_each_event(parts.by_index(part).map_err(parse_error)?, |event| {
+        raised.extend(runs.visit(event).map(|digits| (index, digits)));
+        index += usize::from(matches!(event, Event::End(element) if element.local_name().as_ref() == "si"));
+        Ok(())
+    })?;
+    Ok(raised)
+}
+
 /// Scans one sheet of an `.xlsx` file for hidden rows and columns, struck-through values and uncomputed formulas.
-pub(super) fn scan_xlsx(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearance, TableError> {
+pub(super) fn scan_xlsx(parts: &mut Archive<'_>, sheet: &str, raised: &RaisedTexts) -> Result<Appearance, TableError> {
     let mut id = String::new();
     let mut awaits_calculation = false;
     for_each_event(parts.by_index(find_part(parts, "workbook.xml")?).map_err(parse_error)?, |event| {
@@ -84,7 +99,7 @@ pub(super) fn scan_xlsx(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearan
     })?;
     let part = related_part(parts, "_rels/workbook.xml.rels", &id)?;
     let mut scan = XlsxScan::default();
-    for_each_event(parts.by_index(part).map_err(parse_error)?, |event| scan.visit(event))?;
+    for_each_event(parts.by_index(part).map_err(parse_error)?, |event| scan.visit(event, raised))?;
     // Libraries that cannot compute formulas store 0 for all of them and ask the spreadsheet to recalculate.
     if awaits_calculation && !scan.has_computed_value {
         scan.appearance.uncomputed.extend(scan.zeros);
@@ -106,16 +121,21 @@ struct XlsxScan {
     in_value: bool,
     /// Whether the cell's type is text, in which case an empty formula result is valid.
     is_text: bool,
+    /// Whether the cell's value is the index of a shared text.
+    is_shared: bool,
+    runs: XlsxRuns,
+    raised: Option<RaisedDigits>,
     value: Option<String>,
     /// The length of the current cell's text, which may come in any number of pieces.
     text_length: usize,
 }
 
 impl XlsxScan {
-    fn visit(&mut self, event: &Event<'_>) -> Result<(), TableError> {
+    fn visit(&mut self, event: &Event<'_>, raised: &RaisedTexts) -> Result<(), TableError> {
         if self.in_value {
             self.text_length += text_length(event);
             check_text(self.text_length)?;
+            self.raised = self.runs.visit(event).or(self.raised);
         }
         match event {
             Event::Start(element) => match element.local_name().as_ref() {
@@ -137,10 +157,12 @@ impl XlsxScan {
                 }
                 "c" => {
                     (self.in_formula_cell, self.is_text, self.value) = (false, false, None);
+                    self.is_shared = false;
                     self.text_length = 0;
                     for one in element.attributes().with_checks(false).flatten() {
                         match one.key.as_ref() {
                             "r" => self.column = column_number(&one.value),
+                            "t" if &*one.value == "s" => self.is_shared = true,
                             "t" => self.is_text = matches!(&*one.value, "str" | "inlineStr"),
                             _ => {}
                         }
@@ -154,6 +176,9 @@ impl XlsxScan {
                 _ => {}
             },
             Event::Text(text) if self.in_value && self.in_formula_cell => self.value = Some(text.to_string()),
+            Event::Text(text) if self.in_value && self.is_shared => {
+                self.raised = text.trim().parse::<usize>().ok().and_then(|index| raised.get(&index).copied());
+            }
             Event::End(element) => match element.local_name().as_ref() {
                 "row" => self.row = self.row.saturating_add(1),
                 "v" | "is" => self.in_value = false,
@@ -172,6 +197,7 @@ impl XlsxScan {
         if self.cells > BOOK_CELLS_MAX {
             return Err(too_large(BOOK_CELLS_MAX, Measure::Cells));
         }
+        self.appearance.raised.extend(self.raised.take().map(|digits| (position, digits)));
         match self.value.as_deref() {
             _ if !self.in_formula_cell => {}
             Some("") if self.is_text => {}
@@ -211,8 +237,18 @@ pub(super) fn scan_ods(
     let mut earlier_cells = 0_u64;
     let mut is_hidden = false;
     let mut is_struck = false;
+    let mut spans = OdsSpans::default();
+    let mut first_column = 0_u64;
     for_each_event(content, |event| {
         text_bytes = text_bytes.saturating_add(copies.saturating_mul(2 * measure_ods_text(event)));
+        if let Some((digits, (_, sheet))) = spans.visit(event, &style).zip(sheets.last_mut()) {
+            text_bytes = text_bytes.saturating_add(copies.saturating_mul(CELL_BYTES));
+            budget.check(text_bytes)?;
+            // The casts fit: a cell with text has been checked against the limit on cells.
+            let cells =
+                (first_column..columns).flat_map(|column| rows.clone().map(move |row| (row as u32, column as u32)));
+            sheet.raised.extend(cells.map(|cell| (cell, digits)));
+        }
         if matches!(event, Event::End(element) if element.name().as_ref().ends_with("table-cell")) {
             copies = 1;
         }
@@ -255,14 +291,14 @@ pub(super) fn scan_ods(
                 is_hidden = attribute(element, "visibility").is_some_and(|visibility| visibility != "visible");
             }
             "table:table-cell" | "table:covered-table-cell" => {
-                let first = columns;
+                first_column = columns;
                 columns = columns.saturating_add(repeated("number-columns-repeated"));
                 is_struck = has_struck_style(&struck_styles);
                 has_value = element.attributes().flatten().any(|one| one.key.as_ref().starts_with("office:"));
                 if !has_value && attribute(element, "formula").is_some() {
-                    uncomputed = first..columns;
+                    uncomputed = first_column..columns;
                 }
-                copies = (columns - first).saturating_mul(rows.end - rows.start).max(1);
+                copies = (columns - first_column).saturating_mul(rows.end - rows.start).max(1);
                 let texts =
                     ["formula", "string-value", "date-value", "time-value"].map(|name| attribute(element, name));
                 let length: u64 = texts.iter().flatten().map(|text| STRING_BYTES + text.len() as u64).sum();

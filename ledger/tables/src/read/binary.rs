@@ -1,4 +1,4 @@
-//! Finds hidden rows and columns and struck-through rows in Excel's binary formats, and bounds what they expand to.
+//! Finds hidden, struck-through and raised parts in Excel's binary formats, and bounds what the files expand to.
 //!
 //! Record names and numbers are those of Microsoft's specifications, MS-XLS and MS-XLSB.
 
@@ -6,6 +6,7 @@ use super::appearance::{SHEET_ROWS_MAX, find_part, related_part};
 use super::error::{Measure, TableError};
 use super::grid::{Appearance, BOOK_CELLS_MAX, too_large};
 use super::memory::{MemoryBudget, STRING_BYTES, check_text};
+use super::raised::{RaisedDigits, RaisedTexts};
 use super::workbook::{Archive, BOOK_BYTES_MAX, parse_error};
 use std::io::{BufReader, Cursor, Read};
 
@@ -76,6 +77,8 @@ pub(super) fn scan_xls(file: &[u8], budget: &mut MemoryBudget) -> Result<Vec<App
         .map_err(parse_error)?;
     let mut struck_fonts = Vec::new();
     let mut struck_formats = Vec::new();
+    let mut raised_fonts = Vec::new();
+    let mut raised = RaisedTexts::new();
     let mut starts = Vec::new();
     let mut lengths = Vec::new();
     let mut records = xls_records(&stream).take_while(|(kind, _)| *kind != xls::EOF).peekable();
@@ -86,14 +89,18 @@ pub(super) fn scan_xls(file: &[u8], budget: &mut MemoryBudget) -> Result<Vec<App
                 // There is no font number 4.
                 if struck_fonts.len() == 4 {
                     struck_fonts.push(false);
+                    raised_fonts.push(false);
                 }
+                // `sss`: superscript or subscript.
+                raised_fonts.push(integer(data, 8, 2) != 0);
                 struck_fonts.push(integer(data, 2, 2) & STRIKE_OUT != 0);
             }
             xls::XF => struck_formats.push(struck_fonts.get(integer(data, 0, 2)) == Some(&true)),
             xls::BOUND_SHEET => starts.push(integer(data, 0, 4)),
             xls::SST => {
                 let continued = std::iter::from_fn(|| records.next_if(|(kind, _)| *kind == xls::CONTINUE));
-                lengths = string_lengths(data.get(8..).unwrap_or_default(), continued.map(|(_, data)| data));
+                let first = data.get(8..).unwrap_or_default();
+                lengths = scan_strings(first, continued.map(|(_, data)| data), &raised_fonts, &mut raised);
             }
             _ => {}
         }
@@ -117,7 +124,11 @@ pub(super) fn scan_xls(file: &[u8], budget: &mut MemoryBudget) -> Result<Vec<App
                 xls::COL_INFO if depth <= 1 => scan_columns(data, 2, &mut appearance),
                 xls::ROW if integer(data, 12, 1) & 0x20 != 0 => drop(appearance.hidden_rows.insert(row)),
                 xls::LABEL_SST => {
-                    cost += CHARACTER_COST * lengths.get(integer(data, 6, 4)).map_or(0, |length| u64::from(*length))
+                    let index = integer(data, 6, 4);
+                    cost += CHARACTER_COST * lengths.get(index).map_or(0, |length| u64::from(*length));
+                    appearance
+                        .raised
+                        .extend(raised.get(&index).map(|digits| ((row, integer(data, 2, 2) as u32), *digits)));
                 }
                 xls::FORMULA => {
                     formulas += 1;
@@ -135,9 +146,14 @@ pub(super) fn scan_xls(file: &[u8], budget: &mut MemoryBudget) -> Result<Vec<App
     starts.into_iter().map(scan_sheet).collect()
 }
 
-/// Returns the length, in characters, of each string in the workbook's shared string table. A string may continue into
-/// the next record of the file.
-fn string_lengths<'a>(mut data: &'a [u8], mut continued: impl Iterator<Item = &'a [u8]>) -> Vec<u16> {
+/// Returns the length, in characters, of each string in the workbook's shared string table, and adds those with raised
+/// digits to `raised`. A string may continue into the next record of the file.
+fn scan_strings<'a>(
+    mut data: &'a [u8],
+    mut continued: impl Iterator<Item = &'a [u8]>,
+    raised_fonts: &[bool],
+    raised: &mut RaisedTexts,
+) -> Vec<u16> {
     let mut lengths = Vec::new();
     loop {
         while data.is_empty() {
@@ -149,12 +165,18 @@ fn string_lengths<'a>(mut data: &'a [u8], mut continued: impl Iterator<Item = &'
         lengths.push(characters as u16);
         let runs_field = if flags & 0x08 == 0 { 0 } else { 2 };
         let extra_field = if flags & 0x04 == 0 { 0 } else { 4 };
-        let mut trailer = (4 * integer(data, 3, runs_field)).saturating_add(integer(data, 3 + runs_field, extra_field));
+        let run_bytes = 4 * integer(data, 3, runs_field);
+        let mut text = Vec::new();
+        let mut runs = Vec::new();
+        let mut trailer = run_bytes.saturating_add(integer(data, 3 + runs_field, extra_field));
         data = data.get(3 + runs_field + extra_field..).unwrap_or_default();
         loop {
             let width = 1 + (flags & 1);
             let here = characters.min(data.len() / width);
             characters -= here;
+            if run_bytes > 0 {
+                text.extend((0..here).map(|index| integer(&data[index * width..], 0, width) as u16));
+            }
             data = &data[here * width..];
             if characters == 0 {
                 break;
@@ -166,15 +188,21 @@ fn string_lengths<'a>(mut data: &'a [u8], mut continued: impl Iterator<Item = &'
         }
         while trailer > data.len() {
             trailer -= data.len();
+            runs.extend(data.iter().take(run_bytes - runs.len()));
             let Some(next) = continued.next() else { return lengths };
             data = next;
         }
+        runs.extend(data.iter().take(run_bytes - runs.len()));
+        raised.extend(RaisedDigits::from_runs(&text, &runs, raised_fonts).map(|digits| (lengths.len() - 1, digits)));
         data = &data[trailer..];
     }
 }
 
 mod xlsb {
     pub(super) const ROW_HDR: usize = 0;
+    pub(super) const CELL_ISST: usize = 7;
+    pub(super) const SHORT_ISST: usize = 18;
+    pub(super) const SST_ITEM: usize = 19;
     pub(super) const FONT: usize = 43;
     pub(super) const XF: usize = 47;
     pub(super) const COL_INFO: usize = 60;
@@ -232,8 +260,35 @@ fn wide_string(data: &[u8]) -> Option<(String, &[u8])> {
     Some((encoding_rs::UTF_16LE.decode_without_bom_handling(text).0.into_owned(), rest))
 }
 
+/// Finds the shared texts of an `.xlsb` file that have raised digits.
+pub(super) fn scan_xlsb_texts(parts: &mut Archive<'_>) -> Result<RaisedTexts, TableError> {
+    let mut raised = RaisedTexts::new();
+    let [Ok(styles), Ok(texts)] = ["xl/styles.bin", "xl/sharedStrings.bin"].map(|name| find_part(parts, name)) else {
+        return Ok(raised);
+    };
+    let mut raised_fonts = Vec::new();
+    // `sss`: superscript or subscript.
+    for_each_xlsb_record(parts, styles, |kind, data| {
+        raised_fonts.extend((kind == xlsb::FONT).then(|| integer(data, 6, 2) != 0))
+    })?;
+    let mut index = 0;
+    for_each_xlsb_record(parts, texts, |kind, data| {
+        // The lowest flag is `fRichStr`.
+        if kind == xlsb::SST_ITEM
+            && integer(data, 0, 1) & 1 != 0
+            && let Some((text, rest)) = data.get(1..).and_then(wide_string)
+            && let Some(runs) = rest.get(4..).and_then(|runs| runs.get(..integer(rest, 0, 4).saturating_mul(4)))
+        {
+            let text: Vec<u16> = text.encode_utf16().collect();
+            raised.extend(RaisedDigits::from_runs(&text, runs, &raised_fonts).map(|digits| (index, digits)));
+        }
+        index += usize::from(kind == xlsb::SST_ITEM);
+    })?;
+    Ok(raised)
+}
+
 /// Scans one sheet of an `.xlsb` file for formatting that affects the import, such as struck-out text.
-pub(super) fn scan_xlsb(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearance, TableError> {
+pub(super) fn scan_xlsb(parts: &mut Archive<'_>, sheet: &str, raised: &RaisedTexts) -> Result<Appearance, TableError> {
     let mut id = String::new();
     for_each_xlsb_record(parts, find_part(parts, "xl/workbook.bin")?, |kind, data| {
         if kind == xlsb::BUNDLE_SH
@@ -256,9 +311,15 @@ pub(super) fn scan_xlsb(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearan
     }
     let mut appearance = Appearance::default();
     let mut row = 0;
+    let mut column = 0_u32;
     let mut cells = 0;
     let part = related_part(parts, "_rels/workbook.bin.rels", &id)?;
     for_each_xlsb_record(parts, part, |kind, data| {
+        match kind {
+            1..=11 => column = integer(data, 0, 4) as u32,
+            12..=18 => column = column.saturating_add(1),
+            _ => {}
+        }
         let format = match kind {
             xlsb::ROW_HDR => {
                 row = integer(data, 0, 4).min(SHEET_ROWS_MAX as usize) as u32;
@@ -275,6 +336,12 @@ pub(super) fn scan_xlsb(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearan
             _ => return,
         };
         cells += 1;
+        let shared = match kind {
+            xlsb::CELL_ISST => raised.get(&integer(data, 8, 4)),
+            xlsb::SHORT_ISST => raised.get(&integer(data, 4, 4)),
+            _ => None,
+        };
+        appearance.raised.extend(shared.filter(|_| cells <= BOOK_CELLS_MAX).map(|digits| ((row, column), *digits)));
         if struck_formats.get(format) == Some(&true) {
             appearance.struck_rows.insert(row);
         }

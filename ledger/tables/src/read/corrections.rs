@@ -19,6 +19,8 @@ pub(super) const IGNORE: &str = "ignore";
 pub enum Question {
     /// Which of these sheets has the table?
     Sheet(String),
+    /// In which encoding was the file saved?
+    Encoding,
     /// Which column has this role?
     Missing(String),
     /// What do the columns with these indexes hold?

@@ -4,31 +4,30 @@
 //! one input buffer and one row buffer. A row that is too long, typically because of an unclosed quotation mark, is
 //! skipped to its end and reported.
 
-use super::encoding::{Encoding, Input, utf16};
+use super::encoding::{Encoding, Utf8Stream};
 use super::error::{Defect, TableError};
 use super::table::{Format, Row};
 use csv_core::{ReadRecordResult, Reader, ReaderBuilder};
-use std::io::{self, Read};
+use std::io::{self, Chain, Cursor, Read};
 
 /// The maximum size of one row.
 pub const ROW_BYTES_MAX: usize = 256 * 1024;
 /// The maximum number of columns in a table.
 pub const COLUMNS_MAX: usize = 4_096;
 const INPUT_BYTES: usize = 64 * 1024;
-const UTF8_MARK: &[u8] = &[0xef, 0xbb, 0xbf];
 /// The supported separators, in order of preference when several fit equally well.
 const SEPARATORS: [u8; 4] = [b'\t', b';', b'|', b','];
 
 /// A streaming reader of the rows of a text table.
 pub(super) struct CsvRows<R> {
-    input: Input<R>,
+    input: Utf8Stream<Chain<Cursor<Vec<u8>>, R>>,
+    encoding: Encoding,
     parser: Reader,
     /// The separator, as specified or detected.
     pub(super) separator: u8,
     /// A separator that fits the file better than the specified one, if there is one.
     pub(super) better: Option<BetterSeparator>,
     buffer: Vec<u8>,
-    filled: usize,
     used: usize,
     /// The one-based number of the line that contains the next byte.
     line: u64,
@@ -86,60 +85,31 @@ impl<R: Read> FileHead<R> {
 }
 
 impl<R: Read> CsvRows<R> {
-    /// Creates a reader for the file's rows. Also returns the text encoding, if it is known from `format` or from the
-    /// start of the file.
-    pub(super) fn new(head: FileHead<R>, format: &Format) -> Result<(Self, Option<Encoding>), TableError> {
-        let FileHead { reader, bytes } = head;
-        let mut input = Input::new(reader);
-        let mut encoding = format.encoding;
-        input.read_bytes = bytes.len() as u64;
-        let mut buffer = bytes;
-        let mut filled = 0;
+    pub(super) fn new(head: FileHead<R>, format: &Format) -> Result<Self, TableError> {
+        let encoding = Encoding::choose(&head.bytes, format.encoding)?;
+        let mut input = Utf8Stream::new(Cursor::new(head.bytes).chain(head.reader), encoding);
+        let buffer = FileHead::read(&mut input.text).map_err(|error| TableError::Read { line: 0, error })?.bytes;
         let mut used = 0;
-        if let Some(decoder) = utf16(&buffer) {
-            if encoding.is_some() {
-                return Err(TableError::Utf16);
-            }
-            encoding = Some(Encoding::Utf8);
-            input.decode(decoder, std::mem::take(&mut buffer));
-            buffer.resize(INPUT_BYTES, 0);
-            while filled < buffer.len() / 2 {
-                match input.read(&mut buffer[filled..]).map_err(|error| TableError::Read { line: 0, error })? {
-                    0 => break,
-                    got => filled += got,
-                }
-            }
-        } else {
-            filled = buffer.len();
-            buffer.resize(INPUT_BYTES, 0);
-        }
-        if buffer[..filled].starts_with(UTF8_MARK) {
-            if encoding == Some(Encoding::Windows1251) {
-                return Err(TableError::Utf8);
-            }
-            encoding = Some(Encoding::Utf8);
-            used = UTF8_MARK.len();
-        }
         let mut line = 1;
         let mut separator = format.separator;
-        if let Some((named, bytes)) = separator_line(&buffer[used..filled]) {
+        if let Some((named, bytes)) = separator_line(&buffer) {
             separator = separator.or(Some(named));
             used += bytes;
             line += 1;
         }
-        let rest = &buffer[used..filled];
+        let rest = &buffer[used..];
         let quote = format.quote.unwrap_or_else(|| Some(quote_of(rest)));
         let likeliest = separator_of(rest, quote);
         let separator = separator.unwrap_or(likeliest);
         let cells = |separator| likeness(rest, separator, quote).1.max(1);
         let better = BetterSeparator { separator: likeliest, cells: cells(likeliest), said_cells: cells(separator) };
-        let cut = Self {
+        Ok(Self {
             input,
+            encoding,
             parser: parser(separator, quote),
             separator,
             better: Some(better).filter(|better| better.cells > better.said_cells),
             buffer,
-            filled,
             used,
             line,
             after_return: false,
@@ -151,26 +121,22 @@ impl<R: Read> CsvRows<R> {
             last_width: 0,
             output: vec![0; ROW_BYTES_MAX],
             ends: vec![0; COLUMNS_MAX + 1],
-        };
-        Ok((cut, encoding))
+        })
     }
 
     /// Returns the number of bytes taken from the reader.
-    pub(super) const fn read_bytes(&self) -> u64 {
-        self.input.read_bytes
-    }
-
-    pub(super) const fn is_utf16(&self) -> bool {
-        self.input.is_utf16()
+    pub(super) fn read_bytes(&self) -> u64 {
+        self.input.read_bytes()
     }
 
     /// Refills the buffer if it is exhausted. Returns false at the end of the file.
     fn fill(&mut self) -> io::Result<bool> {
-        if self.used == self.filled {
+        if self.used == self.buffer.len() {
             self.used = 0;
-            self.filled = self.input.read(&mut self.buffer)?;
+            self.buffer.clear();
+            self.input.text.by_ref().take(INPUT_BYTES as u64).read_to_end(&mut self.buffer)?;
         }
-        Ok(self.used < self.filled)
+        Ok(self.used < self.buffer.len())
     }
 
     /// Consumes `bytes` bytes, tracking quotes and line numbers. CR LF, LF and CR each count as one line ending.
@@ -201,7 +167,7 @@ impl<R: Read> CsvRows<R> {
     /// Skips empty lines, so that the next row is numbered by the line on which its content starts.
     fn skip_line_ends(&mut self) -> io::Result<()> {
         while self.fill()? {
-            let rest = &self.buffer[self.used..self.filled];
+            let rest = &self.buffer[self.used..];
             let ends = rest.iter().take_while(|byte| matches!(byte, b'\r' | b'\n')).count();
             let more = ends == rest.len();
             self.count(ends);
@@ -212,8 +178,8 @@ impl<R: Read> CsvRows<R> {
         Ok(())
     }
 
-    /// Returns the next row, or `None` at the end of the file. Its cells are not decoded yet.
-    pub(super) fn next(&mut self, encoding: Encoding) -> io::Result<Option<Row<'_>>> {
+    /// Returns the next row, or `None` at the end of the file.
+    pub(super) fn next(&mut self) -> io::Result<Option<Row<'_>>> {
         self.skip_line_ends()?;
         let first_line = self.line;
         self.unclosed = false;
@@ -226,7 +192,7 @@ impl<R: Read> CsvRows<R> {
                 return Ok(None);
             }
             self.started = true;
-            let input = &self.buffer[self.used..self.filled];
+            let input = &self.buffer[self.used..];
             let (result, used, out, ends) =
                 self.parser.read_record(input, &mut self.output[written..], &mut self.ends[cells..]);
             self.count(used);
@@ -254,7 +220,7 @@ impl<R: Read> CsvRows<R> {
         }
         // `ends` is relative to the start of the row. That no longer holds for a skipped row, so it gets no cells.
         let (bytes, ends) = if too_long { (&[][..], &[][..]) } else { (&self.output[..written], &self.ends[..cells]) };
-        Ok(Some(Row { line: first_line, lines, too_long, bytes, ends, kinds: &[], encoding, defect }))
+        Ok(Some(Row { line: first_line, lines, too_long, bytes, ends, kinds: &[], encoding: self.encoding, defect }))
     }
 
     /// Detects a quoted cell that has swallowed several rows, and returns the number of line breaks in that cell.

@@ -1,154 +1,158 @@
-//! Detects and decodes a file's text encoding.
+//! A table's text encoding. It is UTF-8, unless a byte order mark, the user or the file itself names another.
+//!
+//! Nothing is guessed, because a wrong guess puts garbled names on a ballot without any error.
 
-use encoding_rs::{CoderResult, Decoder, IBM866, UTF_16BE, UTF_16LE, WINDOWS_1251};
+use super::error::TableError;
+use super::workbook::is_workbook;
+use encoding_rs_io::{DecodeReaderBytes, DecodeReaderBytesBuilder};
 use std::borrow::Cow;
+use std::fmt;
 use std::io::{self, Read};
+use std::str::FromStr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-/// An ASCII-compatible encoding, whose rows can be split into cells before decoding.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Encoding {
-    /// UTF-8, with or without a byte order mark.
-    Utf8,
-    /// The Cyrillic code page of Windows.
-    Windows1251,
-    /// The Cyrillic code page of DOS, which spreadsheets save as "CSV (MS-DOS)".
-    Ibm866,
-}
+/// A character encoding of the WHATWG Encoding Standard. It is parsed from any of its labels, such as `cp1251`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct Encoding(&'static encoding_rs::Encoding);
 
-/// The one byte that Windows-1251 does not define.
-const UNDEFINED_1251: u8 = 0x98;
+/// The encodings that a user is offered: UTF-8, and those in which Windows and DOS save tables.
+const OFFERED: &str = "utf-8 windows-1251 ibm866 koi8-r windows-1250 iso-8859-2 windows-1252 windows-1253 windows-1254 \
+    windows-1255 windows-1256 windows-1257 windows-1258 windows-874 big5 gbk shift_jis euc-kr";
 
 impl Encoding {
-    /// Guesses the encoding of a row that has non-ASCII bytes: UTF-8, Windows-1251 or the Cyrillic DOS code page.
-    ///
-    /// The last two are easy to tell apart. Windows-1251 capitals would be box-drawing characters in DOS, and most DOS
-    /// letters would be rare symbols in Windows-1251.
-    pub(super) fn guess(row: &[u8]) -> Self {
-        let among = |first: u8, last: u8| row.iter().filter(|byte| (first..=last).contains(*byte)).count();
-        // Exclude the non-breaking space and dashes, which Windows files have among figures.
-        let rare = among(0x80, 0x95) + among(0x98, 0x9f) + among(0xa1, 0xaf);
-        match std::str::from_utf8(row) {
-            Ok(_) => Self::Utf8,
-            Err(_) if rare > 2 && rare * 2 > among(0xe0, 0xff) && among(0xc0, 0xdf) == 0 => Self::Ibm866,
-            Err(_) => Self::Windows1251,
-        }
-    }
+    /// The default encoding.
+    pub const UTF_8: Self = Self(&encoding_rs::UTF_8_INIT);
 
-    /// Returns the encoding's display name.
+    /// Returns the standard's name for the encoding.
     #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Utf8 => "UTF-8",
-            Self::Windows1251 => "Windows-1251",
-            Self::Ibm866 => "IBM866",
-        }
+    pub fn name(self) -> &'static str {
+        self.0.name()
     }
 
-    /// Returns the offset of the first byte that is invalid in this encoding, if any.
+    /// Returns the common encodings, each with a few of the file's words as they would read in it. The words are empty
+    /// if the choice makes no difference. They have no digits, so that they never show a personal number.
     #[must_use]
-    pub fn first_undecodable(self, bytes: &[u8]) -> Option<usize> {
-        match self {
-            Self::Utf8 => std::str::from_utf8(bytes).err().map(|error| error.valid_up_to()),
-            Self::Windows1251 => bytes.iter().position(|byte| *byte == UNDEFINED_1251),
-            Self::Ibm866 => None,
-        }
-    }
-
-    /// Decodes `bytes`, replacing invalid ones with U+FFFD.
-    #[must_use]
-    pub fn decode(self, bytes: &[u8]) -> Cow<'_, str> {
-        match self {
-            Self::Utf8 => String::from_utf8_lossy(bytes),
-            Self::Windows1251 => WINDOWS_1251.decode_without_bom_handling(bytes).0,
-            Self::Ibm866 => IBM866.decode_without_bom_handling(bytes).0,
-        }
-    }
-}
-
-/// Detects UTF-16 and its byte order, using either the byte order mark or the high bytes of Latin and Cyrillic letters.
-pub(super) fn utf16(head: &[u8]) -> Option<Decoder> {
-    const LETTERS: usize = 64;
-    let high = |odd: usize| {
-        let mut bytes = head.iter().skip(odd).step_by(2).take(LETTERS);
-        head.len() >= 8 && bytes.clone().any(|byte| *byte == 0) && bytes.all(|byte| matches!(byte, 0 | 4 | 0x20 | 0x21))
-    };
-    let encoding = match head {
-        [0xff, 0xfe, ..] => UTF_16LE,
-        [0xfe, 0xff, ..] => UTF_16BE,
-        _ if high(1) => UTF_16LE,
-        _ if high(0) => UTF_16BE,
-        _ => return None,
-    };
-    Some(encoding.new_decoder_with_bom_removal())
-}
-
-/// A byte stream that transcodes UTF-16 to UTF-8.
-pub(super) struct Input<R> {
-    reader: R,
-    utf16: Option<Utf16>,
-    /// Bytes taken from the reader.
-    pub(super) read_bytes: u64,
-}
-
-struct Utf16 {
-    decoder: Decoder,
-    /// Bytes that have been read but not decoded yet.
-    raw: Vec<u8>,
-    ended: bool,
-    /// Whether the decoder has finished, after which it must not be called again.
-    done: bool,
-}
-
-const RAW_BYTES: usize = 16 * 1024;
-
-impl<R: Read> Input<R> {
-    pub(super) const fn new(reader: R) -> Self {
-        Self { reader, utf16: None, read_bytes: 0 }
-    }
-
-    pub(super) const fn is_utf16(&self) -> bool {
-        self.utf16.is_some()
-    }
-
-    /// Switches to decoding UTF-16. `raw` holds the bytes that were already read.
-    pub(super) fn decode(&mut self, decoder: Decoder, raw: Vec<u8>) {
-        self.utf16 = Some(Utf16 { decoder, raw, ended: false, done: false });
-    }
-
-    pub(super) fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let Some(utf16) = &mut self.utf16 else {
-            let got = read_some(&mut self.reader, buffer)?;
-            self.read_bytes += got as u64;
-            return Ok(got);
+    pub fn list_previews(file: &[u8]) -> Vec<(Self, String)> {
+        let is_text = !is_workbook(file) && Self::from_mark(file).is_none();
+        let first = file.iter().position(|byte| !byte.is_ascii()).filter(|_| is_text).unwrap_or(file.len());
+        let start = first - file[..first].iter().rev().take(20).take_while(|byte| byte.is_ascii_alphabetic()).count();
+        let sample = &file[start..file.len().min(first + 400)];
+        let preview = |encoding: Self| {
+            let text = encoding.0.decode_without_bom_handling(sample).0;
+            let words = text.split(|letter: char| letter.is_ascii() && !letter.is_ascii_alphabetic());
+            let words: Vec<&str> = words.filter(|word| !word.is_ascii()).collect();
+            (encoding, words.join(" ").chars().filter(|letter| !letter.is_control()).take(40).collect())
         };
-        // A character needs up to four bytes, and the caller's buffer is far larger.
-        while !utf16.done {
-            if utf16.raw.is_empty() && !utf16.ended {
-                utf16.raw.resize(RAW_BYTES, 0);
-                let got = read_some(&mut self.reader, &mut utf16.raw)?;
-                utf16.raw.truncate(got);
-                utf16.ended = got == 0;
-                self.read_bytes += got as u64;
-            }
-            let (result, used, written, _) = utf16.decoder.decode_to_utf8(&utf16.raw, buffer, utf16.ended);
-            utf16.raw.drain(..used);
-            utf16.done = utf16.ended && result == CoderResult::InputEmpty;
-            if written > 0 {
-                return Ok(written);
-            }
-            if result == CoderResult::OutputFull {
-                return Err(io::Error::other("no room for a letter"));
-            }
+        OFFERED.split(' ').flat_map(str::parse).map(preview).collect()
+    }
+
+    /// Returns the encoding that a file's byte order mark names.
+    pub(super) fn from_mark(file: &[u8]) -> Option<Self> {
+        encoding_rs::Encoding::for_bom(file).map(|(encoding, _)| Self(encoding))
+    }
+
+    /// Parses a document's own declaration. One that could be read as ASCII cannot be UTF-16, whatever it says.
+    pub(super) fn from_declaration(label: &str) -> Option<Self> {
+        label.parse().ok().map(|Self(encoding)| Self(encoding.output_encoding()))
+    }
+
+    /// Returns the encoding of a file that starts with `head`: that of its byte order mark, or else the `named` one.
+    ///
+    /// Fails if the file is plainly UTF-8 although another encoding was named, perhaps for an earlier file. Decoding
+    /// would succeed, and garble every name.
+    pub(super) fn choose(head: &[u8], named: Option<Self>) -> Result<Self, TableError> {
+        let is_utf8 = || match std::str::from_utf8(head) {
+            Ok(text) => !text.is_ascii(),
+            // The head may end inside a letter.
+            Err(error) => error.error_len().is_none() && !head[..error.valid_up_to()].is_ascii(),
+        };
+        match (Self::from_mark(head), named.filter(|named| *named != Self::UTF_8)) {
+            (None, Some(named)) if is_utf8() => Err(TableError::Utf8 { encoding: named.name() }),
+            (marked, named) => Ok(marked.or(named).unwrap_or(Self::UTF_8)),
         }
-        Ok(0)
+    }
+
+    /// Decodes a whole file, unless its byte order mark names another encoding. Also returns whether that failed
+    /// anywhere, which leaves U+FFFD in the text.
+    pub(super) fn decode(self, file: &[u8]) -> (Cow<'_, str>, bool) {
+        let (text, _, has_errors) = self.0.decode(file);
+        (text, has_errors)
+    }
+
+    /// Finds the first byte that was not text in this encoding, in a row that has been converted to UTF-8. Returns its
+    /// offset and its value.
+    pub(super) fn find_undecodable(self, row: &[u8]) -> Option<(usize, u8)> {
+        if self.0.is_single_byte() {
+            // A code page turns each of its undefined bytes into the control character with that number.
+            let at = row.windows(2).position(|pair| matches!(pair, [0xc2, 0x80..=0x9f]))?;
+            return Some((at, row[at + 1]));
+        }
+        std::str::from_utf8(row).err().map(|error| (error.valid_up_to(), row[error.valid_up_to()]))
     }
 }
 
-fn read_some(reader: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
-    loop {
-        match reader.read(buffer) {
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            result => return result,
-        }
+impl FromStr for Encoding {
+    type Err = TableError;
+
+    fn from_str(label: &str) -> Result<Self, TableError> {
+        let found = encoding_rs::Encoding::for_label_no_replacement(label.as_bytes());
+        found.map(Self).ok_or_else(|| TableError::UnknownEncoding { name: label.to_owned() })
+    }
+}
+
+impl fmt::Display for Encoding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name().to_lowercase())
+    }
+}
+
+impl TryFrom<String> for Encoding {
+    type Error = TableError;
+
+    fn try_from(label: String) -> Result<Self, TableError> {
+        label.parse()
+    }
+}
+
+impl From<Encoding> for String {
+    fn from(encoding: Encoding) -> Self {
+        encoding.to_string()
+    }
+}
+
+/// A file converted to UTF-8, without its byte order mark. Invalid UTF-8 passes through, so that its row can be named.
+pub(super) struct Utf8Stream<R> {
+    pub(super) text: DecodeReaderBytes<CountingReader<R>, Vec<u8>>,
+    read_bytes: Arc<AtomicU64>,
+}
+
+impl<R: Read> Utf8Stream<R> {
+    pub(super) fn new(reader: R, encoding: Encoding) -> Self {
+        let read_bytes = Arc::default();
+        let text = DecodeReaderBytesBuilder::new()
+            .encoding((encoding != Encoding::UTF_8).then_some(encoding.0))
+            .utf8_passthru(true)
+            .strip_bom(true)
+            .build(CountingReader { reader, read_bytes: Arc::clone(&read_bytes) });
+        Self { text, read_bytes }
+    }
+
+    /// Returns the number of bytes taken from the file.
+    pub(super) fn read_bytes(&self) -> u64 {
+        self.read_bytes.load(Ordering::Relaxed)
+    }
+}
+
+/// Counts the bytes that a decoder reads, because the decoder gives no access to its reader.
+pub(super) struct CountingReader<R> {
+    reader: R,
+    read_bytes: Arc<AtomicU64>,
+}
+
+impl<R: Read> Read for CountingReader<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.reader.read(buffer).inspect(|bytes| _ = self.read_bytes.fetch_add(*bytes as u64, Ordering::Relaxed))
     }
 }

@@ -106,14 +106,29 @@ pub enum TableError {
     /// The table has a heading but no data rows.
     #[error("the table has no rows below its heading")]
     NoRows,
-    /// The file is UTF-16, but another encoding was specified.
-    #[error("the file is UTF-16, but the mapping specifies another encoding: remove encoding from the mapping")]
-    Utf16,
-    /// The file starts with a UTF-8 byte order mark, but another encoding was specified.
+    /// The file is not text in the default encoding, or in the one that was named.
     #[error(
-        "the file begins with a UTF-8 byte order mark, but the mapping says windows-1251: write encoding = \"utf-8\""
+        "line {line}: the text is not {encoding}. Name the file's encoding, for example with --encoding windows-1251, \
+         or save it as .xlsx or as CSV UTF-8"
     )]
-    Utf8,
+    WrongEncoding {
+        /// The first line that cannot be decoded.
+        line: u64,
+        /// The encoding in which the file was read.
+        encoding: &'static str,
+    },
+    /// The file is UTF-8, but another encoding was named.
+    #[error("the file is UTF-8, not {encoding}: use --encoding utf-8, or save it as .xlsx")]
+    Utf8 {
+        /// The encoding that was named.
+        encoding: &'static str,
+    },
+    /// The name of an encoding is not known.
+    #[error("“{name}” is not a known encoding: write a name such as utf-8, windows-1251 or ibm866")]
+    UnknownEncoding {
+        /// The name that was given.
+        name: String,
+    },
     /// The workbook cannot be parsed.
     #[error("the file is a spreadsheet or an archive that cannot be read ({why}): save the sheet as CSV")]
     Book {

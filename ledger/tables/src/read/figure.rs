@@ -6,10 +6,11 @@
 //! | `1 234`, `1'234`, `1,234`, `1.234` | 1234, because counts have no thousandths |
 //! | `1,000`, `1.000` | 1 or 1000, depending on the other cells of the column ([`Marks::learn`]) |
 //! | `84.99999999999999` | 85, allowing for floating-point error |
-//! | `211 (35.2 %)` | 211 |
+//! | `211 (35.2 %)`, `211¹` | 211 |
 //! | `20 0` | an error, because it may be two numbers in one cell |
 
 use super::names::trimmed;
+use super::raised::strip_footnote_mark;
 
 /// Why a cell is not a whole number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
@@ -165,7 +166,7 @@ impl Marks {
         let text = trimmed(text);
         // A leading apostrophe (`'123`) tells a spreadsheet to treat a number as text.
         let text = text.strip_prefix('\'').unwrap_or(text);
-        let text = strip_share(text).unwrap_or(text);
+        let text = strip_share(text).or_else(|| strip_footnote_mark(text)).unwrap_or(text);
         if text.is_empty() {
             return Err(NotWhole::Empty);
         }

@@ -5,9 +5,10 @@ use super::encoding::Encoding;
 use super::error::{Defect, Measure, TableError};
 use super::figure::nearly_whole;
 use super::memory::{MEMORY_BYTES_MAX, MemoryBudget, out_of_memory};
+use super::raised::RaisedDigits;
 use super::table::{Kind, Row};
 use calamine::Data;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// The maximum total size of the files inside a workbook, once unpacked.
@@ -30,6 +31,8 @@ pub(super) struct Appearance {
     pub(super) struck_rows: BTreeSet<u32>,
     /// Cells with a formula that was never computed.
     pub(super) uncomputed: BTreeSet<(u32, u32)>,
+    /// Cells whose text has raised or lowered digits.
+    pub(super) raised: BTreeMap<(u32, u32), RaisedDigits>,
     /// Whether each column is hidden. The list ends at the last hidden column.
     hidden_columns: Vec<bool>,
 }
@@ -37,7 +40,8 @@ pub(super) struct Appearance {
 impl Appearance {
     /// Returns an estimate of the memory that the sets take.
     pub(super) fn memory_bytes(&self) -> u64 {
-        (12 * (self.hidden_rows.len() + self.struck_rows.len()) + 24 * self.uncomputed.len()) as u64
+        (12 * (self.hidden_rows.len() + self.struck_rows.len()) + 24 * self.uncomputed.len() + 40 * self.raised.len())
+            as u64
     }
 
     /// Marks columns as hidden. Columns beyond the maximum table width cannot have values, so they are ignored.
@@ -106,7 +110,10 @@ impl Grid {
         }
         let (text, kind) = match value {
             Data::Empty => return Ok(()),
-            Data::String(text) => return self.push(row, column, text, Kind::Text),
+            Data::String(text) => match self.appearance.raised.get(&(row, column)) {
+                Some(digits) => (digits.apply(text), Kind::Text),
+                None => return self.push(row, column, text, Kind::Text),
+            },
             Data::Int(number) => (number.to_string(), Kind::Number),
             // Written without an exponent, and without decimals where there are none.
             Data::Float(number) => (nearly_whole(*number).unwrap_or(*number).to_string(), Kind::Number),
@@ -224,7 +231,7 @@ impl Grid {
             bytes: &self.text.as_bytes()[start..start + length],
             ends: &self.ends,
             kinds: &self.kinds,
-            encoding: Encoding::Utf8,
+            encoding: Encoding::UTF_8,
             defect,
         })
     }

@@ -3,15 +3,16 @@
 //! Such HTML is rarely well-formed, so this module builds no tree. It follows the tags that delimit tables, rows and
 //! cells.
 
+use super::cell_text::CellText;
 use super::csv_rows::COLUMNS_MAX;
-use super::encoding::utf16;
+use super::encoding::Encoding;
 use super::error::{Measure, TableError};
 use super::figure::nearly_whole;
 use super::grid::{Appearance, BOOK_CELLS_MAX, Grid, UNCOMPUTED, too_large};
 use super::heading::listed;
-use super::memory::{MemoryBudget, STRING_BYTES, TEXT_BYTES_MAX, check_text};
+use super::memory::{MemoryBudget, STRING_BYTES, TEXT_BYTES_MAX};
 use super::names::{plain, same};
-use super::table::Kind;
+use super::table::{Format, Kind};
 use super::workbook::parse_error;
 use html5gum::emitters::callback::{Callback, CallbackEmitter, CallbackEvent};
 use html5gum::{ForwardingEmitter, Span, State, Tokenizer};
@@ -25,8 +26,8 @@ const ATTRIBUTES_MAX: usize = 64;
 const ROW_SPAN_MAX: u32 = 65_534;
 
 /// Returns whether a file starts like a web page, a web archive or an XML document.
-pub(super) fn is_markup(head: &[u8]) -> bool {
-    let text = decode(&head[..head.len().min(512)]);
+pub(super) fn is_markup(head: &[u8], encoding: Option<Encoding>) -> bool {
+    let (text, _) = encoding.unwrap_or(Encoding::UTF_8).decode(&head[..head.len().min(512)]);
     let text = text.trim_start_matches(|letter: char| letter.is_whitespace() || letter == '\u{feff}');
     matches!(text.as_bytes(), [b'<', b'!' | b'?' | b'a'..=b'z' | b'A'..=b'Z', ..]) || is_web_archive(text.as_bytes())
 }
@@ -35,14 +36,27 @@ fn is_web_archive(bytes: &[u8]) -> bool {
     [&b"MIME-Version:"[..], b"From: <Saved by"].iter().any(|start| bytes.starts_with(start))
 }
 
-fn decode(bytes: &[u8]) -> String {
-    let encoding = match utf16(bytes) {
-        Some(decoder) => decoder.encoding(),
-        // The last letter may be cut off.
-        None if std::str::from_utf8(bytes).is_err_and(|error| error.error_len().is_some()) => encoding_rs::WINDOWS_1251,
-        None => encoding_rs::UTF_8,
-    };
-    encoding.decode(bytes).0.into_owned()
+fn decode(bytes: &[u8], format: &Format) -> Result<String, TableError> {
+    let encoding = Encoding::choose(bytes, format.encoding.or_else(|| find_declared_encoding(bytes)))?;
+    let (text, has_errors) = encoding.decode(bytes);
+    if has_errors {
+        let breaks = text.chars().take_while(|letter| *letter != '\u{fffd}').filter(|letter| *letter == '\n').count();
+        return Err(TableError::WrongEncoding { line: breaks as u64 + 1, encoding: encoding.name() });
+    }
+    Ok(text.into_owned())
+}
+
+/// Returns the encoding in an XML declaration, in the headers of a web archive's page, or in a `meta` element.
+fn find_declared_encoding(bytes: &[u8]) -> Option<Encoding> {
+    let head = String::from_utf8_lossy(&bytes[..bytes.len().min(64 << 10)]).to_ascii_lowercase();
+    let places = [("<?xml", "encoding"), ("\ncontent-type: text/html", "charset"), ("<meta", "charset")];
+    places.into_iter().find_map(|(start, key)| {
+        head.split(start).skip(1).find_map(|rest| {
+            let (_, value) = rest.split(['<', '>']).next()?.split_once(key)?;
+            let is_label = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_');
+            Encoding::from_declaration(value.split(|letter| !is_label(letter)).find(|word| !word.is_empty())?)
+        })
+    })
 }
 
 /// Undoes the quoted-printable encoding of a web archive (RFC 2045, section 6.7).
@@ -65,12 +79,13 @@ fn unquote(mut bytes: &[u8]) -> Vec<u8> {
     }
 }
 
-/// Reads the table named `sheet`, or the document's only table if no name is given. For a web page, `sheet` is the
-/// table's number.
-pub(super) fn read_markup(bytes: &[u8], sheet: Option<&str>) -> Result<Grid, TableError> {
+/// Reads the table that `format` names as its sheet, or else the document's only table. In a web page, a table's name
+/// is its number.
+pub(super) fn read_markup(bytes: &[u8], format: &Format) -> Result<Grid, TableError> {
+    let sheet = format.sheet.as_deref();
     let marker = b"quoted-printable";
     let is_quoted = is_web_archive(bytes) && bytes.windows(marker.len()).any(|part| part.eq_ignore_ascii_case(marker));
-    let text = if is_quoted { decode(&unquote(bytes)) } else { decode(bytes) };
+    let text = if is_quoted { decode(&unquote(bytes), format)? } else { decode(bytes, format)? };
     let mut parser = Parser::default();
     // The tokeniser copies a run of text, which can be the whole document.
     parser.budget.spend((bytes.len() + 2 * text.len()) as u64)?;
@@ -97,16 +112,16 @@ pub(super) fn read_markup(bytes: &[u8], sheet: Option<&str>) -> Result<Grid, Tab
 
 /// An opening or closing tag. Names are in lower case and without a namespace prefix.
 #[derive(Default)]
-struct Tag {
-    name: String,
-    closes: bool,
+pub(super) struct Tag {
+    pub(super) name: String,
+    pub(super) closes: bool,
     /// Whether the tag ends in `/>`.
-    is_empty: bool,
+    pub(super) is_empty: bool,
     attributes: Vec<(String, String)>,
 }
 
 impl Tag {
-    fn get(&self, name: &str) -> Option<&str> {
+    pub(super) fn get(&self, name: &str) -> Option<&str> {
         self.attributes.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
@@ -114,11 +129,11 @@ impl Tag {
         self.get(name)?.trim().parse().ok()
     }
 
-    fn has_style(&self, style: &str) -> bool {
+    pub(super) fn has_style(&self, style: &str) -> bool {
         self.get("style").is_some_and(|text| text.to_ascii_lowercase().replace(' ', "").contains(style))
     }
 
-    fn is_hidden(&self) -> bool {
+    pub(super) fn is_hidden(&self) -> bool {
         self.get("hidden").is_some_and(|value| value != "0") || self.has_style("display:none")
     }
 }
@@ -176,7 +191,7 @@ impl ForwardingEmitter for WithCdata {
 
 struct OpenCell {
     column: u32,
-    text: String,
+    content: CellText,
     kind: Kind,
     has_formula: bool,
     has_data: bool,
@@ -239,7 +254,7 @@ impl OpenTable {
         let has_formula = tag.get("formula").is_some();
         self.cell = Some(OpenCell {
             column,
-            text: String::new(),
+            content: CellText::default(),
             kind: Kind::Text,
             has_formula,
             has_data: false,
@@ -251,7 +266,7 @@ impl OpenTable {
 
     fn finish_cell(&mut self) -> Result<(), TableError> {
         let Some(cell) = self.cell.take() else { return Ok(()) };
-        let mut text = plain(&cell.text);
+        let mut text = plain(&cell.content.text);
         if cell.has_formula && !cell.has_data && text.is_empty() {
             return self.grid.push(self.line - 1, cell.column, UNCOMPUTED, Kind::Wrong);
         }
@@ -304,10 +319,12 @@ impl Parser {
     }
 
     fn add_text(&mut self, text: &str) -> Result<(), TableError> {
-        let cell = self.open.last_mut().and_then(|table| table.cell.as_mut());
-        let Some(cell) = cell.filter(|_| self.skipped.is_none()) else { return Ok(()) };
-        cell.text.push_str(text);
-        check_text(cell.text.len())
+        let is_skipped = self.skipped.is_some();
+        self.find_open_cell().filter(|_| !is_skipped).map_or(Ok(()), |cell| cell.content.push(text))
+    }
+
+    fn find_open_cell(&mut self) -> Option<&mut OpenCell> {
+        self.open.last_mut()?.cell.as_mut()
     }
 
     fn visit(&mut self, tag: &Tag) -> Result<(), TableError> {
@@ -317,6 +334,9 @@ impl Parser {
             }
             return Ok(());
         }
+        // The end tags of these elements never get here, or belong to a nested table.
+        let is_inline = !matches!(tag.name.as_str(), "script" | "style" | "comment" | "table");
+        self.find_open_cell().filter(|_| is_inline).map_or(Ok(()), |cell| cell.content.visit(tag))?;
         match (tag.name.as_str(), tag.closes) {
             ("style", false) if tag.get("id").is_some() => self.style = tag.get("id").unwrap_or_default().to_owned(),
             ("script" | "style" | "comment", false) if !tag.is_empty => self.skipped = Some(tag.name.clone()),

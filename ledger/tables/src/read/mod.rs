@@ -29,7 +29,8 @@
 //!
 //! | input | handled by |
 //! |---|---|
-//! | encoding, separator, quotation marks, `sep=` lines, byte order marks | [`Table::open`], unless set in [`Format`] |
+//! | separator, quotation marks, `sep=` lines, byte order marks | [`Table::open`], unless set in [`Format`] |
+//! | text that is not UTF-8 | the [`Encoding`] in [`Format`], or the one that the file declares |
 //! | title rows, merged headings, a row that only numbers the columns | [`Table::heading`] |
 //! | headings in another case, order or language, or with invisible characters | [`Column`] |
 //! | `8.0`, `1 234`, `1,234`; `1,000` depending on the rest of its column | [`Marks`] |
@@ -45,6 +46,7 @@
 
 mod appearance;
 mod binary;
+mod cell_text;
 mod corrections;
 mod csv_rows;
 mod dimensions;
@@ -58,6 +60,7 @@ mod labels;
 mod markup;
 mod memory;
 mod names;
+mod raised;
 mod records;
 mod screen;
 mod stream;

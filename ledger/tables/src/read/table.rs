@@ -1,7 +1,7 @@
 //! A uniform view of a table in any file format: rows with line numbers, and cells as text.
 
 use super::appearance::SHEET_ROWS_MAX;
-use super::corrections::Corrections;
+use super::corrections::{Corrections, Question};
 use super::csv_rows::{BetterSeparator, CsvRows, FileHead};
 use super::encoding::Encoding;
 use super::error::{Defect, TableError};
@@ -9,15 +9,16 @@ use super::figure::{Marks, NotWhole};
 use super::grid::{Grid, UNCOMPUTED};
 use super::markup::{is_markup, read_markup};
 use super::names::{is_error_value, trimmed};
-use super::workbook::{read_whole, read_workbook};
+use super::workbook::{is_workbook, read_whole, read_workbook};
 use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::io::Read;
 
-/// The properties of a file that are known in advance. Those left as `None` are detected.
+/// The properties of a file that are known in advance. Except for the encoding, those left as `None`
+/// are detected.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Format {
-    /// The character encoding.
+    /// The character encoding. A byte order mark overrides it. The default is UTF-8, or what a page declares.
     pub encoding: Option<Encoding>,
     /// The separator between cells.
     pub separator: Option<u8>,
@@ -60,7 +61,7 @@ pub struct Row<'a> {
     pub lines: u64,
     /// Whether the row was too long to read, in which case it has no cells.
     pub too_long: bool,
-    /// The bytes of all the row's cells, concatenated.
+    /// The bytes of all the row's cells, concatenated. They are UTF-8, unless the row is undecodable.
     pub(super) bytes: &'a [u8],
     /// Where each cell ends in `bytes`.
     pub(super) ends: &'a [usize],
@@ -83,7 +84,7 @@ impl<'a> Row<'a> {
         self.bytes
     }
 
-    /// Returns a cell's undecoded bytes, or `None` past the last cell.
+    /// Returns a cell's bytes, or `None` past the last cell.
     #[must_use]
     pub fn cell(&self, place: usize) -> Option<&'a [u8]> {
         let end = *self.ends.get(place)?;
@@ -97,7 +98,7 @@ impl<'a> Row<'a> {
     /// the cell as text.
     #[must_use]
     pub fn text(&self, place: usize) -> Cow<'a, str> {
-        match self.encoding.decode(self.cell(place).unwrap_or_default()) {
+        match String::from_utf8_lossy(self.cell(place).unwrap_or_default()) {
             Cow::Borrowed(text) => Cow::Borrowed(self.bare(text)),
             Cow::Owned(text) => Cow::Owned(self.bare(&text).to_owned()),
         }
@@ -158,7 +159,7 @@ impl<'a> Row<'a> {
         (is_error || is_error_value(&text)).then_some(Defect::ErrorValue { column: place + 1 })
     }
 
-    /// Returns the encoding of the row's bytes.
+    /// Returns the encoding in which the file was read.
     #[must_use]
     pub const fn encoding(&self) -> Encoding {
         self.encoding
@@ -184,9 +185,9 @@ impl<'a> Row<'a> {
     /// Returns the first byte that is invalid in the table's encoding, along with the index of its cell.
     #[must_use]
     pub fn undecodable(&self) -> Option<(usize, u8)> {
-        let wrong = self.encoding.first_undecodable(self.bytes);
-        let at = wrong.or_else(|| self.bytes.iter().position(|byte| *byte == 0))?;
-        Some((self.ends.partition_point(|end| *end <= at), *self.bytes.get(at)?))
+        let find_zero = || Some((self.bytes.iter().position(|byte| *byte == 0)?, 0));
+        let (at, byte) = self.encoding.find_undecodable(self.bytes).or_else(find_zero)?;
+        Some((self.ends.partition_point(|end| *end <= at), byte))
     }
 }
 
@@ -222,7 +223,8 @@ impl OwnedRow {
 /// A table reader that yields one row at a time, in bounded memory.
 pub struct Table<R> {
     source: RowSource<R>,
-    encoding: Option<Encoding>,
+    /// Whether the encoding has fitted so far, so that an undecodable row is a fault of that row alone.
+    is_encoding_confirmed: bool,
     /// Rows that were read ahead and have not been returned yet.
     ahead: VecDeque<OwnedRow>,
     current: Option<OwnedRow>,
@@ -248,33 +250,34 @@ const ROW_LIMITS: [u64; 2] = [1 << 16, SHEET_ROWS_MAX];
 const AHEAD_BYTES_MAX: usize = 1 << 20;
 
 impl<R: Read> Table<R> {
-    /// Opens a table. Any property that is not set in `format`, such as the encoding, is detected from the file. The
+    /// Opens a table. Any property that is not set in `format`, such as the separator, is detected from the file. The
     /// file is rejected if it clearly contradicts `format`.
     ///
     /// # Errors
     /// Returns a [`TableError`] if reading fails or the file is not a table in a supported format.
     pub fn open(reader: R, format: &Format) -> Result<Self, TableError> {
         let head = FileHead::read(reader).map_err(|error| TableError::Read { line: 0, error })?;
-        let is_workbook = head.bytes.starts_with(&[0xd0, 0xcf, 0x11, 0xe0]) || head.bytes.starts_with(b"PK\x03\x04");
-        let (source, encoding) = if is_workbook || is_markup(&head.bytes) {
+        let has_mark = Encoding::from_mark(&head.bytes).is_some();
+        let source = if is_workbook(&head.bytes) || is_markup(&head.bytes, format.encoding) {
             let bytes = read_whole(head)?;
             let read_bytes = bytes.len() as u64;
-            let sheet = format.sheet.as_deref();
-            let mut grid = if is_workbook { read_workbook(bytes, sheet)? } else { read_markup(&bytes, sheet)? };
+            let mut grid = match is_workbook(&bytes) {
+                true => read_workbook(bytes, format.sheet.as_deref())?,
+                false => read_markup(&bytes, format)?,
+            };
             grid.check_hidden_columns()?;
             grid.read_bytes = read_bytes;
-            (RowSource::Workbook(Box::new(grid)), Some(Encoding::Utf8))
+            RowSource::Workbook(Box::new(grid))
         } else if is_document(&head.bytes) {
             return Err(TableError::NoTable);
         } else if let Some(name) = &format.sheet {
             return Err(TableError::NoSheets { name: name.clone() });
         } else {
-            let (rows, encoding) = CsvRows::new(head, format)?;
-            (RowSource::Text(Box::new(rows)), encoding)
+            RowSource::Text(Box::new(CsvRows::new(head, format)?))
         };
         Ok(Self {
+            is_encoding_confirmed: has_mark || matches!(source, RowSource::Workbook(_)),
             source,
-            encoding,
             ahead: VecDeque::new(),
             current: None,
             line: 0,
@@ -289,7 +292,6 @@ impl<R: Read> Table<R> {
     pub(super) fn replace_rows(&mut self, mut grid: Grid) {
         grid.read_bytes = self.read_bytes();
         self.source = RowSource::Workbook(Box::new(grid));
-        self.encoding = Some(Encoding::Utf8);
         self.line = 0;
     }
 
@@ -307,12 +309,9 @@ impl<R: Read> Table<R> {
         let line = self.line;
         let row = match &mut self.source {
             RowSource::Workbook(workbook) => workbook.next(),
-            RowSource::Text(rows) => {
-                let row = rows.next(self.encoding.unwrap_or(Encoding::Utf8));
-                row.map_err(|error| TableError::Read { line, error })?
-            }
+            RowSource::Text(rows) => rows.next().map_err(|error| TableError::Read { line, error })?,
         };
-        let Some(mut row) = row else {
+        let Some(row) = row else {
             return match std::mem::take(&mut self.last_row) {
                 (rows, true) if ROW_LIMITS.contains(&rows) => Err(TableError::CutOff { rows }),
                 _ => Ok(None),
@@ -324,11 +323,13 @@ impl<R: Read> Table<R> {
             && !row.is_empty()
             && !(0..row.width()).any(|place| super::is_total(&row.text(place)));
         self.last_row = (number, may_be_cut);
-        // The first non-ASCII character distinguishes the two encodings.
-        if self.encoding.is_none() && !row.bytes.is_ascii() {
-            let encoding = Encoding::guess(row.bytes);
-            self.encoding = Some(encoding);
-            row.encoding = encoding;
+        // In UTF-16 without a byte order mark, the first row looks like ASCII with zeros.
+        if !self.is_encoding_confirmed && (!row.bytes.is_ascii() || number == 1) {
+            if row.undecodable().is_some() {
+                self.corrections.iter().for_each(|corrections| corrections.log.ask(Question::Encoding));
+                return Err(TableError::WrongEncoding { line: row.line, encoding: row.encoding.name() });
+            }
+            self.is_encoding_confirmed = !row.bytes.is_ascii();
         }
         self.line = row.line;
         Ok(Some(row))
@@ -358,21 +359,6 @@ impl<R: Read> Table<R> {
         }
         self.line = line;
         Ok(())
-    }
-
-    /// Returns the encoding, or `None` if it is still unknown because all input was ASCII. Workbooks are UTF-8.
-    #[must_use]
-    pub const fn encoding(&self) -> Option<Encoding> {
-        self.encoding
-    }
-
-    /// Returns whether the file is UTF-16. Its rows are then converted to UTF-8.
-    #[must_use]
-    pub const fn is_utf16(&self) -> bool {
-        match &self.source {
-            RowSource::Text(rows) => rows.is_utf16(),
-            RowSource::Workbook(_) => false,
-        }
     }
 
     /// Returns the separator between cells, or `None` for a workbook.
@@ -417,6 +403,6 @@ fn is_document(head: &[u8]) -> bool {
 
 impl<R> std::fmt::Debug for Table<R> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Table").field("encoding", &self.encoding).field("line", &self.line).finish_non_exhaustive()
+        f.debug_struct("Table").field("line", &self.line).finish_non_exhaustive()
     }
 }

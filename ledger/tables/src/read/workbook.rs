@@ -3,8 +3,8 @@
 //! A few kilobytes of an archive can unpack to gigabytes, and one cell can be repeated a billion times. So each file is
 //! measured before `calamine` sees it. `calamine` does not report hidden rows either: `appearance` and `binary` do.
 
-use super::appearance::{scan_ods, scan_xlsx};
-use super::binary::{measure_xlsb, scan_xls, scan_xlsb};
+use super::appearance::{scan_ods, scan_shared_texts, scan_xlsx};
+use super::binary::{measure_xlsb, scan_xls, scan_xlsb, scan_xlsb_texts};
 use super::csv_rows::FileHead;
 use super::dimensions::check_declared_cells;
 use super::error::{Measure, TableError};
@@ -27,6 +27,11 @@ const DESCRIPTIONS: [&str; 5] = ["_rels/.rels", "workbook.xml", "workbook.xml.re
 const SHEETS_MAX: usize = 64;
 
 pub(super) type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
+
+/// Returns whether a file starts like a ZIP archive or like the container of an `.xls` file.
+pub(super) fn is_workbook(head: &[u8]) -> bool {
+    head.starts_with(&[0xd0, 0xcf, 0x11, 0xe0]) || head.starts_with(b"PK\x03\x04")
+}
 
 /// Reads the rest of a file into memory, for formats that cannot be streamed.
 pub(super) fn read_whole(head: FileHead<impl Read>) -> Result<Vec<u8>, TableError> {
@@ -88,9 +93,10 @@ fn read_xlsx(
             budget.spend_on_description(part)?;
         }
     }
+    let raised = scan_shared_texts(parts)?;
     let mut workbook = Xlsx::new(Cursor::new(bytes)).map_err(parse_error)?;
     read_only_filled_sheet(select_sheets(workbook.sheets_metadata(), sheet)?, |name| {
-        let mut grid = Grid::new(scan_xlsx(parts, name)?, budget);
+        let mut grid = Grid::new(scan_xlsx(parts, name, &raised)?, budget);
         let mut cells = workbook.worksheet_cells_reader(name).map_err(parse_error)?;
         let is_struck = |style: &calamine::Style| style.font.as_ref().is_some_and(|font| font.strikethrough);
         let struck: Vec<bool> = cells.styles().iter().map(is_struck).collect();
@@ -116,9 +122,10 @@ fn read_xlsb(
     if let Ok(part) = parts.by_name("xl/_rels/workbook.bin.rels") {
         budget.spend_on_description(part)?;
     }
+    let raised = scan_xlsb_texts(parts)?;
     let mut workbook = Xlsb::new(Cursor::new(bytes)).map_err(parse_error)?;
     read_only_filled_sheet(select_sheets(workbook.sheets_metadata(), sheet)?, |name| {
-        let mut grid = Grid::new(scan_xlsb(parts, name)?, budget);
+        let mut grid = Grid::new(scan_xlsb(parts, name, &raised)?, budget);
         let mut cells = workbook.worksheet_cells_reader(name).map_err(parse_error)?;
         while let Some(cell) = cells.next_cell().map_err(parse_error)? {
             let (row, column) = cell.get_position();

@@ -3,6 +3,7 @@
 #![cfg(feature = "read")]
 #![allow(clippy::unwrap_used, reason = "a test")]
 
+mod encodings;
 mod formats;
 mod import;
 mod memory;
@@ -130,7 +131,8 @@ impl SaveOptions {
         sheet
     }
 
-    fn text(&self, rows: &[Vec<String>]) -> Vec<u8> {
+    /// Returns the file, and the name of its encoding if the user has to give one.
+    fn text(&self, rows: &[Vec<String>]) -> (Vec<u8>, Option<&'static str>) {
         let mut text = if self.separator_line { format!("sep={}{}", self.separator, self.end) } else { String::new() };
         for row in self.sheet(rows) {
             let cell = |cell: &String| {
@@ -142,13 +144,13 @@ impl SaveOptions {
         }
         let marked = if self.mark { format!("\u{feff}{text}") } else { text.clone() };
         match self.encoding {
-            0 => marked.into_bytes(),
-            1 => marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
-            2 => format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_be_bytes).collect(),
+            0 => (marked.into_bytes(), None),
+            1 => (marked.encode_utf16().flat_map(u16::to_le_bytes).collect(), Some("utf-16")),
+            2 => (format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_be_bytes).collect(), None),
             _ => match encoding_rs::WINDOWS_1251.encode(&text) {
-                (bytes, _, false) => bytes.into_owned(),
+                (bytes, _, false) => (bytes.into_owned(), Some("windows-1251")),
                 // Kyrgyz has letters that this encoding lacks.
-                _ => marked.into_bytes(),
+                _ => (marked.into_bytes(), None),
             },
         }
     }
@@ -232,7 +234,9 @@ proptest! {
     fn a_table_reads_the_same_however_it_was_saved(rows in rows(), saved in saved()) {
         let due: Vec<Vec<String>> =
             rows.iter().map(|row| row.iter().map(|cell| cell.replace('\n', " ")).collect()).collect();
-        prop_assert_eq!(&read(&saved.text(&rows)), &due);
+        let (file, encoding) = saved.text(&rows);
+        let format = Format { encoding: encoding.map(|name| name.parse().unwrap()), ..Format::default() };
+        prop_assert_eq!(&texts(&Table::open(&file[..], &format).unwrap().records(&COLUMNS).unwrap()), &due);
         prop_assert_eq!(&read(&saved.xlsx(&rows)), &due, "xlsx");
         prop_assert_eq!(&read(&saved.ods(&rows)), &due, "ods");
     }
@@ -300,15 +304,6 @@ fn formula_error_value_is_rejected_as_a_name() {
         assert!(matches!(error, TableError::Formula { line: 3, .. }) && error.to_string().contains(value), "{error}");
     }
     assert_eq!(read("УИК;Название\n1;#5\n".as_bytes()), [["1", "#5", ""]]);
-}
-
-/// This is the format that Excel calls "CSV (MS-DOS)".
-#[test]
-fn dos_encoding_is_distinguished_from_windows_encoding() {
-    let rows = "УИК;Название;Избирателей\n1;Средняя школа;5\n";
-    let (dos, _, lost) = encoding_rs::IBM866.encode(rows);
-    assert!(!lost);
-    assert_eq!(read(&dos), [["1", "Средняя школа", "5"]]);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Workbooks as people see them, old and binary workbooks, and web pages that are called `.xls`.
 
 use super::{COLUMNS, archive, ods, read, read_records};
-use rust_xlsxwriter::{Format as CellFormat, Formula, Workbook, Worksheet};
+use rust_xlsxwriter::{Format as CellFormat, FormatScript, Formula, Workbook, Worksheet};
 use std::io::{Cursor, Write as _};
 use tamga_tables::read::{Defect, Format, Measure, NotWhole, Table, TableError, places_of, same};
 
@@ -61,6 +61,16 @@ fn utf16(text: &str) -> Vec<u8> {
     text.encode_utf16().flat_map(u16::to_le_bytes).collect()
 }
 
+fn words(words: &[u16]) -> Vec<u8> {
+    words.iter().flat_map(|word| word.to_le_bytes()).collect()
+}
+
+/// Turns the part of a text after `^` into a formatting run with font 2, which is a superscript.
+fn split_superscript(text: &str) -> (String, Vec<u8>) {
+    let run = text.chars().position(|letter| letter == '^').map(|start| words(&[start as u16, 2]));
+    (text.replace('^', ""), run.unwrap_or_default())
+}
+
 /// Builds an `.xls` file whose cells use shared strings. `name` fills that many further cells.
 fn xls(hidden: bool, struck: bool, name: &str, copies: u16) -> Vec<u8> {
     xls_hiding_column(9, hidden, struck, name, copies)
@@ -68,14 +78,18 @@ fn xls(hidden: bool, struck: bool, name: &str, copies: u16) -> Vec<u8> {
 
 fn xls_hiding_column(column: u16, hidden: bool, struck: bool, name: &str, copies: u16) -> Vec<u8> {
     let record = |kind: u16, data: &[u8]| [&kind.to_le_bytes(), &(data.len() as u16).to_le_bytes(), data].concat();
-    let words = |words: &[u16]| words.iter().flat_map(|word| word.to_le_bytes()).collect::<Vec<u8>>();
-    let string = |text: &str| [words(&[text.chars().count() as u16]), vec![1], utf16(text)].concat();
+    let string = |text: &str| {
+        let (text, runs) = split_superscript(text);
+        let flags: &[u8] = if runs.is_empty() { &[1] } else { &[9, 1, 0] };
+        [words(&[text.chars().count() as u16]), flags.into(), utf16(&text), runs].concat()
+    };
     let globals = |sheet_start: u16| {
         let strings = [words(&[3, 0, 3, 0]), string("Station"), string("Name")].concat();
         [
             record(0x0809, &words(&[0x0600, 0x0005, 0, 0, 0, 0, 0, 0])),
             record(0x0031, &words(&[200, 0, 0, 400, 0, 0, 0, 0])),
             record(0x0031, &words(&[200, 8, 0, 400, 0, 0, 0, 0])),
+            record(0x0031, &words(&[200, 0, 0, 400, 1, 0, 0, 0])),
             record(0x00e0, &words(&[0; 10])),
             record(0x00e0, &words(&[1, 0, 0, 0, 0, 0, 0, 0, 0, 0])),
             record(0x0085, &[words(&[sheet_start, 0, 0]), vec![1, 0, b'A']].concat()),
@@ -125,6 +139,10 @@ fn xlsb(hidden: bool, struck: bool) -> Vec<u8> {
 }
 
 fn xlsb_hiding_column(column: u8, hidden: bool, struck: bool) -> Vec<u8> {
+    xlsb_with_name(column, hidden, struck, "Үй")
+}
+
+fn xlsb_with_name(column: u8, hidden: bool, struck: bool, name: &str) -> Vec<u8> {
     let record = |kind: u16, data: &[u8]| {
         let kind = if kind < 128 { vec![kind as u8] } else { vec![kind as u8 | 0x80, (kind >> 7) as u8] };
         [&kind, &[data.len() as u8][..], data].concat()
@@ -145,13 +163,17 @@ fn xlsb_hiding_column(column: u8, hidden: bool, struck: bool) -> Vec<u8> {
         cell(1, 0, "Name"),
         row(1, if hidden { 0x10 } else { 0 }),
         record(5, &[[0; 8], 7_f64.to_le_bytes()].concat()),
-        cell(1, struck.into(), "Үй"),
+        record(7, &[1, 0, 0, 0, struck.into(), 0, 0, 0, 0, 0, 0, 0]),
         record(146, &[]),
     ];
     let listed = [vec![0, 0, 0, 0, 1, 0, 0, 0], string("rId1"), string("A")].concat();
     let workbook = [record(131, &[]), record(156, &listed), record(144, &[]), record(157, &[]), record(132, &[])];
     let format = |font: u8| record(47, &[0, 0, 0, 0, font, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
-    let fonts = [record(43, &[200, 0, 0, 0]), record(43, &[200, 0, 8, 0])].concat();
+    let fonts =
+        [record(43, &[200, 0, 0, 0]), record(43, &[200, 0, 8, 0]), record(43, &words(&[200, 0, 400, 1]))].concat();
+    let (name, runs) = split_superscript(name);
+    let item = [vec![1], string(&name), words(&[runs.len() as u16 / 4, 0]), runs].concat();
+    let texts = [record(159, &words(&[1, 0, 1, 0])), record(19, &item), record(160, &[])];
     let styles = [fonts, record(617, &[2, 0, 0, 0]), format(0), format(1), record(618, &[])];
     let kind = "http://schemas.openxmlformats.org/officeDocument/2006/relationships/worksheet";
     let related = format!(
@@ -161,6 +183,7 @@ fn xlsb_hiding_column(column: u8, hidden: bool, struck: bool) -> Vec<u8> {
         ("xl/workbook.bin", &workbook.concat()),
         ("xl/_rels/workbook.bin.rels", related.as_bytes()),
         ("xl/styles.bin", &styles.concat()),
+        ("xl/sharedStrings.bin", &texts.concat()),
         ("xl/worksheets/sheet1.bin", &sheet.concat()),
     ])
 }
@@ -181,8 +204,7 @@ fn a_web_page_or_xml_with_a_table_is_read() {
     let xml = "<?xml version=\"1.0\"?><Workbook><Worksheet ss:Name=\"A\"><Table><Row><Cell><Data>Station</Data></Cell>\
                <Cell ss:Index=\"3\"><Data>Name</Data></Cell></Row><Row><Cell ss:MergeAcross=\"1\"><Data ss:Type=\"Number\">\
                7.0</Data></Cell><Cell><Data>Үй</Data><Comment><Data>x</Data></Comment></Cell></Row></Table></Worksheet></Workbook>";
-    let windows = encoding_rs::WINDOWS_1251.encode(page).0.into_owned();
-    for file in [page.into(), utf16(&format!("\u{feff}{page}")), windows, web_archive.into(), xml.into()] {
+    for file in [page.into(), utf16(&format!("\u{feff}{page}")), web_archive.into(), xml.into()] {
         assert_eq!(read(&file), CLEAN);
     }
     let merged = "<table><tr><td>Station<td>Name<td>Voters<tr><td>7<td rowspan=2>Үй<td>1<tr><td>8<td>2</table>";
@@ -191,6 +213,61 @@ fn a_web_page_or_xml_with_a_table_is_read() {
     let error = |text: &str| read_records(text.as_bytes(), &COLUMNS).unwrap_err().to_string();
     assert!(error(page.trim_end_matches("</TABLE>")).contains("ends inside the table"));
     assert!(error(&format!("{page}{merged}")).contains("--sheet"));
+}
+
+#[test]
+fn footnote_mark_never_becomes_a_digit_in_any_workbook() {
+    let plain = CellFormat::new();
+    let raised = CellFormat::new().set_font_script(FormatScript::Superscript);
+    let runs = [(&plain, "51"), (&raised, "2")];
+    let mut inline = Workbook::new();
+    let sheet = inline.add_worksheet_with_constant_memory().unwrap().write_row(0, 0, ["Station", "Name"]).unwrap();
+    sheet.write(1, 0, 7).unwrap().write_rich_string(1, 1, &runs).unwrap();
+    let cell = |text: &str| {
+        format!("<table:table-cell office:value-type=\"string\"><text:p>{text}</text:p></table:table-cell>")
+    };
+    let rows = [["Station", "Name"], ["7", "51<text:span text:style-name=\"T1\">2</text:span>"]]
+        .map(|cells| format!("<table:table-row>{}</table:table-row>", cells.map(cell).concat()));
+    let style =
+        "<style:style style:name=\"T1\"><style:text-properties style:text-position=\"super 58%\"/></style:style>";
+    for (format, file) in [
+        ("shared", xlsx(|sheet| _ = sheet.write_rich_string(1, 1, &runs).unwrap())),
+        ("inline", inline.save_to_buffer().unwrap()),
+        ("ods", ods(&format!("{style}{}", rows.concat()))),
+        ("xls", xls(false, false, "51^2", 0)),
+        ("xlsb", xlsb_with_name(9, false, false, "51^2")),
+    ] {
+        assert_eq!(read(&file), [["7", "51²", ""]], "{format}");
+        assert_eq!(read_records(&file, &COLUMNS).unwrap().rows[0].figure(1), Ok(51), "{format}");
+    }
+    let bold = CellFormat::new().set_bold();
+    let file = xlsx(|sheet| _ = sheet.write_rich_string(1, 2, &[(&plain, "51"), (&bold, "2")]).unwrap());
+    assert_eq!(read_records(&file, &COLUMNS).unwrap().rows[0].figure(2), Ok(512));
+}
+
+#[test]
+fn cell_of_a_web_page_is_read_as_a_browser_shows_it() {
+    for (cell, expected) in [
+        ("51<sup>1</sup>", Some(51)),
+        ("5<sup>1</sup>1", None),
+        ("<sup>51</sup>", None),
+        ("51<sub><b>1</b></sub>", Some(51)),
+        ("51<span style='vertical-align: super'>1</span>", Some(51)),
+        ("51<a href='#note'>1</a>", None),
+        ("<span class=sortkey>1</span>51", None),
+        ("<span style='display:none'>1</span>51", Some(51)),
+        ("<span hidden><span>1</span>2<br>3</span>51", Some(51)),
+        ("51<i style='visibility: hidden'>1", Some(51)),
+        ("<input hidden>51<sup hidden>1</sup>", Some(51)),
+        ("<b>5</b>1", Some(51)),
+        ("<a class=votes href='/7'>51</a> <small>(12 %)</small>", Some(51)),
+    ] {
+        let page =
+            format!("<table><tr><td>Station<td>Name<td>Voters<tr><td>7<td>A<td>{cell}<tr><td>8<td>B<td>9</table>");
+        let figures: Vec<_> =
+            read_records(page.as_bytes(), &COLUMNS).unwrap().rows.iter().map(|row| row.figure(2).ok()).collect();
+        assert_eq!(figures, [expected, Some(9)], "{cell}");
+    }
 }
 
 #[test]
