@@ -73,10 +73,10 @@ impl Series {
 }
 
 impl Grid {
-    /// Doubts the rows of labelled totals that differ from them. Then removes each row that `may_be_total` accepts and
-    /// that is the sum of the other rows of its district, constituency or region, or of the whole table.
+    /// Removes each row that `may_be_total` accepts and that is the sum of the other rows of its district, constituency
+    /// or region, or of the whole table. Only then doubts the rows of labelled totals that differ from them, or the
+    /// removed rows would count twice.
     pub fn remove_totals(&mut self, may_be_total: impl Fn(u64) -> bool) {
-        self.check_totals();
         let figures = self.select(Role::is_figure);
         let levels: [&[Role]; 4] = [&[Role::Region, Role::District], &[Role::Constituency], &[Role::Region], &[]];
         for level in levels {
@@ -87,9 +87,11 @@ impl Grid {
             let found = groups.values().filter_map(|rows| self.find_total(rows, &figures));
             let found: BTreeSet<u64> = found.filter(|line| may_be_total(*line)).collect();
             self.rows.retain(|row| !found.contains(&row.line));
+            self.pile_counts.retain(|count| count.station_line.is_none_or(|line| !found.contains(&line)));
             self.omitted.totals.extend(found);
         }
         self.omitted.totals.sort_unstable();
+        self.check_totals();
     }
 
     fn find_total(&self, rows: &[&GridRow], figures: &[usize]) -> Option<u64> {

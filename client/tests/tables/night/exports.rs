@@ -64,6 +64,20 @@ fn ordinary_marks_totals_and_repeated_headings_hold_nothing_back() {
 }
 
 #[test]
+fn unlabelled_subtotals_do_not_count_towards_the_total() {
+    let table = "District,Station,Voters,Invalid,Misalova,Ulguev\nTotal,,5400,27,1970,1800\n\
+        1,,2700,12,980,920\n1,1,900,5,380,320\n1,2,900,4,330,310\n1,3,900,3,270,290\n\
+        2,,2700,15,990,880\n2,4,900,6,390,300\n2,5,900,7,340,305\n2,6,900,2,260,275\n";
+    let defined = define(table, &["candidate=Misalova..Ulguev"], &settings("majority")).unwrap();
+    assert!(defined.reading.notices.is_empty(), "{:?}", defined.reading.notices);
+    let report = Ledger::found(&defined).publish(table);
+    assert_eq!((report.new, list_problems(&report), report.reading.totals.clone()), (6, vec![], vec![2, 3, 7]));
+
+    let report = Ledger::found(&defined).publish(&table.replace("1970", "1870"));
+    assert_eq!((report.new, list_problems(&report)[0].1), (0, "wrong_total"));
+}
+
+#[test]
 fn totals_of_a_long_table_are_compared_with_their_piles() {
     let row = |station: usize, pile: usize| {
         let count = [[5, 380, 320], [4, 330, 310], [3, 270, 290]][station][pile];
