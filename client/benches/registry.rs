@@ -109,7 +109,7 @@ fn cpu_time(pid: u32) -> Duration {
 }
 
 fn personal_number(voter: u64) -> String {
-    format!("1{voter:013}")
+    format!("1{:013}", voter + 1)
 }
 
 fn home_station(voter: u64) -> u32 {

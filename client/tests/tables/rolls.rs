@@ -24,6 +24,22 @@ fn voters_row_never_reaches_an_error_a_log_or_a_mapping() {
 }
 
 #[test]
+fn numbers_that_a_spreadsheet_has_rounded_and_written_out_are_not_voters() {
+    let import = |numbers: &str| roll(format!("ПИН;УИК\n{};1\n", numbers.replace(',', ";1\n")));
+    for (rounded, line) in [
+        ("20101200000000", 2),
+        ("10101199000001,20 100 000 000 000", 3),
+        ("10101199000001,2.0101200000000E+13", 3),
+        ("10101199001000,20202198517000,10303197022000", 2),
+    ] {
+        assert_error(import(rounded), &format!("line {line}: a spreadsheet has truncated"));
+    }
+    for honest in ["10101199000000", "2 0101 2000 00000", "10101199001000,20202198517000,10303197022001"] {
+        import(honest).unwrap();
+    }
+}
+
+#[test]
 fn a_shifted_row_does_not_move_a_voter_to_another_station() {
     let table = "ПИН,Адрес,УИК\n10101199000001,ул. Мисал 7,1\n10101199000002,ул. Мисал, 3,1\n";
     assert_error(roll(table), "line 3: the row has 4 cells, but the heading has 3");

@@ -131,6 +131,8 @@ pub struct RollFile<R> {
     ignored: Vec<String>,
     /// The rows and columns that were left out, once the last row has been read.
     omitted: Option<Omissions>,
+    /// The number of voters so far, for as long as every personal number ends in `000`.
+    round_numbers: Option<u64>,
 }
 
 impl<R: Read> RollFile<R> {
@@ -155,6 +157,7 @@ impl<R: Read> RollFile<R> {
             read,
             ignored: Vec::new(),
             omitted: None,
+            round_numbers: Some(0),
         }
     }
 
@@ -262,7 +265,11 @@ impl<R: Read> RollFile<R> {
             Ok(ControlFlow::Break(omitted)) => {
                 self.read.sums = omitted.totals.iter().copied().take(SUMS_LISTED_MAX).collect();
                 self.omitted = Some(omitted);
-                return Ok(None);
+                // One number in a thousand ends in `000`, but not all of three.
+                let is_rounded = self.round_numbers.take().is_some_and(|count| count >= 3);
+                return Ok(
+                    is_rounded.then_some(Err(RollFault { line: self.read.first_line, what: RollFaultKind::Rounded }))
+                );
             }
             Err(error) => {
                 self.rows = None;
@@ -270,7 +277,9 @@ impl<R: Read> RollFile<R> {
             }
         };
         let parsed = parsed.unwrap_or_else(|defect| Err(RollFaultKind::Row(defect)));
-        if parsed.is_ok() {
+        if let Ok(voter) = &parsed {
+            self.round_numbers =
+                self.round_numbers.filter(|_| voter.number.digits().ends_with(b"000")).map(|count| count + 1);
             self.read.last_line = line;
             if self.read.first_line == 0 {
                 self.read.first_line = line;
@@ -329,7 +338,12 @@ fn parse(row: &Row<'_>, [pin, station]: [usize; 2], mapped: bool) -> Result<Roll
     if row.width() <= pin.max(station) {
         return Err(RollFaultKind::OneField);
     }
-    let number = parse_number_cell(&row.text(pin))?;
+    let text = row.text(pin);
+    let number = parse_number_cell(&text)?;
+    // A spreadsheet saves six digits (`2.01012E+13`), and writes the rest out as zeros. It never groups the last five.
+    if number.digits().ends_with(b"00000000") && !text.ends_with(" 00000") {
+        return Err(RollFaultKind::Rounded);
+    }
     if !mapped && (0..row.width()).any(|index| index != pin && index != station && !row.text(index).is_empty()) {
         return Err(RollFaultKind::MoreFields);
     }
