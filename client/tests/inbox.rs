@@ -3,7 +3,8 @@
 use crate::prelude::*;
 use std::fs;
 
-const CREATE: &str = "inbox create inbox --stations stations.csv --candidates candidates.csv --day 2027-01-24";
+const CREATE: &str =
+    "inbox create inbox --stations stations.csv --candidates candidates.csv --day 2027-01-24 --encoding windows-1251";
 
 /// Returns a folder with the two tables, as Excel saves them on a Russian Windows.
 fn write_tables(candidates: &str, stations: &str) -> TempDir {

@@ -105,8 +105,8 @@ fn clean_table_exits_with_0_and_unusable_files_with_2() {
     unusable("mapping.toml", "absent.csv", "cannot read");
     write("empty.csv", b"");
     unusable("mapping.toml", "empty.csv", "ends inside its header");
-    write("utf16.csv", &[0xff, 0xfe, b'a', 0]);
-    unusable("mapping.toml", "utf16.csv", "UTF-16");
+    write("utf16.csv", b"a\0");
+    unusable("mapping.toml", "utf16.csv", "--encoding");
     write("xlsx.csv", b"PK\x03\x04rest");
     unusable("mapping.toml", "xlsx.csv", "save the sheet as CSV");
     write("cyrillic.csv", &encoding_rs::WINDOWS_1251.encode("uik;Строка\n1;2\n").0);
@@ -118,14 +118,14 @@ fn clean_table_exits_with_0_and_unusable_files_with_2() {
 #[test]
 fn every_mapping_error_is_reported_with_line_and_column() {
     let text = "absent = [\"2\", \"77\"]\n\
-                [file]\nencoding = \"koi8-r\"\nseparator = \";\"\ntypo = 1\n\
+                [file]\nencoding = \"koi9-r\"\nseparator = \";\"\ntypo = 1\n\
                 [identify]\nregion = 1\n\
                 [lines]\n1 = 0\n13 = 4\n";
     let problems = Mapping::parse("m", text, &form().form).unwrap_err();
     let printed: Vec<String> = problems.list.iter().map(ToString::to_string).collect();
     for expected in [
         "m:1:16: form ru-20fz-12 version 1 does not have line 77",
-        "m:3:12: file.encoding is \"koi8-r\"; allowed values: \"utf-8\", \"windows-1251\"",
+        "m:3:12: “koi9-r” is not a known encoding",
         "m:5:1: file.typo is not recognised here",
         "m:6:1: precinct is missing",
         "m:9:5: columns are numbered 1 to 4096",
@@ -387,7 +387,7 @@ fn a_large_table_agrees_with_an_oracle() {
 #[test]
 fn draft_mapping_is_usable_once_its_gaps_are_filled() {
     let table = format!("{DATA}samples/protocols-windows1251.csv");
-    let text = program().line("protocols draft --form ru-20fz-12").arg(&table).run_blocking().out;
+    let text = program().line("protocols draft --form ru-20fz-12 --encoding cp1251").arg(&table).run_blocking().out;
     assert!(text.contains("encoding = \"windows-1251\"") && text.contains("12  Канд. Асанов"), "{text}");
     let mut number = 2;
     let filled = text.lines().fold(String::new(), |filled, line| {

@@ -84,11 +84,9 @@ fn unusable_register_table_gives_a_single_error() {
         let (lines, total) = faults(heading.as_bytes());
         assert!(total == 1 && lines[0].contains("no voters below the heading"), "{lines:?}");
     }
-    // A register in windows-1251 with six columns; and one in UTF-8.
-    for table in [
-        &b"\xb9;\xcf\xc8\xcd;\xc8\xec\xff\n1;10000000000001;x\n2;10000000000002;x\n"[..],
-        b"no,pin,name,station\n1,2,3,4\n",
-    ] {
+    // Registers with other columns.
+    for table in ["№;ПИН;Имя\n1;10000000000001;x\n2;10000000000002;x\n".as_bytes(), b"no,pin,name,station\n1,2,3,4\n"]
+    {
         let (lines, total) = faults(table);
         assert!(total == 1 && lines[0].contains("it must have exactly two: pin,station"), "{lines:?}");
     }
@@ -178,7 +176,7 @@ mod import {
             let columns = RollColumns { pin: pin.to_owned(), station: station.to_owned() };
             ImportedRoll::import_table(
                 &table[..],
-                &Format::default(),
+                &Format { encoding: "windows-1251".parse().ok(), ..Format::default() },
                 Some(columns),
                 &keys(1, 1, 2),
                 None,

@@ -11,7 +11,7 @@ pub use render::{render_check_button, render_reading};
 
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use tamga_author::table::{ColumnChoice, Mapping, TableInput};
+use tamga_author::table::{ColumnChoice, Encoding, Mapping, TableInput};
 use tamga_platform::disk::Disk;
 use tamga_web::FormData;
 use tamga_words::{Language, say};
@@ -25,7 +25,15 @@ const CHECK: &str = "check-table";
 /// only someone who has the file can use it.
 pub struct TableField {
     name: &'static str,
-    kept: Mutex<Vec<(String, TableInput)>>,
+    kept: Mutex<Vec<Upload>>,
+}
+
+#[derive(Clone)]
+struct Upload {
+    digest: String,
+    input: TableInput,
+    /// Some of the file's words in each encoding.
+    previews: Vec<(Encoding, String)>,
 }
 
 /// Returns whether the user has asked to see the columns, without importing anything.
@@ -55,13 +63,20 @@ impl TableField {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Vec<(String, TableInput)>> {
+    fn lock(&self) -> MutexGuard<'_, Vec<Upload>> {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn find_kept(&self, form: &FormData) -> Option<TableInput> {
         let wanted = form.text(&self.name_part("kept"));
-        self.lock().iter().find(|(digest, _)| digest == wanted).map(|(_, input)| input.clone())
+        self.lock().iter().find(|upload| upload.digest == wanted).map(|upload| upload.input.clone())
+    }
+
+    /// Returns the previews of the form's upload, or else the bare list of encodings.
+    fn find_previews(&self, form: &FormData) -> Vec<(Encoding, String)> {
+        let wanted = form.text(&self.name_part("kept"));
+        let kept = self.lock().iter().find(|upload| upload.digest == wanted).map(|upload| upload.previews.clone());
+        kept.unwrap_or_else(|| Encoding::list_previews(&[]))
     }
 
     /// Returns the file that was just chosen, or else the one that the form was sent with earlier.
@@ -73,10 +88,11 @@ impl TableField {
     }
 
     fn keep(&self, form: &mut FormData, digest: String, input: TableInput) -> TableInput {
+        let previews = form.file(self.name).map_or_else(|| self.find_previews(form), Encoding::list_previews);
         self.forget(form);
         form.set(&self.name_part("kept"), &*digest);
         let mut kept = self.lock();
-        kept.insert(0, (digest, input.clone()));
+        kept.insert(0, Upload { digest, input: input.clone(), previews });
         kept.truncate(KEPT_MAX);
         input
     }
@@ -123,6 +139,7 @@ impl TableField {
         input.mapping = Mapping::from_file(disk, saved)
             .map_err(|error| form.reject(self.name, language.translate_error(&error)))
             .ok()?;
+        input.mapping.name_encoding(self.find_encoding(form));
         let choices =
             form.all(&self.name_part("column")).into_iter().filter_map(|text| text.parse::<ColumnChoice>().ok());
         let rows = self.name_part("skipped");
@@ -140,6 +157,11 @@ impl TableField {
             input.skipped_rows.push(row.ok()?);
         }
         Some(input)
+    }
+
+    /// Returns the encoding that the user has chosen in this form.
+    pub fn find_encoding(&self, form: &FormData) -> Option<Encoding> {
+        form.text(&self.name_part("encoding")).parse().ok()
     }
 
     fn find_sheet(&self, form: &FormData) -> Option<String> {
@@ -175,6 +197,6 @@ impl TableField {
 
     /// Frees the form's upload.
     pub fn forget(&self, form: &FormData) {
-        self.lock().retain(|(digest, _)| digest != form.text(&self.name_part("kept")));
+        self.lock().retain(|upload| upload.digest != form.text(&self.name_part("kept")));
     }
 }

@@ -14,15 +14,16 @@ impl TableField {
     pub fn render(&self, file: FormField<'_>, form: &FormData, language: Language) -> Markup {
         let kept = self.find_kept(form);
         let skipped = self.name_part("skipped");
-        let needs_sheet = matches!(kept.as_ref().and_then(TableInput::question), Some(Question::Sheet(_)));
+        let question = kept.as_ref().and_then(TableInput::question);
+        let needs_option = matches!(question, Some(Question::Sheet(_) | Question::Encoding));
         let has_options =
-            ["sheet", "ignored", "skipped"].iter().any(|part| !form.text(&self.name_part(part)).is_empty());
+            ["encoding", "sheet", "ignored", "skipped"].iter().any(|part| !form.text(&self.name_part(part)).is_empty());
         html! {
             div {
                 (self.render_file(file, form, language))
                 @if let Some(input) = &kept { (self.render_columns(input, form, language)) }
-                details open[needs_sheet || has_options] {
-                    summary { (language.say("Sheet and unread columns")) }
+                details open[needs_option || has_options] {
+                    summary { (language.say("Encoding, sheet and unread columns")) }
                     (self.render_options("", form, language))
                     (FormField::text(&skipped, language.say("Rows to leave out, separated by commas")).state(form))
                 }
@@ -34,7 +35,7 @@ impl TableField {
     pub fn render_file(&self, file: FormField<'_>, form: &FormData, language: Language) -> Markup {
         let name = self.name_part("kept");
         html! {
-            @if self.lock().iter().any(|(digest, _)| digest == form.text(&name)) {
+            @if self.lock().iter().any(|upload| upload.digest == form.text(&name)) {
                 (file.hint(language.say("Your file is still here. Choose another only to replace it.")))
                 input type="hidden" name=(name) value=(form.text(&name));
             } @else {
@@ -43,11 +44,16 @@ impl TableField {
         }
     }
 
-    /// Renders the fields for the sheet and the ignored columns. Their ids start with `id_prefix`.
+    /// Renders the fields for the encoding, the sheet and the ignored columns. Their ids start with `id_prefix`.
     pub fn render_options(&self, id_prefix: &str, form: &FormData, language: Language) -> Markup {
-        let [sheet, ignored] = ["sheet", "ignored"].map(|part| self.name_part(part));
+        let [encoding, sheet, ignored] = ["encoding", "sheet", "ignored"].map(|part| self.name_part(part));
+        let mut encodings = vec![(String::new(), language.say("UTF-8, or as last time").to_owned())];
+        encodings.extend(self.find_previews(form).into_iter().map(|(encoding, words)| {
+            (encoding.to_string(), if words.is_empty() { encoding.to_string() } else { format!("{encoding}: {words}") })
+        }));
         let id = |name: &str| [id_prefix, name].concat();
         html! {
+            (FormField::select(&encoding, language.say("Encoding"), encodings).id(&id(&encoding)).state(form))
             (FormField::text(&sheet, language.say("Sheet of the workbook")).id(&id(&sheet)).state(form))
             (FormField::textarea(&ignored, language.say("Columns to ignore, one per line"))
                 .id(&id(&ignored)).state(form))

@@ -96,4 +96,19 @@ async fn the_console_selects_a_sheet_confirms_a_column_and_lists_errors_and_warn
         assert!(expected.iter().all(|text| page.contains(text)), "{expected:?}\n{page}");
         assert!(!page.contains("--sheet") && !page.contains("--ignore-column"), "{page}");
     }
+
+    // The encoding is asked for with a preview, and only once.
+    let table = encoding_rs::IBM866.encode("УИК;ФИО;Роль\n1;Мисалова А;Член\n").0;
+    for (encoding, expected) in [
+        ("", &["encoding is not known", "ibm866: УИК ФИО Роль Мисалова"][..]),
+        ("ibm866", &["The table is imported"]),
+        ("", &["The table is imported"]),
+    ] {
+        let page =
+            browser.upload("/en/enrolment/import", &[("table-encoding", encoding)], &[("table", &table[..])]).await;
+        assert!(
+            expected.iter().all(|text| page.contains(text)) && !page.contains("--encoding"),
+            "{expected:?}\n{page}"
+        );
+    }
 }

@@ -235,6 +235,14 @@ impl Frontend for Typist {
 }
 
 #[test]
+fn terminal_asks_for_the_encoding_of_a_table_that_is_not_utf8() {
+    let output = Output::new(false, Language::En, Arc::new(Typist(Mutex::new("russian cp866".split(' ')))));
+    let input = TableInput::new(encoding_rs::IBM866.encode("УИК;Асанов Азамат;Бекова Айгуль\n7;30;20\n").0);
+    let mut file = TableFile { option_prefix: Some(""), ..TableFile::from_upload("table", input) };
+    assert_eq!(file.import(&output, super::results::analyse).unwrap().1, [[30, 20, 0, 0]]);
+}
+
+#[test]
 fn terminal_asks_until_the_table_is_clear_or_an_answer_is_empty() {
     let import = |answers: &'static str| {
         let output = Output::new(false, Language::En, Arc::new(Typist(Mutex::new(answers.split(' ')))));

@@ -71,7 +71,7 @@ fn seats_and_title_do_not_carry_over_to_the_next_constituency() {
 fn garbled_letters_are_reported_by_row() {
     let mut mixed = encoding_rs::WINDOWS_1251.encode("Округ;ФИО;Пол\n1;Асанов Алмаз;m\n").0.into_owned();
     mixed.extend("1;Үлгүева Төртүнчү;f\n2;Мисалов Алтынчы;m\n".bytes());
-    let error = candidates(mixed).unwrap_err();
+    let error = candidates(&*encoding_rs::WINDOWS_1251.decode(&mixed).0).unwrap_err();
     assert!(error.starts_with("row 3") && error.matches("is garbled").count() == 2, "{error}");
     assert_error(candidates("Округ;ФИО;Пол\n1;Мисалов Тыўчы;м\n"), "row 2: “Мисалов Тыўчы” has letters");
     stations("УИК;Адрес;Вид;UTC\n9001;Київ;за рубежом;+2\n").unwrap();

@@ -28,14 +28,12 @@ pub fn draft_of(form: &Form, table: impl Read, format: &Format) -> Result<String
         let _ = writeln!(text, "#   {number:>3}  {name}");
     }
     text += "\n# Lines of the form that the table does not have, for example [\"3\"]; relations that need them are not tested.\n\
-             absent = []\n\n# How the file was saved. What is left out here is found out.\n[file]\n";
-    let encoding = table.encoding().unwrap_or(Encoding::Utf8).name().to_lowercase();
+             absent = []\n\n# How the file was saved. Except for the encoding, what is left out here is detected.\n[file]\n";
+    if let Some(encoding) = format.encoding.or(table.separator().map(|_| Encoding::UTF_8)) {
+        let _ = writeln!(text, "encoding = \"{encoding}\"");
+    }
     if let Some(separator) = table.separator() {
         let separator = if separator == b'\t' { "tab".to_owned() } else { char::from(separator).to_string() };
-        // The mapping has no setting for UTF-16, which is detected from the first bytes.
-        if !table.is_utf16() {
-            let _ = writeln!(text, "encoding = \"{encoding}\"");
-        }
         let _ = writeln!(text, "separator = \"{separator}\"");
     }
     let _ = write!(

@@ -6,7 +6,7 @@ use super::mapping::Mapping;
 use crate::table::{Role, TableInput};
 use std::io::Read;
 use tamga_ledger::kinds::Form;
-use tamga_tables::read::{Column, Encoding, Marks, NotWhole, ROW_BYTES_MAX, Row, Table, TableError, plain};
+use tamga_tables::read::{Column, Marks, NotWhole, ROW_BYTES_MAX, Row, Table, TableError, plain};
 
 /// The number of extra rows to search for column names if the row that the mapping specifies does not contain them.
 const ROWS_MORE: usize = 20;
@@ -25,8 +25,6 @@ pub(super) enum MappingMismatch {
     TooLong { line: u64, max: usize },
     #[error("line {line}: the header is not {encoding}")]
     Encoding { line: u64, encoding: &'static str },
-    #[error("line {line}: the header is not UTF-8; tables from older Windows programs use \"windows-1251\"")]
-    NotUtf8 { line: u64 },
     #[error("line {line} contains only numbers; if it is a protocol, set header_rows = 0")]
     NoHeading { line: u64 },
     #[error(
@@ -57,13 +55,11 @@ struct LeadingRow {
 }
 
 impl LeadingRow {
-    fn from_row(row: &Row<'_>, encoding: Option<Encoding>) -> Self {
+    fn from_row(row: &Row<'_>) -> Self {
         let line = row.line;
-        let fault = match (encoding, row.undecodable()) {
-            _ if row.too_long => Some(MappingMismatch::TooLong { line, max: ROW_BYTES_MAX }),
-            (Some(Encoding::Utf8), Some(_)) => Some(MappingMismatch::NotUtf8 { line }),
-            (Some(encoding), Some(_)) => Some(MappingMismatch::Encoding { line, encoding: encoding.name() }),
-            _ => None,
+        let fault = match row.too_long {
+            true => Some(MappingMismatch::TooLong { line, max: ROW_BYTES_MAX }),
+            false => row.undecodable().map(|_| MappingMismatch::Encoding { line, encoding: row.encoding().name() }),
         };
         let fault = fault.map(|fault| fault.to_string());
         Self { line, cells: (0..row.width()).map(|index| plain(&row.text(index))).collect(), fault }
@@ -84,7 +80,7 @@ pub(super) fn read<R: Read>(
     let header_rows = mapping.header_rows.map(|rows| rows as usize);
     let mut above = Vec::new();
     table.peek_rows(|row| {
-        above.push(LeadingRow::from_row(&row, mapping.format.encoding));
+        above.push(LeadingRow::from_row(&row));
         above.len() < header_rows.unwrap_or(1) + ROWS_MORE
     })?;
     if above.len() < header_rows.unwrap_or(1).max(1) {

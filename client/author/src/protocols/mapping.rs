@@ -129,9 +129,9 @@ impl Mapping {
     }
 
     fn read_file(&mut self, file: &Section<'_, '_>) {
-        let encodings =
-            [("utf-8", Encoding::Utf8), ("windows-1251", Encoding::Windows1251), ("ibm866", Encoding::Ibm866)];
-        self.format.encoding = file.word("encoding", &encodings).map(|encoding| encoding.value);
+        self.format.encoding = file.text("encoding").and_then(|label| {
+            label.value.parse::<Encoding>().map_err(|error| file.problem(&label.span, error.to_string())).ok()
+        });
         let separators = [(",", b','), (";", b';'), ("|", b'|'), ("\t", b'\t'), ("tab", b'\t')];
         self.format.separator = file.word("separator", &separators).map(|separator| separator.value);
         let quotes = [("\"", Some(b'"')), ("'", Some(b'\'')), ("none", None)];

@@ -75,9 +75,12 @@ impl TableInput {
     pub(crate) fn open_uncorrected<R: Read>(&self, reader: R, format: &Format) -> Result<Table<R>, TableError> {
         *self.log.lock() = Outline::default();
         let sheet = self.sheet.clone().or_else(|| format.sheet.clone());
-        let opened = Table::open(reader, &Format { sheet, ..*format });
-        if let Err(TableError::Sheets { names }) = &opened {
-            self.log.ask(Question::Sheet(names.clone()));
+        let encoding = self.mapping.encoding.or(format.encoding);
+        let opened = Table::open(reader, &Format { encoding, sheet, ..*format });
+        match &opened {
+            Err(TableError::Sheets { names }) => self.log.ask(Question::Sheet(names.clone())),
+            Err(TableError::WrongEncoding { .. } | TableError::Utf8 { .. }) => self.log.ask(Question::Encoding),
+            _ => {}
         }
         opened
     }
@@ -142,6 +145,9 @@ impl TableInput {
             Question::Sheet(names) => {
                 say!(language, "The workbook has several sheets ({names}). Enter the name of one below.", names)
             }
+            Question::Encoding => language
+                .say("The file's encoding is not known. Choose the one in which its words read correctly.")
+                .to_owned(),
             Question::Missing(role) => {
                 say!(language, "No column was recognised as “{role}”. Which one is it?", role = describe(role)?)
             }

@@ -1,7 +1,6 @@
 //! The file that remembers what a table's columns hold.
 
-use super::ReadingError;
-use super::Role;
+use super::{Encoding, ReadingError, Role};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -16,6 +15,9 @@ const MAPPING_BYTES_MAX: u64 = 4 << 20;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mapping {
+    /// The encoding of the source's text files, if the user has named one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub encoding: Option<Encoding>,
     /// Whether an empty cell is zero, in a row that has other votes.
     pub empty_is_zero: bool,
     /// Whether a table without invalid ballots is recorded as having none.
@@ -33,6 +35,11 @@ impl Mapping {
         let text = tamga_keys::decode_text(bytes);
         let parsed = toml::from_slice(text.as_ref().map_or(bytes, |text| text.as_bytes()));
         parsed.map_err(|error| ReadingError::from_other(error.message()))
+    }
+
+    /// Replaces the remembered encoding, if the user has named one for this table.
+    pub fn name_encoding(&mut self, encoding: Option<Encoding>) {
+        self.encoding = encoding.or(self.encoding);
     }
 
     /// Reads the mapping in `folder`. It is empty if the folder has none.

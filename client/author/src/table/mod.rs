@@ -62,4 +62,4 @@ pub use notice::{Notice, Problem, RowProblem};
 pub use official::OfficialTable;
 pub use reading::{ColumnReading, TableReading};
 pub use role::{ColumnChoice, Role};
-pub use tamga_tables::read::Question;
+pub use tamga_tables::read::{Encoding, Question};

@@ -5,7 +5,7 @@ use clap::Args;
 use std::path::PathBuf;
 use tamga_keys::{Passphrase, Passphrases};
 use tamga_ledger::ids::ElectionId;
-use tamga_tables::read::Format;
+use tamga_tables::read::{Encoding, Format};
 
 /// The scope of a record or key. Without any option, it is the whole election.
 #[derive(Debug, Args)]
@@ -61,18 +61,21 @@ pub struct SpreadsheetArgs {
     pub out: Option<PathBuf>,
 }
 
-/// The option that selects a sheet of an input workbook.
+/// The options that say how to open an input table.
 #[derive(Debug, Default, Args)]
 pub struct InputSheetArgs {
     /// The sheet to read, if several contain data.
     #[arg(long, value_name = "NAME")]
     pub sheet: Option<String>,
+    /// The encoding of tables that are not UTF-8, such as windows-1251 or ibm866.
+    #[arg(long, value_name = "NAME")]
+    pub encoding: Option<Encoding>,
 }
 
 impl InputSheetArgs {
-    /// Returns the input format. Everything except the sheet is detected from the file.
+    /// Returns the input format. Everything except the sheet and the encoding is detected from the file.
     pub fn format(&self) -> Format {
-        Format { sheet: self.sheet.clone(), ..Format::default() }
+        Format { encoding: self.encoding, sheet: self.sheet.clone(), ..Format::default() }
     }
 }
 

@@ -25,9 +25,8 @@ pub struct TableArgs {
 
 #[derive(Debug, Default, Args)]
 pub struct ListTablesArgs {
-    /// The sheet to read, if several contain data.
-    #[arg(long, value_name = "NAME")]
-    pub sheet: Option<String>,
+    #[command(flatten)]
+    pub input: InputSheetArgs,
     /// The sheet that has the candidates.
     #[arg(long, value_name = "NAME", requires = "candidates")]
     pub candidates_sheet: Option<String>,

@@ -5,7 +5,7 @@ use super::output::{self, Output};
 use super::table_args::{ListTablesArgs, TableArgs};
 use std::path::{Path, PathBuf};
 use tamga_author::streams::FileReader;
-use tamga_author::table::{ColumnChoice, Mapping, Question, Role, TABLE_BYTES_MAX, TableInput};
+use tamga_author::table::{ColumnChoice, Encoding, Mapping, Question, Role, TABLE_BYTES_MAX, TableInput};
 use tamga_platform::disk::Disk;
 use tamga_tables::read::{Column, TableError, find_named_columns};
 use tamga_words::say;
@@ -31,6 +31,7 @@ impl TableArgs {
     pub fn prepare(&self, path: &Path, saved: Option<PathBuf>, disk: &dyn Disk) -> Result<TableFile, Failure> {
         let mut file = TableFile::new(path, self.columns_file.clone().or(saved), disk)?;
         file.input.sheet.clone_from(&self.input.sheet);
+        file.input.mapping.name_encoding(self.input.encoding);
         file.input.columns.clone_from(&self.column);
         file.input.skipped_rows.clone_from(&self.skip_rows);
         file.input = file.input.ignoring(&self.ignored.ignore_column);
@@ -61,7 +62,8 @@ impl ListTablesArgs {
             file.option_prefix = Some(prefix);
             file.input = file.input.ignoring(ignored);
             file.input.columns.extend_from_slice(columns);
-            file.input.sheet = sheet.clone().or_else(|| self.sheet.clone());
+            file.input.sheet = sheet.clone().or_else(|| self.input.sheet.clone());
+            file.input.mapping.name_encoding(self.input.encoding);
             if !is_alone && sheet.is_none() {
                 file.drop_needless_sheet();
             }
@@ -72,8 +74,9 @@ impl ListTablesArgs {
             .transpose()?;
         if !is_alone && let Some(stations) = &stations {
             // A status that is ignored among the stations must not put a withdrawn candidate on the ballot.
-            let plain =
+            let mut plain =
                 TableInput { sheet: stations.input.sheet.clone(), ..TableInput::new(&stations.input.bytes[..]) };
+            plain.mapping.encoding = stations.input.mapping.encoding;
             let has_column = |name: &str| plain.open()?.has_column(Column::optional("", &[name]));
             ignored.retain(|name| !has_column(name).unwrap_or(false));
         }
@@ -134,7 +137,7 @@ impl TableFile {
             self.print_notice(&reading.format_columns(language), output);
         }
         match question.zip(self.option_prefix) {
-            None | Some((Question::Sheet(_), "")) => {}
+            None | Some((Question::Sheet(_), "") | (Question::Encoding, _)) => {}
             Some((Question::Sheet(_), prefix)) => self.print_notice(
                 &say!(language, "Choose this table's sheet with {option}.", option = format!("--{prefix}sheet")),
                 output,
@@ -209,6 +212,16 @@ fn read_answer(input: &mut TableInput, output: &Output) -> Option<()> {
     let keys = input.list_keys();
     match input.question()? {
         Question::Sheet(_) => input.sheet = Some(ask(language.say("Sheet of the workbook"))?),
+        Question::Encoding => {
+            for (encoding, words) in Encoding::list_previews(&input.bytes) {
+                output.print_notice(format!("  {:<14}{words}", encoding.to_string()).trim_end());
+            }
+            input.mapping.encoding = loop {
+                if let Ok(encoding) = ask(language.say("Encoding"))?.parse() {
+                    break Some(encoding);
+                }
+            };
+        }
         Question::Missing(role) | Question::Rivals(role, _) => {
             keys.iter().zip(1..).for_each(|(key, number)| output.print_notice(&format!("{number:>4}  {key}")));
             let column = loop {

@@ -86,6 +86,7 @@ fn read_basis(form: &mut FormData, language: Language) -> Option<Basis> {
 fn read_request(mut table: TableInput, form: &mut FormData, basis: Basis) -> Result<ImportRequest, WorkflowError> {
     if let Some(file) = MAPPING.read_file(form) {
         table.mapping = Mapping::from_bytes(&file.bytes)?;
+        table.mapping.name_encoding(TABLE.find_encoding(form));
     }
     table.mapping.empty_is_zero |= form.has("empty-is-zero");
     table.mapping.no_invalid |= form.has("no-invalid");

@@ -19,6 +19,7 @@ mod replacement;
 mod round;
 mod server;
 mod template;
+mod voters_encoding;
 
 pub(super) use common::refresh_pins;
 pub(super) use server::{change_invitations, render_invitations};

@@ -8,7 +8,7 @@ use super::super::write;
 use super::definition::unpack;
 use super::round::{Round, passphrase, read, read_text, render_output};
 use super::server::show_service;
-use super::{Card, Step};
+use super::{Card, Step, voters_encoding};
 use maud::{Markup, html};
 use std::path::PathBuf;
 use tamga_import_page::{TableField, name_fields};
@@ -92,7 +92,7 @@ fn show_import(round: &Round<'_>, form: &FormData) -> Card {
         }
         (TABLE.render_stored_columns(form, language))
         details open[form.error("table").is_some()] {
-            summary { (language.say("Sheet and unread columns")) }
+            summary { (language.say("Encoding, sheet and unread columns")) }
             (TABLE.render_options(&format!("import-{}-", round.number), form, language))
         }
         (round.render_passphrase(IMPORT.id, form))
@@ -136,7 +136,12 @@ fn import(round: &Round<'_>, form: &mut FormData) -> CliResult {
     // The service unlocks the record key and the first half with one passphrase, so a typing error must show now.
     read_key(&OsDisk, &round.keys(), Purpose::Record, &Passphrases::fixed(passphrase(form))).map_err(library_error)?;
     write(&round.path(REPORT_FILE), "")?;
-    form.file("table").map_or(Ok(()), |table| write(&round.path("voters"), table))?;
+    let table = form.file("table").map_or_else(|| locate_table(round), |_| round.path("voters"));
+    if form.file("table").is_none() && TABLE.find_encoding(form).is_none() {
+        input.mapping.encoding = voters_encoding::load(&table)?;
+    }
+    voters_encoding::save(&table, input.mapping.encoding)?;
+    form.file("table").map_or(Ok(()), |bytes| write(&table, bytes))?;
     round
         .of_commission(Item::Definition)
         .map_or(Ok(()), |packed| unpack(&read(&packed.path)?, &round.path("election")))?;
@@ -241,6 +246,8 @@ fn serve(round: &Round<'_>, form: &mut FormData) -> CliResult {
             .passphrase(passphrase(form))
             .passphrase(form.get("second").unwrap_or_default());
         let program = find_sheet(round).into_iter().fold(program, |program, sheet| program.option("sheet", sheet));
+        let encoding = voters_encoding::load(&locate_table(round))?.map(String::from);
+        let program = encoding.into_iter().fold(program, |program, encoding| program.option("encoding", encoding));
         round.service(instance.name).start(program, Readiness::Announces, String::new())?;
     }
     list_addresses(round).map_or(Ok(()), |addresses| round.publish(Item::RegistryAddress, addresses))

@@ -77,7 +77,7 @@ struct ElectionImportOutput {
 }
 
 pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    if arguments.tables.sheet.is_some() && arguments.candidates.is_some() && arguments.stations.is_some() {
+    if arguments.tables.input.sheet.is_some() && arguments.candidates.is_some() && arguments.stations.is_some() {
         return Err(usage_error!(
             "cli.sheet_for_two_tables",
             "--sheet applies to one table: import candidates and stations separately"
@@ -93,6 +93,7 @@ pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: 
         let file = members.insert(TableFile::read(table, Some(folder.join("members-columns.toml")), &**disk)?);
         file.option_prefix = Some("members-");
         file.input.sheet.clone_from(&arguments.members_sheet);
+        file.input.mapping.name_encoding(arguments.tables.input.encoding);
         file.input.columns.clone_from(&arguments.members_column);
     }
     let tables = DefinitionTables { lists, members, constituency_seats: arguments.seats, ..Default::default() };

@@ -67,6 +67,7 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
         let mut file = TableFile::new(table, voters.saved, &**disk)?;
         file.option_prefix = Some("names-");
         file.input.sheet.clone_from(&arguments.names_sheet);
+        file.input.mapping.name_encoding(voters.input.mapping.encoding);
         file.input.columns.clone_from(&arguments.names_column);
         if *table == voters.path && file.input.sheet == voters.input.sheet {
             file.input.skipped_rows = voters.input.skipped_rows;

@@ -3,7 +3,7 @@
 use super::publish::{format_reading, read_table, workflow_error};
 use super::publish_args::ProtocolsDefineArgs;
 use crate::support::error::{CliResult, Failure, usage_error, write_error};
-use crate::support::files::{read_file, write_file};
+use crate::support::files::{read_file, shell_quote, write_file};
 use crate::support::output::Output;
 use crate::support::table_file::answer_question;
 use serde_json::json;
@@ -30,6 +30,7 @@ pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output:
     let mut candidates = candidates.map(|bytes| TableInput {
         sheet: arguments.candidates_sheet.clone(),
         columns: arguments.candidates_column.clone(),
+        mapping: Mapping { encoding: table.mapping.encoding, ..Mapping::default() },
         ..TableInput::new(bytes)
     });
     let settings = read_settings(arguments, disk)?;
@@ -115,11 +116,10 @@ fn read_settings(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>) -> Resul
 
 /// Returns the command that rehearses with the same table. It repeats the options that the mapping does not keep.
 fn suggest_rehearsal(arguments: &ProtocolsDefineArgs) -> String {
-    let mut words = vec![arguments.out.display().to_string(), arguments.table.display().to_string()];
-    words.extend(arguments.reading.input.sheet.iter().map(|sheet| format!("--sheet={sheet}")));
+    let mut words = vec![shell_quote(&arguments.out), shell_quote(&arguments.table)];
+    words.extend(arguments.reading.input.sheet.iter().map(|sheet| format!("--sheet={}", shell_quote(sheet))));
     words.extend(arguments.reading.skip_rows.iter().map(|row| format!("--skip-rows={row}")));
-    let quote = |word: String| if word.contains(' ') { format!("\"{word}\"") } else { word };
-    format!("tamga protocols rehearse {}", words.into_iter().map(quote).collect::<Vec<_>>().join(" "))
+    format!("tamga protocols rehearse {}", words.join(" "))
 }
 
 fn describe(defined: &DefinedElection, arguments: &ProtocolsDefineArgs, language: Language) -> String {

@@ -130,6 +130,7 @@ pub(super) fn read_table(
     mut mapping: Mapping,
     disk: &Arc<dyn Disk>,
 ) -> Result<TableInput, Failure> {
+    mapping.name_encoding(arguments.input.encoding);
     mapping.empty_is_zero |= arguments.empty_is_zero;
     mapping.no_invalid |= arguments.no_invalid;
     Ok(TableInput {
