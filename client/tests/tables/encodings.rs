@@ -11,12 +11,13 @@ fn every_command_that_reads_a_table_takes_an_encoding() {
     let mut readers = 0;
     while let Some(command) = commands.pop() {
         let help = program().line(&format!("--lang en {command} --help")).run_blocking().ended_with(0).out;
-        let listed = help
-            .lines()
-            .skip_while(|line| *line != "Commands:")
-            .take_while(|line| !matches!(*line, "Arguments:" | "Options:"));
+        let listed = help.lines().skip_while(|line| *line != "Commands:");
         let names = listed.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
-        commands.extend(names.filter(|name| !matches!(*name, "" | "help")).map(|name| format!("{command} {name}")));
+        commands.extend(
+            names
+                .filter(|name| name.starts_with(char::is_lowercase) && *name != "help")
+                .map(|name| format!("{command} {name}")),
+        );
         let signs = ["sheet <NAME>", "<ROLE=COLUMN>", ".ods"];
         if signs.iter().any(|sign| help.contains(sign)) {
             assert!(help.contains("--encoding <NAME>"), "tamga{command}");
