@@ -64,7 +64,7 @@ mod tests {
         let path = folder.path().join("voters");
         let read_name = || {
             let mut input = TableInput::new(std::fs::read(&path).unwrap());
-            input.mapping.encoding = load(&path).unwrap();
+            input.mapping.encoding = load(&path).ok().unwrap();
             Some(input.open().ok()?.next_unchecked_row().ok()??.text(1).into_owned())
         };
         let utf16: Vec<u8> = "1;Иван\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -72,9 +72,9 @@ mod tests {
             std::fs::write(&path, table).unwrap();
             assert_eq!(read_name().as_deref(), Some("Иван"));
         }
-        save(&path, None).unwrap();
+        assert!(save(&path, None).is_ok());
         assert_eq!(read_name(), None);
-        save(&path, "windows-1252".parse().ok()).unwrap();
+        assert!(save(&path, "windows-1252".parse().ok()).is_ok());
         assert_eq!(read_name().as_deref(), Some("Èâàí"));
     }
 }
