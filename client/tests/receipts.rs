@@ -4,7 +4,7 @@
 use crate::prelude::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use tamga_client::verify::{NoReceipt, ProofBundle, ProofFile, TransitChange, read_proof};
+use tamga_client::verify::{NoReceipt, ProofBundle, ProofFile, read_proof};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::summary::paper_code;
 
@@ -71,30 +71,22 @@ fn with_returns(bytes: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn receipt_reformatted_in_transit_still_verifies() {
+fn text_proof_saved_on_windows_verifies() {
     let proofs = proofs();
-    for name in ["bundle", "leaf.tlog-proof"] {
-        let clean = proofs.bytes(name);
-        let mark = |bytes: &[u8]| [b"\xef\xbb\xbf", bytes].concat();
-        let wrapped: Vec<u8> = BASE64.encode(&clean).as_bytes().chunks(76).collect::<Vec<_>>().join(&b"\r\n"[..]);
-        for (what, bytes) in [
-            ("as it was", clean.clone()),
-            ("carriage returns", with_returns(&clean)),
-            ("a mark", mark(&clean)),
-            ("both", mark(&with_returns(&clean))),
-            ("base64", wrapped),
-        ] {
-            let path = proofs.write(&format!("{name}.{}", what.replace(' ', "-")), &bytes);
-            for beside in ["entry", "genesis"] {
-                std::fs::copy(
-                    proofs.path(&format!("leaf.tlog-proof.{beside}")),
-                    format!("{}.{beside}", path.display()),
-                )
-                .unwrap();
-            }
-            let (code, printed) = verify(&path);
-            assert_eq!((code, &printed["record"]), (0, &proofs.record.as_str().into()), "{name}, {what}: {printed}");
-        }
+    let text = format!("\u{feff}{}", String::from_utf8(with_returns(&proofs.bytes("leaf.tlog-proof"))).unwrap());
+    for bytes in [text.encode_utf16().flat_map(u16::to_le_bytes).collect(), text.into_bytes()] {
+        let (code, printed) = verify(&proofs.write("leaf.tlog-proof", &bytes));
+        assert_eq!((code, &printed["record"]), (0, &proofs.record.as_str().into()), "{printed}");
+    }
+}
+
+#[test]
+fn binary_receipt_saved_as_text_is_unchecked_and_the_error_says_so() {
+    let proofs = proofs();
+    let clean = proofs.bytes("bundle");
+    for bytes in [with_returns(&clean), [b"\xef\xbb\xbf", &clean[..]].concat()] {
+        let (code, printed) = verify(&proofs.write("as-text", &bytes));
+        assert_eq!((code, printed["code"].as_str()), (2, Some("no_receipt.replaced")), "{printed}");
     }
 }
 
@@ -219,7 +211,7 @@ fn receipt_of_another_election_is_unchecked_and_the_error_names_that_election() 
 #[test]
 fn receipt_with_a_wrong_entry_or_signature_is_refuted() {
     let proofs = proofs();
-    let ProofFile::Bundle(bundle) = read_proof(&proofs.bytes("bundle")).unwrap().0 else { panic!("a bundle") };
+    let ProofFile::Bundle(bundle) = read_proof(&proofs.bytes("bundle")).unwrap() else { panic!("a bundle") };
     // A different entry at this leaf, and a signature that does not match its key.
     let mut entry = bundle.clone();
     *entry.receipt.entry.last_mut().unwrap() ^= 1;
@@ -247,14 +239,10 @@ fn receipt_renders_as_a_page_in_three_languages() {
 }
 
 #[test]
-fn proof_reader_reports_transit_changes_and_rejects_truncated_input() {
+fn proof_reader_accepts_a_nodes_response_and_rejects_truncated_input() {
     let clean = proofs().bytes("bundle");
-    assert_eq!(read_proof(&clean).unwrap().1, []);
-    assert_eq!(read_proof(&with_returns(&clean)).unwrap().1, [TransitChange::LineEnds]);
-    assert_eq!(read_proof(&[b"\xef\xbb\xbf", &clean[..]].concat()).unwrap().1, [TransitChange::Mark]);
     let response = json!({ "leaf": 20, "cbor": BASE64.encode(&clean) }).to_string();
-    assert_eq!(read_proof(response.as_bytes()).unwrap().1, []);
-    assert_eq!(read_proof(BASE64.encode(&clean).as_bytes()).unwrap().1, [TransitChange::Base64]);
+    assert_eq!(read_proof(response.as_bytes()).unwrap(), read_proof(&clean).unwrap());
     assert_eq!(read_proof(b""), Err(NoReceipt::Empty));
     for end in 0..clean.len() {
         assert!(read_proof(&clean[..end]).is_err());

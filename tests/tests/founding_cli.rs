@@ -49,7 +49,7 @@ async fn definition(desk: &Desk<'_>, reader: &mut Reader) {
 
 /// Returns a synthetic personal number.
 fn number(one: u32) -> String {
-    format!("2{one:013}")
+    format!("201011990{one:05}")
 }
 
 const TAG_KEYS: &str = "--registry-key registry.hex --commission-key commission.hex";

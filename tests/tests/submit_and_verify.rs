@@ -152,7 +152,7 @@ async fn the_program_proves_offline(story: &Story) {
 /// Each change leaves the proof readable, because an unreadable proof counts as unchecked, not as refuted.
 async fn a_changed_proof_is_refuted(story: &Story, file: &Path) {
     let good = std::fs::read(file).unwrap();
-    let (ProofFile::Bundle(bundle), _) = read_proof(&good).unwrap() else { panic!("no bundle") };
+    let ProofFile::Bundle(bundle) = read_proof(&good).unwrap() else { panic!("no bundle") };
     let place = |part: &[u8]| good.windows(part.len()).position(|bytes| bytes == part).unwrap();
     let signature = place(&bundle.receipt.entry) + bundle.receipt.entry.len() - 1;
     let hash = place(bundle.receipt.proof.sha256.path()[0].as_bytes());

@@ -28,6 +28,7 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
     std::fs::write(path("scans/1.pdf"), "station 1").unwrap();
     let [scans, secrets, out] = ["scans", "secrets", "drafts"].map(|name| path(name).display().to_string());
     let files = ["--scans", &scans, "--secrets", &secrets, "--out", &out, "--by", "cec", "--by", "university"];
+    let files = [&files[..], &["--encoding", "windows-1251"]].concat();
     // The form has no line for ballots of other constituencies, so the typist confirms that there were none.
     let confirmed = [&files[..], &["--confirm-rows", "3,4"]].concat();
     // The table as a Russian spreadsheet saves it. Invalid ballots only appear in line 9 of the form.

@@ -160,7 +160,7 @@ async fn a_source_cannot_invent_an_amendment() {
 
 #[tokio::test]
 async fn voters_cannot_be_linked_across_rounds_even_with_the_same_table_and_keys() {
-    let numbers: Vec<String> = (0..100).map(|voter| format!("1{voter:013}")).collect();
+    let numbers: Vec<String> = (1..=100).map(|voter| format!("1{voter:013}")).collect();
     let table = numbers.iter().fold("pin,station\n".to_owned(), |table, number| table + number + ",1\n");
     let mut rounds = ["first", "second"].map(|name| {
         let mut plan = genesis_plan();

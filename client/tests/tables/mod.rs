@@ -6,6 +6,7 @@ mod corrections;
 mod counts;
 mod damage;
 mod definitions;
+mod encodings;
 mod layouts;
 mod lists;
 mod members;

@@ -49,7 +49,8 @@ fn pins_policies_shares_and_proofs_saved_on_windows_are_read() {
     let genesis = world.scribe.election();
     run(&format!("trust add test {genesis} copy"));
     write("policy", world.trust.policy().to_string().as_bytes());
-    write("receipt", BASE64.encode(source.receipt(1).to_bytes()).as_bytes());
+    let response = serde_json::json!({ "cbor": BASE64.encode(source.receipt(1).to_bytes()) });
+    write("receipt", format!("{response:#}").as_bytes());
     let commission = key("cec/record");
     let revoked = [public_key(&key("device 1")).id()];
     let draft = world.scribe.revoke_keys(&[public_key(&commission)], &revoked, RotationReason::Compromised).unwrap();

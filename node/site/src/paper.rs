@@ -334,18 +334,12 @@ pub(super) fn copy(scene: Scene) -> Response {
         ),
         check::own_address(&scene),
         scene.site.core.trust().election_id(),
-        quote_for_shell(&scene.definition.station_code(found.unit.station)),
+        shlex::try_quote(&scene.definition.station_code(found.unit.station)).unwrap_or_default(),
         found.unit.unit,
         found.id,
     );
     let fields = [(header::CONTENT_TYPE, "text/plain; charset=utf-8"), (header::CACHE_CONTROL, "no-cache")];
     with_security_headers(respond(fields, text), "default-src 'none'")
-}
-
-/// Quotes a station's code, which can be any text, so that a shell passes it on as one argument.
-fn quote_for_shell(text: &str) -> String {
-    let is_plain = text.chars().all(|sign| sign.is_alphanumeric() || "/.-_".contains(sign));
-    if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use super::{NAME, report_mismatch};
 use crate::support::definition::read_plan;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error};
 use crate::support::files::read_file;
+use crate::support::files::shell_quote;
 use crate::support::output::Output;
 use serde::Serialize;
 use std::path::{Path, PathBuf};
@@ -76,14 +77,7 @@ pub(super) fn print_status(path: &Path, disk: &Arc<dyn Disk>, output: &Output) -
 
 /// Returns the path of `file` in each folder, quoted for a shell and separated by spaces.
 fn quote_each(folders: &[PathBuf], file: &str) -> String {
-    folders.iter().map(|folder| shell_quote(&folder.join(file))).collect::<Vec<_>>().join(" ")
-}
-
-/// Quotes a path for a shell.
-fn shell_quote(path: &Path) -> String {
-    let text = path.display().to_string();
-    let plain = |letter: char| letter.is_alphanumeric() || "/._-".contains(letter);
-    if !text.is_empty() && text.chars().all(plain) { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
+    folders.iter().map(|folder| shell_quote(folder.join(file))).collect::<Vec<_>>().join(" ")
 }
 
 impl CeremonyStatus {
@@ -104,7 +98,7 @@ impl CeremonyStatus {
             self.add_line("–", label, language.say("none"));
             self.next = format!(
                 "tamga election copy example-small-v6 --day today --out {}",
-                shell_quote(&folder.path.join("election"))
+                shell_quote(folder.path.join("election"))
             );
             return Ok(false);
         };
@@ -137,7 +131,7 @@ impl CeremonyStatus {
             "tamga ceremony card --name NAME --title-ky \"…\" --title-ru \"…\" --title-en \"…\" --keys organisation \
              --node node-N{} --out {}",
             CARD_SUFFIX,
-            shell_quote(&folder.path.join(format!("NAME{}", CARD_SUFFIX)))
+            shell_quote(folder.path.join(format!("NAME{}", CARD_SUFFIX)))
         );
         Ok(false)
     }
