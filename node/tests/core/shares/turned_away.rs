@@ -17,7 +17,7 @@ async fn submit_turned_away(alone: &Alone, world: &World) -> String {
 
 #[tokio::test(start_paused = true)]
 async fn a_scanner_opening_that_lacks_one_ballot_is_turned_away() {
-    let mut plan = Plan4::newest();
+    let mut plan = Plan4::new();
     plan.founding.embargo_ms = plan.founding.closes_ms;
     let mut world = World::open_4(&plan, &[1, 2, 3]);
     (1..=2).for_each(|station| world.admit(station, station, 0..12));
