@@ -273,8 +273,7 @@ fn sum_shares(dry: &DryRun, holder: u8, set: &ReleaseSet) -> Release {
 #[test]
 fn attacker_subtracts_two_totals_that_differ_by_one_unit() {
     let mut day = HONEST.clone();
-    let (opened, _) = (1..=30).find_map(|constituency| HONEST.dry.state.opened_total(constituency)).unwrap();
-    let mut set = opened.clone();
+    let mut set = (1..=30).find_map(|constituency| HONEST.dry.state.opened_total(constituency)).unwrap().0.clone();
     let annulled = set.cells.remove(0).unit;
     day.append(7, Scope::Unit(annulled), &legal_act("1", Issuer::Central, ActEffect::Annul));
     for holder in [2, 3] {

@@ -34,6 +34,7 @@ async fn commission_runs_a_whole_election_day_from_the_command_line() {
 }
 
 const UNIT: &str = "--station 1 --unit 1";
+const OPENING: &str = "opening --part 1.part";
 
 /// Tracks a scanner from storage to the unit, where it is then lost.
 async fn equipment(desk: &Desk<'_>, keeper: &Person, chair: &Person) {
@@ -146,10 +147,12 @@ async fn papers(desk: &Desk<'_>, members: &[&Person; 3], observer: &Person) {
     let lines = |voters, valid| format_lines([50, voters, 0, voters, 0, 0, 5, 0, 0, valid]);
     let protocol = |lines| format!("protocol --form kg-2025-rehearsal --counts 3,1,1,0,0 --seed unit.seed {lines}");
     desk.draft(members, UNIT, &protocol(lines(5, 4))).await.failed_with("5 against 4");
-    let id = desk.record(members, UNIT, &protocol(lines(5, 5)), "accepted with flags papers-differ").await;
+    // The unit served no voter, and its scanner has sent nothing.
+    let flags = "accepted with flags papers-above-identified papers-differ";
+    let id = desk.record(members, UNIT, &protocol(lines(5, 5)), &format!("{flags} cell-differs")).await;
     let second = protocol(lines(6, 5)) + " --explanation 2";
     let corrects = format!("{UNIT} --supersedes {id}");
-    let id = desk.record(members, &corrects, &second, "accepted with flags papers-differ correction").await;
+    let id = desk.record(members, &corrects, &second, &format!("{flags} correction cell-differs")).await;
 
     let unit = desk.query("unit --station 1").await.ended_with(0).json();
     let changes = &unit["report"]["protocols"][1]["changes"];
@@ -213,6 +216,8 @@ async fn scanner_counts_are_committed_and_opened_from_the_command_line() {
         desk.record(&[&scanners[station - 1]], &unit, &batch(station, "1 --last"), "accepted").await;
     }
     voting_sealed(&desk, &[&a, &b, &c]).await;
+    desk.record(&[&a, &b, &c], UNIT, OPENING, "accepted").await;
+    desk.draft(&[&a, &b, &c], UNIT, OPENING).await.failed_with("opening-exists");
     by_hand(&desk).await;
     release_totals(&rehearsal).await;
 
@@ -360,7 +365,7 @@ fn batch(station: usize, number: &str) -> String {
     format!("batch --number {number} --counts {station}.counts --seed {station}.seed --part {station}.part")
 }
 
-/// Runs station 1: two batches, an invalid file, a change that the scanner did not make, and the opening.
+/// Runs station 1: two batches, an invalid file, a change that the scanner did not make, and an early opening.
 async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
     let counts = |text: &str| desk.write("1.counts", text);
     let one = batch(1, "1");
@@ -381,11 +386,8 @@ async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
     counts("1,1,1,1,0,0,0\n1,2,0,1,0,0,0\n2,1,0,1,0,0,1\n");
     desk.draft(&[scanner], UNIT, &two).await.failed_with("constituency 1 differs");
     counts("1,1,2,0,0,0,0\n1,2,0,1,0,0,0\n2,1,0,1,0,0,1\n");
-    let opening = "opening --part 1.part";
-    desk.draft(members, UNIT, opening).await.failed_with("with the last one");
+    desk.draft(members, UNIT, OPENING).await.failed_with("with the last one");
     desk.record(&[scanner], UNIT, &two, "accepted").await;
-    desk.record(members, UNIT, opening, "accepted").await;
-    desk.draft(members, UNIT, opening).await.failed_with("opening-exists");
 }
 
 /// Several people draft for the commission at different nodes before anything is published, then sign and submit in
