@@ -352,7 +352,7 @@ async fn cached_page_shows_a_file_that_arrives_without_a_checkpoint() {
     let link = format!("/documents/{}", document.digest());
     assert!(!served.current(&path, &[]).await.contains(&link));
     let before = SiteVersion::current(&served.site);
-    served.alone.core.documents().store_document(record, &document).await.unwrap();
+    assert!(crate::testing::store_file(&served.alone.core, record, document.files().next().unwrap().1).await);
     assert!(served.current(&path, &[]).await.contains(&link));
     assert_eq!(SiteVersion::current(&served.site), before);
     served.alone.core.shutdown().await;
