@@ -30,7 +30,7 @@ const candidates = NAMES.slice(0, 17).map((name, index) =>
 
 /** @param {string} definition */
 const edit = (definition) =>
-  definition.replace("version = 4", "version = 5\nseats = 11").replace(/^candidate = .*$/m, `candidate = [${candidates.join(", ")}]`);
+  definition.replace("version = 6", "$&\nseats = 11").replace(/^candidate = .*$/m, `candidate = [${candidates.join(", ")}]`);
 const world = await country(tamga, tamgaNode, { stations: [{ number: HERE, title: "Сары-Таш, школа", scanner: false }], edit });
 const { run } = world;
 /** @param {string} path */

@@ -3,7 +3,6 @@
 use clap::{Parser, ValueEnum};
 use serde::Serialize;
 use std::path::PathBuf;
-use tamga_ledger::judge::RULES_VERSION;
 
 const ABOUT: &str = "Runs a national election on real nodes, from the keys to an offline audit";
 const EXIT_CODES: &str = "Exit codes: 0 all nodes agree, the audit passes, every total equals what the voters cast and \
@@ -20,9 +19,6 @@ pub struct Options {
     /// The size of the simulated election day, and where its output goes.
     #[command(flatten)]
     pub day: Arguments,
-    /// The rules version, or "newest". Version 3 has no proofs or holders, and only runs the parliamentary election.
-    #[arg(long, value_name = "VERSION", default_value_t = RULES_VERSION, value_parser = parse_rules)]
-    pub rules: u32,
     /// Keep all 2,619 stations, so that --scale only reduces the number of voters.
     #[arg(long)]
     pub all_stations: bool,
@@ -40,19 +36,11 @@ pub struct Options {
     pub manual_audit: bool,
 }
 
-fn parse_rules(text: &str) -> Result<u32, String> {
-    let version = if text == "newest" { Some(RULES_VERSION) } else { text.parse().ok() };
-    version
-        .filter(|version| (3..=RULES_VERSION).contains(version))
-        .ok_or_else(|| format!("give a version from 3 to {RULES_VERSION}, or \"newest\""))
-}
-
 impl From<Arguments> for Options {
     fn from(day: Arguments) -> Self {
         Self {
             election: ElectionKind::Parliament,
             day,
-            rules: RULES_VERSION,
             all_stations: false,
             all_remote_voters: false,
             readers: 0,
@@ -78,8 +66,7 @@ pub struct Arguments {
     /// Fraction of the voters and stations of 30 November 2025, from 0.0005 to 1.
     #[arg(long, value_name = "F", default_value_t = 0.01)]
     pub scale: f64,
-    /// Running nodes, one for each organisation: 3, 5 or 7. With 3, rules since version 4 add a fourth organisation
-    /// whose node is switched off.
+    /// Running nodes, one for each organisation: 3, 5 or 7. With 3, a fourth organisation's node is switched off.
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = parse_nodes)]
     pub nodes: u32,
     /// The random seed. The same seed gives the same voters and the same votes.
@@ -130,12 +117,11 @@ mod tests {
     }
 
     #[test]
-    fn the_default_is_a_parliamentary_election_under_the_newest_rules() {
+    fn the_default_is_a_parliamentary_election() {
         let parse = |line: &str| Options::try_parse_from(line.split(' '));
         let options = parse("election-day --scale 0.002 --nodes 3").unwrap();
-        assert_eq!((options.election, options.rules, options.day.nodes), (ElectionKind::Parliament, RULES_VERSION, 3));
-        assert_eq!(parse("election-day --rules newest").unwrap().rules, RULES_VERSION);
-        for wrong in ["--rules 2", "--rules 7", "--election mayor", "--readers 10001", "--all-remote-voters"] {
+        assert_eq!((options.election, options.day.nodes), (ElectionKind::Parliament, 3));
+        for wrong in ["--election mayor", "--readers 10001", "--all-remote-voters"] {
             assert!(parse(&format!("election-day {wrong}")).is_err(), "{wrong}");
         }
     }

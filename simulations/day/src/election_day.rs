@@ -39,12 +39,6 @@ pub async fn run_election(options: &Options, console: &Console, verdict: &OnceLo
 
 fn check_options(options: &Options) -> RunResult<Size> {
     let size = Size::at(options.day.scale)?;
-    if options.election == ElectionKind::President && options.rules < 4 {
-        return Err("the presidential election needs --rules 4".into());
-    }
-    if (options.falsify || options.manual_audit) && options.rules < 4 {
-        return Err("the paper audit needs --rules 4".into());
-    }
     if options.all_remote_voters && options.day.scale < ALL_REMOTE_VOTERS_SCALE_MIN {
         return Err(
             "--all-remote-voters needs a --scale of at least 0.15, so that stations also have voters of their own"

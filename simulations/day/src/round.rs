@@ -36,8 +36,7 @@ use tamga_verify::documents::DocumentReport;
 
 /// The number of days by which a presidential election's first round precedes its second.
 const DAYS_BETWEEN_ROUNDS: u64 = 14;
-/// The minimum number of organisations under rules version 4. With four, no single organisation can block the
-/// publication of checkpoints.
+/// The minimum number of organisations. With four, no single one can block the publication of checkpoints.
 const ORGANISATIONS_MIN: u32 = 4;
 /// The number of voters to sample when comparing voter tags between the election's two rounds.
 const TAGS_COMPARED: u64 = 1_000;
@@ -167,13 +166,12 @@ impl RunInputs<'_> {
     ) -> RunResult<(FoundedElection, World)> {
         let Self { options, size, console, .. } = *self;
         let phase = console.phase("keys and genesis", 1);
-        let has_rules_4 = options.rules >= 4;
         let blueprint = match (&runoff, options.election) {
             (Some(runoff), _) => Blueprint::second_round(&size, &schedule, &runoff.first_round, &runoff.advancing),
-            (None, ElectionKind::President) => Blueprint::president(&size, &schedule, options.rules),
-            (None, ElectionKind::Parliament) => Blueprint::parliament(&size, &schedule, options.rules),
+            (None, ElectionKind::President) => Blueprint::president(&size, &schedule),
+            (None, ElectionKind::Parliament) => Blueprint::parliament(&size, &schedule),
         };
-        let organisations = options.day.nodes.max(if has_rules_4 { ORGANISATIONS_MIN } else { 0 });
+        let organisations = options.day.nodes.max(ORGANISATIONS_MIN);
         let founded = found_election(blueprint?, organisations, folder, entropy)?;
         let (keys, first_tags) = match runoff {
             Some(runoff) => (runoff.keys, runoff.first_tags),
@@ -221,12 +219,8 @@ impl RunInputs<'_> {
         addresses: &[SocketAddr],
     ) -> RunResult<DayFigures> {
         let readers = Readers::start(self.options.readers, day, addresses);
-        if !day.world.has_rules_4() {
-            let last = day.run(&founded.parts, self.console).await?;
-            return Ok(DayFigures { last, proofs: None, holders: Vec::new(), readers: readers.stop() });
-        }
         let ProvenDay { last, proofs, holders } =
-            day.run_version_4(&founded.parts, folder, addresses, !self.options.manual_audit, self.console).await?;
+            day.run(&founded.parts, folder, addresses, !self.options.manual_audit, self.console).await?;
         Ok(DayFigures { last, proofs: Some(proofs), holders, readers: readers.stop() })
     }
 
@@ -255,7 +249,7 @@ impl RunInputs<'_> {
             day: self.report_day(day, checked, elapsed),
             election: self.options.election,
             election_id: day.world.trust.election_id().to_string(),
-            rules: self.options.rules,
+            rules: day.world.trust.election().rules_version,
             organisations: day.world.trust.election().organisations.len(),
             territories: definition.territories().len(),
             stations_without_scanner: definition.units_without_scanner().len(),
@@ -291,7 +285,7 @@ impl RunInputs<'_> {
             batches: measures.batches.get(),
             ballots: state.counts().papers + unscanned,
             protocols: Protocols { machine: measures.machine_protocols.get(), hand: measures.hand_protocols.get() },
-            openings: Openings { own: measures.own_openings.get(), remote: measures.remote_openings.get() + released },
+            openings: Openings { own: measures.own_openings.get(), remote: released },
             entries: examined.report.entries,
             wall_seconds: elapsed.as_secs_f64(),
             verdict_ms: measures.verdict.percentiles(),
