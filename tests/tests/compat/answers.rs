@@ -33,9 +33,8 @@ fn find_missing_fields<'a>(answer: &Value, promised: &'a [Value]) -> Vec<&'a str
     promised.iter().map(|field| field.as_str().unwrap()).filter(|field| !fields.contains(*field)).collect()
 }
 
-#[tokio::test]
-async fn commands_keep_the_exit_codes_and_json_fields_of_bb471c21() {
-    let site = Site::unpack("answers-bb471c21", "127.61.0.1").await;
+pub(super) async fn check_answers(folder: &str) {
+    let site = Site::unpack(folder, "127.61.0.1").await;
     let mut breaks = Vec::new();
     for promised in list(&site.facts, "answers") {
         let command = text(promised, "command");

@@ -8,14 +8,15 @@ use serde_json::Value;
 use tamga_tests::http;
 use tamga_tests::program::{Program, tamga};
 use tamga_tests::wait::until;
-use tempfile::TempDir;
 
 use super::{folders, unpack};
 
-fn unpack_client_files() -> TempDir {
+pub(super) async fn check_files(name: &str) {
     let folder = tempfile::tempdir().unwrap();
-    unpack(&folders().join("client-79e1e5b"), folder.path());
-    folder
+    unpack(&folders().join(name), folder.path());
+    check_copy(folder.path()).await;
+    check_part(folder.path()).await;
+    check_station(folder.path()).await;
 }
 
 /// Builds a `tamga` command that runs in `folder` and uses the pinned elections stored there.
@@ -28,19 +29,15 @@ async fn run(folder: &Path, arguments: &str) -> String {
     command(folder, arguments).run().await.ended_with(0).text()
 }
 
-#[tokio::test]
-async fn a_pin_and_a_downloaded_copy_of_79e1e5b_pass_an_audit() {
-    let folder = unpack_client_files();
-    let report: Value = serde_json::from_str(&run(folder.path(), "--json audit copy --genesis small").await).unwrap();
+/// The pin and the downloaded copy pass an audit.
+async fn check_copy(folder: &Path) {
+    let report: Value = serde_json::from_str(&run(folder, "--json audit copy --genesis small").await).unwrap();
     assert_eq!(report["outcome"], "verified", "{report:#}");
     assert_eq!(report["checkpoint"]["size"], 18, "{report:#}");
 }
 
-#[tokio::test]
-async fn holders_decrypt_a_part_that_79e1e5b_encrypted() {
-    let temporary = unpack_client_files();
-    let folder = temporary.path();
-    run(folder, "holders check holders.json h1.answer.json h2.answer.json h3.answer.json").await;
+/// Two holders decrypt the encrypted part.
+async fn check_part(folder: &Path) {
     run(folder, "holders unlock 1-1.sealed --key h1/record.key --passphrase-file h1.passphrase --out new.unlock").await;
     // The first holder may have run either version.
     for (contribution, parts) in [("h1.unlock", "old"), ("new.unlock", "new")] {
@@ -51,10 +48,7 @@ async fn holders_decrypt_a_part_that_79e1e5b_encrypted() {
 }
 
 /// The station admitted three voters, lost its nodes while a fourth was being identified, and was killed.
-#[tokio::test]
-async fn a_station_folder_of_79e1e5b_keeps_its_voters_and_its_unsent_record() {
-    let temporary = unpack_client_files();
-    let folder = temporary.path();
+async fn check_station(folder: &Path) {
     // A node that accepts connections and never answers.
     let node = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let arguments = format!(

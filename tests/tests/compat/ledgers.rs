@@ -1,7 +1,5 @@
 //! The files `rules-N.jsonl`: whole ledgers under a frozen rules version, with their results.
 
-use std::fs;
-
 use serde_json::{Value, json};
 use tamga_ledger::audit::Auditor;
 use tamga_ledger::tally::{certain_results, results_digest};
@@ -9,18 +7,14 @@ use tamga_ledger::trust::Trust;
 
 use super::{assert_keeps, folders, list, number};
 
-#[test]
-fn an_audit_of_the_frozen_version_5_ledgers_derives_the_same_verdicts_and_results() {
-    audit_ledgers(5);
+/// Audits every ledger in a file, which must give the recorded verdicts and results.
+pub(super) async fn check_file(file: &'static str) {
+    tokio::task::spawn_blocking(|| audit_ledgers(file)).await.unwrap();
 }
 
-#[test]
-fn an_audit_of_the_frozen_version_6_ledgers_derives_the_same_verdicts_and_results() {
-    audit_ledgers(6);
-}
-
-fn audit_ledgers(rules: u32) {
-    let ledgers = fs::read_to_string(folders().join(format!("rules-{rules}.jsonl"))).unwrap();
+fn audit_ledgers(file: &str) {
+    let rules: u32 = file.trim_matches(|letter: char| !letter.is_ascii_digit()).parse().unwrap();
+    let ledgers = std::fs::read_to_string(folders().join(file)).unwrap();
     assert_ne!(ledgers, "");
     for (line, place) in ledgers.lines().zip(1..) {
         let ledger: Value = serde_json::from_str(line).unwrap();

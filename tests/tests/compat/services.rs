@@ -11,9 +11,8 @@ use super::text;
 
 const HOST: &str = "127.56.0.1";
 
-#[tokio::test]
-async fn every_program_continues_from_the_folders_of_b40eb4a() {
-    let mut site = Site::unpack("services-b40eb4a", HOST).await;
+pub(super) async fn check_rehearsal(folder: &str) {
+    let mut site = Site::unpack(folder, HOST).await;
     check_station(&mut site).await;
     site.check_nodes(&["node-1", "node-2", "node-3", "node-4"]).await;
     check_holders(&site).await;

@@ -22,6 +22,8 @@ pub(super) struct Site {
     folder: TempDir,
     pub(super) facts: Value,
     host: &'static str,
+    /// The home folder of the machine on which the next programs run, if the stored folder has several.
+    machine: Option<PathBuf>,
     _ports_lock: Option<TcpListener>,
 }
 
@@ -29,7 +31,7 @@ impl Site {
     /// Creates an empty folder, for programs that choose their own ports.
     pub(super) fn new() -> Self {
         let folder = tempfile::tempdir().unwrap();
-        Self { programs: Vec::new(), folder, facts: Value::Null, host: "127.0.0.1", _ports_lock: None }
+        Self { programs: Vec::new(), folder, facts: Value::Null, host: "127.0.0.1", machine: None, _ports_lock: None }
     }
 
     /// Unpacks the folder `name`. Its files name the loopback address `host`, which no other test may use.
@@ -46,16 +48,23 @@ impl Site {
         let folder = tempfile::tempdir().unwrap();
         unpack(&folders().join(name), folder.path());
         let facts = serde_json::from_slice(&fs::read(folders().join(name).join("facts.json")).unwrap()).unwrap();
-        Self { programs: Vec::new(), folder, facts, host, _ports_lock: Some(ports_lock) }
+        Self { programs: Vec::new(), folder, facts, host, machine: None, _ports_lock: Some(ports_lock) }
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
+    /// Runs the next programs with the settings and the cache of the machine in the folder `name`.
+    pub(super) fn switch_machine(&mut self, name: &str) {
+        self.machine = Some(self.path(name));
+    }
+
     pub(super) fn program(&self, program: &Path, arguments: &str) -> Program {
+        let config = self.machine.clone().unwrap_or_else(|| self.path("config"));
+        let cache = self.machine.as_deref().unwrap_or_else(|| self.folder.path()).join("cache");
         let program = Program::new(program).args(arguments.split_whitespace()).in_folder(&self.folder);
-        let program = program.env("XDG_CONFIG_HOME", self.path("config")).env("XDG_CACHE_HOME", self.path("cache"));
+        let program = program.env("XDG_CONFIG_HOME", config).env("XDG_CACHE_HOME", cache).env("BROWSER", "none");
         let passphrase = self.facts["key_passphrase"].as_str();
         passphrase
             .into_iter()
@@ -115,6 +124,15 @@ impl Site {
     pub(super) async fn check_commands(&self) {
         for (command, stored) in self.facts["commands"].as_object().unwrap() {
             assert_keeps(&self.run_json(command).await, stored, command);
+        }
+    }
+
+    /// Waits until each page that `facts.json` lists for a program shows its texts.
+    pub(super) async fn check_pages(&self, program: &str, pages: &PageClient) {
+        for (path, parts) in self.facts["pages"][program].as_object().unwrap() {
+            for part in parts.as_array().unwrap() {
+                pages.wait_for_page(path, part.as_str().unwrap()).await;
+            }
         }
     }
 

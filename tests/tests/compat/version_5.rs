@@ -8,23 +8,13 @@ use tamga_tests::wait::until;
 use super::site::{Site, post_form};
 use super::{assert_keeps, text};
 
-/// Waits until each page that `facts.json` lists for a program shows its texts.
-async fn check_pages(site: &Site, program: &str, pages: &PageClient) {
-    for (path, parts) in site.facts["pages"][program].as_object().unwrap() {
-        for part in parts.as_array().unwrap() {
-            pages.wait_for_page(path, part.as_str().unwrap()).await;
-        }
-    }
-}
-
-#[tokio::test]
-async fn desks_nodes_and_consoles_continue_from_the_folders_of_fa166e16() {
-    let mut site = Site::unpack("services-fa166e16", "127.57.0.1").await;
+pub(super) async fn check_services(folder: &str) {
+    let mut site = Site::unpack(folder, "127.57.0.1").await;
     // No server runs yet, so the pages can only show what the folders hold.
     for station in ["desk-1", "desk-2", "village"] {
         let (pages, state) = site.unlock_station(station, 0).await;
         assert_keeps(&state, &site.facts["states"][station], station);
-        check_pages(&site, station, &pages).await;
+        site.check_pages(station, &pages).await;
         site.kill_last();
     }
     site.check_nodes(&["cec", "university", "observers"]).await;
@@ -40,8 +30,8 @@ async fn desks_nodes_and_consoles_continue_from_the_folders_of_fa166e16() {
     let central = "commission kg --folder central --key cec/organisation/record.key";
     let central = site.open_pages(&format!("{central} --enrolment enrolment/central.access")).await;
     let university = site.open_pages("commission kg --folder laptop --enrolment university.access").await;
-    check_pages(&site, "central", &central).await;
-    check_pages(&site, "laptop", &university).await;
+    site.check_pages("central", &central).await;
+    site.check_pages("laptop", &university).await;
     let draft = text(&site.facts, "draft");
     let passphrase = text(&site.facts, "passphrase").replace(' ', "+");
     university.wait_for_page(draft, "name=\"passphrase0\"").await;
@@ -49,9 +39,8 @@ async fn desks_nodes_and_consoles_continue_from_the_folders_of_fa166e16() {
     central.wait_for_page(draft, "data-progress=\"recorded\"").await;
 }
 
-#[tokio::test]
-async fn inbox_and_parallel_count_continue_from_the_folders_of_fa166e16() {
-    let mut site = Site::unpack("inbox-fa166e16", "127.58.0.1").await;
+pub(super) async fn check_inbox(folder: &str) {
+    let mut site = Site::unpack(folder, "127.58.0.1").await;
     site.check_nodes(&["node"]).await;
     site.check_commands().await;
 
@@ -59,16 +48,15 @@ async fn inbox_and_parallel_count_continue_from_the_folders_of_fa166e16() {
     let address = "127.58.0.1:24030";
     site.serve(&format!("inbox start inbox --listen {address}"), address).await;
     let coordinator = PageClient::sign_in(address.parse().unwrap(), text(&site.facts, "coordinator")).await;
-    check_pages(&site, "inbox", &coordinator).await;
+    site.check_pages("inbox", &coordinator).await;
 }
 
-#[tokio::test]
-async fn offices_continue_a_founding_from_the_folders_of_fa166e16() {
-    let mut site = Site::unpack("offices-fa166e16", "127.59.0.1").await;
+pub(super) async fn check_offices(folder: &str) {
+    let mut site = Site::unpack(folder, "127.59.0.1").await;
     let server = site.open_pages("office --folder server-cec").await;
     let office = site.open_pages("office --folder office-cec").await;
-    check_pages(&site, "server-cec", &server).await;
-    check_pages(&site, "office-cec", &office).await;
+    site.check_pages("server-cec", &server).await;
+    site.check_pages("office-cec", &office).await;
 
     // The office signs its node's card with its stored key, and its stored invitation admits it to the exchange.
     let form =

@@ -5,9 +5,8 @@ use serde_json::json;
 use super::site::Site;
 use super::text;
 
-#[tokio::test]
-async fn nodes_and_a_holder_continue_from_the_folders_of_11cfef1f() {
-    let mut site = Site::unpack("nodes-11cfef1f", "127.60.0.1").await;
+pub(super) async fn check_nodes(folder: &str) {
+    let mut site = Site::unpack(folder, "127.60.0.1").await;
     site.check_nodes(&["cec", "university", "observers"]).await;
     site.check_commands().await;
 
