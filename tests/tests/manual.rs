@@ -68,8 +68,8 @@ mod tamga_node_arguments;
 
 #[path = "manual/ceilings.rs"]
 mod ceilings;
-#[path = "manual/command_lines.rs"]
-mod command_lines;
+#[path = "manual/names.rs"]
+mod names;
 #[path = "manual/options.rs"]
 mod options;
 #[path = "manual/sources.rs"]
