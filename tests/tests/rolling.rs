@@ -4,7 +4,7 @@
 //! A station here is a well-behaved client: it knows all nodes and sends the same bytes again until somebody answers,
 //! within the deadline that devices have by default. Odd stations use a stream, even ones single calls.
 //!
-//! `.ci/upgrade` builds the nodes of earlier commits, and runs the upgrade from each.
+//! `.ci/upgrade` builds the previous release's node, and runs the upgrade from it.
 
 use crate::prelude::*;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -226,7 +226,7 @@ impl Upgrade<'_> {
         node.upgrade(if new { self.after } else { self.before });
         let announced = (new && self.is_rehearsed).then(|| self.version.to_owned());
         node.configure(|config| config.tuning.announced_software = announced).unwrap();
-        // Save often, so that the older program finds an on-disk index of the newer one. 0c3142f has no such index.
+        // Save often, so that the older program finds an on-disk index of the newer one.
         node.configure(|config| config.tuning.save_entries = Some(4)).unwrap();
         restarted(rehearsal, stations, id).await;
         if new {
@@ -265,9 +265,9 @@ impl Upgrade<'_> {
 
     /// Upgrades a cluster under load. Leadership passes from the older program to the newer one and back. On the way
     /// one upgrade is rolled back, so the older program continues with what the newer one has written.
-    async fn run(mut self, rules: u32) {
-        let mut rehearsal = Rehearsal::open_with(Plan { rules, ..Plan::with_nodes(3) }, self.before).await;
-        assert_eq!(rehearsal.world.trust.election().rules_version, rules);
+    async fn run(mut self) {
+        let mut rehearsal = Rehearsal::open_with(Plan::with_nodes(3), self.before).await;
+        assert_eq!(rehearsal.world.trust.election().rules_version, 6);
         rehearsal.keep_addresses();
         let stations = Stations::begin(&rehearsal);
         let mut directions = BTreeSet::new();
@@ -291,19 +291,15 @@ async fn read_version(binary: &Path) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/upgrade: needs the node of an earlier commit"]
+#[ignore = ".ci/upgrade: needs the previous release's node"]
 async fn a_rolling_upgrade_from_an_earlier_commit_fails_no_request() {
     let before = PathBuf::from(std::env::var_os("TAMGA_NODE_BEFORE").expect("TAMGA_NODE_BEFORE names the older node"));
     let after = tamga_node();
     let version = read_version(&after).await;
     let older_version = read_version(&before).await;
     assert_ne!(older_version, version, "the older program is the current one");
-    // Version 0.2.0 does not know rules version 5.
-    let rules_versions = if older_version.starts_with("0.2.") { [1, 3] } else { [3, 5] };
-    for rules in rules_versions {
-        let upgraded = BTreeSet::new();
-        Upgrade { before: &before, after: &after, version: &version, is_rehearsed: false, upgraded }.run(rules).await;
-    }
+    let upgraded = BTreeSet::new();
+    Upgrade { before: &before, after: &after, version: &version, is_rehearsed: false, upgraded }.run().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -311,7 +307,7 @@ async fn a_rolling_upgrade_from_an_earlier_commit_fails_no_request() {
 async fn an_upgrade_can_be_rehearsed_by_announcing_another_version() {
     let node = tamga_node();
     let upgraded = BTreeSet::new();
-    Upgrade { before: &node, after: &node, version: "99.0.0", is_rehearsed: true, upgraded }.run(1).await;
+    Upgrade { before: &node, after: &node, version: "99.0.0", is_rehearsed: true, upgraded }.run().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
