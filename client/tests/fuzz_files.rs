@@ -5,7 +5,7 @@ use crate::fuzz::assert_survives_mutations;
 use crate::prelude::*;
 use ed25519_dalek::SigningKey;
 use tamga_analysis::Sample;
-use tamga_client::author::record_in_words;
+use tamga_verify::words::{TextOptions, record_in_wording};
 use tamga_commission::service::MemberTable;
 use tamga_station::StationCard;
 use tamga_station::enrolment::{
@@ -89,7 +89,7 @@ fn describing_a_damaged_body_causes_no_panic() {
         let template = Record { kind: seed[0].into(), ..any_record() };
         let describe = |body: &[u8]| {
             let record = Record { body: body.to_vec(), ..template.clone() };
-            matches!(record_in_words(&record, Language::En), Ok(Some(_)))
+            matches!(record_in_wording(&record, TextOptions::new(Language::En)), Ok(Some(_)))
         };
         if describe(&seed[1..]) {
             assert_survives_mutations(&seed[1..], describe);

@@ -1,7 +1,7 @@
 //! The roll from a file, and voter tags.
 
 use crate::prelude::*;
-use tamga_client::registry::{FAULTS_LISTED_MAX, FileRegistry, RollFileError};
+use tamga_client::registry::{FAULTS_LISTED_MAX, FileRegistry, RollFile, RollFileError};
 
 fn keys(election: u8, registry: u8, commission: u8) -> TagKeys {
     let registry = RegistryKey::new([registry; 32]);
@@ -153,7 +153,7 @@ mod import {
     /// interruption.
     #[test]
     fn additional_table_is_checked_against_earlier_imports() {
-        let import = |table: &[u8], earlier| ImportedRoll::import_more(table, &keys(1, 1, 2), None, earlier, |_, _| {});
+        let import = |table: &[u8], earlier| ImportedRoll::import_file(RollFile::new(table), &keys(1, 1, 2), None, earlier, |_, _| {}).map(|(roll, ..)| roll);
         let first = import(TABLE, None).unwrap();
         let more = [TABLE, b"10000000000004,3\n"].concat();
         let both = import(&more, Some(first.clone())).unwrap();
@@ -174,10 +174,7 @@ mod import {
         let table = encoding_rs::WINDOWS_1251.encode(text).0;
         let import = |pin: &str, station: &str| {
             let columns = RollColumns { pin: pin.to_owned(), station: station.to_owned() };
-            ImportedRoll::import_table(
-                &table[..],
-                &Format { encoding: "windows-1251".parse().ok(), ..Format::default() },
-                Some(columns),
+            ImportedRoll::import_file(RollFile::with_columns(&table[..], Format { encoding: "windows-1251".parse().ok(), ..Format::default() }, Some(columns)),
                 &keys(1, 1, 2),
                 None,
                 None,
@@ -186,7 +183,7 @@ mod import {
         };
         let due = ImportedRoll::import(TABLE, &keys(1, 1, 2), None, |_, _| {}).unwrap();
         for (pin, station) in [("ПИН", "участок"), ("2", "5"), ("2", "Участ*")] {
-            let (roll, read) = import(pin, station).unwrap();
+            let (roll, read, _) = import(pin, station).unwrap();
             assert_eq!((&roll, read.pin, read.first_line, read.last_line), (&due, (2, "ПИН".to_owned()), 3, 5));
         }
         assert!(import("ПИН", "Адрес").unwrap_err().to_string().contains("must appear exactly once"));
@@ -199,13 +196,12 @@ mod import {
     fn voters_are_the_same_however_their_cells_are_written() {
         let import = |text: &str| {
             let keys = keys(1, 1, 2);
-            let format = Format::default();
-            ImportedRoll::import_table(text.as_bytes(), &format, None, &keys, None, None, |_, _| {})
+            ImportedRoll::import_file(RollFile::new(text.as_bytes()), &keys, None, None, |_, _| {})
         };
         let due = ImportedRoll::import(TABLE, &keys(1, 1, 2), None, |_, _| {}).unwrap();
         let table = "Персональный идентификационный номер (ПИН);№ участка\n1 0000 0000 00003;УИК № 2\n\
                      =\"10000000000001\";№1\n10000000000002.0;=\"0001\"\nИтого;3\n";
-        let (roll, read) = import(table).unwrap();
+        let (roll, read, _) = import(table).unwrap();
         assert_eq!((roll, read.last_line, read.sums), (due, 4, vec![5]));
         let error = import("ПИН;УИК\n10000000000003;2А\n").unwrap_err().to_string();
         assert!(error.contains("line 2: the station is not a positive number"), "{error}");

@@ -73,23 +73,10 @@ impl OfflineVoterList {
         station: u32,
         entropy: &dyn Entropy,
     ) -> Result<Self, VoterListError> {
-        Self::make_of(RollFile::new(table), keys, station, entropy)
+        Self::import(RollFile::new(table), keys, station, entropy).map(|(list, _)| list)
     }
 
-    /// Like [`make`](Self::make), but for a table whose columns or worksheet the caller has selected.
-    ///
-    /// # Errors
-    /// The same as for [`make`](Self::make).
-    pub fn make_of(
-        table: RollFile<impl Read>,
-        keys: &TagKeys,
-        station: u32,
-        entropy: &dyn Entropy,
-    ) -> Result<Self, VoterListError> {
-        Self::import(table, keys, station, entropy).map(|(list, _)| list)
-    }
-
-    /// Like [`make_of`](Self::make_of), but also returns what was left out, which the user must be shown.
+    /// Like [`make`](Self::make), but also returns what was left out, which the user must be shown.
     ///
     /// # Errors
     /// The same as for [`make`](Self::make).

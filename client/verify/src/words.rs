@@ -32,14 +32,6 @@ pub fn place_in_words(scope: Scope, language: Language) -> String {
 ///
 /// # Errors
 /// Fails if the body cannot be decoded as the record's kind.
-pub fn record_in_words(record: &Record, language: Language) -> Result<Option<String>, CodecError> {
-    record_in_wording(record, TextOptions::new(language))
-}
-
-/// Like [`record_in_words`], but can leave out the constituency in a presidential election.
-///
-/// # Errors
-/// Fails if the body cannot be decoded as the record's kind.
 pub fn record_in_wording(record: &Record, wording: TextOptions) -> Result<Option<String>, CodecError> {
     let language = wording.language;
     let place = wording.describe_place(record.scope);

@@ -202,7 +202,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn one_address_cannot_take_every_connection() {
         let certificate = ReloadableCertificate::new(&TlsIdentity::generate("test", &[]).unwrap()).unwrap();
-        let config = ServerConfig::clone(crate::tls::public_server(&certificate).unwrap().config());
+        let config = ServerConfig::clone(crate::tls::public_server(&certificate, &certificate).unwrap().config());
         let connect = start(TlsServer::new(config, TIMEOUTS));
         let _held: Vec<_> = (0..CONNECTIONS_MAX).map(|_| connect(1)).collect();
         let mut other = connect(2);

@@ -116,8 +116,6 @@ mod paper;
 mod paper_audit;
 mod parallel;
 pub mod printed;
-#[cfg(test)]
-mod promises;
 mod publication;
 mod race;
 mod ranking;

@@ -11,7 +11,7 @@ use crate::admin::{Admin, AdminListener};
 use crate::api::{self, Site, peer};
 use crate::config::{Config, PublicAddress};
 use crate::core::Core;
-use crate::server::tls::{peer_server, public_server_by_name};
+use crate::server::tls::{peer_server, public_server};
 use crate::server::{Gate, Handler, HttpServer, Listener, PeerListener, PublicListener, Stop, accept_connections};
 use crate::shared::supervisor::Supervisor;
 
@@ -105,7 +105,7 @@ pub(super) fn serve_public(
     let server = server.with_reader_limit(readers_max, api::refuse_reader);
     let handler = PublicListener {
         server: server.with_quick(Arc::new(move |request| quick.answer(request))),
-        tls: public_server_by_name(&inputs.certificates.public(), &inputs.certificates.peer())?,
+        tls: public_server(&inputs.certificates.public(), &inputs.certificates.peer())?,
         plaintext: config.public.plaintext,
         handshake_timeout: header_timeout(config),
         write_stall_max: Duration::from_millis(limits.write_stall_ms_max),

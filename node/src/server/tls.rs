@@ -28,7 +28,7 @@ use tokio::sync::watch;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 pub use tamga_server::tls::{
-    NODE_NAME, ReloadableCertificate, TlsError, TlsIdentity, not_after_s, public_server, public_server_by_name,
+    NODE_NAME, ReloadableCertificate, TlsError, TlsIdentity, not_after_s, public_server,
 };
 
 

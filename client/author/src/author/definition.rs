@@ -36,22 +36,10 @@ impl DefinitionPlan {
     /// Returns [`AuthorError::PartItem`] if a single item is too large for a part, and [`AuthorError::Definition`] if
     /// the definition is invalid.
     pub fn into_parts(self) -> Result<(Vec<DefinitionPart>, Definition), AuthorError> {
-        self.into_parts_with(None)
+        self.into_all_parts(None, &ExtraParts::default())
     }
 
-    /// Like [`into_parts`](Self::into_parts), with an optional majority rule.
-    ///
-    /// # Errors
-    /// Fails in the same cases as [`into_parts`](Self::into_parts).
-    pub fn into_parts_with(
-        self,
-        majority: Option<MajorityRule>,
-    ) -> Result<(Vec<DefinitionPart>, Definition), AuthorError> {
-        self.into_all_parts(majority, &ExtraParts::default())
-    }
-
-    /// Like [`into_parts_with`](Self::into_parts_with), but also appends the definition parts that were introduced in
-    /// rules version 4.
+    /// Like [`into_parts`](Self::into_parts), with an optional majority rule and the parts of later rules versions.
     ///
     /// # Errors
     /// Fails in the same cases as [`into_parts`](Self::into_parts).

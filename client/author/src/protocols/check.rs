@@ -110,16 +110,6 @@ pub fn check_corrected(
 ///
 /// # Errors
 /// [`CheckError`] if the table is unreadable, empty, too large or does not fit the mapping.
-pub fn read(
-    table: impl Read,
-    form: &FormFile,
-    mapping: &Mapping,
-    progress: impl FnMut(u64, u64),
-) -> Result<ProtocolTable, CheckError> {
-    read_corrected(table, &TableInput::default(), form, mapping, progress)
-}
-
-/// Like [`read`], but obeys the user's corrections and logs the columns.
 pub fn read_corrected(
     table: impl Read,
     input: &TableInput,

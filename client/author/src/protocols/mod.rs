@@ -26,7 +26,7 @@ mod neighbours;
 mod notice;
 mod rows;
 
-pub use check::{CheckError, check, read};
+pub use check::{CheckError, check};
 pub use check::{check_corrected, read_corrected};
 pub use draft::{draft, draft_of};
 pub use finding::{Broken, CheckReport, FaultKind, RelationReport, RowFault, RowLocation, TableFinding};

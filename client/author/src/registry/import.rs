@@ -64,43 +64,12 @@ impl ImportedRoll {
         known: Option<&BTreeSet<u32>>,
         progress: impl FnMut(u64, u64),
     ) -> Result<Self, RollFileError> {
-        Self::import_more(table, keys, known, None, progress)
+        Ok(Self::import_file(RollFile::new(table), keys, known, None, progress)?.0)
     }
 
-    /// Like [`import`](Self::import), but adds to an `earlier` roll of the same election. No voter may be on the rolls
-    /// of two stations, even across tables. Importing the same table again is harmless.
-    ///
-    /// # Errors
-    /// Same as [`import`](Self::import).
-    pub fn import_more(
-        table: impl BufRead,
-        keys: &TagKeys,
-        known: Option<&BTreeSet<u32>>,
-        earlier: Option<Self>,
-        progress: impl FnMut(u64, u64),
-    ) -> Result<Self, RollFileError> {
-        Ok(Self::import_table(table, &Format::default(), None, keys, known, earlier, progress)?.0)
-    }
-
-    /// Like [`import_more`](Self::import_more), but can select the sheet and the `columns` of personal numbers and
-    /// stations. Also returns which columns and rows were read.
-    ///
-    /// # Errors
-    /// Same as [`import`](Self::import).
-    pub fn import_table(
-        table: impl Read,
-        format: &Format,
-        columns: Option<RollColumns>,
-        keys: &TagKeys,
-        known: Option<&BTreeSet<u32>>,
-        earlier: Option<Self>,
-        progress: impl FnMut(u64, u64),
-    ) -> Result<(Self, RollRead), RollFileError> {
-        let file = RollFile::with_columns(table, format.clone(), columns);
-        Self::import_file(file, keys, known, earlier, progress).map(|(roll, read, _)| (roll, read))
-    }
-
-    /// Like [`import_table`](Self::import_table), and also returns the rows and columns that were left out.
+    /// Like [`import`](Self::import), but can add to an `earlier` roll of the same election, and also returns what was
+    /// read and left out. No voter may be on the rolls of two stations, even across tables. Importing the same table
+    /// again is harmless.
     ///
     /// # Errors
     /// Same as [`import`](Self::import).

@@ -33,20 +33,12 @@ pub fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// Creates the acceptor for the public listener, which accepts any client and offers HTTP/2 and HTTP/1.1.
+/// Creates the acceptor for the public listener, which accepts any client and offers HTTP/2 and HTTP/1.1. Devices
+/// request [`NODE_NAME`] and get the `registered` certificate, because they recognise the node by its key.
 ///
 /// # Errors
 /// [`TlsError`] if rustls rejects the configuration.
-pub fn public_server(certificate: &ReloadableCertificate) -> Result<TlsAcceptor, TlsError> {
-    public_server_by_name(certificate, certificate)
-}
-
-/// Like [`public_server`], but with separate certificates for readers and devices. Devices request [`NODE_NAME`] and
-/// recognise the node by its registered key.
-///
-/// # Errors
-/// [`TlsError`] if rustls rejects the configuration.
-pub fn public_server_by_name(
+pub fn public_server(
     readers: &ReloadableCertificate,
     registered: &ReloadableCertificate,
 ) -> Result<TlsAcceptor, TlsError> {

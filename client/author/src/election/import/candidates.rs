@@ -99,19 +99,6 @@ struct ConstituencyRows {
 ///
 /// # Errors
 /// [`ImportError`] if the table cannot be read, or has incomplete or ambiguous rows. All such rows are listed.
-pub fn candidates(
-    table: Table<impl Read>,
-    known: &BTreeMap<u32, (u32, Title)>,
-    seats: Option<u32>,
-) -> Result<Ballots, ImportError> {
-    read_candidates(table, known, seats, &[]).map(|(ballots, _)| ballots)
-}
-
-/// Like [`candidates`], but also returns the rows and columns that were skipped. `ignored` lists the columns that the
-/// user has agreed to leave unread.
-///
-/// # Errors
-/// Same as [`candidates`].
 pub fn read_candidates(
     table: Table<impl Read>,
     known: &BTreeMap<u32, (u32, Title)>,

@@ -19,17 +19,17 @@ mod target;
 mod territories;
 
 pub use crate::table::template::protocol_headings;
-pub use candidates::{Ballots, candidates, read_candidates, read_candidates_for};
+pub use candidates::{Ballots, read_candidates, read_candidates_for};
 pub use candidates::{parse_is_woman, parse_status};
 pub use folder::{DefinitionFiles, includes, known_constituencies, with_list};
 pub(crate) use hidden_counts::JoinedRows;
 pub use hidden_counts::{HiddenCounts, find_missing_ballots, find_other_ballots_line};
 pub use limits::{LimitsAbroad, has_own_seats, read_members, set_seats};
 pub use omitted::{OmittedView, format_skipped_totals, list_rows};
-pub use protocols::{TypedProtocol, TypedProtocols, complete, copies, protocols, read_protocols};
+pub use protocols::{TypedProtocol, TypedProtocols, copies, protocols, read_protocols};
 pub use protocols::{check_complete, read_confirmed_protocols};
 pub use scans::{ScanDigest, find_doubtful_rows, find_scans};
-pub use stations::{StationList, TerritoryImport, read_stations, read_stations_for, stations};
+pub use stations::{StationList, TerritoryImport, read_stations, read_stations_for};
 pub use target::ImportTarget;
 
 use super::lists::has_lost_letters;

@@ -94,14 +94,6 @@ pub fn read_confirmed_protocols(
 ///
 /// # Errors
 /// [`ImportError::Rows`] with every incomplete row.
-pub fn complete(typed: &TypedProtocols, known: &Definition, form: &Form) -> Result<(), ImportError> {
-    check_complete(typed, &HiddenCounts::new(), known, form)
-}
-
-/// Like [`complete`], but accepts a station without a constituency of its own if it has `hidden` counts.
-///
-/// # Errors
-/// Same as [`complete`].
 pub fn check_complete(
     typed: &TypedProtocols,
     hidden: &HiddenCounts,

@@ -79,15 +79,6 @@ pub struct TerritoryImport {
 ///
 /// # Errors
 /// [`ImportError`] if the table cannot be read, or has incomplete or ambiguous rows. All such rows are listed.
-pub fn stations(table: Table<impl Read>) -> Result<StationList, ImportError> {
-    read_stations(table, &[]).map(|(list, _)| list)
-}
-
-/// Like [`stations`], but also returns the rows and columns that were skipped. `ignored` lists the columns that the
-/// user has agreed to leave unread.
-///
-/// # Errors
-/// Same as [`stations`].
 pub fn read_stations(table: Table<impl Read>, ignored: &[String]) -> Result<(StationList, Omissions), ImportError> {
     read_stations_for(table, ignored, &ImportTarget::default()).map(|(list, _, omitted)| (list, omitted))
 }
