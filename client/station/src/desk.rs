@@ -109,7 +109,7 @@ impl Desk {
     /// Whether a closed unit can reopen. Reopening requires rules version 2 or later. It must happen before counting
     /// begins and before the closing time, including any extension by a legal act.
     #[must_use]
-    pub fn can_reopen(&self) -> bool {
+    pub(crate) fn can_reopen(&self) -> bool {
         self.context.can_reopen()
     }
 
@@ -134,7 +134,7 @@ impl Desk {
     /// If this machine's clock is wrong, returns an estimate of the current time on the nodes' clocks. Otherwise
     /// returns `None`.
     #[must_use]
-    pub fn right_time_ms(&self) -> Option<u64> {
+    pub(crate) fn right_time_ms(&self) -> Option<u64> {
         self.context.right_time_ms()
     }
 
@@ -152,13 +152,13 @@ impl Desk {
     ///
     /// # Errors
     /// [`DeskError::Book`] if the station journal cannot be written.
-    pub fn correct_admitted(&self, counted: [u32; 2]) -> Result<(), DeskError> {
+    pub(crate) fn correct_admitted(&self, counted: [u32; 2]) -> Result<(), DeskError> {
         self.context.correct_admitted(counted)
     }
 
     /// Returns whether the ledger has been read since the program started.
     #[must_use]
-    pub fn knows_the_ledger(&self) -> bool {
+    pub(crate) fn knows_the_ledger(&self) -> bool {
         self.context.knows_the_ledger()
     }
 
@@ -170,7 +170,7 @@ impl Desk {
 
     /// Whether the members can still report that the unit's scanner has failed.
     #[must_use]
-    pub fn can_report_scanner_failure(&self) -> bool {
+    pub(crate) fn can_report_scanner_failure(&self) -> bool {
         self.context.can_report_scanner_failure()
     }
 
@@ -193,7 +193,7 @@ impl Desk {
     ///
     /// # Errors
     /// Same as [`report`](Self::report).
-    pub async fn report_unused_box(&self, members: &[&dyn Signer], unit: UnitId) -> Result<ReportOutcome, DeskError> {
+    pub(crate) async fn report_unused_box(&self, members: &[&dyn Signer], unit: UnitId) -> Result<ReportOutcome, DeskError> {
         self.context.report_unused_box(members, unit).await
     }
 }
@@ -248,7 +248,7 @@ impl Desk {
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
-    pub fn mark_ballot_given(&self, identification: &RecordId) -> Result<(), DeskError> {
+    pub(crate) fn mark_ballot_given(&self, identification: &RecordId) -> Result<(), DeskError> {
         self.admission.mark_ballot_given(identification)
     }
 
@@ -340,7 +340,7 @@ impl Desk {
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
-    pub fn choose_signers(&self) -> Result<(), DeskError> {
+    pub(crate) fn choose_signers(&self) -> Result<(), DeskError> {
         self.counting.choose_signers()
     }
 
@@ -398,7 +398,7 @@ impl Desk {
     /// If the nodes rejected the last signed protocol, returns the reason in English. The members must then sign the
     /// protocol again.
     #[must_use]
-    pub fn protocol_refusal(&self) -> Option<String> {
+    pub(crate) fn protocol_refusal(&self) -> Option<String> {
         self.counting.protocol_refusal()
     }
 
@@ -450,7 +450,7 @@ impl Desk {
 
     /// Returns whether the unit's day is over and nothing depends on this machine any more.
     #[must_use]
-    pub fn can_switch_off(&self) -> bool {
+    pub(crate) fn can_switch_off(&self) -> bool {
         self.delivery.can_switch_off()
     }
 

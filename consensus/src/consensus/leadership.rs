@@ -30,7 +30,7 @@ impl Consensus {
     ///
     /// # Errors
     /// Returns [`Fatal`] if consensus has stopped.
-    pub async fn trigger_election(&self) -> Result<(), Fatal> {
+    pub(crate) async fn trigger_election(&self) -> Result<(), Fatal> {
         self.0.raft.trigger().elect(true).await.map_err(|fatal| self.fatal(&fatal))
     }
 

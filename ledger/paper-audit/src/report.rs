@@ -48,7 +48,7 @@ impl Decision {
 
     /// Returns whether the audit is waiting for boards to count more units.
     #[must_use]
-    pub const fn needs_counts(self) -> bool {
+    pub(crate) const fn needs_counts(self) -> bool {
         matches!(self, Self::Counting | Self::DrawMore | Self::CountEverything)
     }
 }

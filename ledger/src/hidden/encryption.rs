@@ -101,7 +101,7 @@ impl ProvenCells {
     ///
     /// # Errors
     /// [`HiddenError::NotAHolder`] or [`HiddenError::CiphertextMismatch`].
-    pub fn check_ciphertext(&self, holder: u8, ciphertext: &[u8]) -> Result<(), HiddenError> {
+    pub(crate) fn check_ciphertext(&self, holder: u8, ciphertext: &[u8]) -> Result<(), HiddenError> {
         let digest = *self.ciphertext_digest(holder)?;
         ensure(ciphertext.len() == self.ciphertext_len() && digest_ciphertext(ciphertext) == digest, CiphertextMismatch)
     }

@@ -182,7 +182,7 @@ impl State {
     ///
     /// # Errors
     /// Returns the code with which an opening would be rejected. The signer and the opening's contents are not checked.
-    pub fn remote_cells_to_open(&self, basis: Basis, constituency: u32, legal: &Legal) -> Result<RemoteCells, Refusal> {
+    pub(crate) fn remote_cells_to_open(&self, basis: Basis, constituency: u32, legal: &Legal) -> Result<RemoteCells, Refusal> {
         if self.has_rules_4() {
             return Err(Refusal::ScopeInvalid);
         }
@@ -197,7 +197,7 @@ impl State {
     /// Counts the non-empty cells that belong to units annulled or reinstated since a total was opened. Also counts the
     /// ballots in those cells.
     #[must_use]
-    pub fn remote_changes(
+    pub(crate) fn remote_changes(
         &self,
         opening: &RemoteOpening,
         basis: Basis,

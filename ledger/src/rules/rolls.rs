@@ -91,7 +91,7 @@ impl AmendmentBasis {
     /// Returns whether this reason for an amendment allows voters to be added after the Roll seal. Such additions
     /// require rules version 2 or later.
     #[must_use]
-    pub const fn adds_to_a_sealed_roll(self) -> bool {
+    pub(crate) const fn adds_to_a_sealed_roll(self) -> bool {
         matches!(self, Self::LeftOut | Self::Court)
     }
 }

@@ -109,7 +109,7 @@ impl VotingSeal {
     ///
     /// # Errors
     /// Fails if [`Body::from_bytes`] cannot decode the body.
-    pub fn of_version(version: u16, body: &[u8]) -> Result<Self, CodecError> {
+    pub(crate) fn of_version(version: u16, body: &[u8]) -> Result<Self, CodecError> {
         if version == Self::VERSION {
             Self::from_bytes(body)
         } else if version == ClaimedBody::<Seal>::VERSION {

@@ -502,7 +502,7 @@ impl State {
     ///
     /// To save memory, in-memory rolls are sorted one sixteenth at a time. Sorting a whole country's voters at once
     /// would take 40 MB at the Voting seal, when memory use is already at its peak.
-    pub fn sorted_admissions(&self) -> impl Iterator<Item = (RollLeaf, u64)> {
+    pub(crate) fn sorted_admissions(&self) -> impl Iterator<Item = (RollLeaf, u64)> {
         let rolls = || self.rolls.values().map(|roll| &roll.voters);
         let of_part = move |part| rolls().flat_map(move |voters| voters.marked_in_part(part)).sorted_unstable();
         let recent = rolls().filter(|voters| voters.on_disk().is_some()).flat_map(Voters::marked).sorted_unstable();

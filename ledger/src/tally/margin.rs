@@ -120,7 +120,7 @@ impl Contest<'_> {
     /// Adding or removing `papers` ballots changes the gap between two candidates by at most `papers` votes. The
     /// winners therefore stay the same if every candidate's margin is larger than `papers`.
     #[must_use]
-    pub fn holds_against(&self, papers: u64) -> bool {
+    pub(crate) fn holds_against(&self, papers: u64) -> bool {
         papers == 0
             || self
                 .margins()

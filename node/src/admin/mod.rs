@@ -80,17 +80,17 @@ impl Admin {
     }
 
     /// Attaches the node's core once it has started. Later calls have no effect.
-    pub fn set_core(&self, core: &Arc<Core>) {
+    pub(crate) fn set_core(&self, core: &Arc<Core>) {
         let _only_the_first_counts = self.core.set(Arc::clone(core));
     }
 
     /// Attaches the external witnesses, so that the admin endpoints can report on them. Later calls have no effect.
-    pub fn set_witnesses(&self, witnesses: &Witnesses) {
+    pub(crate) fn set_witnesses(&self, witnesses: &Witnesses) {
         let _only_the_first_counts = self.witnesses.set(witnesses.clone());
     }
 
     /// Attaches the TLS certificates. Later calls have no effect.
-    pub fn set_certificates(&self, certificates: &Certificates) {
+    pub(crate) fn set_certificates(&self, certificates: &Certificates) {
         let _only_the_first_counts = self.certificates.set(certificates.clone());
     }
 
@@ -113,7 +113,7 @@ impl Admin {
 
     /// Periodically drains histograms, which would grow if nobody scraped them, and samples free disk space. Runs until
     /// `stop`.
-    pub async fn keep_metrics(self, stop: Stop) {
+    pub(crate) async fn keep_metrics(self, stop: Stop) {
         let Some(metrics) = &self.metrics else { return };
         let stopped = stop.stopped();
         tokio::pin!(stopped);

@@ -274,7 +274,7 @@ impl Core {
     /// Returns whether the published checkpoint covers the Voting seal, which makes the confidential bodies with
     /// voters' tags (class V) public.
     #[must_use]
-    pub fn confidential_is_public(&self) -> bool {
+    pub(crate) fn confidential_is_public(&self) -> bool {
         self.parts.ledger.published.borrow().as_ref().is_some_and(|published| published.view.voting_sealed)
     }
 
@@ -323,7 +323,7 @@ impl Core {
     }
 
     /// Updates the metrics gauges from the node's current status. Call this before rendering the metrics.
-    pub fn record_gauges(&self) {
+    pub(crate) fn record_gauges(&self) {
         self.parts.record_gauges();
     }
 
@@ -491,7 +491,7 @@ impl Core {
     /// Handles a peer's request to reserve a range of an author's sequence numbers. Returns `None` if this node's
     /// ledger does not know the author.
     #[must_use]
-    pub fn claim_numbers(&self, request: &ClaimNumbersRequest) -> Option<ClaimNumbersReply> {
+    pub(crate) fn claim_numbers(&self, request: &ClaimNumbersRequest) -> Option<ClaimNumbersReply> {
         self.parts.drafts.claim_numbers(request)
     }
 
@@ -504,7 +504,7 @@ impl Core {
     /// Returns whether connections from `node` are accepted. They are if it is a current member or is still being
     /// removed.
     #[must_use]
-    pub fn knows_node(&self, node: NodeId) -> bool {
+    pub(crate) fn knows_node(&self, node: NodeId) -> bool {
         u32::try_from(node.0).is_ok_and(|id| self.parts.members.roster.now().hears(id))
     }
 
@@ -551,7 +551,7 @@ impl Core {
 
     /// Completes a planned shutdown by waiting for this node's promised records to reach the ledger. Returns false if
     /// that takes longer than `limit`. The remaining records then stay in the outbox until the next start.
-    pub async fn settle_promises(&self, limit: Duration) -> bool {
+    pub(crate) async fn settle_promises(&self, limit: Duration) -> bool {
         self.parts.intake.wait_for_promised_records(limit).await
     }
 

@@ -100,7 +100,7 @@ impl Roster {
     }
 
     /// Returns the nodes that have been removed but are still Raft voters.
-    pub fn on_their_way_out(&self) -> impl Iterator<Item = (u32, &NodeEntry)> {
+    pub(crate) fn on_their_way_out(&self) -> impl Iterator<Item = (u32, &NodeEntry)> {
         let removed = |id: &u32| self.ledger.get(*id).filter(|node| node.removed.is_some()).map(|node| (*id, node));
         self.voters.iter().filter_map(removed)
     }

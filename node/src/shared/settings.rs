@@ -107,7 +107,7 @@ impl NodeSigners {
     /// Returns the signer for `registered`, which is this node's promise key according to the ledger. If the node does
     /// not have that key, returns its default promise signer.
     #[must_use]
-    pub fn promise_for(&self, registered: Option<PublicKey>) -> &NodeSigner {
+    pub(crate) fn promise_for(&self, registered: Option<PublicKey>) -> &NodeSigner {
         let mut others = self.other.promises.iter();
         others.find(|key| Some(key.public_key()) == registered).unwrap_or(&self.promise)
     }

@@ -242,7 +242,7 @@ impl SledViews {
     ///
     /// # Errors
     /// [`ViewStoreError`] if a new database cannot be created either, usually because the disk is full.
-    pub fn open_or_renew(disk: Arc<dyn Disk>, folder: &Path) -> Result<Self, ViewStoreError> {
+    pub(crate) fn open_or_renew(disk: Arc<dyn Disk>, folder: &Path) -> Result<Self, ViewStoreError> {
         match caught(folder, || Self::open(Arc::clone(&disk), folder)) {
             Ok(views) => Ok(views),
             Err(error) => {

@@ -77,7 +77,7 @@ impl<'t> Document<'t> {
 
     /// Returns the file's TOML syntax errors.
     #[must_use]
-    pub fn syntax(self) -> Problems {
+    pub(crate) fn syntax(self) -> Problems {
         self.syntax_problems(&DeTable::parse_recoverable(self.text).1);
         self.into_problems()
     }
@@ -111,7 +111,7 @@ impl<'t> Document<'t> {
 
     /// Returns the problems recorded so far.
     #[must_use]
-    pub fn into_problems(self) -> Problems {
+    pub(crate) fn into_problems(self) -> Problems {
         self.problems.into_inner()
     }
 
@@ -167,7 +167,7 @@ impl<'d, 't> Section<'d, 't> {
     }
 
     /// Records a problem inside a string value. `character` counts from 0, starting after the opening quote.
-    pub fn problem_inside(&self, span: &Range<usize>, character: usize, what: impl Into<String>) {
+    pub(crate) fn problem_inside(&self, span: &Range<usize>, character: usize, what: impl Into<String>) {
         let inside = self.document.text.get(span.clone()).unwrap_or_default();
         // Character positions only map to the source for a single-line string without escapes.
         let plain = inside.starts_with(['"', '\'']) && !inside.starts_with("\"\"\"") && !inside.contains('\\');
@@ -230,7 +230,7 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads a required, non-empty string.
     #[must_use]
-    pub fn text_due(&self, key: &str) -> Option<WithSpan<String>> {
+    pub(crate) fn text_due(&self, key: &str) -> Option<WithSpan<String>> {
         let text = self.require(key, self.text(key))?;
         if text.value.trim().is_empty() {
             self.problem(&text.span, format!("{} is empty", self.key_path(key)));
@@ -260,7 +260,7 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads a required integer that must be within `range`.
     #[must_use]
-    pub fn number_due(&self, key: &str, range: RangeInclusive<u64>) -> Option<WithSpan<u64>> {
+    pub(crate) fn number_due(&self, key: &str, range: RangeInclusive<u64>) -> Option<WithSpan<u64>> {
         self.require(key, self.number(key, range))
     }
 
@@ -337,7 +337,7 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads a required string that must be one of `words`, and returns the associated value.
     #[must_use]
-    pub fn word_due<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<WithSpan<T>> {
+    pub(crate) fn word_due<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<WithSpan<T>> {
         self.require(key, self.word(key, words))
     }
 
@@ -354,7 +354,7 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Whether the value of this key is a list.
     #[must_use]
-    pub fn is_list(&self, key: &str) -> bool {
+    pub(crate) fn is_list(&self, key: &str) -> bool {
         self.table.iter().any(|(name, value)| name.get_ref() == key && value.get_ref().is_array())
     }
 
@@ -409,7 +409,7 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads a required table.
     #[must_use]
-    pub fn section_due(&self, key: &str) -> Option<Self> {
+    pub(crate) fn section_due(&self, key: &str) -> Option<Self> {
         self.require(key, self.section(key))
     }
 
@@ -436,7 +436,7 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads a required title in three languages, each at most `bytes_max` bytes long.
     #[must_use]
-    pub fn title_due(&self, key: &str, bytes_max: usize) -> Option<Title> {
+    pub(crate) fn title_due(&self, key: &str, bytes_max: usize) -> Option<Title> {
         let section = self.section_due(key)?;
         let text = |key: &str| {
             let text = section.text_due(key)?;

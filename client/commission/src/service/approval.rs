@@ -53,7 +53,7 @@ pub struct RequestRow {
 impl RequestRow {
     /// Returns whether this row's key belongs to someone who is not in the table of appointed members.
     #[must_use]
-    pub const fn name_differs(&self) -> bool {
+    pub(crate) const fn name_differs(&self) -> bool {
         self.appointed.is_none()
     }
 }
@@ -94,13 +94,13 @@ impl PendingRequest {
 
     /// Returns the fingerprint of the computer's own key.
     #[must_use]
-    pub fn machine_fingerprint(&self) -> String {
+    pub(crate) fn machine_fingerprint(&self) -> String {
         fingerprint(&self.request.card.record_key)
     }
 
     /// Whether approving the request revokes the key of the computer that serves the unit now.
     #[must_use]
-    pub const fn replaces_machine(&self) -> bool {
+    pub(crate) const fn replaces_machine(&self) -> bool {
         self.old_device.is_some()
     }
 

@@ -102,7 +102,7 @@ impl ServiceClient {
 
     /// Sends a message to another party through the enrolment service. The service keeps messages only in memory, so
     /// the caller should resend the message until it has had its effect. Duplicates are delivered only once.
-    pub async fn send_letter(&self, to: &Party, bytes: &[u8]) -> Result<(), EnrolmentError> {
+    pub(crate) async fn send_letter(&self, to: &Party, bytes: &[u8]) -> Result<(), EnrolmentError> {
         if bytes.len() > LETTER_BYTES_MAX {
             return Err(Rejection::MailboxFull.into());
         }
@@ -111,7 +111,7 @@ impl ServiceClient {
 
     /// Removes and returns the oldest message that the enrolment service holds for this client. The message's sender is
     /// not authenticated.
-    pub async fn take_letter(&self) -> Result<Option<Vec<u8>>, EnrolmentError> {
+    pub(crate) async fn take_letter(&self) -> Result<Option<Vec<u8>>, EnrolmentError> {
         Ok(self.call::<Option<HexBytes>>(&CommissionCall::TakeLetter).await?.map(|letter| letter.0))
     }
 

@@ -51,13 +51,13 @@ impl<'a> Sheet<'a> {
 
     /// Whether the station recognises at least one of the form's lines by its title.
     #[must_use]
-    pub fn has_known_lines(&self) -> bool {
+    pub(crate) fn has_known_lines(&self) -> bool {
         self.form.lines.iter().any(|line| line_quantity(line).is_some())
     }
 
     /// Returns the fields whose figures appear in the violated control relation.
     #[must_use]
-    pub fn fields_in(&self, remark: &Remark<'_>) -> Vec<Field> {
+    pub(crate) fn fields_in(&self, remark: &Remark<'_>) -> Vec<Field> {
         let terms = || remark.relation.left.iter().chain(&remark.relation.right);
         let lines = terms().filter_map(|term| self.line(term));
         let votes = terms().any(|term| Operand::parse(&term.line).is_some_and(Operand::is_votes));

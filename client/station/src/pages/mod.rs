@@ -197,13 +197,13 @@ impl StationPages {
     }
 
     /// Replaces the list of members who can sign on this computer.
-    pub fn set_members(&self, members: Vec<SigningMember>) {
+    pub(crate) fn set_members(&self, members: Vec<SigningMember>) {
         *lock(&self.0.members) = members;
     }
 
     /// Sets the members' roles. Each member is identified by the path of their key file. If no roles are set, the first
     /// member is the chair and the second is the secretary.
-    pub fn set_roles(&self, roles: Vec<(PathBuf, MemberRole)>) {
+    pub(crate) fn set_roles(&self, roles: Vec<(PathBuf, MemberRole)>) {
         *lock(&self.0.roles) = roles;
     }
 
@@ -213,7 +213,7 @@ impl StationPages {
     }
 
     /// Adds a link to the navigation. `path` has no language code.
-    pub fn add_link(&self, path: &'static str, title: fn(Language) -> &'static str) {
+    pub(crate) fn add_link(&self, path: &'static str, title: fn(Language) -> &'static str) {
         lock(&self.0.links).push((path, title));
     }
 

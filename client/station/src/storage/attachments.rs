@@ -124,7 +124,7 @@ pub enum ProofStatus {
 impl ProofStatus {
     /// Whether the members have to sign a new proof. Until they do, the hidden ballots are left out of all totals.
     #[must_use]
-    pub const fn needs_new_proof(&self) -> bool {
+    pub(crate) const fn needs_new_proof(&self) -> bool {
         matches!(self, Self::Missing | Self::Rejected(_) | Self::Complaint)
     }
 }

@@ -102,7 +102,7 @@ impl Count {
 
     /// Returns the fields that the two members typed differently and that have not been rechecked yet.
     #[must_use]
-    pub fn unresolved_fields(&self) -> Vec<Field> {
+    pub(crate) fn unresolved_fields(&self) -> Vec<Field> {
         let typed = || self.typed.iter().flat_map(|typed| typed.figures.keys().copied());
         let all: BTreeSet<Field> = typed().collect();
         all.into_iter().filter(|field| self.typed.len() == 2 && self.figure(*field).is_none()).collect()
@@ -162,7 +162,7 @@ impl Count {
     /// Whether this is a correction that the members can still abandon, either because it is not fully signed or
     /// because the ledger rejected it.
     #[must_use]
-    pub fn can_be_given_up(&self) -> bool {
+    pub(crate) fn can_be_given_up(&self) -> bool {
         self.corrects.is_some() && (!self.is_signed() || self.refusal > 0)
     }
 

@@ -81,13 +81,13 @@ impl Visit {
     /// Whether the ledger reported that the voter was already admitted elsewhere. The answer is stored, so it is also
     /// available offline.
     #[must_use]
-    pub const fn was_elsewhere(&self) -> bool {
+    pub(crate) const fn was_elsewhere(&self) -> bool {
         self.progress == Self::ELSEWHERE
     }
 
     /// Whether the voter was already admitted at this unit, on a machine that has since failed and been replaced.
     #[must_use]
-    pub const fn was_on_failed_machine(&self) -> bool {
+    pub(crate) const fn was_on_failed_machine(&self) -> bool {
         self.progress == Self::ON_FAILED_MACHINE
     }
 }
@@ -229,7 +229,7 @@ impl Day {
 
     /// Returns `true` if no report has been signed on this machine yet.
     #[must_use]
-    pub fn is_new_here(&self) -> bool {
+    pub(crate) fn is_new_here(&self) -> bool {
         self.reports.iter().all(|report| report.elsewhere == Some(true))
     }
 
@@ -241,7 +241,7 @@ impl Day {
 
     /// Whether the mobile ballot box is away from the station.
     #[must_use]
-    pub fn is_box_out(&self) -> bool {
+    pub(crate) fn is_box_out(&self) -> bool {
         self.last_phase_among(&[Phase::BoxOut, Phase::BoxIn]) == Some(Phase::BoxOut)
     }
 
@@ -266,7 +266,7 @@ impl Day {
 
     /// Whether the members have declared the unit offline, on this machine or another.
     #[must_use]
-    pub fn is_declared_offline(&self) -> bool {
+    pub(crate) fn is_declared_offline(&self) -> bool {
         self.last_phase_among(&[Phase::OfflineStart, Phase::OfflineEnd, Phase::Close]) == Some(Phase::OfflineStart)
     }
 
@@ -277,7 +277,7 @@ impl Day {
     /// replaced, they are the serial numbers currently in use. Returns `None` for other phases, or if this machine does
     /// not know the numbers.
     #[must_use]
-    pub fn named_before(&self, phase: Phase) -> Option<Vec<&String>> {
+    pub(crate) fn named_before(&self, phase: Phase) -> Option<Vec<&String>> {
         let mut named: Option<Vec<&String>> = None;
         for report in self.reports.iter().filter(|report| report.refusal == 0) {
             let now = report.named.as_ref();

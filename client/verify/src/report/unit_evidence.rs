@@ -49,7 +49,7 @@ impl<'a> UnitEvidence<'a> {
 
     /// Returns whether the figures must not be shown as if nothing were wrong.
     #[must_use]
-    pub fn is_alarming(&self) -> bool {
+    pub(crate) fn is_alarming(&self) -> bool {
         let unit = &self.assessment;
         unit.needs_attention || unit.is_annulled || self.is_about_other_protocol || self.standing >= Standing::Disputed
     }

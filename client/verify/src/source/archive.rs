@@ -69,7 +69,7 @@ impl<'a> Archive<'a> {
     ///
     /// # Errors
     /// Returns [`SourceError`] if the source cannot be read or its listing is malformed.
-    pub fn next_page(&mut self) -> Result<Option<ArchivePage>, SourceError> {
+    pub(crate) fn next_page(&mut self) -> Result<Option<ArchivePage>, SourceError> {
         match &mut self.at {
             ArchiveCursor::End => Ok(None),
             ArchiveCursor::Asking(from) => {

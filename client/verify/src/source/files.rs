@@ -106,7 +106,7 @@ impl<'a> LedgerFiles<'a> {
     ///
     /// # Errors
     /// Returns [`SourceError`] if the file is missing, withheld or unreadable.
-    pub fn fetch_required(&self, resource: Resource) -> Result<Vec<u8>, SourceError> {
+    pub(crate) fn fetch_required(&self, resource: Resource) -> Result<Vec<u8>, SourceError> {
         match self.fetch_optional(resource)? {
             FetchOutcome::Found(bytes) => Ok(bytes),
             FetchOutcome::Absent => Err(self.absent(&resource)),
@@ -121,7 +121,7 @@ impl<'a> LedgerFiles<'a> {
     ///
     /// # Errors
     /// Returns [`SourceError`] if the source cannot be read.
-    pub fn fetch_optional(&self, resource: Resource) -> Result<FetchOutcome, SourceError> {
+    pub(crate) fn fetch_optional(&self, resource: Resource) -> Result<FetchOutcome, SourceError> {
         let found = self.fetch(&resource)?;
         if found != FetchOutcome::Absent {
             return Ok(found);

@@ -429,7 +429,7 @@ pub enum SourceError {
 impl SourceError {
     /// Whether the data was retrieved but is invalid, as opposed to being unavailable.
     #[must_use]
-    pub const fn is_malformed(&self) -> bool {
+    pub(crate) const fn is_malformed(&self) -> bool {
         matches!(
             self,
             Self::TooLarge { .. }

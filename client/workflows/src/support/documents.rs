@@ -187,7 +187,7 @@ pub struct DocumentSender<'a> {
 impl DocumentSender<'_> {
     /// Uploads the documents of records that have just been submitted, and reports on standard error. The records'
     /// verdicts decide the exit code, so this never fails.
-    pub fn send_after_submitting<'r>(&self, records: impl IntoIterator<Item = &'r Record>) {
+    pub(crate) fn send_after_submitting<'r>(&self, records: impl IntoIterator<Item = &'r Record>) {
         let language = self.output.language();
         let (mut lines, has_failed) = match self.send(records) {
             Ok(sent) => (sent.iter().map(|one| one.text.clone()).collect(), sent.iter().any(SentDocument::has_failed)),

@@ -237,7 +237,7 @@ impl ErrorOutput {
 
 impl Output {
     /// Prints a command's result with the outcome "refuted" (proven false), and returns the matching failure.
-    pub fn report_refutation<T: Serialize>(
+    pub(crate) fn report_refutation<T: Serialize>(
         &self,
         command: &str,
         content: &T,
@@ -248,7 +248,7 @@ impl Output {
     }
 
     /// Prints a command's result with the outcome "verified" if it `holds`. Otherwise reports it as refuted.
-    pub fn report_check<T: Serialize>(
+    pub(crate) fn report_check<T: Serialize>(
         &self,
         command: &str,
         holds: bool,

@@ -63,13 +63,13 @@ impl Pin {
     }
 
     /// Formats the addresses, one per line.
-    pub fn address_lines(&self) -> String {
+    pub(crate) fn address_lines(&self) -> String {
         let addresses: Vec<String> = self.all_servers().into_iter().map(|server| server.address).collect();
         if addresses.is_empty() { "–".to_owned() } else { addresses.join("\n  ") }
     }
 
     /// Returns the election's title, with a warning appended if the election is a rehearsal.
-    pub fn display_title(&self, language: Language) -> String {
+    pub(crate) fn display_title(&self, language: Language) -> String {
         let title = self.title.as_ref().map(|title| language.select(&title.ky, &title.ru, &title.en).to_owned());
         let title = title.unwrap_or_else(|| language.say("its title is not known yet").to_owned());
         match self.rehearsal {

@@ -23,7 +23,7 @@ pub enum ReportedVerdict {
 
 impl ReportedVerdict {
     /// Returns the rejection with this numeric code.
-    pub fn from_refusal_code(code: u16) -> Self {
+    pub(crate) fn from_refusal_code(code: u16) -> Self {
         Self::Refused(
             RefusalKind::from_number(code).map_or_else(|| code.to_string(), |refusal| refusal.slug().to_owned()),
         )
@@ -33,7 +33,7 @@ impl ReportedVerdict {
         matches!(self, Self::Refused(_))
     }
 
-    pub fn is_refused_as(&self, refusal: Refusal) -> bool {
+    pub(crate) fn is_refused_as(&self, refusal: Refusal) -> bool {
         matches!(self, Self::Refused(code) if code == refusal.slug())
     }
 

@@ -156,7 +156,7 @@ impl KeyRole {
 
     /// Returns the role for a type byte, or `None` if it is unsupported.
     #[must_use]
-    pub const fn from_type_byte(byte: u8) -> Option<Self> {
+    pub(crate) const fn from_type_byte(byte: u8) -> Option<Self> {
         match byte {
             0x01 => Some(Self::Log),
             0x04 => Some(Self::Cosigner),

@@ -132,7 +132,7 @@ fn decode<T: Encode<()> + for<'b> Decode<'b, ()>>(part: &DefinitionPart) -> Resu
 impl CarriedKeys {
     /// Returns the carried keys in a definition part, or `None` for a part of another kind. The keys are not validated.
     #[must_use]
-    pub fn from_part(part: &DefinitionPart) -> Option<Self> {
+    pub(crate) fn from_part(part: &DefinitionPart) -> Option<Self> {
         (part.part_kind == CARRIED_KEYS_PART_KIND).then(|| decode(part).ok()).flatten()
     }
 }

@@ -103,7 +103,7 @@ impl FrozenContest {
     /// Returns whether `result` is for this constituency and has the same outcome, with the same candidates elected or
     /// advancing. The counts may differ.
     #[must_use]
-    pub fn has_outcome_of(&self, result: &CertainResult) -> bool {
+    pub(crate) fn has_outcome_of(&self, result: &CertainResult) -> bool {
         self.constituency == result.constituency
             && self.outcome == result.outcome
             && self.elected == sorted_positions(&result.elected)

@@ -32,7 +32,7 @@ pub struct DecisionSubject {
 impl DecisionSubject {
     /// Returns the unit's id if the decision concerns a single unit.
     #[must_use]
-    pub fn whole_unit(&self) -> Option<UnitId> {
+    pub(crate) fn whole_unit(&self) -> Option<UnitId> {
         Some(UnitId { station: self.station?, unit: self.unit? })
     }
 }

@@ -353,7 +353,7 @@ impl RowFaults {
 
     /// Reports names that were damaged by a wrong encoding. Each garbled name gets its own error. Missing Kyrgyz
     /// letters get a single error for the whole table, because they all have the same cause.
-    pub fn check_letters<'a>(&mut self, names: impl Iterator<Item = (u64, &'a str)>) {
+    pub(crate) fn check_letters<'a>(&mut self, names: impl Iterator<Item = (u64, &'a str)>) {
         let (garbled, others): (Vec<_>, Vec<_>) = names.partition(|(_, name)| is_garbled(name));
         for (line, name) in garbled {
             self.add(line, RowFault::Garbled { name: name.to_owned() });
