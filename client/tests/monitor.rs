@@ -5,7 +5,7 @@ use crate::prelude::*;
 use std::sync::Mutex;
 use tamga_client::author::node_rotate_keys;
 use tamga_client::device::{PromiseBook, SubmitOutcome};
-use tamga_client::monitor::{Alarm, AlarmKind, Event, Monitor, MonitorError, MonitorOptions, Round};
+use tamga_client::monitor::{Alarm, AlarmKind, AlarmQueue, Event, Monitor, MonitorError, MonitorOptions, Round};
 use tamga_ledger::evidence::{EvidenceKind, VerifiedEvidence};
 use tamga_ledger::history::History;
 use tamga_ledger::ids::Nonce;
@@ -429,6 +429,65 @@ fn persistent_stalls_lag_and_clock_skew_raise_alarms() {
     // The monitor's clock is far behind the cosigners' clocks.
     let round = watch.round(&mut monitor, start_ms - 500_000);
     assert!(kinds(&round).contains(&AlarmKind::StaleTime), "{round:?}");
+}
+
+/// Changes what two servers show, so that the monitor raises an alarm. Some alarms only need time to pass.
+fn cause_alarm(kind: AlarmKind, world: &mut World, [one, other]: [&Server; 2]) {
+    match kind {
+        AlarmKind::Stall | AlarmKind::MissingCosigner | AlarmKind::StaleTime => {}
+        AlarmKind::SplitView => other.show(&forked(3)),
+        AlarmKind::Regress => other.show(&self::world()),
+        AlarmKind::Invalid => other.behave(ServerBehaviour::ForgesSignatures),
+        AlarmKind::Unreachable => other.behave(ServerBehaviour::Down),
+        AlarmKind::Behind | AlarmKind::FalseFiles => {
+            phase_filler(world, 1);
+            one.show(world);
+            if kind == AlarmKind::FalseFiles {
+                one.behave(ServerBehaviour::ForgesTiles);
+            }
+        }
+        AlarmKind::BrokenPromise | AlarmKind::Finding | AlarmKind::NumberTwice => unreachable!("{kind:?}"),
+    }
+}
+
+/// Watches the cause of an alarm for twenty minutes. Returns the alarms for a recipient, and the evidence files.
+fn watch_cause(kind: AlarmKind, is_restarted: bool) -> (Vec<(AlarmKind, String, u64)>, usize) {
+    let mut world = world();
+    phase_filler(&mut world, 3);
+    let servers = [&Server::new("one", &world), &Server::new("other", &world)];
+    let mut watch = Watch::new(&servers);
+    if kind == AlarmKind::MissingCosigner {
+        let outsider = CosignerKey::new(KeyName::new("outside").unwrap(), key("outside")).unwrap();
+        let policy = format!("witness outside {}\nquorum outside\n", outsider.verifier_key());
+        watch.options.policy = Some(policy.parse().unwrap());
+    }
+    let start_ms = world.time_ms - if kind == AlarmKind::StaleTime { 500_000 } else { 0 };
+    let start = |watch: &mut Watch, world: &World| {
+        let queue = AlarmQueue::open(Arc::new(OsDisk), &watch.folder.path().join("state"), "webhook");
+        watch.options.queues = vec![Arc::new(queue.unwrap())];
+        watch.open(world)
+    };
+    let mut monitor = start(&mut watch, &world);
+    watch.round(&mut monitor, start_ms);
+    cause_alarm(kind, &mut world, servers);
+    for minutes in [1, 2, 3, 12, 20] {
+        if is_restarted {
+            monitor = start(&mut watch, &world);
+        }
+        watch.round(&mut monitor, start_ms + minutes * 60_000);
+    }
+    let queued = watch.options.queues[0].waiting().into_iter();
+    (queued.map(|alarm| (alarm.kind, alarm.about, alarm.at_ms - start_ms)).collect(), watch.evidence(&world).len())
+}
+
+#[test]
+fn series_of_single_runs_sends_the_same_alarms_as_one_long_run() {
+    use AlarmKind::{Behind, FalseFiles, Invalid, MissingCosigner, Regress, SplitView, StaleTime, Stall, Unreachable};
+    for kind in [Stall, Behind, MissingCosigner, StaleTime, Regress, SplitView, Invalid, FalseFiles, Unreachable] {
+        let long_run = watch_cause(kind, false);
+        assert_eq!(long_run.0.iter().filter(|alarm| alarm.0 == kind).count(), 1, "{kind:?}: {long_run:?}");
+        assert_eq!(watch_cause(kind, true), long_run, "{kind:?}");
+    }
 }
 
 #[test]

@@ -67,8 +67,9 @@ async fn an_alarm_reaches_the_webhook_the_command_and_the_exit_code_once() {
     let gone = format!("http://{}", closed[1].address());
     let arguments: Vec<&str> = arguments.iter().map(|word| if *word == url { gone.as_str() } else { word }).collect();
     std::fs::remove_file(&told).unwrap();
+    std::fs::remove_dir_all(&state).unwrap();
     let ran = run(tamga(), &arguments).await.ended_with(2);
-    assert!(ran.err.contains("the webhook was not told"), "{ran:?}");
+    assert!(ran.err.contains("the webhook failed"), "{ran:?}");
     assert!(std::fs::metadata(&told).is_ok());
 }
 

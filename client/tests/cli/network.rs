@@ -104,6 +104,34 @@ fn reading_and_webhooks_go_through_a_socks_proxy_or_not_at_all() {
 }
 
 #[test]
+fn alarm_is_repeated_by_later_runs_until_each_recipient_has_taken_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let [state, log] = ["state", "log"].map(|name| folder.path().join(name).display().to_string());
+    let (sender, posts) = channel();
+    let mut statuses = [503].into_iter();
+    let url = serve(move |_, body| {
+        sender.send(serde_json::from_slice::<serde_json::Value>(body).unwrap()).unwrap();
+        Some((statuses.next().unwrap_or(200), Vec::new()))
+    });
+    let copy = ledger().folder.path().to_str().unwrap();
+    let run = |sources: &[&str], command: &str| {
+        let options = ["--json", "watch", "--once", "--no-follow", "--state", &state, "--webhook", &url];
+        let (code, text) = run_with(&[], &[&options, &["--command", command][..], sources].concat());
+        let round: serde_json::Value = serde_json::from_str(text.lines().next().unwrap()).unwrap();
+        let failed = round["undelivered"].as_array().unwrap().iter().map(|one| one["recipient"].to_string());
+        (code, failed.collect::<String>().replace('"', " "))
+    };
+    assert_eq!(run(&[copy, "/no/copy"], "exit 75"), (2, " webhook  command ".to_owned()));
+    assert_eq!(run(&[copy, "/no/copy"], "exit 75"), (2, " command ".to_owned()));
+    // No source is down any more, so only the undelivered alarm sets the exit code.
+    assert_eq!(run(&[copy], "exit 75"), (2, " command ".to_owned()));
+    assert_eq!(run(&[copy], &format!("cat >> {log}")), (0, String::new()));
+    let taken: serde_json::Value = serde_json::from_slice(&std::fs::read(log).unwrap()).unwrap();
+    assert_eq!(taken["alarm"], "unreachable");
+    assert_eq!(posts.try_iter().collect::<Vec<_>>(), [taken.clone(), taken]);
+}
+
+#[test]
 fn submission_goes_through_the_proxy() {
     let mut world = World::newest().opened();
     let copy = MemoryCopy::new(&world, &CheckpointArchive::new());

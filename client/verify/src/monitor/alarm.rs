@@ -1,11 +1,11 @@
 //! The alarms and events that a monitor reports.
 
 use crate::verify::Refutation;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
 /// The kind of problem that an alarm reports.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AlarmKind {
     /// Two signed checkpoints contradict each other.
@@ -65,8 +65,10 @@ impl AlarmKind {
 }
 
 /// A problem that the monitor has detected.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Alarm {
+    /// Identifies the problem. A later run that still finds it reports the same id.
+    pub id: String,
     /// The kind of problem.
     #[serde(rename = "alarm")]
     pub kind: AlarmKind,
@@ -78,6 +80,15 @@ pub struct Alarm {
     pub evidence: Option<PathBuf>,
     /// The time on the monitor's clock, in milliseconds (UTC).
     pub at_ms: u64,
+}
+
+impl Alarm {
+    /// Creates an alarm without evidence. `occurrence` tells it apart from others of its kind and subject.
+    pub(super) fn new(kind: AlarmKind, about: &str, occurrence: &[u8], text: String, at_ms: u64) -> Self {
+        let parts = [kind.slug().as_bytes(), about.as_bytes(), occurrence];
+        let id = blake3::hash(&parts.join(&0)).to_hex()[..32].to_owned();
+        Self { id, kind, about: about.to_owned(), text, evidence: None, at_ms }
+    }
 }
 
 /// An event reported by a polling round.

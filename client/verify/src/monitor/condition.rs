@@ -11,24 +11,7 @@ use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
 /// refuse to sign once the delay reaches the allowed skew.
 const LATE_FACTOR: u64 = 2;
 
-/// The monitor assumes that the machine was asleep if the gap between two polling rounds reaches this length and is
-/// also more than `PAUSE_FACTOR` times the previous gap.
-const PAUSE_MS: u64 = 900_000;
-const PAUSE_FACTOR: u64 = 3;
-
 impl Monitor {
-    /// Resets the alarm timers after a long gap in polling. The monitor observed nothing during the gap, so that time
-    /// must not count against any source or organisation.
-    pub(super) fn reset_after_pause(&mut self, now_ms: u64) {
-        let (before_ms, usual_ms) = self.last_poll;
-        let passed_ms = now_ms.saturating_sub(before_ms);
-        if passed_ms > PAUSE_MS.max(usual_ms.saturating_mul(PAUSE_FACTOR)) {
-            self.since_ms.clear();
-            self.newest_seen_ms = now_ms;
-        }
-        self.last_poll = (now_ms, passed_ms);
-    }
-
     /// Raises an alarm for each source that has lagged behind the others for too long.
     pub(super) fn check_lag(&mut self, views: &[SourceView], now_ms: u64, events: &mut Vec<Event>) {
         let newest = self.size();
@@ -36,21 +19,29 @@ impl Monitor {
             let Some(size) = view.size else { continue };
             // A mirror is always slightly behind the nodes. It only lags if it has not reached the size they had a
             // while ago.
-            let due = self.due.entry(view.name.clone()).or_insert(newest);
+            let due = self.timers.due.entry(view.name.clone()).or_insert(newest);
             if size >= *due {
                 *due = newest;
-                self.since_ms.remove(&(AlarmKind::Behind, view.name.clone()));
+                self.timers.measure(AlarmKind::Behind, &view.name, false, now_ms);
             }
-            let since_ms = self.since(AlarmKind::Behind, &view.name, size < newest, now_ms);
-            let long = since_ms.is_some_and(|since_ms| now_ms.saturating_sub(since_ms) >= self.options.behind_ms);
+            let held_ms = self.timers.measure(AlarmKind::Behind, &view.name, size < newest, now_ms);
+            let long = held_ms.is_some_and(|held_ms| held_ms >= self.options.behind_ms);
             let text = long.then(|| format!("{} shows {size} entries, others {newest}", view.name));
             self.set(AlarmKind::Behind, &view.name, text, now_ms, events);
         }
     }
 
+    /// Returns whether a checkpoint satisfies the operator's own policy, or `None` if there is no such policy.
+    pub(super) fn satisfies_own_policy(&self, checkpoint: &VerifiedCheckpoint) -> Option<bool> {
+        let policy = self.options.policy.as_ref()?;
+        let note = UnverifiedCheckpoint::from_note(checkpoint.note().clone());
+        let standing = note.and_then(|note| note.standing(policy, self.trust.origin()));
+        Some(standing.is_ok_and(|standing| standing.evaluation.satisfied))
+    }
+
     /// Checks the newest checkpoint for stalled publishing, missing cosigners and cosignatures dated in the future.
     pub(super) fn check_newest(&mut self, newest: &VerifiedCheckpoint, now_ms: u64, events: &mut Vec<Event>) {
-        let still_ms = now_ms.saturating_sub(self.newest_seen_ms);
+        let still_ms = now_ms.saturating_sub(self.timers.newest_seen_ms);
         let stalled = still_ms >= self.options.stall_ms;
         let text = stalled.then(|| {
             format!(
@@ -64,18 +55,15 @@ impl Monitor {
             self.trust.policy().organisations().iter().map(|one| one.name.to_string()).collect();
         for organisation in organisations {
             let missing = !newest.organisations().iter().any(|name| name.as_str() == organisation);
-            let since_ms = self.since(AlarmKind::MissingCosigner, &organisation, missing, now_ms);
-            let long = since_ms.is_some_and(|since_ms| now_ms.saturating_sub(since_ms) >= self.options.missing_ms);
+            let held_ms = self.timers.measure(AlarmKind::MissingCosigner, &organisation, missing, now_ms);
+            let long = held_ms.is_some_and(|held_ms| held_ms >= self.options.missing_ms);
             let text = long.then(|| format!("{organisation} does not cosign what is published"));
             self.set(AlarmKind::MissingCosigner, &organisation, text, now_ms, events);
         }
-        if let Some(policy) = &self.options.policy {
-            let standing = UnverifiedCheckpoint::from_note(newest.note().clone())
-                .and_then(|note| note.standing(policy, self.trust.origin()));
-            let missing = !standing.is_ok_and(|standing| standing.evaluation.satisfied);
+        if let Some(is_satisfied) = self.satisfies_own_policy(newest) {
             let about = "your own policy";
-            let since_ms = self.since(AlarmKind::MissingCosigner, about, missing, now_ms);
-            let long = since_ms.is_some_and(|since_ms| now_ms.saturating_sub(since_ms) >= self.options.missing_ms);
+            let held_ms = self.timers.measure(AlarmKind::MissingCosigner, about, !is_satisfied, now_ms);
+            let long = held_ms.is_some_and(|held_ms| held_ms >= self.options.missing_ms);
             let text = long.then(|| "what is published does not satisfy the policy you gave".to_owned());
             self.set(AlarmKind::MissingCosigner, about, text, now_ms, events);
         }

@@ -10,6 +10,8 @@
 //! |---|---|
 //! | `alarm` | alarms, events and their severity |
 //! | `state` | persistent state: each source's last checkpoint, made durable before it is relied on |
+//! | `timers` | the timers and active alarms, which a later run continues |
+//! | `queue` | the alarms that a recipient has not received yet |
 //! | `compare` | consistency checks between checkpoints; a contradiction becomes an evidence file |
 //! | `follow` | the incremental audit of every entry |
 //! | `promises` | checks whether the promises in a folder are kept, pending or broken |
@@ -25,12 +27,15 @@ mod compare;
 mod condition;
 mod follow;
 mod promises;
+mod queue;
 mod round;
 mod state;
+mod timers;
 
 pub use alarm::{Alarm, AlarmKind, Event};
 pub use promises::is_damaged_promise;
 pub use promises::{PromiseStatus, check_promise};
+pub use queue::AlarmQueue;
 pub use round::{Round, SourceView};
 pub use state::MonitorError;
 
@@ -46,6 +51,7 @@ use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::policy::Policy;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk, Open};
+use timers::Timers;
 
 use crate::source::{LedgerFiles, Resource, Source};
 use crate::verify::{Refutation, VerifyError, follow_history};
@@ -67,6 +73,8 @@ pub struct MonitorOptions {
     pub promises: Option<PathBuf>,
     /// The operator's own policy, which every checkpoint must satisfy in addition to the election's.
     pub policy: Option<Policy>,
+    /// The queues that get each alarm once.
+    pub queues: Vec<Arc<AlarmQueue>>,
 }
 
 impl Default for MonitorOptions {
@@ -79,6 +87,7 @@ impl Default for MonitorOptions {
             follow: true,
             promises: None,
             policy: None,
+            queues: Vec::new(),
         }
     }
 }
@@ -101,25 +110,17 @@ pub struct Monitor {
     failed: Option<String>,
     /// The sources that could not be read in this round.
     unreadable: BTreeSet<String>,
-    /// The active alarms by kind and subject, so that each is only reported once.
-    standing: BTreeMap<(AlarmKind, String), u64>,
-    /// When each condition, such as a lagging source or a missing cosigner, was first seen.
-    since_ms: BTreeMap<(AlarmKind, String), u64>,
-    /// For each source, the ledger size that it must reach to count as caught up. Whenever a source reaches its target,
-    /// the target moves to the largest size known.
-    due: BTreeMap<String, u64>,
-    /// The time of the last polling round, and the interval since the round before it, both in milliseconds.
-    last_poll: (u64, u64),
-    /// The contradictions already reported, as hashes of the two checkpoints' texts.
-    accused: BTreeSet<[u8; 32]>,
+    timers: Timers,
+    /// The active alarms that this process has reported, by kind and subject.
+    standing: BTreeSet<(AlarmKind, String)>,
+    /// The contradictions that this process has reported, as the two checkpoints' texts.
+    accused: BTreeSet<String>,
     /// The paths of the promises that were damaged or unreadable in the last round.
     unusable_promises: BTreeSet<String>,
     /// The number of evidence files written by this process.
     files: u32,
     /// The checkpoints already checked for consistency with the newest checkpoint, by size.
     known: BTreeMap<u64, UnverifiedCheckpoint>,
-    /// When the newest checkpoint was first seen by this process.
-    newest_seen_ms: u64,
 }
 
 impl Monitor {
@@ -141,6 +142,7 @@ impl Monitor {
         let genesis = genesis_of_entry(&entry).unwrap_or_default();
         let (history, trust) = state::history(&*disk, folder, &trust)?;
         let saved = MonitorState::read(&*disk, folder, &trust)?;
+        let timers = Timers::read(&*disk, folder, now_ms)?;
         let follower = options.follow.then(|| Follower::new(trust.clone()));
         Ok(Self {
             trust,
@@ -153,15 +155,12 @@ impl Monitor {
             follower,
             failed: None,
             unreadable: BTreeSet::new(),
-            standing: BTreeMap::new(),
-            since_ms: BTreeMap::new(),
-            due: BTreeMap::new(),
-            last_poll: (now_ms, 0),
+            timers,
+            standing: BTreeSet::new(),
             accused: BTreeSet::new(),
             unusable_promises: BTreeSet::new(),
             files: 0,
             known: BTreeMap::new(),
-            newest_seen_ms: now_ms,
         })
     }
 
@@ -186,7 +185,7 @@ impl Monitor {
     /// Returns the active alarms.
     #[must_use]
     pub fn standing(&self) -> Vec<(AlarmKind, String)> {
-        self.standing.keys().cloned().collect()
+        self.standing.iter().cloned().collect()
     }
 
     /// Adopts any new governance decisions that a source can prove. Returns whether there were any.
@@ -265,42 +264,28 @@ impl Monitor {
         self.set(kind, source, Some(text), now_ms, events);
     }
 
-    /// Raises (`Some`) or clears (`None`) an alarm for an ongoing condition. Emits an event only if the alarm's state
-    /// changes.
+    /// Raises (`Some`) or clears (`None`) an alarm for an ongoing condition. Emits an event if the alarm's state
+    /// changes, and when this process first finds an alarm that an earlier one raised.
     fn set(&mut self, kind: AlarmKind, about: &str, text: Option<String>, now_ms: u64, events: &mut Vec<Event>) {
         let key = (kind, about.to_owned());
-        match text {
-            Some(text) => {
-                if self.standing.insert(key, now_ms).is_none() {
-                    events.push(Event::Alarm(Alarm {
-                        kind,
-                        about: about.to_owned(),
-                        text,
-                        evidence: None,
-                        at_ms: now_ms,
-                    }));
-                }
-            }
-            None => {
-                if self.standing.remove(&key).is_some() {
-                    events.push(Event::Over { kind, about: about.to_owned(), at_ms: now_ms });
-                }
-            }
+        let raised_ms = self.timers.raised_ms.entry(kind).or_default();
+        let Some(text) = text else {
+            self.standing.remove(&key);
+            events.extend(raised_ms.remove(about).map(|_| Event::Over { kind, about: key.1, at_ms: now_ms }));
+            return;
+        };
+        let raised_ms = *raised_ms.entry(about.to_owned()).or_insert(now_ms);
+        if self.standing.insert(key) {
+            events.push(Event::Alarm(Alarm::new(kind, about, &raised_ms.to_be_bytes(), text, now_ms)));
         }
     }
 
-    /// Records whether an alarm condition currently holds. If it does, returns the time at which it started.
-    fn since(&mut self, kind: AlarmKind, about: &str, holds: bool, now_ms: u64) -> Option<u64> {
-        let key = (kind, about.to_owned());
-        if holds {
-            return Some(*self.since_ms.entry(key).or_insert(now_ms));
+    /// Queues the alarms among `events`, and then saves the state from which they could not be raised again.
+    fn save(&self, events: &[Event]) -> Result<(), MonitorError> {
+        for queue in &self.options.queues {
+            queue.extend(events.iter().filter_map(Event::alarm))?;
         }
-        self.since_ms.remove(&key);
-        None
+        self.timers.write(&*self.disk, &self.folder)?;
+        self.saved.write(&*self.disk, &self.folder, &self.trust)
     }
-}
-
-/// Creates an alarm for an individual incident, as opposed to an ongoing condition. Every occurrence is reported.
-fn incident(kind: AlarmKind, about: &str, text: String, evidence: Option<PathBuf>, at_ms: u64) -> Event {
-    Event::Alarm(Alarm { kind, about: about.to_owned(), text, evidence, at_ms })
 }

@@ -1,7 +1,7 @@
 //! Checks the promises given to the monitor. Each is looked up in the published ledger, and a missing record is proven
 //! to be absent.
 
-use super::{AlarmKind, Event, Monitor, incident};
+use super::{Alarm, AlarmKind, Event, Monitor};
 use crate::source::{LedgerFiles, Source};
 use crate::stored::{StoredError, StoredFile};
 use crate::verify::{VerifiedSource, VerifyError, find_record, over_entries, prove};
@@ -213,8 +213,9 @@ impl Monitor {
                     claim,
                     now_ms,
                 );
+                let alarm = Alarm::new(AlarmKind::BrokenPromise, &about, digest.as_bytes(), text, now_ms);
+                events.push(Event::Alarm(Alarm { evidence, ..alarm }));
                 self.saved.settled.insert(digest, "broken".to_owned());
-                events.push(incident(AlarmKind::BrokenPromise, &about, text, evidence, now_ms));
             }
             Err(error) => {
                 // Retry with another source or in the next round.

@@ -2,12 +2,13 @@
 
 use super::compare::{CheckpointComparison, compare};
 use super::follow::Follower;
-use super::{AlarmKind, Event, Monitor, MonitorError, incident};
+use super::{Alarm, AlarmKind, Event, Monitor, MonitorError};
 use crate::source::{LedgerFiles, Source, SourceError};
 use crate::verify::{Refutation, VerifyError};
 use serde::Serialize;
 use tamga_ledger::evidence::{Claim, signers_of};
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
+use tamga_platform::disk::Open;
 
 /// Maximum number of checkpoints kept for direct comparison. Checkpoints older than these are checked with consistency
 /// proofs.
@@ -32,6 +33,8 @@ pub struct Round {
     pub organisations_of: usize,
     /// The time of the latest cosignature on the largest verified checkpoint, in seconds since the Unix epoch.
     pub cosigned_s: Option<u64>,
+    /// Whether the largest checkpoint satisfies the operator's own policy, if there is one.
+    pub own_policy_satisfied: Option<bool>,
     /// The time of the round, in milliseconds (UTC).
     pub at_ms: u64,
 }
@@ -62,7 +65,7 @@ impl Monitor {
     /// # Errors
     /// Returns [`MonitorError::Disk`] if the state cannot be saved. The monitor must then stop.
     pub fn round(&mut self, sources: &[Box<dyn Source>], now_ms: u64) -> Result<Round, MonitorError> {
-        self.reset_after_pause(now_ms);
+        self.timers.begin_round(now_ms);
         let mut events = Vec::new();
         let mut views = Vec::with_capacity(sources.len());
         let notes = checkpoints(sources);
@@ -77,7 +80,7 @@ impl Monitor {
             views.push(SourceView { name: source.name().to_owned(), size, problem });
         }
         // Save before relying on these checkpoints, so that a restarted monitor still compares against them.
-        self.saved.write(&*self.disk, &self.folder, &self.trust)?;
+        self.save(&events)?;
         self.check_lag(&views, now_ms, &mut events);
         // If no source answered, we cannot tell what has been published in the meantime.
         let is_heard = views.iter().any(|view| view.size.is_some());
@@ -86,7 +89,6 @@ impl Monitor {
             if let Some(source) = self.source_of_newest(sources, &views) {
                 self.follow(&newest, source, now_ms, &mut events);
                 self.check_promises(&newest, source, now_ms, &mut events);
-                self.saved.write(&*self.disk, &self.folder, &self.trust)?;
             }
         }
         for source in sources {
@@ -94,6 +96,7 @@ impl Monitor {
                 self.set(AlarmKind::Unreachable, source.name(), None, now_ms, &mut events);
             }
         }
+        self.save(&events)?;
         Ok(self.build_round(events, views, now_ms))
     }
 
@@ -109,6 +112,7 @@ impl Monitor {
                 .unwrap_or_default(),
             organisations_of: self.trust.policy().organisations().len(),
             cosigned_s: newest.and_then(latest_s),
+            own_policy_satisfied: newest.and_then(|newest| self.satisfies_own_policy(newest)),
             at_ms,
         }
     }
@@ -179,7 +183,7 @@ impl Monitor {
             let organisations = verified.organisations().iter().map(ToString::to_string).collect();
             let size = verified.checkpoint().size.get();
             events.push(Event::Checkpoint { size, organisations, source: name.to_owned(), at_ms: now_ms });
-            self.newest_seen_ms = now_ms;
+            self.timers.newest_seen_ms = now_ms;
         }
         if is_larger || says_more {
             self.saved.set_newest(verified.clone(), name);
@@ -197,7 +201,7 @@ impl Monitor {
                 "{name} shows a checkpoint of {size} entries, but has shown {before} before: it replays an old one, has lost \
                  what it had, or several servers answer under this address and one lags"
             );
-            events.push(incident(AlarmKind::Regress, name, text, None, now_ms));
+            events.push(Event::Alarm(Alarm::new(AlarmKind::Regress, name, &now_ms.to_be_bytes(), text, now_ms)));
         }
     }
 
@@ -269,10 +273,17 @@ impl Monitor {
         let text = format!("{name} shows a checkpoint that contradicts one that was published");
         let Claim::Notes { first, second, .. } = &claim else { return text };
         let texts = [first, second].map(|note| note.split("\n\n").next().unwrap_or_default().to_owned());
-        if self.accused.len() < ACCUSED_MAX && self.accused.insert(*blake3::hash(texts.concat().as_bytes()).as_bytes())
-        {
-            let (message, evidence) = self.attach_evidence(&text, claim, now_ms);
-            events.push(incident(AlarmKind::SplitView, name, message, evidence, now_ms));
+        let mut alarm = Alarm::new(AlarmKind::SplitView, name, texts.concat().as_bytes(), String::new(), now_ms);
+        if self.accused.len() < ACCUSED_MAX && self.accused.insert(texts.concat()) {
+            let earlier = self.timers.find_evidence(&alarm.id).cloned();
+            (alarm.text, alarm.evidence) = match earlier.filter(|(_, file)| self.disk.open(file, Open::Read).is_ok()) {
+                Some((message, file)) => (message, Some(file)),
+                None => self.attach_evidence(&text, claim, now_ms),
+            };
+            if let Some(file) = &alarm.evidence {
+                self.timers.note_evidence(&alarm.id, &alarm.text, file);
+            }
+            events.push(Event::Alarm(alarm));
         }
         text
     }
@@ -314,7 +325,7 @@ impl Monitor {
         for finding in followed.findings {
             let about = finding.leaf.map_or_else(|| "the ledger".to_owned(), |leaf| format!("entry {leaf}"));
             let kind = if finding.check.refutes() { AlarmKind::Finding } else { AlarmKind::Unreachable };
-            events.push(incident(kind, &about, finding.text, None, now_ms));
+            events.push(Event::Alarm(Alarm::new(kind, &about, finding.text.as_bytes(), finding.text.clone(), now_ms)));
         }
         self.check_timestamps(newest, followed.last_ms, now_ms, events);
     }

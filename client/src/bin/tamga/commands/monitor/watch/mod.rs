@@ -3,7 +3,7 @@
 //! | module | purpose |
 //! |---|---|
 //! | `mod` | the polling loop: timing, order and exit code |
-//! | `hooks` | calls a webhook and runs a command for each alarm |
+//! | `hooks` | delivers the alarms to a webhook and a command |
 //! | `screen` | the interactive terminal view |
 
 mod hooks;
@@ -14,18 +14,18 @@ use crate::support::error::{CliResult, Failure, invalid_file, library_error};
 use crate::support::files::read_text;
 use crate::support::output::Output;
 use crate::support::source::open_each_source;
-use hooks::Hooks;
+use hooks::{Hooks, Undelivered};
 use screen::{Screen, format_event};
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::monitor::{Event, Monitor, MonitorOptions, Round};
-use tamga_client::source::Source;
-use tamga_client::verify::{FailureKind, Refutation};
 use tamga_ledger::policy::{Policy, PolicyError};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_verify::monitor::{Event, Monitor, MonitorOptions, Round};
+use tamga_verify::source::Source;
+use tamga_verify::verify::{FailureKind, Refutation};
 use tamga_words::Language;
 
 /// The maximum size of a policy file.
@@ -37,8 +37,8 @@ pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) 
     for place in &arguments.sources {
         sources.extend(open_each_source(place, disk)?.into_iter().map(|source| Box::new(source) as Box<dyn Source>));
     }
-    let hooks = Hooks::new(arguments.webhook.as_deref(), arguments.command.clone()).map_err(library_error)?;
-    let options = monitor_options(arguments, &**disk, output.language())?;
+    let mut hooks = Hooks::open(arguments, disk)?;
+    let options = MonitorOptions { queues: hooks.queues(), ..monitor_options(arguments, &**disk, output.language())? };
     let opened = Monitor::open(
         Arc::clone(disk),
         &arguments.state,
@@ -52,28 +52,52 @@ pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) 
     let language = output.language();
     let mut screen = if is_interactive { Some(Screen::open(language).map_err(library_error)?) } else { None };
     let mut refutation = None;
+    let mut reported = Vec::new();
+    // A user who quits manually has seen the alarms, but a script sees only the exit code.
+    let is_script = arguments.once || arguments.exit_on_alarm;
+    let mut is_first_round = true;
     loop {
         shuffle(&mut sources);
         let round = monitor.round(&sources, SystemClock.now_ms()).map_err(library_error)?;
         refutation = refutation.or_else(|| round.events.iter().find_map(find_refutation));
-        round.events.iter().filter_map(Event::alarm).for_each(|alarm| hooks.notify(alarm));
-        match &mut screen {
-            Some(screen) => screen.show(&monitor, &round).map_err(library_error)?,
-            None => print_round(&round, output, language),
+        let has_alarm = round.events.iter().any(|event| event.alarm().is_some());
+        if std::mem::take(&mut is_first_round) || has_alarm {
+            hooks.wake();
         }
-        // A user who quits manually has seen the alarms, but a script sees only the exit code.
-        let is_script = arguments.once || arguments.exit_on_alarm;
-        let alarmed = is_script && round.events.iter().any(|event| event.alarm().is_some());
-        if arguments.once || alarmed || !wait(arguments.interval, screen.as_ref()) {
+        let is_last_round = arguments.once || (is_script && has_alarm);
+        if is_last_round {
             hooks.finish();
+        }
+        let undelivered = hooks.list_undelivered();
+        let problems = list_problems(&round, &undelivered, is_last_round);
+        match &mut screen {
+            Some(screen) => screen.show(&monitor, &round, &problems).map_err(library_error)?,
+            None => {
+                print_round(&round, &undelivered, output, language);
+                for problem in problems.iter().filter(|problem| !reported.contains(*problem)) {
+                    let _ = writeln!(std::io::stderr(), "{problem}");
+                }
+            }
+        }
+        if is_last_round || !wait(arguments.interval, screen.as_ref()) {
             drop(screen);
+            hooks.finish();
             let has_unreadable_source = round.sources.iter().any(|source| source.size.is_none());
-            if refutation.is_some() || has_unreadable_source || alarmed {
+            if refutation.is_some() || has_unreadable_source || (is_script && (has_alarm || !problems.is_empty())) {
                 return Err(Failure::Reported(FailureKind::from_refutation(refutation)));
             }
             return Ok(());
         }
+        reported = problems;
     }
+}
+
+/// Describes what is wrong apart from the alarms. A witness has some time to sign before an alarm is raised, but a run
+/// must not end as if it had signed.
+fn list_problems(round: &Round, undelivered: &[Undelivered], is_last_round: bool) -> Vec<String> {
+    let is_unsatisfied = is_last_round && round.own_policy_satisfied == Some(false);
+    let policy = is_unsatisfied.then(|| "the newest checkpoint does not satisfy the policy you gave".to_owned());
+    undelivered.iter().map(ToString::to_string).chain(policy).collect()
 }
 
 fn find_refutation(event: &Event) -> Option<Refutation> {
@@ -103,10 +127,17 @@ fn monitor_options(arguments: &WatchArgs, disk: &dyn Disk, language: Language) -
 }
 
 /// Prints the result of one polling round: one line of JSON, or one sentence per event.
-fn print_round(round: &Round, output: &Output, language: Language) {
+fn print_round(round: &Round, undelivered: &[Undelivered], output: &Output, language: Language) {
     let mut out = std::io::stdout().lock();
     if output.is_json() {
-        let line = serde_json::to_string(round).unwrap_or_else(|error| format!("{{\"error\": \"{error}\"}}"));
+        #[derive(serde::Serialize)]
+        struct Line<'a> {
+            #[serde(flatten)]
+            round: &'a Round,
+            undelivered: &'a [Undelivered],
+        }
+        let line = serde_json::to_string(&Line { round, undelivered })
+            .unwrap_or_else(|error| format!("{{\"error\": \"{error}\"}}"));
         // If standard output is closed, keep watching for the sake of the hooks and the state files.
         let _ = writeln!(out, "{line}");
         return;

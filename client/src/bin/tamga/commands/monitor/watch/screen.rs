@@ -36,7 +36,7 @@ impl Screen {
         Ok(Self { summary: Vec::new(), events: VecDeque::new(), language })
     }
 
-    pub(super) fn show(&mut self, monitor: &Monitor, round: &Round) -> io::Result<()> {
+    pub(super) fn show(&mut self, monitor: &Monitor, round: &Round, problems: &[String]) -> io::Result<()> {
         for event in &round.events {
             let is_lie = event.alarm().is_some_and(|alarm| alarm.kind.is_lie());
             let colour = if is_lie { Color::Red } else { Color::Reset };
@@ -45,6 +45,7 @@ impl Screen {
         self.events.truncate(LINES_MAX);
         self.summary = summarise_round(monitor, round, self.language);
         self.summary.extend(list_sources(round, self.language));
+        self.summary.extend(problems.iter().map(|problem| (Color::Yellow, problem.clone())));
         self.summary.push(plain(""));
         self.summary.push(plain(self.language.say(" events (press q to quit) ").trim()));
         self.draw()
