@@ -29,6 +29,13 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// How long one request may wait in total for a server that is busy.
 const BUSY_WAIT_MAX: Duration = Duration::from_secs(60);
 
+/// The first pause before a busy server is asked again. Each further one is twice as long.
+const FIRST_PAUSE: Duration = Duration::from_millis(250);
+
+/// How long one request may wait in total for a failing gateway that names no delay. The server behind it may be gone
+/// for good, and the caller may have other sources.
+const GATEWAY_WAIT_MAX: Duration = Duration::from_secs(10);
+
 /// How often a request is repeated after its connection was dropped. Several pooled connections may expire together.
 const DROPS_MAX: usize = 3;
 
@@ -175,22 +182,26 @@ impl HttpSource {
     }
 }
 
-/// Repeats a request while the server says that it is busy, for up to [`BUSY_WAIT_MAX`]. `send` returns a response's
-/// status code, body and `Retry-After` delay.
+/// Repeats a request while the server is busy. `send` returns a response's status code, body and `Retry-After` delay.
 fn retry_while_busy(
     send: impl Fn() -> Result<(u16, Vec<u8>, Option<Duration>), SourceError>,
 ) -> Result<(u16, Vec<u8>), SourceError> {
-    let mut patience = BUSY_WAIT_MAX;
+    let mut waited = Duration::ZERO;
     loop {
         let (status, body, retry_after) = send()?;
-        match retry_after.filter(|pause| *pause <= patience && is_busy(status, &body)) {
-            Some(pause) => {
-                std::thread::sleep(pause);
-                patience -= pause;
-            }
-            None => return Ok((status, body)),
-        }
+        let Some(pause) = choose_pause(status, &body, retry_after, waited) else { return Ok((status, body)) };
+        std::thread::sleep(pause);
+        waited += pause;
     }
+}
+
+/// Returns how long to wait before a request is repeated, or `None` if its response is final. A node's own problem is
+/// final, unless it says that the node is busy.
+fn choose_pause(status: u16, body: &[u8], retry_after: Option<Duration>, waited: Duration) -> Option<Duration> {
+    let is_temporary = matches!(status, 408 | 502..=504) && problem_slug(body).is_none_or(|slug| slug == "busy");
+    let wait_max = if status == 429 || retry_after.is_some() { BUSY_WAIT_MAX } else { GATEWAY_WAIT_MAX };
+    let pause = retry_after.unwrap_or(waited + FIRST_PAUSE);
+    ((status == 429 || is_temporary) && pause <= wait_max.saturating_sub(waited)).then_some(pause)
 }
 
 /// Repeats a request whose connection was dropped before the response began. A server may close an idle connection at
@@ -210,12 +221,6 @@ fn retry_if_dropped<T>(send: impl Fn() -> Result<T, ureq::Error>) -> Result<T, u
 fn retry_delay(response: &ureq::http::Response<ureq::Body>) -> Option<Duration> {
     let seconds: u64 = response.headers().get("retry-after")?.to_str().ok()?.parse().ok()?;
     Some(Duration::from_secs(seconds.max(1)))
-}
-
-/// Whether an HTTP response means that the server is temporarily overloaded. A 503 status with any other cause is
-/// reported without retrying.
-fn is_busy(status: u16, body: &[u8]) -> bool {
-    status == 429 || (status == 503 && is_problem(body, "busy"))
 }
 
 /// Whether `body` is a node's RFC 9457 problem whose type has this slug.
@@ -376,6 +381,30 @@ mod tests {
     use super::*;
     use std::io::{BufRead as _, BufReader, Write as _};
     use std::net::TcpListener;
+
+    /// Returns the pauses in milliseconds for a server that always gives the same response.
+    fn list_pauses(status: u16, body: &str, retry_after_s: Option<u64>) -> Vec<u128> {
+        let mut waited = Duration::ZERO;
+        let next = || {
+            let pause = choose_pause(status, body.as_bytes(), retry_after_s.map(Duration::from_secs), waited)?;
+            waited += pause;
+            Some(pause.as_millis())
+        };
+        std::iter::from_fn(next).collect()
+    }
+
+    #[test]
+    fn busy_answers_are_repeated_with_growing_pauses_for_a_limited_time() {
+        for status in [408, 502, 503, 504] {
+            assert_eq!(list_pauses(status, "<html>", None), [250, 500, 1_000, 2_000, 4_000], "{status}");
+        }
+        assert_eq!(list_pauses(429, "", None), [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000]);
+        assert_eq!(list_pauses(503, "<html>", Some(25)), [25_000; 2]);
+        let damaged = r#"{"type": "urn:tamga:problem:damaged"}"#;
+        for (status, body, retry_after_s) in [(503, damaged, 1), (429, "", u64::MAX), (404, "", 1), (500, "", 1)] {
+            assert!(list_pauses(status, body, Some(retry_after_s)).is_empty(), "{status}");
+        }
+    }
 
     #[test]
     fn request_is_repeated_a_few_times_if_the_server_drops_the_connection() {
