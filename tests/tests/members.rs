@@ -206,6 +206,18 @@ async fn organisation_replaces_its_node_without_downtime() {
         let receipt = rehearsal.client_alone(1).receipt(&one.promise.record, GENEROUS).await;
         assert!(receipt.is_ok(), "{one:?}: {receipt:?}");
     }
+
+    // After a power cut, only Raft's membership says where the new node is. Its own configuration names nobody.
+    rehearsal.power_cut().await;
+    rehearsal.node_mut(NEW).configure(|config| config.peers.clear()).unwrap();
+    for id in [1, 2, NEW] {
+        rehearsal.node_mut(id).restart().unwrap();
+    }
+    for id in [1, 2, NEW] {
+        rehearsal.serves(id).await;
+    }
+    let again = rehearsal.judged(&rehearsal.world.identification(1, voter)).await;
+    rehearsal.published(NEW, again.leaf.get() + 1).await;
 }
 
 /// A node loses its disk. Under its old id it exits and says why, whatever its role. The others continue, and a node

@@ -4,7 +4,7 @@
 //! Four sources are tried in turn:
 //! 1. this operator's configuration;
 //! 2. the address that the node itself announced over an authenticated connection;
-//! 3. Raft's membership;
+//! 3. Raft's membership, which is the only learned source that survives a restart;
 //! 4. addresses reported by other nodes.
 //!
 //! Adding a node therefore needs no change to the others' configuration, and a node that moved is found again once it
@@ -31,6 +31,7 @@ pub(crate) struct Addresses {
 #[derive(Debug, Default)]
 struct LearnedAddresses {
     announced: BTreeMap<NodeId, String>,
+    members: BTreeMap<NodeId, String>,
     gossiped: BTreeMap<NodeId, String>,
     /// For each node, the index of the address to try next.
     next: BTreeMap<NodeId, usize>,
@@ -56,11 +57,20 @@ impl Addresses {
         }
     }
 
+    /// Replaces the addresses that come from Raft's membership.
+    pub(crate) fn follow_membership<'a>(&self, members: impl Iterator<Item = &'a Member>) {
+        let members = members.filter(|member| !member.address.is_empty());
+        self.inner.lock().members = members.map(|member| (member.id, member.address.clone())).collect();
+    }
+
     /// Returns the address to use when adding `node` to Raft, if one is known.
     pub(crate) fn get(&self, node: u32) -> Option<String> {
         let id = NodeId(u64::from(node));
-        let reported = |inner: &LearnedAddresses| inner.announced.get(&id).or_else(|| inner.gossiped.get(&id)).cloned();
-        self.configured.get(&id).cloned().or_else(|| reported(&self.inner.lock()))
+        let inner = self.inner.lock();
+        // The membership comes last, because it keeps the address that a node had when it was added.
+        [&self.configured, &inner.announced, &inner.gossiped, &inner.members]
+            .iter()
+            .find_map(|all| all.get(&id).cloned())
     }
 
     /// Returns the next address at which to try to reach `node`, with its index in the list of known addresses.
@@ -68,7 +78,7 @@ impl Addresses {
     fn attempt(&self, node: NodeId, given: &str) -> Option<(usize, String)> {
         let mut inner = self.inner.lock();
         let mut known: Vec<String> = Vec::new();
-        let given = (!given.is_empty()).then(|| given.to_owned());
+        let given = if given.is_empty() { inner.members.get(&node).cloned() } else { Some(given.to_owned()) };
         let announced = inner.announced.get(&node).cloned();
         let gossiped = inner.gossiped.get(&node).cloned();
         for address in [self.configured.get(&node).cloned(), announced, given, gossiped] {
@@ -129,6 +139,16 @@ mod tests {
         let (place, name) = tried(&addresses);
         addresses.keep(NodeId(2), place);
         assert_eq!((name.as_str(), tried(&addresses).1.as_str()), ("b:2", "b:2"));
+    }
+
+    #[test]
+    fn member_is_reached_without_configuration_or_announcement() {
+        let addresses = Addresses::default();
+        addresses.follow_membership([Member { id: NodeId(4), address: "d:4".to_owned() }].iter());
+        assert_eq!(addresses.attempt(NodeId(4), ""), Some((0, "d:4".to_owned())));
+        assert_eq!(addresses.get(4).as_deref(), Some("d:4"));
+        addresses.follow_membership([].iter());
+        assert_eq!(addresses.attempt(NodeId(4), ""), None);
     }
 
     #[test]

@@ -144,15 +144,16 @@ impl Members {
         self.check_own_place();
     }
 
-    /// Keeps the roster up to date with Raft's voters, until this node stops.
+    /// Keeps the roster and the addresses up to date with Raft's membership, until this node stops.
     pub(crate) async fn follow_voters(self: Arc<Self>, consensus: Consensus) {
         let mut status = consensus.watch_roles();
         loop {
             let members = status.borrow_and_update().members.clone();
+            self.addresses.follow_membership(members.iter().map(|member| &member.member));
             let voters = members.iter().filter(|member| member.voter);
             self.roster.vote(voters.filter_map(|member| u32::try_from(member.member.id.0).ok()).collect());
             tokio::select! {
-                changed = status.wait_for(|now| !same_voters(&now.members, &members)) => {
+                changed = status.wait_for(|now| !same_members(&now.members, &members)) => {
                     if changed.is_err() {
                         return;
                     }
@@ -226,8 +227,8 @@ impl PeerClocks for Members {
 
 /// Returns whether two Raft memberships have the same ids and voter flags. Replication progress is ignored, because it
 /// changes with every entry.
-fn same_voters(one: &[MemberStatus], other: &[MemberStatus]) -> bool {
+fn same_members(one: &[MemberStatus], other: &[MemberStatus]) -> bool {
     one.iter()
-        .map(|member| (member.member.id, member.voter))
-        .eq(other.iter().map(|member| (member.member.id, member.voter)))
+        .map(|member| (&member.member, member.voter))
+        .eq(other.iter().map(|member| (&member.member, member.voter)))
 }
