@@ -213,7 +213,8 @@ fn removed_retyped_or_optional_api_field_is_a_break() {
         describe_schema(&schema, "", interface.entry("s".to_owned()).or_default());
         interface
     };
-    let (number, text) = (serde_json::json!({ "type": "integer" }), serde_json::json!({ "type": "string" }));
+    let number = serde_json::json!({ "type": "integer" });
+    let text = serde_json::json!({ "type": "string" });
     let before = serde_json::json!({ "properties": { "a": number, "b": number, "c": number }, "required": ["c"] });
     let now = serde_json::json!({ "properties": { "b": text, "c": number, "d": number } });
     let breaks = find_breaks(&describe(before), &describe(now));

@@ -27,14 +27,14 @@ const CHECK_EXIT_EVERY: Duration = Duration::from_millis(20);
 
 /// A recipient whose last delivery failed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(super) struct Undelivered {
+pub(super) struct DeliveryFailure {
     recipient: &'static str,
     /// The number of alarms that wait.
     alarms: usize,
     error: String,
 }
 
-impl std::fmt::Display for Undelivered {
+impl std::fmt::Display for DeliveryFailure {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { recipient, alarms, error } = self;
         write!(formatter, "the {recipient} failed: {error}; alarms that will be sent again: {alarms}")
@@ -45,7 +45,7 @@ struct Recipient {
     name: &'static str,
     queue: Arc<AlarmQueue>,
     send: Box<dyn Fn(&str) -> Result<(), String> + Send + Sync>,
-    failure: Mutex<Option<Undelivered>>,
+    failure: Mutex<Option<DeliveryFailure>>,
 }
 
 impl Recipient {
@@ -60,7 +60,7 @@ impl Recipient {
                 Some(_) => PAUSE_MAX.min(pause * 2),
             };
             let failure =
-                error.map(|error| Undelivered { recipient: self.name, alarms: self.queue.waiting().len(), error });
+                error.map(|error| DeliveryFailure { recipient: self.name, alarms: self.queue.waiting().len(), error });
             *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = failure;
         }
     }
@@ -134,7 +134,7 @@ impl Hooks {
         self.threads.drain(..).for_each(|thread| drop(thread.join()));
     }
 
-    pub(super) fn list_undelivered(&self) -> Vec<Undelivered> {
+    pub(super) fn list_undelivered(&self) -> Vec<DeliveryFailure> {
         let failures = self.recipients.iter().map(|recipient| &recipient.failure);
         failures.filter_map(|failure| failure.lock().unwrap_or_else(PoisonError::into_inner).clone()).collect()
     }

@@ -14,7 +14,7 @@ use crate::support::error::{CliResult, Failure, invalid_file, library_error};
 use crate::support::files::read_text;
 use crate::support::output::Output;
 use crate::support::source::open_each_source;
-use hooks::{Hooks, Undelivered};
+use hooks::{DeliveryFailure, Hooks};
 use screen::{Screen, format_event};
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::Arc;
@@ -94,7 +94,7 @@ pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) 
 
 /// Describes what is wrong apart from the alarms. A witness has some time to sign before an alarm is raised, but a run
 /// must not end as if it had signed.
-fn list_problems(round: &Round, undelivered: &[Undelivered], is_last_round: bool) -> Vec<String> {
+fn list_problems(round: &Round, undelivered: &[DeliveryFailure], is_last_round: bool) -> Vec<String> {
     let is_unsatisfied = is_last_round && round.own_policy_satisfied == Some(false);
     let policy = is_unsatisfied.then(|| "the newest checkpoint does not satisfy the policy you gave".to_owned());
     undelivered.iter().map(ToString::to_string).chain(policy).collect()
@@ -127,14 +127,14 @@ fn monitor_options(arguments: &WatchArgs, disk: &dyn Disk, language: Language) -
 }
 
 /// Prints the result of one polling round: one line of JSON, or one sentence per event.
-fn print_round(round: &Round, undelivered: &[Undelivered], output: &Output, language: Language) {
+fn print_round(round: &Round, undelivered: &[DeliveryFailure], output: &Output, language: Language) {
     let mut out = std::io::stdout().lock();
     if output.is_json() {
         #[derive(serde::Serialize)]
         struct Line<'a> {
             #[serde(flatten)]
             round: &'a Round,
-            undelivered: &'a [Undelivered],
+            undelivered: &'a [DeliveryFailure],
         }
         let line = serde_json::to_string(&Line { round, undelivered })
             .unwrap_or_else(|error| format!("{{\"error\": \"{error}\"}}"));
