@@ -23,7 +23,7 @@ use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
 
 /// The organisations' folders, in the order of their nodes' ids. The first is the commission's.
-pub const ORGANISATIONS: [&str; 3] = ["cec", "university", "observers"];
+pub const ORGANISATIONS: [&str; 4] = ["cec", "university", "observers", "lawyers"];
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
 /// The folder of a rehearsal's nodes and unencrypted keys.
@@ -53,6 +53,13 @@ pub fn check_plan(plan: &ElectionPlan) -> Result<(), WorkflowError> {
 }
 
 impl RehearsalFolder<'_> {
+    /// Lists the rehearsal's organisations. One that was set up without `--fourth` has only three.
+    pub fn list_organisations(&self) -> &'static [&'static str] {
+        let [.., fourth] = ORGANISATIONS;
+        let card = self.disk.read(&self.path.join(format!("founding/{fourth}.card.json")), FILE_BYTES_MAX);
+        if card.is_err_and(|error| error.kind() == ErrorKind::NotFound) { &ORGANISATIONS[..3] } else { &ORGANISATIONS }
+    }
+
     /// Founds the election, unless the folder has it already.
     pub fn found_election(&self, plan: &ElectionPlan, entropy: &dyn Entropy) -> Result<Trust, WorkflowError> {
         check_plan(plan)?;
@@ -81,14 +88,14 @@ impl RehearsalFolder<'_> {
 
     fn sign_genesis(&self, plan: &ElectionPlan, entropy: &dyn Entropy) -> Result<Submission, WorkflowError> {
         let mut cards: Vec<OrganisationCard> = Vec::new();
-        for name in ORGANISATIONS {
+        for name in self.list_organisations() {
             cards.push(self.parse(&format!("founding/{name}.card.json"), |bytes| serde_json::from_slice(bytes))?);
         }
         let draft =
             assemble_under(plan.rules_version(), plan.file().genesis_plan(Vec::new()), &cards, plan.parts(), entropy);
         let draft = draft.map_err(WorkflowError::from_other)?;
         let mut shares = Vec::new();
-        for name in ORGANISATIONS {
+        for name in self.list_organisations() {
             shares.push(draft.share_with(self.read_key(name)?.signer())?);
         }
         Ok(draft.merge(&shares)?)

@@ -376,6 +376,9 @@ pub(super) async fn nodes(State(site): SiteState) -> Result<Response, Problem> {
     });
     let answer = json!({
         "node": status.node,
+        "leader": status.leader,
+        "ready": site.core.is_ready(),
+        "cosigning": status.cosigner == "signing",
         "published_size": status.published_size,
         "missing_cosigners": missing.collect::<Vec<_>>(),
         "nodes": nodes,

@@ -1,10 +1,10 @@
 //! Parses the command line and fills in the election's genesis digest.
 //!
 //! A command takes its digest from the first of: `--genesis` (a digest or a pinned name), a name given in place of an
-//! address, `TAMGA_GENESIS`, and the only pinned election. If several are pinned and none is named, it fails rather
-//! than guessing.
+//! address, `TAMGA_GENESIS`, and the only pinned election. If several are pinned and none is named, `verify` takes the
+//! one that its receipt or court bundle belongs to. Any other command fails rather than guessing.
 
-use crate::commands::args::Arguments;
+use crate::commands::args::{Arguments, Command};
 use crate::help::WithGroupedHelp;
 use crate::support::error::{Failure, usage_error};
 use crate::support::output::Output;
@@ -12,8 +12,11 @@ use crate::support::pins::Pins;
 use crate::support::terminal::open_terminal;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use std::ffi::OsString;
+use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
 use tamga_ledger::ids::ElectionId;
-use tamga_platform::disk::OsDisk;
+use tamga_ledger::trust::Trust;
+use tamga_platform::disk::{Disk as _, OsDisk};
+use tamga_verify::verify::ProofBundle;
 use tamga_words::arguments::{end as exit_with_error, language as requested_language, parse};
 
 const GENESIS_VARIABLE: &str = "TAMGA_GENESIS";
@@ -35,8 +38,7 @@ pub(crate) fn parse_command_line() -> Arguments {
     }
     match pins.and_then(|pins| implied_election(&pins, &args)) {
         Ok(election) => {
-            let pinned = ["--genesis".into(), election.to_string().into()];
-            let args: Vec<OsString> = args.into_iter().chain(pinned).collect();
+            let args = add_genesis(&args, &election);
             parse_args(&args).unwrap_or_else(|error| exit_with_error(&error, &args))
         }
         Err(failure) => {
@@ -98,6 +100,25 @@ fn parse_args(args: &[OsString]) -> Result<Arguments, clap::Error> {
     parse(args).map(|WithGroupedHelp(arguments)| arguments)
 }
 
+fn add_genesis(args: &[OsString], election: &ElectionId) -> Vec<OsString> {
+    args.iter().cloned().chain(["--genesis".into(), election.to_string().into()]).collect()
+}
+
+/// If the command verifies a file that has a genesis record, returns the one of `elections` that this record founded.
+fn find_election_of_file(elections: &[ElectionId], args: &[OsString]) -> Option<ElectionId> {
+    let Command::Verify(arguments) = parse_args(&add_genesis(args, elections.first()?)).ok()?.command else {
+        return None;
+    };
+    // A pipe can be read only once, and the command has to read it too.
+    let file = Some(&arguments.file).filter(|file| file.is_file())?;
+    let bytes = OsDisk.read(file, COURT_BYTES_MAX as u64).ok()?;
+    let genesis = match ProofBundle::from_bytes(&bytes) {
+        Ok(bundle) => bundle.genesis,
+        Err(_) => CourtBundle::from_bytes(&bytes).ok()?.items.into_iter().next()?.entry,
+    };
+    elections.iter().copied().find(|election| Trust::from_entry(&genesis, election).is_ok())
+}
+
 /// Determines the election for a command that has no `--genesis`.
 fn implied_election(pins: &Pins, args: &[OsString]) -> Result<ElectionId, Failure> {
     // An election may be pinned as "results", which must not capture every `tamga results`.
@@ -127,13 +148,13 @@ fn implied_election(pins: &Pins, args: &[OsString]) -> Result<ElectionId, Failur
             "no election was given: pass --genesis with the digest from the gazette, or pin it once: tamga trust add \
              NAME DIGEST URL"
         )),
-        _ => {
+        _ => find_election_of_file(&elections, args).ok_or_else(|| {
             let names = pins.0.keys().cloned().collect::<Vec<_>>().join(", ");
-            Err(usage_error!(
+            usage_error!(
                 "cli.election_ambiguous",
                 "several elections are pinned: {names}. Choose one with --genesis NAME",
                 names
-            ))
-        }
+            )
+        }),
     }
 }

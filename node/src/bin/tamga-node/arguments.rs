@@ -274,6 +274,9 @@ pub(crate) struct InitArguments {
         "passphrase_fd", "device", "device_key",
     ])]
     pub(crate) rehearsal: bool,
+    /// Add a fourth organisation to the rehearsal, so that checkpoints are still published if any one node stops.
+    #[arg(long, requires = "rehearsal")]
+    pub(crate) fourth: bool,
     /// Serve the rehearsal's site on this port, or on any free one if it is 0, and choose free ports for the rest.
     #[arg(long, value_name = "PORT", requires = "rehearsal")]
     pub(crate) site_port: Option<u16>,

@@ -4,7 +4,7 @@ use super::analyse::args::AnalyseArgs;
 use super::commission::args::CommissionArgs;
 use super::enrolment::args::EnrolmentArgs;
 use super::inbox::args::InboxCommand;
-use super::monitor::args::{MirrorArgs, WatchArgs};
+use super::monitor::args::{MirrorArgs, StatusArgs, WatchArgs};
 use super::paper_audit::args::PaperAuditArgs;
 use super::practice::args::PracticeArgs;
 use super::registry::service_args::RegistryCommand;
@@ -100,6 +100,11 @@ pub(crate) enum Command {
     /// paper copies with the ledger.
     #[command(subcommand)]
     Protocols(ProtocolsCommand),
+    /// Show each node's role, size and cosigning, and the latest checkpoint.
+    ///
+    /// Exit codes: 0 every node works, 3 the ledger works without some of them, 2 it is stalled or could not be
+    /// checked, 1 the checkpoint is false.
+    Status(StatusArgs),
     /// Monitor all nodes and mirrors: compare what they serve, verify every entry, raise alarms and keep evidence.
     Watch(WatchArgs),
     /// Create, check, show and submit the definition of an election (docs/guides/election-files.md).
@@ -164,6 +169,7 @@ impl Command {
             Self::Key(_) => "key",
             Self::Trust(_) => "trust",
             Self::Protocols(_) => "protocols",
+            Self::Status(_) => "status",
             Self::Watch(_) => "watch",
             Self::Election(_) => "election",
             Self::Roll(_) => "roll",

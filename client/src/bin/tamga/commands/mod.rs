@@ -10,7 +10,7 @@
 //! | [`analyse`] | observers | `analyse` |
 //! | [`inbox`] | observer organisations | `inbox` |
 //! | [`paper_audit`] | audit boards, observers | `paper-audit` |
-//! | [`monitor`] | monitors, publishers | `download`, `mirror`, `watch` |
+//! | [`monitor`] | monitors, publishers | `status`, `download`, `mirror`, `watch` |
 //! | [`prepare`] | the founding organisations | `election`, `ceremony`, `key` |
 //! | [`registry`] | the population registry | `roll`, `registry` |
 //! | [`station`] | polling stations | `station` |
@@ -70,6 +70,7 @@ pub(crate) fn run(command: &Command, disk: &Arc<dyn Disk>, output: &Output) -> C
 
         Command::Download(arguments) => verify::download::run(arguments, disk, output),
         Command::Mirror(arguments) => monitor::mirror::run(arguments, output),
+        Command::Status(arguments) => monitor::status::run(arguments, disk, output),
         Command::Watch(arguments) => monitor::watch::run(arguments, disk, output),
 
         Command::Election(arguments) => prepare::election::run(arguments, disk, output),

@@ -2,15 +2,45 @@
 
 use indicatif::ProgressStyle;
 use std::io::{self, IsTerminal as _, Write as _};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use tamga_words::Language;
 use tamga_workflows::support::output::{Frontend, Output, ProgressBar, ProgressEvent, Question};
 use zeroize::Zeroizing;
 
-struct Terminal;
+/// A task with fewer steps than this is over too soon to need lines of progress.
+const LOGGED_STEPS_MIN: u64 = 200;
+
+struct Terminal {
+    /// Whether progress is written as lines if standard error is not a terminal.
+    logs_progress: bool,
+}
 
 pub(crate) fn open_terminal(json: bool, language: Language) -> Output {
-    Output::new(json, language, Arc::new(Terminal))
+    Output::new(json, language, Arc::new(Terminal { logs_progress: false }))
+}
+
+/// Returns an output that also shows progress in a log or a pipe, for a service that takes long to start.
+pub(crate) fn with_progress_lines(output: &Output) -> Output {
+    let terminal = Arc::new(Terminal { logs_progress: true });
+    Output::new(output.is_json(), output.language(), terminal).with_details(output.is_verbose())
+}
+
+/// Passes a line to `print` for each tenth of a long task.
+fn log_progress(label: &'static str, print: impl Fn(String) + Send + Sync + 'static) -> ProgressBar {
+    let state = Mutex::new((0_u64, 0_u64));
+    ProgressBar::new(move |event| {
+        let (done, all) = &mut *state.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = *done;
+        match event {
+            ProgressEvent::Length(length) => *all = length,
+            ProgressEvent::Position(position) => *done = position,
+            ProgressEvent::Increase(steps) => *done += steps,
+            ProgressEvent::Finished => {}
+        }
+        if *all >= LOGGED_STEPS_MIN && *done / (*all / 10) > before / (*all / 10) {
+            print(format!("{label} {done}/{all}"));
+        }
+    })
 }
 
 impl Frontend for Terminal {
@@ -25,7 +55,8 @@ impl Frontend for Terminal {
 
     fn show_progress(&self, label: &'static str) -> ProgressBar {
         if !io::stderr().is_terminal() {
-            return ProgressBar::hidden();
+            let print = |line| drop(writeln!(io::stderr(), "{line}"));
+            return if self.logs_progress { log_progress(label, print) } else { ProgressBar::hidden() };
         }
         let bar = indicatif::ProgressBar::new(0);
         if let Ok(style) = ProgressStyle::with_template("{msg} {wide_bar} {human_pos}/{human_len} {per_sec} {eta}") {
@@ -61,5 +92,22 @@ impl Frontend for Terminal {
         }
         io::stdin().read_line(&mut line)?;
         Ok(line)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_long_task_is_logged_and_only_once_for_each_tenth() {
+        let log = |all: u64| {
+            let (sender, lines) = std::sync::mpsc::channel();
+            let bar = log_progress("submitting", move |line| sender.send(line).unwrap());
+            bar.run(|progress| (1..=all).for_each(|done| progress(done, all)));
+            lines.try_iter().collect::<Vec<_>>()
+        };
+        assert_eq!(log(1_000), (1..=10).map(|tenth| format!("submitting {tenth}00/1000")).collect::<Vec<_>>());
+        assert!(log(12).is_empty());
     }
 }

@@ -3,8 +3,8 @@
 //! All input is collected and validated before anything is written. After a crash, the next run either reuses the
 //! complete keys or names the incomplete folder to delete.
 //!
-//! `--rehearsal` does this for three organisations at once. Their nodes know each other's addresses from the start, so
-//! they do not need `tamga-node join`.
+//! `--rehearsal` does this for three or four organisations at once. Their nodes know each other's addresses from the
+//! start, so they do not need `tamga-node join`.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
@@ -31,10 +31,11 @@ const FOUNDING: &str = "founding";
 /// A function that returns a title in the given language.
 type TitleFn = fn(Language) -> &'static str;
 /// The short name and title of each organisation in a rehearsal, in order of node id.
-const REHEARSAL: [(&str, TitleFn); 3] = [
+const REHEARSAL: [(&str, TitleFn); 4] = [
     ("cec", |language| language.say("Central Election Commission")),
     ("university", |language| language.say("University")),
     ("observers", |language| language.say_as("organisation", "Observers")),
+    ("lawyers", |language| language.say("Bar association")),
 ];
 
 /// The validated settings of the node to set up.
@@ -57,18 +58,19 @@ pub(crate) fn run(arguments: &InitArguments) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Sets up three organisations with one node each, on loopback. By default, node N uses the ports 700N, 800N and 900N.
+/// Sets up a rehearsal's organisations with one node each, on loopback. Node N's default ports are 700N, 800N and 900N.
 pub(crate) fn rehearse(arguments: &InitArguments) -> Result<(), Failure> {
     let dir = &arguments.dir;
     let founding = dir.join(FOUNDING);
+    let count = if arguments.fourth { 4 } else { 3 };
     let reserved = arguments
         .site_port
-        .map(reserve_ports)
+        .map(|site_port| reserve_ports(site_port, count))
         .transpose()
         .map_err(|error| failure(FAILED)(&error))?
         .unwrap_or_default();
     let at = |port: u16| reserved.get(&port).map_or_else(|| (Ipv4Addr::LOCALHOST, port).into(), ReservedPort::address);
-    let nodes: Vec<(u32, u16)> = (1..).zip(1..).take(REHEARSAL.len()).collect();
+    let nodes: Vec<(u32, u16)> = (1..).zip(1..=count).collect();
     for ((node, port), (name, title)) in nodes.iter().copied().zip(REHEARSAL) {
         let arguments = InitArguments {
             dir: dir.join(name),
@@ -81,6 +83,7 @@ pub(crate) fn rehearse(arguments: &InitArguments) -> Result<(), Failure> {
             organisation_keys: Some(dir.join(name).join("organisation")),
             title: Some([Language::Ky, Language::Ru, Language::En].map(|language| title(language).to_owned()).to_vec()),
             rehearsal: true,
+            fourth: false,
             site_port: None,
             protection: ProtectionArguments {
                 passphrase: PassphraseArguments { passphrase_file: None, passphrase_fd: None },
@@ -104,9 +107,10 @@ pub(crate) fn rehearse(arguments: &InitArguments) -> Result<(), Failure> {
 }
 
 /// Reserves a port in place of each of a rehearsal's default ports. `site_port` replaces the first node's public one.
-fn reserve_ports(site_port: u16) -> std::io::Result<BTreeMap<u16, ReservedPort>> {
+fn reserve_ports(site_port: u16, nodes: u16) -> std::io::Result<BTreeMap<u16, ReservedPort>> {
     let mut ports = BTreeMap::from([(8001, ReservedPort::at((Ipv4Addr::LOCALHOST, site_port).into())?)]);
-    for default in [7001, 7002, 7003, 8002, 8003, 9001, 9002, 9003] {
+    let defaults = (1..=nodes).flat_map(|node| [7000 + node, 8000 + node, 9000 + node]);
+    for default in defaults.filter(|default| *default != 8001) {
         ports.insert(default, ReservedPort::new()?);
     }
     Ok(ports)

@@ -1,8 +1,14 @@
-//! Arguments of `tamga mirror` and `tamga watch`.
+//! Arguments of `tamga status`, `tamga mirror` and `tamga watch`.
 
-use crate::support::args::GenesisArgs;
+use crate::support::args::{GenesisArgs, SourceArgs};
 use clap::Args;
 use std::path::PathBuf;
+
+#[derive(Debug, Args)]
+pub(crate) struct StatusArgs {
+    #[command(flatten)]
+    pub(crate) place: SourceArgs,
+}
 
 /// Nothing is published before it has been audited; whatever goes wrong, the mirror stays as it was.
 ///

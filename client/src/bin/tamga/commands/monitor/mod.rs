@@ -2,4 +2,5 @@
 
 pub(super) mod args;
 pub(super) mod mirror;
+pub(super) mod status;
 pub(super) mod watch;

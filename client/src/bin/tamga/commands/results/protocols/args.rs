@@ -10,7 +10,7 @@ use std::path::PathBuf;
 pub(crate) enum ProtocolsCommand {
     /// Define an election from a table of stations or results, for a commission that only publishes its protocols.
     Define(Box<ProtocolsDefineArgs>),
-    /// Found that election on three nodes on this machine, publish a table, and serve the site until stopped.
+    /// Found that election on four nodes on this machine, publish a table, and serve the site until stopped.
     Rehearse(Box<ProtocolsRehearseArgs>),
     /// Publish the new and changed rows of a commission's export; safe to repeat. Exit codes: 0 the ledger matches the
     /// table, 1 some rows were not filed or have vanished, 2 could not finish.

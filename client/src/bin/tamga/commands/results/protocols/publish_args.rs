@@ -131,6 +131,9 @@ pub(crate) struct ProtocolsRehearseArgs {
     /// The site's port on this machine, which is fixed at the first start. Default: any free port.
     #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
     pub(crate) port: u16,
+    /// How long a node that has stopped stays down before the rehearsal starts it again.
+    #[arg(long, value_name = "SECONDS", default_value_t = 30)]
+    pub(crate) restart_after: u64,
 }
 
 #[derive(Debug, Args)]

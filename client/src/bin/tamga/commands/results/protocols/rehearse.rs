@@ -1,16 +1,19 @@
-//! `tamga protocols rehearse`: runs a ledger of protocols on three nodes on this machine. A second start resumes it.
+//! `tamga protocols rehearse`: runs a ledger of protocols on four nodes on this machine. A second start resumes it.
+
+mod nodes;
 
 use super::define::name_folder;
 use super::publish::{format_report, import_table, open_session, read_table, show_progress, workflow_error};
 use super::publish_args::ProtocolsRehearseArgs;
 use crate::support::definition::{MAIN_FILE, read_plan};
-use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error, write_error};
+use crate::support::error::{CliResult, Failure, library_error, usage_error, write_error};
 use crate::support::output::Output;
 use crate::support::pins::{Pin, PinnedServer, PinnedTitle, Pins, check_pin_name};
-use crate::support::programs::{ProcessState, Program, Readiness, Services, wait_until_running};
+use crate::support::programs::Program;
 use crate::support::source::open_source;
+use crate::support::terminal::with_progress_lines;
+use nodes::RehearsalNodes;
 use serde::Serialize;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::election::ElectionPlan;
@@ -43,23 +46,22 @@ struct RehearsalInfo {
 }
 
 pub(super) fn run(arguments: &ProtocolsRehearseArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let output = &with_progress_lines(output);
     let plan = read_plan("protocols", &arguments.definition.join(MAIN_FILE), &**disk, output)?;
     check_plan(&plan).map_err(workflow_error)?;
     let _lock = lock_folder(&**disk, &arguments.definition).map_err(workflow_error)?;
     let folder = RehearsalFolder { disk: &**disk, path: &arguments.definition.join("rehearsal") };
     let runtime = Runtime::new().map_err(library_error)?;
-    let nodes = Services::default();
-    let served = start(arguments, plan, folder, &nodes, &runtime, disk, output)
-        .and_then(|info| runtime.block_on(serve(&info, folder.path, &nodes, output)));
-    nodes.close();
-    served
+    let mut nodes = RehearsalNodes::new(Duration::from_secs(arguments.restart_after));
+    let info = start(arguments, plan, folder, &mut nodes, &runtime, disk, output)?;
+    runtime.block_on(serve(&info, &mut nodes, output))
 }
 
 fn start(
     arguments: &ProtocolsRehearseArgs,
     plan: ElectionPlan,
     folder: RehearsalFolder<'_>,
-    nodes: &Services,
+    nodes: &mut RehearsalNodes,
     runtime: &Runtime,
     disk: &Arc<dyn Disk>,
     output: &Output,
@@ -69,10 +71,10 @@ fn start(
     let mapping = Mapping::from_folder(&**disk, &arguments.definition).map_err(library_error)?;
     let table =
         arguments.table.as_ref().map(|path| read_table(path, &arguments.reading, mapping.clone(), disk)).transpose()?;
-    output.print_early(language.say("Starting three nodes on this machine."));
+    output.print_early(language.say("Starting the nodes on this machine."));
     create_nodes(folder, arguments.port, language)?;
     let genesis = *folder.found_election(&plan, &OsEntropy).map_err(workflow_error)?.election_id();
-    let servers = start_nodes(folder, nodes, language)?;
+    let servers = nodes.start(folder, language)?;
     let address = servers.first().map(|server| server.address.clone()).unwrap_or_default();
     pin_rehearsal(&name, genesis, &plan, servers, &**disk)?;
 
@@ -93,6 +95,9 @@ fn start(
         added: arguments.waiting.add_stations.clone(),
         ..ImportRequest::new(TableInput { accepted_rows, ..table }, Basis::Hand)
     });
+    if request.is_some() {
+        output.print_early(language.say("Checking and publishing the table."));
+    }
     let table = request.map(|request| import_table(&mut session, &request, key.signer(), output)).transpose()?;
     let key = folder.path.join(ORGANISATIONS[0]).join("organisation/record.key").display().to_string();
     Ok(RehearsalInfo { name, genesis, address, key, table })
@@ -122,31 +127,9 @@ fn create_nodes(folder: RehearsalFolder<'_>, port: u16, language: Language) -> C
     if staged.exists() {
         std::fs::remove_dir_all(&staged).map_err(|error| write_error(&staged, error))?;
     }
-    let init = Program::new("tamga-node", "init --rehearsal", language).option("site-port", port.to_string());
+    let init = Program::new("tamga-node", "init --rehearsal --fourth", language).option("site-port", port.to_string());
     init.argument("--").argument(&staged).run()?;
     folder.disk.rename(&staged, folder.path).map_err(|error| write_error(folder.path, error))
-}
-
-fn log_path(folder: &Path, organisation: &str) -> PathBuf {
-    folder.join(organisation).join("node.log")
-}
-
-fn start_nodes(
-    folder: RehearsalFolder<'_>,
-    nodes: &Services,
-    language: Language,
-) -> Result<Vec<PinnedServer>, Failure> {
-    let mut servers = Vec::new();
-    for (name, node) in ORGANISATIONS.into_iter().zip(1..) {
-        let address = folder.read_address(name).map_err(workflow_error)?;
-        let program =
-            Program::new("tamga-node", "run", language).option("config", folder.path.join(name).join("node.toml"));
-        let log = log_path(folder.path, name);
-        nodes.start(&log, &program, Readiness::Listens(address))?;
-        wait_until_running(|| nodes.check(&log))?;
-        servers.push(PinnedServer { node: Some(node), ..PinnedServer::new(format!("http://{address}")) });
-    }
-    Ok(servers)
 }
 
 fn pin_rehearsal(
@@ -170,8 +153,8 @@ fn pin_rehearsal(
     pins.write(disk).map(drop)
 }
 
-/// Prints the result, and waits until the user stops the rehearsal or a node ends.
-async fn serve(info: &RehearsalInfo, folder: &Path, nodes: &Services, output: &Output) -> CliResult {
+/// Prints the result, and keeps the nodes running until the user stops the rehearsal.
+async fn serve(info: &RehearsalInfo, nodes: &mut RehearsalNodes, output: &Output) -> CliResult {
     let language = output.language();
     let mut stop = std::pin::pin!(stop_requested().map_err(library_error)?);
     let RehearsalInfo { name, address, key, table, .. } = info;
@@ -180,16 +163,12 @@ async fn serve(info: &RehearsalInfo, folder: &Path, nodes: &Services, output: &O
         let next =
             say!(language, "The site is at {address} until you press Ctrl+C. In another window, you can run:", address);
         format!(
-            "{report}{next}\n  tamga audit {name}\n  tamga results {name}\n  \
+            "{report}{next}\n  tamga status {name}\n  tamga audit {name}\n  tamga results {name}\n  \
              tamga protocols publish {name} FILE --count hand --key {key}"
         )
     });
     while tokio::time::timeout(CHECK_NODES_EVERY, &mut stop).await.is_err() {
-        for log in ORGANISATIONS.map(|name| log_path(folder, name)) {
-            if let ProcessState::Ended { reason, .. } = nodes.check(&log) {
-                return Err(invalid_file(&log, reason));
-            }
-        }
+        nodes.restart_stopped(output)?;
     }
     Ok(())
 }
