@@ -123,7 +123,7 @@ impl BlockingClient {
     }
 }
 
-fn host_and_port(url: &str) -> Option<String> {
+pub(super) fn host_and_port(url: &str) -> Option<String> {
     let url: Uri = url.parse().ok()?;
     let default_port = if url.scheme_str() == Some("https") { 443 } else { 80 };
     Some(format!("{}:{}", url.host()?, url.port_u16().unwrap_or(default_port)))
