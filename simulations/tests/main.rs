@@ -8,4 +8,5 @@ mod outage;
 mod president;
 mod reconnect;
 mod secrecy;
+mod tour;
 mod uploads;

@@ -55,8 +55,7 @@ async fn with_demo(options: &str, round: &str, check: impl AsyncFnOnce(Demo)) {
     let report = root.path().join("report.json");
     let seed = std::env::var("TAMGA_DEMO_SEED").unwrap_or_else(|_| "2025".to_owned());
     let paths = ["--dir", dir.to_str().unwrap(), "--report", report.to_str().unwrap(), "--seed", &seed];
-    let options =
-        Options::parse_from("election-day --nodes 3 --serve".split(' ').chain(options.split(' ')).chain(paths));
+    let options = Options::parse_from("election-day --serve".split(' ').chain(options.split(' ')).chain(paths));
     let verdict = OnceLock::new();
     let checked = async {
         while verdict.get().is_none() {
@@ -103,7 +102,7 @@ async fn compare_all_readers(demo: &Demo) -> Figures {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/release stories: slow"]
 async fn every_reader_of_a_parliamentary_demo_gives_the_same_figures() {
-    with_demo(&format!("--scale {SCALE} --manual-audit"), "", async |demo| {
+    with_demo(&format!("--nodes 3 --scale {SCALE} --manual-audit"), "", async |demo| {
         let figures = compare_all_readers(&demo).await;
         assert!(figures.places(Kind::RemoteHand).next().is_some(), "the seed must give an opened total");
     })
@@ -113,7 +112,7 @@ async fn every_reader_of_a_parliamentary_demo_gives_the_same_figures() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs the Python checker's packages"]
 async fn every_reader_of_a_presidential_demo_and_the_python_package_give_the_same_figures() {
-    with_demo(&format!("--scale {SCALE} --election president --manual-audit"), "round-1", async |demo| {
+    with_demo(&format!("--nodes 3 --scale {SCALE} --election president --manual-audit"), "round-1", async |demo| {
         let figures = compare_all_readers(&demo).await;
         assert!(figures.places(Kind::TerritoryHand).count() > 8);
         python::compare(&demo, &figures).await;
@@ -125,7 +124,7 @@ async fn every_reader_of_a_presidential_demo_and_the_python_package_give_the_sam
 #[ignore = "manual: writes the README's picture, and needs Chromium"]
 async fn take_the_readme_picture() {
     let chromium = tools::chromium();
-    with_demo(&format!("--scale {SCALE} --election president"), "round-1", async |demo| {
+    with_demo("--tour", "", async |demo| {
         let page = format!("http://{}/en/", demo.node);
         Program::from_browser_script("readme-picture.mjs").arg(chromium).arg(page).check().await;
     })

@@ -28,6 +28,10 @@ pub struct Options {
     /// Run this many anonymous readers during the day. Each fetches a page, table or tile about once a second.
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u32).range(..=10_000))]
     pub readers: u32,
+    /// Run the tour, as `cargo demo` does without options: a small election on four nodes, in which the leader is
+    /// killed, a receipt is verified and a changed copy is refuted.
+    #[arg(long, conflicts_with_all = ["election", "scale", "nodes", "rate", "all_stations", "falsify", "manual_audit"])]
+    pub tour: bool,
     /// Make two stations in three report false counts, to show that the paper audit catches them. The exit code is 1.
     #[arg(long)]
     pub falsify: bool,
@@ -44,6 +48,7 @@ impl From<Arguments> for Options {
             all_stations: false,
             all_remote_voters: false,
             readers: 0,
+            tour: false,
             falsify: false,
             manual_audit: false,
         }

@@ -5,7 +5,7 @@ use crate::cluster::node_binary;
 use crate::console::Console;
 use crate::error::{RunResult, io_error};
 use crate::folder::Folder;
-use crate::round::{RoundNodes, RunInputs};
+use crate::round::{RoundNodes, RunInputs, tour};
 use crate::scale::Size;
 use crate::summary::format_summary;
 use std::path::Path;
@@ -23,12 +23,16 @@ const ALL_REMOTE_VOTERS_SCALE_MIN: f64 = 0.15;
 /// Fails if the election could not be run. No process is left behind. Files are kept after an error, or if the
 /// options ask for it.
 pub async fn run_election(options: &Options, console: &Console, verdict: &OnceLock<bool>) -> RunResult<bool> {
+    let options = &tour::apply_settings(options);
     let size = check_options(options)?;
     let binary = tokio::task::block_in_place(node_binary)?;
     let mut folder = Folder::new(options.day.dir.as_deref(), "election-day")?;
     console.line(&format!("data in {}", folder.path.display()));
     let inputs = RunInputs { options, size, binary: &binary, console };
-    let done = run_rounds(&inputs, &folder.path, verdict).await;
+    let done = match options.tour {
+        true => inputs.run_tour(&folder.path, verdict).await,
+        false => run_rounds(&inputs, &folder.path, verdict).await,
+    };
     if done.is_err() && !folder.keep {
         // The nodes' logs are needed to find the cause.
         folder.keep = true;

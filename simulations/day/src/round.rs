@@ -1,5 +1,7 @@
 //! One round of an election, from its founding to the audit of a downloaded copy.
 
+pub(crate) mod tour;
+
 use crate::aftermath::{Agreement, AuditedCopy, DiskUse, agreement, examine, examine_documents};
 use crate::arguments::{ElectionKind, Options};
 use crate::blueprint::Blueprint;

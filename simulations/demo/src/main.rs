@@ -1,5 +1,6 @@
 //! The launcher behind `cargo demo`. It builds the node and `demo-day`, which is `election-day` without the benchmarks'
-//! library. With `--practice`, it builds `tamga` instead, and runs `tamga practice` with the other arguments.
+//! library. Without arguments, it runs the tour. With `--practice`, it builds `tamga` instead, and runs
+//! `tamga practice` with the other arguments.
 //!
 //! `cargo run --package` would enable fewer features than `cargo test --workspace` does, so the tests would compile
 //! nearly every library again. This launcher has no dependencies, and builds with the same features as the tests.
@@ -29,7 +30,10 @@ fn launch() -> Result<Infallible, Box<dyn Error>> {
     let launcher = env::current_exe()?;
     let folder = launcher.parent().ok_or("the launcher has no parent folder")?;
     let (practice, others): (Vec<_>, Vec<_>) = env::args_os().skip(1).partition(|argument| argument == "--practice");
-    let (program, subcommand) = if practice.is_empty() { ("demo-day", None) } else { ("tamga", Some("practice")) };
+    let (program, subcommand) = match practice.is_empty() {
+        true => ("demo-day", others.is_empty().then_some("--tour")),
+        false => ("tamga", Some("practice")),
+    };
     cargo::build(Path::new(&cargo_path), folder, &cargo::TEST_SELECTION, &[program, "tamga-node"])?;
     // With CARGO set, election-day would build the node again, with different features.
     Err(Command::new(folder.join(program)).args(subcommand).args(others).env_remove("CARGO").exec().into())

@@ -94,6 +94,11 @@ impl Population {
         self.remote_per_million = remote_per_million(self.size.voting, self.cumulative[HOURS - 1]);
     }
 
+    /// Gives the most popular candidate of each constituency a clear majority.
+    pub(crate) fn favour_the_leaders(&mut self) {
+        self.popularity.iter_mut().for_each(Popularity::favour_the_leader);
+    }
+
     /// Returns the seeded source of randomness.
     #[must_use]
     pub const fn randomness(&self) -> &Randomness {

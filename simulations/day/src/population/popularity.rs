@@ -40,6 +40,12 @@ impl Popularity {
         candidates.clone().max_by_key(weight).zip(candidates.min_by_key(weight))
     }
 
+    /// Moves half of every position's voters to the most popular candidate.
+    pub(super) fn favour_the_leader(&mut self) {
+        let Some(((leader, _), total)) = self.extremes().zip(self.0.last().copied()) else { return };
+        self.0[leader..].iter_mut().for_each(|up_to| *up_to += total);
+    }
+
     /// Uses 64 random bits to pick a ballot position according to the weights.
     pub(super) fn pick(&self, bits: u64) -> usize {
         let total = self.0.last().copied().unwrap_or(0);
