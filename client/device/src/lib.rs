@@ -1,65 +1,39 @@
-//! The client library for polling devices. It submits records to several nodes, trusts none of them, and keeps each
-//! record on disk until its receipt is verified.
-//!
-//! To sign and submit a few records, use `BlockingClient`. This crate re-exports everything else that it takes, and its
-//! `examples` folder has complete programs that submit a record, verify a receipt and audit a copy.
-//!
-//! A device that must survive outages uses [`Device`], which combines all the parts. They can also be used separately.
+//! The client library for polling terminals and scanners. It signs records, submits them to nodes that it does not
+//! trust, and keeps each one on disk until its receipt is verified.
 //!
 //! ```no_run
-//! use std::{error::Error, path::Path, sync::Arc, time::Duration};
-//! use tamga_device::{Device, DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
-//! use tamga_device::ledger::{submission::Submission, trust::Trust};
-//! use tamga_device::platform::{disk::OsDisk, entropy::OsEntropy};
+//! use tamga_device::{Method, Terminal, UnitId, Voter, read_key};
 //!
-//! async fn identify_voter(trust: Arc<Trust>, identification: &Submission) -> Result<(), Box<dyn Error>> {
-//!     let node = NodeEndpoint { node: 1, address: "node1.example:8443".to_owned(), transport: Transport::Tls };
-//!     let options = DeviceOptions::default();
-//!     let client = DeviceClient::new(trust, &[node], options, Arc::new(TcpDial), Arc::new(OsEntropy))?;
-//!     let (device, _) = Device::open(Arc::new(OsDisk), Path::new("/var/lib/station"), client)?;
+//! # fn run(digest: &str, registry_answer: &[u8]) -> Result<(), Box<dyn std::error::Error>> {
+//! let nodes = ["https://node1.example:8443", "https://node2.example:8443"];
+//! let mut terminal = Terminal::open(&nodes, digest.parse()?, UnitId { station: 1002, unit: 1 }, "terminal-data")?;
 //!
-//!     // The record is on disk before it is sent.
-//!     let answer = device.submit_for_verdict(identification).await?;
-//!     println!("issue a ballot: {}", answer.outcome.is_accepted());
+//! let voter = Voter::from_registry_answer(registry_answer)?.ok_or("this person is on no roll")?;
+//! let filed = terminal.identify(&voter, Method::Fingerprint, &read_key("device.key")?)?;
+//! println!("issue a ballot: {}", filed.verdict.is_accepted());
 //!
-//!     // Later, fetch the receipts. Each record stays on disk until its receipt verifies.
-//!     device.deliver(Duration::from_secs(30), |record| println!("{}", record.judged.verdict)).await?;
-//!     Ok(())
-//! }
+//! terminal.collect_receipts(|receipt| println!("a receipt of {} bytes", receipt.to_bytes().len()))?;
+//! # Ok(())
+//! # }
 //! ```
 //!
-//! Each record takes this path:
+//! | to | use | example |
+//! |---|---|---|
+//! | file identifications, ballot batches and protocols | `Terminal` | `terminal.rs` |
+//! | sign and submit any other record | `BlockingClient` | `submit.rs` |
+//! | verify a receipt offline | [`verify::ProofBundle`] | `verify_receipt.rs` |
+//! | audit a copy of the ledger | [`verify::audit`] | `audit_copy.rs` |
+//! | deliver signed records from async code | [`Device`], or [`DeviceClient`] without a queue | |
+//!
+//! A `Terminal` identifies voters only while it is online, and files no corrections. The station program does both,
+//! and serves terminals in other languages through its device API.
+//!
+//! Each record takes this path, so a power cut or a dead node neither loses nor doubles it:
 //!
 //! ```text
 //! record ─► spool (fsync) ─► submit ─► verify promise or refusal ─► verify receipt ─► remove from spool
 //!                             │ no answer, bad answer, unavailable, no verdict: resend the same bytes to the next node
 //! ```
-//!
-//! | module | purpose |
-//! |---|---|
-//! | `blocking` | `BlockingClient`: connects to one node by its address; the default feature of the same name |
-//! | `device` | [`Device`]: combines the client, the spool and the promise book |
-//! | `dial` | opens connections: TCP, or a simulated transport |
-//! | `channel` | the channel to one node: TLS pinned to its key in the genesis record, or plaintext |
-//! | `client` | [`DeviceClient`]: tracks the nodes, the preferred node and the trust policy |
-//! | `failover` | decides which node to ask next, and when |
-//! | `submit` | retries one submission until a node returns its verdict |
-//! | `receipts` | fetches receipts, singly or in batches |
-//! | `stream` | [`SubmitStream`]: many submissions in flight on one stream, with failover |
-//! | `inquire` | sends a signed inquiry about whether a voter has been admitted |
-//! | `shares` | fetches a holder's encrypted shares |
-//! | `courier` | hands a station's courier file to a node |
-//! | `signers` | exchanges the organisations' letters, and lists a station's keys |
-//! | `documents` | uploads and fetches the files that records name, with a durable queue |
-//! | `missing` | finds out whose signatures are holding up publication |
-//! | `answer` | verifies the nodes' answers |
-//! | `promises` | [`PromiseBook`]: stores each promise until it is fulfilled or has become evidence of a breach |
-//! | `spool` | [`Spool`]: stores each record until its receipt is verified |
-//! | [`pin`] | TLS pinned to the node key that the organisations registered |
-//! | [`proto`] | the nodes' public gRPC API |
-//!
-//! `tamga-author` has builders for the records that need more than a body, such as identifications and protocols. This
-//! crate knows nothing about terminals. Except in `BlockingClient`, its disk and source of randomness are injected.
 
 mod answer;
 #[cfg(feature = "blocking")]
@@ -82,6 +56,8 @@ pub mod signers;
 mod spool;
 mod stream;
 mod submit;
+#[cfg(feature = "blocking")]
+mod terminal;
 mod verified_heads;
 
 pub use answer::{NodeAnswer, SubmitOutcome};
@@ -98,15 +74,70 @@ pub use receipts::{RECEIPTS_MAX, VerifiedBytes};
 pub use shares::{FetchedShares, WantedShare};
 pub use spool::{SPOOL_BYTES_MAX, Spool, SpoolError, SpoolOpened};
 pub use stream::SubmitStream;
+#[cfg(feature = "blocking")]
+pub use terminal::{HandCount, Method, Terminal, TerminalError, Voter, read_key};
 
 #[cfg(feature = "blocking")]
-pub use tamga_keys as keys;
-pub use tamga_ledger as ledger;
+pub use tamga_author::author::{close_phase, open_phase};
+#[cfg(feature = "blocking")]
+pub use tamga_author::counting::CountsByConstituency as Counts;
 #[doc(inline)]
 pub use tamga_ledger::documents::digest_file;
-pub use tamga_platform as platform;
-#[doc(no_inline)]
-pub use tamga_verify::{source, verify};
+pub use tamga_ledger::{ids::ElectionId, kinds::Counters, promise::Judgement, record::UnitId, verdict::Verdict};
+
+/// Key files.
+#[cfg(feature = "blocking")]
+pub mod keys {
+    pub use tamga_keys::{Key, KeyFile, KeyFileError, Passphrases, Purpose};
+}
+
+/// The ledger's types that this crate's functions take. The crate `tamga-ledger` has all the others.
+pub mod ledger {
+    /// Identifiers.
+    pub mod ids {
+        pub use tamga_ledger::ids::{Digest, ElectionId, KeyId, Maybe, RecordId};
+    }
+    /// Record bodies.
+    pub mod kinds {
+        pub use tamga_ledger::kinds::{Body, Case, CaseState};
+    }
+    /// The subject of a record.
+    pub mod record {
+        pub use tamga_ledger::record::{Scope, UnitId};
+    }
+    /// A signed record, ready to be sent.
+    pub mod submission {
+        pub use tamga_ledger::submission::Submission;
+    }
+    /// The keys and the policy that follow from a genesis digest.
+    pub mod trust {
+        pub use tamga_ledger::trust::Trust;
+    }
+}
+
+/// The disk and the source of randomness that [`Device`] and [`DeviceClient`] are given.
+pub mod platform {
+    /// Disks.
+    pub mod disk {
+        pub use tamga_platform::disk::{Disk, OsDisk};
+    }
+    /// Randomness.
+    pub mod entropy {
+        pub use tamga_platform::entropy::{Entropy, OsEntropy};
+    }
+}
+
+/// Places from which a ledger is read.
+pub mod source {
+    #[cfg(feature = "blocking")]
+    pub use tamga_verify::source::HttpSource;
+    pub use tamga_verify::source::{DirectorySource, Source, SourceError};
+}
+
+/// Verification of receipts and of whole ledgers.
+pub mod verify {
+    pub use tamga_verify::verify::{AuditOutcome, ProofBundle, VerifiedSource, VerifyError, audit, prove};
+}
 
 
 /// The nodes' public gRPC API, generated by tonic.
