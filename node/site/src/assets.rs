@@ -60,6 +60,8 @@ pub(super) const VERIFY: Asset = asset!("verify.js", "text/javascript; charset=u
 pub(super) const FALLBACK: Asset = asset!("ed25519-fallback.js", "text/javascript; charset=utf-8");
 /// The script that verifies court bundles.
 pub(super) const COURT: Asset = asset!("court.js", "text/javascript; charset=utf-8");
+/// The script that follows a ballot from its voter's admission to the total.
+pub(super) const CHAIN: Asset = asset!("chain.js", "text/javascript; charset=utf-8");
 /// The script that handles the buttons of the verification page.
 pub(super) const VERIFY_PAGE: Asset = asset!("verify-page.js", "text/javascript; charset=utf-8");
 /// The script that provides search and protocol comparison in the browser, because a mirror has no server to do them.
@@ -68,7 +70,7 @@ const FILES: Asset = asset!("files.js", "text/javascript; charset=utf-8");
 pub(super) const PRINTED: Asset = asset!("printed.js", "text/javascript; charset=utf-8");
 const ICON: Asset = asset!("icon.svg", "image/svg+xml");
 
-const ALL: [Asset; 10] = [STYLE, LIVE, BLAKE3, VERIFY, FALLBACK, COURT, VERIFY_PAGE, FILES, PRINTED, ICON];
+const ALL: [Asset; 11] = [STYLE, LIVE, BLAKE3, VERIFY, FALLBACK, COURT, CHAIN, VERIFY_PAGE, FILES, PRINTED, ICON];
 
 /// Returns the name and contents of every asset.
 pub(super) fn texts() -> impl Iterator<Item = (&'static str, &'static str)> {
