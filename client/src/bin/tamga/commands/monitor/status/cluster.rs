@@ -44,7 +44,7 @@ pub(super) enum Role {
     Unreachable,
 }
 
-/// What is known about one node. A field is `None` if nobody could report it.
+/// One node's row in the status. A field is `None` if nobody could report it.
 #[derive(Serialize)]
 pub(super) struct NodeRow {
     pub(super) id: u32,

@@ -61,7 +61,8 @@ impl RehearsalNodes {
             if node.stopped_at.is_none() {
                 output.print_notice(&say!(
                     language,
-                    "The node of {organisation} has stopped, and will be started again in {seconds} s. Its log is {log}",
+                    "The node of {organisation} has stopped, and will be started again in {seconds} s. \
+                     Its log is {log}",
                     organisation,
                     seconds = self.restart_after.as_secs(),
                     log = node.log.display()
