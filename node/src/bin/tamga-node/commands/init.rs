@@ -35,7 +35,7 @@ const REHEARSAL: [(&str, TitleFn); 4] = [
     ("cec", |language| language.say("Central Election Commission")),
     ("university", |language| language.say("University")),
     ("observers", |language| language.say_as("organisation", "Observers")),
-    ("lawyers", |language| language.say("Bar association")),
+    ("lawyers", |language| language.say_as("organisation", "Lawyers")),
 ];
 
 /// The validated settings of the node to set up.
