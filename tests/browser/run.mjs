@@ -452,6 +452,11 @@ await open({}, async (page) => {
     expect(!asked.some((url) => url.includes(tag) || url.includes(tag.slice(0, 32))), "the code was sent");
   }
   await screenshot(page, { path: `${out}/en-own.png`, fullPage: true });
+  expect(!asked.some((url) => url.includes("api/v1/stations")), "the station was asked for without a request");
+  await form(page, { tag: plan.last_admitted });
+  await page.click("#follow-tag");
+  const [, chain] = await verdict(page);
+  expect(/Admitted: entry \d+.*Counted: the protocol \(entry \d+\)/s.test(chain), `the ballot's chain: ${chain}`);
 });
 await open({}, async (page) => {
   await page.route(/\/admitted\/leaves\//, async (route) => {

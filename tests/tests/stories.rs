@@ -59,5 +59,6 @@ mod strangers;
 mod submit_and_verify;
 mod surface;
 mod tampered;
+mod terminal;
 mod watching;
 mod witnesses;

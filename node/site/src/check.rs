@@ -21,7 +21,7 @@ use super::{OPENAPI, Scene, files, lists, parallel, with_security_headers, words
 
 /// The placeholder URL shown when a node's address is unknown.
 const NODE: &str = "https://NODE";
-const SCRIPTS: [Asset; 4] = [assets::BLAKE3, assets::VERIFY, assets::COURT, assets::VERIFY_PAGE];
+const SCRIPTS: [Asset; 5] = [assets::BLAKE3, assets::VERIFY, assets::COURT, assets::CHAIN, assets::VERIFY_PAGE];
 
 /// Embeds the verification script's translated messages as a non-executable JSON element.
 ///
@@ -226,6 +226,10 @@ fn forms(lang: Lang, is_saved: bool, has_roll: bool) -> Markup {
                      downloads a whole section of the list and searches it.")) }
                 p { label for="tag" { (say("Code from the registry (64 characters)")) } input #tag type="text" autocomplete="off" spellcheck="false"; }
                 p { button #verify-tag type="button" { (say("Find")) } }
+                p { (say("You can also follow your ballot to your station's protocol and to the total. The \
+                     server then learns where and roughly when you voted, and may be able to tell who is asking. The \
+                     ledger never shows how you voted.")) }
+                p { button #follow-tag type="button" { (say("Follow my ballot")) } }
             }
             details.more {
                 summary { (say("An entry, by its number")) }

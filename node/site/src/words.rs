@@ -81,6 +81,23 @@ script! {
     sealed: "The list of all identifications was closed when voting ended (entry {0}).";
     admittedOnce: "There is an identification for this code. It is recorded once.";
     admittedAt: "Not checked: the server says that it is entry {0}.";
+    chainAdmitted: "Admitted: entry {0} records a voter at {1}, on {2}.";
+    chainNoProtocol: "Missing: the hand protocol of this polling place is not in the ledger yet.";
+    chainBalanced: "Counted: the protocol (entry {0}) has as many ballots as the server counts voters who \
+         got one: {1}.";
+    chainFewer: "The protocol (entry {0}) has fewer ballots ({1}) than voters who got one ({2}). Voters sometimes \
+         take a ballot away.";
+    chainMore: "The protocol (entry {0}) has more ballots ({1}) than voters who got one ({2}).";
+    chainAnnulled: "Not in the total: the vote at this polling place was annulled. The station's page has \
+         the decision.";
+    chainBlocked: "Not in the total: this protocol is blocked. The station's page says why.";
+    chainUnopened: "Missing: some ballots of this polling place are hidden to keep them secret, and may not be in \
+         an opened total yet.";
+    chainUnsealed: "The server says that these ballots are in the total. Missing: a seal of the current results.";
+    chainCounted: "In the total: the server says that the sealed results (entry {0}) include these ballots. \
+         tamga audit checks that.";
+    chainWrongEntry: "The server has named the wrong entry ({0}).";
+    chainNeedsNode: "This copy of the site cannot follow a ballot: use an organisation's server.";
     notAdmitted: "Proven: nobody was identified with this code before the voting was sealed.";
     admitted: "The proof for the list is invalid.";
     notSealed: "Voting has not been sealed yet.";

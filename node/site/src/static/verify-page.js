@@ -38,6 +38,8 @@
     good(key, ...values) { this.add("good", key, ...values); }
     bad(key, ...values) { this.add("bad", key, ...values); }
     open(key, ...values) { this.add("open", key, ...values); }
+    /** Adds a link of a ballot's chain that does not hold. That refutes nothing, but the answer is not a plain yes. */
+    gap(key, ...values) { this.open(key, ...values); this.finished = false; }
 
     /** Returns whether this is the only constituency of a presidential election, which the text does not name. */
     omitsConstituency(number) { return this.isSingleOffice === true && Number(number) === 1; }
@@ -377,6 +379,7 @@
       report.open("admittedAt", found);
     }
     report.open("tagStays");
+    return found === null ? null : { node, note, leaf: found };
   }
 
   async function compare(report, urls, pinned) {
@@ -499,10 +502,15 @@
     if (text.includes("TAMGA2:")) openPrinted(text);
   });
   onClick("verify-record", (report) => verifyLeaf(report, root, "", Number(document.querySelector(".verify").dataset.leaf)));
-  onClick("verify-tag", (report) => {
+  function findGiven(report) {
     const tag = given("tag").replace(/\s+/g, "").toLowerCase();
     if (!/^[0-9a-f]{64}$/.test(tag)) throw new Error(say("badTag"));
     return findOwn(report, neededNode(), pinned(), Tamga.unhex(tag));
+  }
+  onClick("verify-tag", findGiven);
+  onClick("follow-tag", async (report) => {
+    const admission = await findGiven(report);
+    if (admission) await Chain.follow(report, admission, (entry) => [placeOf(entry, report), clock(entry.time)]);
   });
   // A code from the registry must not reach the server, even if it is typed into the field for a protocol's code.
   field("code-form")?.addEventListener("submit", (event) => {
