@@ -384,6 +384,12 @@ impl Desk {
         self.counting.report_scanner_counts(members, counts).await
     }
 
+    /// Returns the scanner's final counts, once they have been entered. Constituencies without ballots are omitted.
+    #[must_use]
+    pub fn scanner_counts(&self) -> Option<CountsByConstituency> {
+        self.context.scanner_count().counts
+    }
+
     /// Drafts the protocol record for these members to sign. The first signer is its author.
     ///
     /// Under rules version 4, the proofs of its hidden counts are drafted with it. Under earlier versions, the openings

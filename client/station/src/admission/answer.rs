@@ -21,6 +21,14 @@ pub enum DeskAnswer {
         /// The constituency whose ballot the voter gets.
         constituency: u32,
     },
+    /// The desk has already said to give this voter a ballot, and has not learnt whether they got it. Give them one
+    /// only if they have not signed the paper list.
+    MayHaveBallot {
+        /// When the voter was admitted, in Unix milliseconds.
+        at_ms: u64,
+        /// The constituency whose ballot the voter gets.
+        constituency: u32,
+    },
     /// The voter was admitted earlier at this desk, and has already received the ballot.
     HadBallot {
         /// When the voter was admitted, in Unix milliseconds.
@@ -90,6 +98,14 @@ impl DeskAnswer {
         matches!(self, Self::Ballot { .. } | Self::StillDue { .. })
     }
 
+    /// Returns the answer that applies once the clerk has stated that the voter has no ballot.
+    pub(crate) fn without_doubt(&self) -> Self {
+        match *self {
+            Self::MayHaveBallot { at_ms, constituency } => Self::StillDue { at_ms, constituency },
+            _ => self.clone(),
+        }
+    }
+
     /// Returns a machine-readable name for the answer.
     #[must_use]
     pub const fn name(&self) -> &'static str {
@@ -98,7 +114,7 @@ impl DeskAnswer {
             Self::StillDue { .. } => "still-due",
             Self::HadBallot { .. } => "had-ballot",
             Self::Elsewhere => "elsewhere",
-            Self::SeePaperList { .. } => "see-paper-list",
+            Self::SeePaperList { .. } | Self::MayHaveBallot { .. } => "see-paper-list",
             Self::OtherStation { .. } => "other-station",
             Self::NotListed => "not-listed",
             Self::OtherDesk(_) => "other-desk",
@@ -123,6 +139,7 @@ impl DeskAnswer {
         match self {
             Self::Ballot { constituency, .. }
             | Self::StillDue { constituency, .. }
+            | Self::MayHaveBallot { constituency, .. }
             | Self::SeePaperList { constituency } => Some(*constituency),
             _ => None,
         }
@@ -136,6 +153,7 @@ impl DeskAnswer {
                 say!(language, "Ballot of constituency {constituency}", constituency)
             }
             Self::HadBallot { .. } | Self::Elsewhere => language.say("No ballot: already admitted").to_owned(),
+            Self::MayHaveBallot { .. } => language.say("Does this voter already have a ballot?").to_owned(),
             Self::SeePaperList { .. } => language.say("Check the paper list for the voter's signature").to_owned(),
             Self::OtherStation { station, .. } => say!(language, "Registered at station {station}", station),
             Self::OtherDesk(desk) => say!(language, "Send the voter to desk {desk}", desk),
@@ -190,6 +208,12 @@ impl DeskAnswer {
                     time = format_time_of_day(*at_ms)
                 )
             }
+            Self::MayHaveBallot { at_ms, .. } => say!(
+                language,
+                "The voter was admitted at {time}, and may have received a ballot. Check the paper list for their \
+                 signature.",
+                time = format_time_of_day(*at_ms)
+            ),
             Self::HadBallot { at_ms } => {
                 say!(language, "The voter was here at {time} and received a ballot.", time = format_time_of_day(*at_ms))
             }

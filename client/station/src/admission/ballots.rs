@@ -3,10 +3,13 @@
 //! The ledger admits a voter once, irreversibly. A voter who leaves without a ballot stays admitted, and can return for
 //! it until the unit closes. At closing, the members sign that the ballot was not collected, which is also
 //! irreversible.
+//!
+//! The journal notes that a ballot is being announced before the answer leaves the desk. Until somebody says whether it
+//! was handed out, the desk only asks about that voter. It repeats the instruction for a program's own retry alone.
 
-use super::Admission;
+use super::{Admission, DeskAnswer};
 use crate::context::{DeskError, ReportBody, ReportOutcome};
-use crate::storage::VisitState;
+use crate::storage::{DeviceAnswer, Visit, VisitState};
 use tamga_ledger::ids::{RecordId, RollLeaf};
 use tamga_ledger::kinds::{IdentificationVoid, VoidedBallot};
 use tamga_ledger::sign::Signer;
@@ -18,6 +21,27 @@ use tamga_ledger::verdict::Refusal;
 pub(crate) struct AnnouncedBallot {
     pub(crate) voter: RollLeaf,
     pub(crate) at_ms: u64,
+    /// Whether the instruction went to a program that does not name its requests, so that its next one is a retry.
+    is_repeatable: bool,
+}
+
+/// Who asks about a voter. That decides whether asking again is a retry.
+#[derive(Clone, Copy)]
+pub(crate) enum Asker<'a> {
+    /// A page. Somebody may have acted on the earlier answer, for example in another tab.
+    Clerk,
+    /// A caller of [`Desk::identify`](crate::Desk::identify).
+    Library,
+    /// The device API, with the id that the answer will have. If the device has named its request, a retry has the same
+    /// id.
+    Device { id: &'a str, is_named: bool },
+}
+
+/// An answer about a voter who came at `at_ms`. Nobody has seen it yet.
+pub(super) struct AnswerDraft {
+    pub(super) answer: DeskAnswer,
+    pub(super) voter: RollLeaf,
+    pub(super) at_ms: u64,
 }
 
 /// Associates an identification result on the clerk's screen with the voter that it refers to.
@@ -34,13 +58,67 @@ pub(crate) struct AnswerSubject {
 const RETRY_WINDOW_MS: u64 = 2 * 60_000;
 
 impl Admission {
+    /// Saves that `asker` is about to get an answer about `voter`, and returns the answer that may be shown.
+    pub(super) fn announce(
+        &self,
+        last_announced: &mut Option<AnnouncedBallot>,
+        AnswerDraft { answer, voter, at_ms }: AnswerDraft,
+        asker: Asker<'_>,
+    ) -> Result<DeskAnswer, DeskError> {
+        let earlier = last_announced.filter(|last| last.voter == voter);
+        if earlier.is_none() {
+            // A different voter is at the desk, so the previous one has their ballot.
+            self.hand_out_last(*last_announced)?;
+            *last_announced = None;
+        }
+        let Some(visit) = self.visit(&voter).filter(|_| answer.is_ballot()) else { return Ok(answer) };
+        let is_retry = match asker {
+            Asker::Clerk => false,
+            Asker::Device { id, is_named: true } => {
+                self.device_answer().is_some_and(|last| last.id == id && last.voter == voter && last.is_ballot)
+            }
+            Asker::Library | Asker::Device { .. } => earlier.is_some_and(|last| last.is_repeatable),
+        };
+        let is_ballot = visit.is_without_ballot() || is_retry;
+        // The annex comes first. If the power fails before the journal is written, the ballot is still unannounced.
+        self.store.update_device_answer(|last| match asker {
+            Asker::Device { id, .. } => *last = Some(DeviceAnswer { id: id.to_owned(), voter, is_ballot }),
+            Asker::Clerk | Asker::Library => drop(last.take_if(|last| last.voter == voter)),
+        })?;
+        self.update_visit(voter, Visit::is_without_ballot, VisitState::Due as u8)?;
+        let is_repeatable = is_ballot && matches!(asker, Asker::Library | Asker::Device { is_named: false, .. });
+        let at_ms = earlier.map_or(at_ms, |last| last.at_ms);
+        *last_announced = Some(AnnouncedBallot { voter, at_ms, is_repeatable });
+        let question = DeskAnswer::MayHaveBallot { at_ms: visit.at_ms, constituency: visit.constituency };
+        Ok(if is_ballot { answer } else { question })
+    }
+
+    pub(crate) fn device_answer(&self) -> Option<DeviceAnswer> {
+        self.context.annex().content().device_answer.clone()
+    }
+
+    /// Like [`record_ballot`](Self::record_ballot), for the device's last answer, which may be from before a restart.
+    /// A ballot that is known to be handed out stays so, because the request may be an old one that is sent again.
+    pub(crate) fn record_device_ballot(
+        &self,
+        last_announced: &mut Option<AnnouncedBallot>,
+        id: &str,
+        handed_out: bool,
+    ) -> Result<bool, DeskError> {
+        let Some(last) = self.device_answer().filter(|last| last.id == id) else { return Ok(false) };
+        if self.visit(&last.voter).is_some_and(|visit| visit.progress() == VisitState::Given) {
+            return Ok(handed_out);
+        }
+        self.record_ballot(last_announced, last.voter, handed_out)
+    }
+
     pub(crate) async fn ballot_given(&self) -> Result<(), DeskError> {
-        self.update_last_visit(*self.last_announced.lock().await, VisitState::Due, VisitState::Given)
+        self.hand_out_last(*self.last_announced.lock().await)
     }
 
     pub(crate) async fn keep_ballot(&self) -> Result<(), DeskError> {
         let mut last_announced = self.last_announced.lock().await;
-        self.update_last_visit(*last_announced, VisitState::Given, VisitState::Due)?;
+        last_announced.map_or(Ok(()), |last| self.take_back(last.voter))?;
         *last_announced = None;
         Ok(())
     }
@@ -62,9 +140,9 @@ impl Admission {
             return Ok(false);
         }
         if handed_out {
-            self.update_visit(voter, VisitState::Due, VisitState::Given)?;
+            self.hand_out(voter)?;
         } else {
-            self.update_visit(voter, VisitState::Given, VisitState::Due)?;
+            self.take_back(voter)?;
             // Otherwise the ballot would count as handed out again when the next voter comes.
             last_announced.take_if(|last| last.voter == voter);
         }
@@ -75,24 +153,27 @@ impl Admission {
     /// other voter has arrived since.
     pub(crate) fn hand_out_after_timeout(&self, last: Option<AnnouncedBallot>) -> Result<(), DeskError> {
         let late = last.filter(|last| self.context.now_ms().abs_diff(last.at_ms) > RETRY_WINDOW_MS);
-        self.update_last_visit(late, VisitState::Due, VisitState::Given)
+        self.hand_out_last(late)
     }
 
-    /// Changes the state of the most recently admitted voter's visit to `to`. Does nothing unless its current state is
-    /// `from`.
-    pub(crate) fn update_last_visit(
-        &self,
-        last: Option<AnnouncedBallot>,
-        from: VisitState,
-        to: VisitState,
-    ) -> Result<(), DeskError> {
-        last.map_or(Ok(()), |last| self.update_visit(last.voter, from, to))
+    /// Marks the most recently announced ballot as handed out.
+    pub(crate) fn hand_out_last(&self, last: Option<AnnouncedBallot>) -> Result<(), DeskError> {
+        last.map_or(Ok(()), |last| self.hand_out(last.voter))
     }
 
-    fn update_visit(&self, voter: RollLeaf, from: VisitState, to: VisitState) -> Result<(), DeskError> {
+    fn hand_out(&self, voter: RollLeaf) -> Result<(), DeskError> {
+        self.update_visit(voter, |visit| visit.progress() == VisitState::Due, VisitState::Given as u8)
+    }
+
+    fn take_back(&self, voter: RollLeaf) -> Result<(), DeskError> {
+        let is_admitted = |visit: &Visit| matches!(visit.progress(), VisitState::Due | VisitState::Given);
+        self.update_visit(voter, is_admitted, Visit::WITHOUT_BALLOT)
+    }
+
+    fn update_visit(&self, voter: RollLeaf, applies: fn(&Visit) -> bool, progress: u8) -> Result<(), DeskError> {
         Ok(self.store.update(|day| {
-            if let Some(visit) = day.visits.get_mut(&voter).filter(|visit| visit.progress() == from) {
-                visit.progress = to as u8;
+            if let Some(visit) = day.visits.get_mut(&voter).filter(|visit| applies(visit)) {
+                visit.progress = progress;
             }
         })?)
     }

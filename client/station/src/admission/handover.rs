@@ -22,7 +22,7 @@ impl Admission {
     /// Stops a further desk or a replaced computer. Its last voter is assumed to have their ballot.
     pub(crate) async fn stop(&self) -> Result<(), DeskError> {
         let last_announced = self.last_announced.lock().await;
-        self.update_last_visit(*last_announced, VisitState::Due, VisitState::Given)?;
+        self.hand_out_last(*last_announced)?;
         self.update_room(|room| room.is_stopped = true)
     }
 

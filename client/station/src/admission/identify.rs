@@ -1,15 +1,16 @@
 //! Identifies voters one at a time, and saves each step before the next.
 //!
 //! ```text
-//! online:   registry attests ─► journal: asked ─► device: stored, sent, judged ─► journal: ballot due ─► answer
-//! offline:  voter list has the voter ─► journal: asked ─► device: stored ─► journal: ballot due ─► answer
+//! online:   registry attests ─► journal: asked ─► device: stored, sent, judged ─► journal: due, announced ─► answer
+//! offline:  voter list has the voter ─► journal: asked ─► device: stored ─► journal: due, announced ─► answer
 //!           later: device delivers in order ─► journal: verdict applied, or a conflict for the commission
 //! ```
 //!
 //! A power cut between any two steps neither costs a voter their ballot nor gives them a second one. An unanswered
-//! identification is retried, and an admitted voter is shown as still being due a ballot.
+//! identification is retried, and an admitted voter is still due a ballot. If that was announced already, the desk asks
+//! whether they have it (`ballots`).
 
-use super::ballots::{AnnouncedBallot, AnswerSubject};
+use super::ballots::{AnnouncedBallot, AnswerDraft, AnswerSubject, Asker};
 use super::restored::is_number_taken;
 use super::{Admission, DeskAnswer};
 use crate::context::DeskError;
@@ -28,7 +29,7 @@ const NUMBERING_ATTEMPTS_MAX: u32 = 3;
 
 impl Admission {
     pub(crate) async fn identify(&self, number: &PersonalNumber, method: u8) -> DeskAnswer {
-        self.identify_subject(number, method).await.0
+        self.identify_subject(number, method, Asker::Library).await.0
     }
 
     /// Like [`identify`](Self::identify), but also returns the voter that the answer refers to, if any.
@@ -36,9 +37,10 @@ impl Admission {
         &self,
         number: &PersonalNumber,
         method: u8,
+        asker: Asker<'_>,
     ) -> (DeskAnswer, Option<AnswerSubject>) {
         let mut last_announced = self.last_announced.lock().await;
-        match self.answer_next(&mut last_announced, number, method).await {
+        match self.answer_next(&mut last_announced, number, method, asker).await {
             Ok((answer, voter)) => {
                 (answer, voter.map(|voter| AnswerSubject { voter, holds_ballot: last_announced.is_some() }))
             }
@@ -51,17 +53,13 @@ impl Admission {
         last_announced: &mut Option<AnnouncedBallot>,
         number: &PersonalNumber,
         method: u8,
+        asker: Asker<'_>,
     ) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
         let at_ms = self.context.now_ms();
         self.hand_out_after_timeout(*last_announced)?;
         let (answer, voter) = self.answer(number, method).await?;
         let Some(voter) = voter else { return Ok((answer, None)) };
-        if last_announced.is_none_or(|last| last.voter != voter) {
-            // A different voter is at the desk, so the previous one has their ballot.
-            self.update_last_visit(*last_announced, VisitState::Due, VisitState::Given)?;
-            *last_announced = answer.is_ballot().then_some(AnnouncedBallot { voter, at_ms });
-        }
-        Ok((answer, Some(voter)))
+        Ok((self.announce(last_announced, AnswerDraft { answer, voter, at_ms }, asker)?, Some(voter)))
     }
 
     async fn answer(&self, number: &PersonalNumber, method: u8) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {

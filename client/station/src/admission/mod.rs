@@ -29,7 +29,7 @@ mod restored;
 mod room;
 
 pub use answer::DeskAnswer;
-pub(crate) use ballots::AnswerSubject;
+pub(crate) use ballots::{AnswerSubject, Asker};
 pub(crate) use confirm::Confirmation;
 pub(crate) use connection::Reachable;
 pub(crate) use reader::{USUAL_NUMBER_PLACE, parse_number_place};

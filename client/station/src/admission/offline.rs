@@ -146,7 +146,9 @@ impl Admission {
                 answer = known;
                 return;
             }
-            visit.progress = VisitState::Due as u8;
+            if visit.progress() != VisitState::Due {
+                visit.progress = Visit::WITHOUT_BALLOT;
+            }
             if is_attested(&submission) {
                 day.unanswered.get_or_insert_default().push(submission.signed.id());
             }

@@ -14,6 +14,7 @@
 //! | `sheet` | [`Sheet`]: the fields of the unit's protocol, and checks on their figures |
 //! | `known_lines` | recognises the form lines that the station can fill in itself |
 //! | `ballot_checks` | compares the counted ballots with those handed out |
+//! | `from_device` | a terminal's figures, which stand for one member's |
 //! | `signing` | drafts, signs and sends the protocol |
 //! | `proofs` | drafts and sends its notice and its proofs (rules version 4) |
 //! | `secrets` | the seed, and any part that was stored under rules versions 1 to 3 |
@@ -23,6 +24,7 @@
 
 mod ballot_checks;
 pub mod filing;
+mod from_device;
 mod known_lines;
 mod proofs;
 mod scanner;

@@ -63,6 +63,12 @@ impl BallotCount {
         outcome
     }
 
+    /// Whether the stored counts are these, apart from constituencies without ballots.
+    pub(crate) fn has_scanner_counts(&self, counts: &CountsByConstituency) -> bool {
+        let cast = counts.clone().into_iter().filter(|(_, counts)| counts.iter().any(|count| *count > 0));
+        self.context.scanner_count().counts == Some(cast.collect())
+    }
+
     /// Signs the ballot batch and its opening, and then sends the batch. Records that are already signed are signed
     /// again only after a rejection. `shown` is the scanner count that the members checked. Nothing is signed if the
     /// stored count no longer matches `shown`.

@@ -4,7 +4,7 @@
 //! voter whose answer the clerk is looking at, who need not be the last one that the desk has seen.
 
 use super::PageState;
-use crate::admission::AnswerSubject;
+use crate::admission::{AnswerSubject, Asker};
 use crate::{DeskAnswer, DeskError};
 use std::collections::VecDeque;
 use std::sync::{MutexGuard, PoisonError};
@@ -16,6 +16,7 @@ use tamga_platform::entropy::random_bytes;
 const ANSWERS_MAX: usize = 8;
 /// How many trailing digits of the personal number are shown with the desk's answer, to tell voters apart.
 const LABEL_DIGITS: usize = 3;
+const ID_BYTES: usize = 8;
 
 /// Whether a voter's ballot was handed out, as reported by the clerk or the identification device.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -30,9 +31,10 @@ pub(super) enum BallotState {
 
 /// The kind of client that asked for an identification.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum RequestOrigin {
+pub(super) enum RequestOrigin<'a> {
     Browser,
-    Device,
+    /// The device API, with the name that the device has given its request, if any.
+    Device(Option<&'a str>),
 }
 
 /// The desk's answer to one attempt to identify a voter. Each answer has its own id and label, so that answers can be
@@ -40,7 +42,7 @@ pub(super) enum RequestOrigin {
 #[derive(Clone)]
 pub(super) struct LoggedAnswer {
     /// The answer's id. It is random, so that a browser page loaded before a restart cannot refer to an answer given
-    /// after the restart.
+    /// after the restart. If a device has named its request, the id is derived from that name.
     pub(super) id: String,
     /// The answer's serial number, counted from 1 since the program started.
     pub(super) serial: u64,
@@ -51,8 +53,7 @@ pub(super) struct LoggedAnswer {
     pub(super) name: Option<String>,
     pub(super) answer: DeskAnswer,
     pub(super) state: BallotState,
-    /// The serial number of an earlier, unconfirmed answer that said to give this voter a ballot. Somebody may have
-    /// done so from another tab, so the page asks before it says so again.
+    /// The serial number of an earlier, unconfirmed answer that said to give this voter a ballot, if the log has it.
     pub(super) repeats: Option<u64>,
     subject: Option<AnswerSubject>,
 }
@@ -69,6 +70,10 @@ impl LoggedAnswer {
                 | DeskAnswer::OtherDesk(_)
         );
         self.subject.filter(|_| has_voted).map(|subject| subject.voter)
+    }
+
+    pub(super) fn voter(&self) -> Option<RollLeaf> {
+        self.subject.map(|subject| subject.voter)
     }
 
     /// Returns `true` if staff can still record whether this identified voter received a ballot.
@@ -109,18 +114,21 @@ impl AnswerLog {
 
     /// Notes the clerk's statement that the voter of answer `id` has not received a ballot yet.
     pub(super) fn allow_repeat(&mut self, id: &str) {
-        self.answers.iter_mut().filter(|logged| logged.id == id).for_each(|logged| logged.repeats = None);
+        for logged in self.answers.iter_mut().filter(|logged| logged.id == id) {
+            logged.answer = logged.answer.without_doubt();
+        }
     }
 
     fn push(&mut self, mut new: LoggedAnswer) {
         if new.controls_ballot() {
             for older in self.answers.iter_mut().filter(|older| older.subject == new.subject) {
-                if older.state == BallotState::Unconfirmed && older.answer.is_ballot() && new.answer.is_ballot() {
-                    new.repeats = older.repeats.or(Some(older.serial));
+                if older.state == BallotState::Unconfirmed {
+                    new.repeats = if older.answer.is_ballot() { Some(older.serial) } else { older.repeats };
                 }
                 older.state = BallotState::Superseded;
             }
         }
+        self.answers.retain(|older| older.id != new.id);
         if self.answers.len() == ANSWERS_MAX {
             self.answers.pop_front();
         }
@@ -134,21 +142,29 @@ impl PageState {
     }
 
     /// Identifies the voter whose number was typed or whose document was scanned, and logs the desk's answer.
-    pub(super) async fn identify(&self, input: &str, method: u8, origin: RequestOrigin) -> LoggedAnswer {
+    pub(super) async fn identify(&self, input: &str, method: u8, origin: RequestOrigin<'_>) -> LoggedAnswer {
         let serial = self.answers().next_serial();
+        let id = match origin {
+            RequestOrigin::Device(Some(name)) => hex::encode(&blake3::hash(name.as_bytes()).as_bytes()[..ID_BYTES]),
+            RequestOrigin::Device(None) | RequestOrigin::Browser => self.new_answer_id(),
+        };
+        let asker = match origin {
+            RequestOrigin::Browser => Asker::Clerk,
+            RequestOrigin::Device(name) => Asker::Device { id: &id, is_named: name.is_some() },
+        };
         let logged = match self.desk().admission().read_number(input).map(|reading| reading.number) {
-            Err(answer) => self.new_answer(serial, answer),
+            Err(answer) => self.new_answer(id, serial, answer),
             Ok(number) => {
-                let (answer, subject) = self.desk().admission().identify_subject(&number, method).await;
+                let (answer, subject) = self.desk().admission().identify_subject(&number, method, asker).await;
                 let digits = zeroize::Zeroizing::new(number.to_text());
                 let last_digits = digits.chars().skip(digits.len().saturating_sub(LABEL_DIGITS)).collect();
                 let name = self.desk().admission().listed_name(&number);
-                LoggedAnswer { last_digits, name, subject, ..self.new_answer(serial, answer) }
+                LoggedAnswer { last_digits, name, subject, ..self.new_answer(id, serial, answer) }
             }
         };
         let mut log = self.answers();
         log.push(logged.clone());
-        if origin == RequestOrigin::Device && logged.subject.is_some() {
+        if origin != RequestOrigin::Browser && logged.subject.is_some() {
             log.last_for_device = Some(logged.id.clone());
         }
         logged
@@ -158,14 +174,18 @@ impl PageState {
     /// prominently. Returns the id of the new log entry.
     pub(super) fn log_failure(&self, failure: DeskAnswer) -> String {
         let serial = self.answers().next_serial();
-        let logged = self.new_answer(serial, failure);
+        let logged = self.new_answer(self.new_answer_id(), serial, failure);
         self.answers().push(logged.clone());
         logged.id
     }
 
-    fn new_answer(&self, serial: u64, answer: DeskAnswer) -> LoggedAnswer {
+    fn new_answer_id(&self) -> String {
+        hex::encode(random_bytes::<ID_BYTES>(self.desk().context().entropy()))
+    }
+
+    fn new_answer(&self, id: String, serial: u64, answer: DeskAnswer) -> LoggedAnswer {
         LoggedAnswer {
-            id: hex::encode(random_bytes::<8>(self.desk().context().entropy())),
+            id,
             serial,
             at_ms: self.desk().now_ms(),
             last_digits: String::new(),
@@ -184,7 +204,9 @@ impl PageState {
         // Wait for any identification in progress first: it may supersede this answer.
         let mut last_announced = self.desk().admission().lock_last_announced().await;
         let mut log = self.answers();
-        let Some(logged) = log.answers.iter_mut().find(|logged| logged.id == id) else { return Ok(false) };
+        let Some(logged) = log.answers.iter_mut().find(|logged| logged.id == id) else {
+            return self.desk().admission().record_device_ballot(&mut last_announced, id, handed_out);
+        };
         let state = if handed_out { BallotState::HandedOut } else { BallotState::NotHandedOut };
         if let Some(subject) = logged.subject.filter(|_| logged.controls_ballot()) {
             let is_recorded = self.desk().admission().record_ballot(&mut last_announced, subject.voter, handed_out)?;

@@ -99,11 +99,12 @@ fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Mark
 }
 
 fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, language: Language) -> Markup {
-    if let Some(earlier) = logged.repeats.filter(|_| is_current && logged.state == BallotState::Unconfirmed) {
-        return render_repeat_question(logged, earlier, language);
+    let answer = &logged.answer.without_doubt();
+    if *answer != logged.answer && is_current && logged.state == BallotState::Unconfirmed {
+        return render_repeat_question(logged, language);
     }
-    let answer = &logged.answer;
-    let [headline, reason] = answer.text_for_desk(site.desk().context(), language);
+    let [headline, _] = answer.text_for_desk(site.desk().context(), language);
+    let [_, reason] = logged.answer.text_for_desk(site.desk().context(), language);
     let names_ballot = headline != language.say("Give a ballot");
     let is_no = !answer.is_ballot() && answer.constituency().is_none();
     html! {
@@ -171,14 +172,18 @@ fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, lang
     }
 }
 
-/// Asks whether the voter already has the ballot that the answer with the serial number `earlier` announced.
-fn render_repeat_question(logged: &LoggedAnswer, earlier: u64, language: Language) -> Markup {
+/// Asks whether the voter already has the ballot that an earlier answer announced.
+fn render_repeat_question(logged: &LoggedAnswer, language: Language) -> Markup {
     html! {
-        section.answer.neutral role="status" data-answer=(logged.answer.name()) {
+        section.answer.neutral role="status" data-answer=(logged.answer.without_doubt().name()) {
             (render_label(logged, language))
-            h1 { (language.say("Does this voter already have a ballot?")) }
-            p {
-                (say!(language, "Answer {earlier} already said to give one. If the voter has it, press Enter.", earlier))
+            h1 { (logged.answer.headline(language)) }
+            @if let Some(earlier) = logged.repeats {
+                p {
+                    (say!(language, "Answer {earlier} already said to give one. If the voter has it, press Enter.", earlier))
+                }
+            } @else {
+                p { (logged.answer.reason(language)) " " (language.say("If the voter has the ballot, press Enter.")) }
             }
         }
         form method="post" action=(url(language, "/repeat")) {
@@ -230,7 +235,7 @@ async fn identify(
     if number.is_empty() {
         // Enter alone confirms that the voter has the ballot, and clears any other answer.
         let id = answer_id(&site, &form);
-        let is_ballot = site.answers().get(&id).is_some_and(|logged| logged.answer.is_ballot());
+        let is_ballot = site.answers().get(&id).is_some_and(|logged| logged.answer.without_doubt().is_ballot());
         return if is_ballot { record_ballot(&site, language, &id, true).await } else { show_answer(language, "") };
     }
     confirm::begin(&site, number, false, language).await

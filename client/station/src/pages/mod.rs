@@ -22,7 +22,7 @@
 //! | `paper` | printable lists and forms, in case the machines fail |
 //! | `members` | signing with the members' own key files and passphrases |
 //! | `seats` | the station's seats, and warnings about too few or too many keys |
-//! | `device` | the local API for identification devices and ballot scanners |
+//! | `device` | the local API for vendors' terminals and ballot scanners |
 //!
 //! To add a page, create a file with a `routes` function, and add a line to [`StationPages::mount`] and to
 //! `layout::navigation`.
@@ -283,8 +283,12 @@ impl StationPages {
             .merge(spare::routes())
             .merge(for_members)
             .with_state(Arc::clone(&self.0));
-        let api = device::routes().with_state(Arc::clone(&self.0));
-        server.mount_with_api(pages.merge(extra), tamga_web::require_device(api, &self.0.plan.device_token));
+        server.mount_with_api(pages.merge(extra), self.device_api());
+    }
+
+    /// Returns the routes of the device API, which require the device's token.
+    pub fn device_api(&self) -> Router {
+        tamga_web::require_device(device::routes().with_state(Arc::clone(&self.0)), &self.0.plan.device_token)
     }
 }
 

@@ -44,6 +44,21 @@ pub(crate) struct Annex {
     pub(crate) has_late_admissions: Option<bool>,
     #[n(13)]
     pub(crate) spare: Option<Spare>,
+    #[n(14)]
+    pub(crate) device_answer: Option<DeviceAnswer>,
+}
+
+/// The last answer about a ballot that went to the device API, so that the device can refer to it after a restart.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub(crate) struct DeviceAnswer {
+    #[n(0)]
+    pub(crate) id: String,
+    #[n(1)]
+    pub(crate) voter: RollLeaf,
+    /// Whether the answer said to hand out a ballot, as opposed to asking whether the voter has one.
+    #[n(2)]
+    pub(crate) is_ballot: bool,
 }
 
 impl FileContent for Annex {

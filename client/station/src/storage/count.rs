@@ -35,6 +35,11 @@ pub struct MemberFigures {
     pub figures: Figures,
 }
 
+impl MemberFigures {
+    /// The name under which the figures from the device API are stored.
+    pub(crate) const DEVICE: &str = "API";
+}
+
 /// The hand protocol that the members are currently preparing.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
@@ -114,6 +119,12 @@ impl Count {
     pub fn figures(&self) -> Figures {
         let all = self.typed.iter().flat_map(|typed| typed.figures.keys());
         all.filter_map(|field| Some((*field, self.figure(*field)?))).collect()
+    }
+
+    /// Returns the figures that a terminal has sent through the device API, in place of one member's.
+    #[must_use]
+    pub fn device_figures(&self) -> Option<&Figures> {
+        self.typed.iter().find(|typed| typed.by == MemberFigures::DEVICE).map(|typed| &typed.figures)
     }
 
     /// Returns the drafted protocol, or `None` if there is no draft yet.

@@ -35,7 +35,8 @@ pub struct Visit {
     pub leaves: Vec<u64>,
     /// A [`VisitState`] as a number, or a more specific rejection code. Code 4 means that the voter was already
     /// admitted elsewhere. Code 5 means that they were admitted here, on the machine that this one replaced. Code 6
-    /// means that the ledger does not have them on this station's roll.
+    /// means that the ledger does not have them on this station's roll. Code 7 is [`VisitState::Due`] for a voter who
+    /// certainly has no ballot; under code 1, somebody may have been told to hand one out.
     #[n(5)]
     pub progress: u8,
     /// The voter's identifier in the current offline voter list, if they are on it.
@@ -49,7 +50,7 @@ pub struct Visit {
 pub enum VisitState {
     /// The identification has been built, and its verdict is not known yet.
     Asked = 0,
-    /// The voter was admitted and has not received the ballot yet.
+    /// The voter was admitted, and nobody has confirmed that they have the ballot.
     Due = 1,
     /// The voter was admitted and has received the ballot.
     Given = 2,
@@ -62,7 +63,7 @@ impl Visit {
     #[must_use]
     pub const fn progress(&self) -> VisitState {
         match self.progress {
-            1 => VisitState::Due,
+            1 | Self::WITHOUT_BALLOT => VisitState::Due,
             2 => VisitState::Given,
             3 | Self::ELSEWHERE | Self::ON_FAILED_MACHINE | Self::NOT_ON_ROLL => VisitState::Refused,
             _ => VisitState::Asked,
@@ -72,6 +73,13 @@ impl Visit {
     const ELSEWHERE: u8 = 4;
     pub(crate) const ON_FAILED_MACHINE: u8 = 5;
     const NOT_ON_ROLL: u8 = 6;
+    pub(crate) const WITHOUT_BALLOT: u8 = 7;
+
+    /// Whether the voter is admitted and certainly has no ballot: the desk has not said to hand one out yet, or has
+    /// since been told that it was not.
+    pub(crate) const fn is_without_ballot(&self) -> bool {
+        self.progress == Self::WITHOUT_BALLOT
+    }
 
     /// Whether the ledger reported that the voter is not on this station's roll, whatever the offline voter list says.
     pub(crate) const fn is_off_the_roll(&self) -> bool {
@@ -363,7 +371,7 @@ impl Day {
                     collision.filter(|flag| visit.records.len() == 1 || !visit.leaves.contains(&flag.detail));
                 // The desk may have waited for the verdict on an offline identification before handing out the ballot.
                 if !had_ballot && !visit.was_on_failed_machine() {
-                    visit.progress = if elsewhere.is_some() { Visit::ELSEWHERE } else { VisitState::Due as u8 };
+                    visit.progress = if elsewhere.is_some() { Visit::ELSEWHERE } else { Visit::WITHOUT_BALLOT };
                 }
                 elsewhere.filter(|_| had_ballot).map(|flag| Conflict { first: Some(flag.detail), ..conflict })
             }

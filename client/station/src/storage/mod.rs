@@ -26,7 +26,7 @@ mod spare;
 mod stores;
 mod tracked;
 
-pub(crate) use annex::{Annex, ScannerCount};
+pub(crate) use annex::{Annex, DeviceAnswer, ScannerCount};
 pub(crate) use attachments::Attachment;
 pub use attachments::ProofStatus;
 pub(crate) use cases::{CaseKind, CaseStatement, FiledCase};

@@ -2,7 +2,9 @@
 //!
 //! The parts share two files, so that a verdict changes a report, a visit or a protocol in one atomic write.
 
-use super::{Conflict, Count, Elsewhere, Equipment, FiledScan, Files, Room, ScannerCount, Storage, Visit};
+use super::{
+    Conflict, Count, DeviceAnswer, Elsewhere, Equipment, FiledScan, Files, Room, ScannerCount, Storage, Visit,
+};
 use std::collections::BTreeMap;
 use std::io;
 use std::mem::take;
@@ -60,6 +62,10 @@ impl AdmissionStore {
 
     pub(crate) fn set_equipment(&self, equipment: Equipment) -> io::Result<()> {
         self.0.annex().update(|annex| annex.equipment = Some(equipment))
+    }
+
+    pub(crate) fn update_device_answer(&self, change: impl FnOnce(&mut Option<DeviceAnswer>)) -> io::Result<()> {
+        self.0.annex().update(|annex| change(&mut annex.device_answer))
     }
 
     pub(crate) fn renumber_above(&self, number: u64) -> io::Result<()> {

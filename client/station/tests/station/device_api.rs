@@ -1,0 +1,167 @@
+//! A terminal files all three kinds of record through the device API, and may repeat each request after a restart.
+
+use super::restarts::{Station, VOTER};
+use crate::prelude::*;
+use serde_json::{Value, json};
+use tamga_client::author::close_phase;
+use tamga_ledger::kinds::Counters;
+use tamga_ledger::receipt::Receipt;
+use tamga_ledger::sign::Signer;
+use tamga_station::Field;
+
+const DOCUMENT: &str = include_str!("../../src/pages/device/openapi.json");
+
+fn counts() -> Value {
+    json!({ "1": [1, 1, 0, 0, 1], "2": [0, 0, 1, 0, 0] })
+}
+
+fn protocol() -> Value {
+    json!({ "lines": { "1": 4, "2": 4, "8": 4, "9": 1, "10": 2 }, "counts": counts() })
+}
+
+/// Checks that `value` has every field that the document requires of this schema, and no field that it omits.
+fn assert_documented(value: &Value, schema: &str) {
+    let schema = &serde_json::from_str::<Value>(DOCUMENT).unwrap()["components"]["schemas"][schema];
+    let fields = value.as_object().unwrap();
+    assert!(fields.keys().all(|name| schema["properties"].get(name).is_some()), "{value}");
+    assert!(schema["required"].as_array().unwrap().iter().all(|name| fields.contains_key(name.as_str().unwrap())));
+}
+
+impl Station {
+    async fn get(&self, path: &str, schema: &str) -> Value {
+        let value = self.send("GET", path, "").await.json();
+        assert_documented(&value, schema);
+        value
+    }
+
+    async fn admit_four(&self) {
+        for number in [VOTER, "10000000000002", "10000000000003", "20000000000001"] {
+            assert_eq!(self.identify(number, None).await["ballot"], true);
+        }
+        assert_eq!(self.post("ballot", &json!({ "handed_out": true })).await.status, 204);
+    }
+
+    /// Has the members sign the scanner's stored counts, and close the polls.
+    async fn close(&self) {
+        let members = World::members(1);
+        let signers: Vec<&dyn Signer> = members.iter().map(|member| member as &dyn Signer).collect();
+        self.desk().report_scanner_counts(&signers, self.desk().scanner_counts().unwrap()).await.unwrap();
+        let counters = Counters { identified_local: 3, identified_remote: 1, ..Counters::default() };
+        let counters = Counters { slips: 4, signatures: 4, printed_own: 3, printed_other: 1, scanned: 4, ..counters };
+        assert_eq!(report(self.desk(), &close_phase(4, counters, None)).await, ReportOutcome::Recorded(vec![]));
+    }
+
+    /// Checks that the record is in the ledger, and that its receipt has that entry.
+    async fn assert_recorded(&self, name: &str) {
+        let progress = self.get(&format!("records/{name}"), "Progress").await;
+        assert_eq!(progress["status"], "recorded", "{name}");
+        let receipt = self.send("GET", progress["receipt"].as_str().unwrap(), "").await;
+        assert_eq!(receipt.status, 200, "{name}");
+        let leaf = usize::try_from(progress["entry"].as_u64().unwrap()).unwrap();
+        let entry = self.town.world.lock().unwrap().leaves[leaf].entry.clone();
+        assert_eq!(Receipt::from_bytes(&receipt.body).unwrap().entry, entry, "{name}");
+    }
+}
+
+#[tokio::test]
+async fn every_documented_request_is_served() {
+    let station = Station::open(false).await;
+    let document = station.send("GET", "openapi.json", "").await.json();
+    for (path, operations) in document["paths"].as_object().unwrap() {
+        for (method, operation) in operations.as_object().unwrap() {
+            let answer = station.send(&method.to_uppercase(), &path[1..].replace("{record}", "scanner"), "{}").await;
+            assert!(operation["responses"].get(answer.status.to_string()).is_some(), "{path}: {}", answer.status);
+            assert!(!answer.body.is_empty(), "{path} has no route");
+        }
+    }
+    station.get("state", "State").await;
+    assert_documented(&station.get("form", "Form").await["lines"][0], "FormLine");
+}
+
+#[tokio::test]
+async fn offline_identification_gets_its_entry_and_receipt_once_it_is_delivered() {
+    let station = Station::open(true).await;
+    let answer = station.identify(VOTER, None).await;
+    assert_documented(&answer, "Answer");
+    let identification = &answer["identification"];
+    assert_eq!((&identification["status"], identification.get("entry")), (&json!("pending"), None));
+    let early = station.send("GET", identification["receipt"].as_str().unwrap(), "").await;
+    assert_eq!((early.status, early.header("retry-after")), (503, Some("2")));
+    station.desk().deliver().await.unwrap();
+    station.assert_recorded(identification["record"].as_str().unwrap()).await;
+
+    assert_eq!(station.identify("99999999999999", None).await.get("identification"), None);
+    assert_eq!(station.send("GET", &format!("records/{}", "0".repeat(64)), "").await.status, 404);
+}
+
+#[tokio::test]
+async fn counts_and_protocol_are_recorded_once_and_only_with_the_members_signatures() {
+    let mut station = Station::open(false).await;
+    station.admit_four().await;
+    let scanner = json!({ "counts": counts() });
+    assert_eq!(station.post("scanner", &scanner).await.status, 409);
+    set_time(&station.town, EMBARGO_MS + 60_000);
+    assert_eq!(station.post("scanner", &scanner).await.status, 204);
+    assert_eq!(station.get("records/scanner", "Progress").await, json!({ "status": "unsigned" }));
+    assert_eq!(station.post("protocol", &protocol()).await.status, 409);
+    station.close().await;
+
+    for _ in 0..2 {
+        assert_eq!(station.post("protocol", &protocol()).await.status, 204);
+        station.restart();
+    }
+    let desk = station.desk();
+    desk.catch_up().await.unwrap();
+    let members = World::members(1);
+    let signers = members.each_ref().map(public_key);
+    desk.draft_protocol(&signers, Vec::new()).unwrap();
+    assert_eq!(desk.day().count.unwrap().record(), None, "a member must type the protocol too");
+    let figures = desk.day().count.unwrap().device_figures().unwrap().clone();
+    assert_eq!(figures[&Field { constituency: 2, place: 2 }], 1);
+    assert!(desk.type_in(&desk.sheet(None, &[]).unwrap(), "chair", figures).unwrap());
+    desk.draft_protocol(&signers, Vec::new()).unwrap();
+    for member in &members {
+        assert_eq!(station.get("records/protocol", "Progress").await, json!({ "status": "unsigned" }));
+        desk.sign_protocol(&desk.day().count.unwrap().record().unwrap(), member).await.unwrap();
+    }
+    desk.deliver().await.unwrap();
+
+    let size = state(&station.town).size();
+    station.restart();
+    for (name, mut body) in [("scanner", scanner), ("protocol", protocol())] {
+        assert_eq!(station.post(name, &body).await.status, 204, "{name}");
+        body["counts"]["1"] = json!([2, 0, 0, 0, 1]);
+        assert_eq!(station.post(name, &body).await.status, 409, "{name}");
+        station.assert_recorded(name).await;
+    }
+    station.desk().deliver().await.unwrap();
+    assert_eq!(state(&station.town).size(), size);
+
+    station.desk().correct(1).unwrap();
+    assert_eq!(station.post("protocol", &protocol()).await.status, 204);
+    assert!(!station.desk().day().count.unwrap().has_begun(), "a late repeat is not taken for the correction");
+}
+
+#[tokio::test]
+async fn protocol_that_does_not_fit_the_form_is_refused_and_not_saved() {
+    let station = Station::open(false).await;
+    station.admit_four().await;
+    set_time(&station.town, CLOSES_MS);
+    station.post("scanner", &json!({ "counts": counts() })).await;
+    station.close().await;
+    let changes: [fn(&mut Value); 7] = [
+        |body| body["lines"]["77"] = json!(1),
+        |body| body["lines"] = json!({}),
+        |body| body["lines"]["9"] = json!(0),
+        |body| body["counts"]["1"] = json!([1, 1]),
+        |body| body["counts"]["2"][0] = json!(u32::MAX),
+        |body| body["counts"]["0"] = json!([0, 0, 0, 0, 0]),
+        |body| body["counts"] = json!({ "1": [1, 1, 0, 0, 1] }),
+    ];
+    for change in changes {
+        let mut body = protocol();
+        change(&mut body);
+        assert_eq!(station.post("protocol", &body).await.status, 422, "{body}");
+    }
+    assert_eq!(station.send("GET", "records/protocol", "").await.status, 404);
+}
