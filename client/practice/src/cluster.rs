@@ -4,12 +4,14 @@ use crate::elections::ElectionKind;
 use crate::keys::Keys;
 use crate::programs::{Shell, run_task};
 use crate::progress::FoundedRound;
-use crate::{StepResult, block_on, retry};
+use crate::{StepResult, block_on, relay, retry};
 use ed25519_dalek::SigningKey;
 use parking_lot::Mutex;
+use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 use tamga_author::author::RecordBuilder;
 use tamga_device::{DeviceClient, DeviceError, DeviceOptions, NodeEndpoint, SubmitOutcome, TcpDial, Transport};
 use tamga_ledger::audit::Auditor;
@@ -26,11 +28,15 @@ use tamga_verify::source::{HttpSource, LedgerFiles};
 use tamga_verify::verify::{VerifiedSource, over_entries};
 use tamga_workflows::support::error::CliResult;
 use tamga_workflows::tasks::Tasks;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
 
-/// The node that serves the site, and from which everybody reads.
+/// The node that serves the public site.
 pub(crate) const SITE_NODE: u32 = 1;
 /// The node that a person can stop.
 pub(crate) const SPARE_NODE: u32 = 4;
+/// How long a node that has died stays down, so that a person can watch the others carry on.
+const RESTART_AFTER: Duration = Duration::from_secs(30);
 
 pub(crate) fn loopback(port: u16) -> SocketAddr {
     (Ipv4Addr::LOCALHOST, port).into()
@@ -56,6 +62,26 @@ pub(crate) fn start_node(shell: &Shell, node: u32) -> StepResult {
     shell.start(&node_name(node), &format!("tamga-node run --config node-{node}/node.toml"))
 }
 
+fn process_id_file(shell: &Shell, node: u32) -> PathBuf {
+    shell.folder.join(node_name(node)).with_extension("pid")
+}
+
+/// Starts a node, and writes the id of its process into a file (docs/guides/tour.md).
+fn start_killable_node(shell: &Shell, node: u32) -> StepResult {
+    start_node(shell, node)?;
+    let id = shell.programs.process_id(&shell.path_of(&node_name(node))).ok_or("the election has stopped")?;
+    Ok(std::fs::write(process_id_file(shell, node), format!("{id}\n"))?)
+}
+
+/// Returns the nodes that are not running. Deletes their process ids, which other programs may get.
+pub(crate) fn forget_ended_nodes(shell: &Shell) -> Vec<u32> {
+    let ended: Vec<u32> = (1..=SPARE_NODE).filter(|node| shell.check_running(&node_name(*node)).is_err()).collect();
+    for node in &ended {
+        let _ = std::fs::remove_file(process_id_file(shell, *node));
+    }
+    ended
+}
+
 /// Creates a client for the nodes at `addresses`, which are in the order of their ids.
 pub(crate) fn connect(
     trust: &Trust,
@@ -78,6 +104,8 @@ pub(crate) struct Cluster {
     pub(crate) keys: Keys,
     pub(crate) founded: FoundedRound,
     pub(crate) trust: Trust,
+    /// The ledger's address for programs. It leads to whichever node is running.
+    pub(crate) url: String,
     source: HttpSource,
     client: DeviceClient,
     audited: Mutex<Arc<State>>,
@@ -85,6 +113,9 @@ pub(crate) struct Cluster {
     audit: Mutex<(Auditor, Vec<u8>)>,
     /// Keeps other programs from taking the nodes' ports while a node is stopped.
     _ports: Vec<ReservedPort>,
+    /// When to start each node that is not running.
+    restarts: Mutex<BTreeMap<u32, Instant>>,
+    _relay: Mutex<JoinSet<()>>,
 }
 
 impl Cluster {
@@ -93,12 +124,14 @@ impl Cluster {
         // A port that is in use makes its node fail, with a better message.
         let ports = founded.ports.as_flattened().iter().filter_map(|port| ReservedPort::at(loopback(*port)).ok());
         let ports = ports.collect();
-        (1..=SPARE_NODE).try_for_each(|node| start_node(&shell, node))?;
-        let source = HttpSource::new(&founded.url())?;
+        (1..=SPARE_NODE).try_for_each(|node| start_killable_node(&shell, node))?;
+        let site = HttpSource::new(&founded.url())?;
         let trust = retry(|| {
             (1..=SPARE_NODE).try_for_each(|node| shell.check_running(&node_name(node)))?;
-            Ok(VerifiedSource::open(&source, &founded.election)?.trust)
+            Ok(VerifiedSource::open(&site, &founded.election)?.trust)
         })?;
+        let (address, serve) = block_on(relay::bind(founded.addresses().into(), watch::channel(false).1))?;
+        let url = format!("http://{address}");
         let client = connect(&trust, &founded.addresses(), DeviceOptions::default())?;
         Ok(Self {
             kind,
@@ -107,16 +140,19 @@ impl Cluster {
             founded,
             audit: Mutex::new((Auditor::new(trust.clone()), Vec::new())),
             trust,
-            source,
+            source: HttpSource::new(&url)?,
+            url,
             client,
             audited: Mutex::default(),
             _ports: ports,
+            restarts: Mutex::default(),
+            _relay: Mutex::new(JoinSet::from_iter([serve])),
         })
     }
 
     /// Runs a workflow on this round's ledger.
     pub(crate) fn run(&self, task: impl FnOnce(&Tasks<'_>) -> CliResult) -> StepResult {
-        run_task(Some(&self.founded), task)
+        run_task(Some((self.url.clone(), self.founded.election)), task)
     }
 
     /// Returns a path in the round's folder.
@@ -124,14 +160,20 @@ impl Cluster {
         self.shell.folder.join(name)
     }
 
-    /// Stops or starts the spare node, and starts any other node that has ended.
+    /// Stops or starts the spare node. Starts any other node that has ended after [`RESTART_AFTER`], or at once if the
+    /// rest cannot publish without it.
     pub(crate) fn supervise(&self, is_spare_stopped: bool) -> StepResult {
-        for node in 1..=SPARE_NODE {
-            let name = node_name(node);
-            if node == SPARE_NODE && is_spare_stopped {
-                self.shell.stop(&name);
-            } else if self.shell.check_running(&name).is_err() {
-                start_node(&self.shell, node)?;
+        let mut restarts = self.restarts.lock();
+        if is_spare_stopped {
+            self.shell.stop(&node_name(SPARE_NODE));
+            restarts.insert(SPARE_NODE, Instant::now());
+        }
+        let ended = forget_ended_nodes(&self.shell);
+        for &node in ended.iter().filter(|node| **node != SPARE_NODE || !is_spare_stopped) {
+            let due = *restarts.entry(node).or_insert_with(|| Instant::now() + RESTART_AFTER);
+            if due <= Instant::now() || ended.len() > 1 {
+                restarts.remove(&node);
+                start_killable_node(&self.shell, node)?;
             }
         }
         Ok(())
@@ -169,7 +211,9 @@ impl Cluster {
     /// Waits until the published ledger has `what`, and returns its state.
     pub(crate) fn wait_for(&self, what: &str, is_there: impl Fn(&State) -> bool) -> StepResult<Arc<State>> {
         retry(|| {
-            self.shell.check_running(&node_name(SITE_NODE))?;
+            if let [node, _, ..] = forget_ended_nodes(&self.shell)[..] {
+                self.shell.check_running(&node_name(node))?;
+            }
             let state = self.state()?;
             if is_there(&state) { Ok(state) } else { Err(format!("still waiting for {what}").into()) }
         })

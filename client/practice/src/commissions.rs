@@ -68,7 +68,7 @@ pub(crate) fn awaits_holders(state: &State) -> bool {
 
 /// Has an organisation's holder start to release the totals. It finishes once a second holder has joined in.
 pub(crate) fn start_release(cluster: &Cluster, holder: &str) -> StepResult {
-    let line = format!("tamga holders release {} --folder holder-{holder} --yes", cluster.founded.url());
+    let line = format!("tamga holders release {} --folder holder-{holder} --yes", cluster.url);
     let name = format!("release-{holder}");
     // A holder that has given up waiting starts again.
     cluster.shell.start(&name, &line)

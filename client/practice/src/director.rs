@@ -1,7 +1,7 @@
 //! The loop that sets up each round, takes its steps, and does the chores of the roles that no person has taken.
 
 use crate::CLOCK_FILE;
-use crate::cluster::{Cluster, SITE_NODE, node_name, start_node};
+use crate::cluster::{Cluster, SITE_NODE, forget_ended_nodes, node_name, start_node};
 use crate::elections::ElectionKind;
 use crate::founding::{MINUTE_MS, delete_folder, found, link_site};
 use crate::keys::{Keys, PASSPHRASE};
@@ -11,7 +11,7 @@ use crate::progress::Progress;
 use crate::roles::{Role, Trouble};
 use crate::round::Round;
 use crate::steps::Step;
-use crate::{Practice, StepResult, block_on, commissions, retry};
+use crate::{Practice, StepResult, block_on, commissions, paper_audit, retry};
 use std::fs::File;
 use std::io::Write as _;
 use std::sync::Arc;
@@ -52,7 +52,7 @@ pub(crate) struct Activity {
 }
 
 /// Plays the election until it is stopped.
-pub(crate) fn direct(practice: &Practice) {
+pub(crate) fn direct(practice: &Arc<Practice>) {
     let mut failures = 0;
     while !practice.programs.is_closed() {
         let outcome = advance(practice);
@@ -85,6 +85,12 @@ impl Practice {
         self.activity.lock().setup = stage;
     }
 
+    pub(crate) fn forget_process_ids(&self) {
+        for round_number in [1, 2] {
+            forget_ended_nodes(&self.shell(round_number));
+        }
+    }
+
     fn shell(&self, round_number: usize) -> Shell {
         Shell {
             programs: Arc::clone(&self.programs),
@@ -97,7 +103,7 @@ impl Practice {
 }
 
 /// Does whatever is due, and returns whether the day has moved on.
-fn advance(practice: &Practice) -> StepResult<bool> {
+fn advance(practice: &Arc<Practice>) -> StepResult<bool> {
     let replacement = practice.activity.lock().replacement;
     if let Some(kind) = replacement {
         restart(practice, kind)?;
@@ -159,7 +165,7 @@ fn take_step(practice: &Practice, step: Step, progress: &Progress, round: &Round
 }
 
 /// Answers what a person has done, for the roles that they have not taken: signs the drafts that wait for a second
-/// signature, works offline, recounts, opens further sums, and checks the volunteer's copies.
+/// signature, works offline, recounts, opens further sums, audits under a new plan, and checks the volunteer's copies.
 fn do_chores(practice: &Practice, progress: &Progress, round: &Round, state: &State) -> StepResult {
     let is_automatic = |role: Role| !progress.taken.contains(&role);
     if is_automatic(Role::Station) {
@@ -192,6 +198,10 @@ fn do_chores(practice: &Practice, progress: &Progress, round: &Round, state: &St
             false => commissions::start_release(&round.cluster, UNIVERSITY)?,
         }
     }
+    if progress.last_step >= Some(Step::OtherBoards) && state.seal(Stage::Archive).is_none() {
+        paper_audit::roll_dice(&round.cluster, &practice.progress)?;
+        paper_audit::count_pending(round, &round.cluster.last_state())?;
+    }
     if is_automatic(Role::Volunteer) {
         round.observers.stop(&round.cluster);
         return Ok(());
@@ -200,12 +210,13 @@ fn do_chores(practice: &Practice, progress: &Progress, round: &Round, state: &St
 }
 
 /// Founds or resumes the current round.
-fn start_round(practice: &Practice, progress: &Progress) -> StepResult<Round> {
+fn start_round(practice: &Arc<Practice>, progress: &Progress) -> StepResult<Round> {
     let number = progress.round_number();
     let first = progress.rounds.first().filter(|_| progress.is_second_round);
     // The first round keeps one node, from which its results can still be read.
     let first_site = practice.shell(1).path_of(&node_name(SITE_NODE));
     practice.programs.stop_where(|path| first.is_none() || path != first_site);
+    practice.forget_process_ids();
     if first.is_some() {
         start_node(&practice.shell(1), SITE_NODE)?;
     }
@@ -233,7 +244,7 @@ fn start_round(practice: &Practice, progress: &Progress) -> StepResult<Round> {
         let site = HttpSource::new(&first.url())?;
         retry(|| Ok(LedgerFiles::new(&site).checkpoint()?))?;
     }
-    Round::start(cluster, &practice.is_cut)
+    Round::start(cluster, practice)
 }
 
 /// Forgets the election, so that the first round of `kind` is founded.

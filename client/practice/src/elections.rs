@@ -120,6 +120,13 @@ impl ElectionKind {
         self.roll(home).into_iter().skip(self.own_voters(home).len()).take(count).collect()
     }
 
+    /// Returns the voters on a station's roll who do not come to any station by themselves.
+    pub(crate) fn absent_voters(self, station: u32) -> Vec<Voter> {
+        let away = self.attendance().iter().filter_map(|one| one.visitors).filter(|(_, home)| *home == station);
+        let attending = self.own_voters(station).len() + away.map(|(count, _)| count).sum::<usize>();
+        self.roll(station).into_iter().skip(attending).collect()
+    }
+
     fn find(self, station: u32) -> Option<&'static Attendance> {
         self.attendance().iter().find(|attendance| attendance.station == station)
     }

@@ -42,7 +42,7 @@ impl Enrolment {
     pub(crate) fn start(cluster: &Cluster, registry: Option<&str>) -> StepResult<Self> {
         let site = cluster.founded.url();
         let registry = registry.map(|pin| format!(" --registry {pin}")).unwrap_or_default();
-        let line = format!("tamga enrolment serve {site} --folder {SERVICE} --site {site}{registry}");
+        let line = format!("tamga enrolment serve {} --folder {SERVICE} --site {site}{registry}", cluster.url);
         let address = cluster.shell.serve(SERVICE, &line, "address")?.parse()?;
         let access = std::fs::read(cluster.path(SERVICE).join(CENTRAL_ACCESS_FILE))?;
         Ok(Self { address, central: ServiceClient::from_access_file(&access)? })

@@ -59,7 +59,8 @@ pub(crate) fn found(
     let day = BishkekTime::new(midnight_ms).date().to_owned();
     let folder = shell.folder.join("founding/election");
     if first.is_some() {
-        run_task(first, |tasks| tasks.define_second_round(&day, None, None, &folder))?;
+        let ledger = first.map(|first| (first.url(), first.election));
+        run_task(ledger, |tasks| tasks.define_second_round(&day, None, None, &folder))?;
     } else {
         ORGANISATIONS.iter().try_for_each(|name| keys.create_organisation(name))?;
         std::fs::create_dir_all(&folder)?;

@@ -16,9 +16,10 @@
 //! | `founding` | the ceremony, and the records that precede election day |
 //! | `round` | a running round's services and pages |
 //! | `cluster`, `programs` | a round's nodes and ledger, and the child processes |
-//! | `station`, `relay` | the stations' desks, and the connection that can be cut |
+//! | `station`, `relay` | the stations' desks, and the connections that can be cut or fail over |
 //! | `enrolment` | the enrolment service, and what the stations send to it |
 //! | `commissions`, `paper_audit` | the records of the commissions, the holders and the audit boards |
+//! | `vendor` | the scanner station's device API, for a vendor's terminal |
 //! | `volunteer` | the observers' inbox and its typists |
 //! | `elections`, `ballots` | each election's definition and voters, and the ballots in the boxes |
 //! | `people`, `keys` | the parties, and everybody's keys |
@@ -46,9 +47,11 @@ mod roles;
 mod round;
 mod station;
 mod steps;
+mod vendor;
 mod volunteer;
 
 pub use elections::ElectionKind;
+pub use vendor::VendorAccess;
 
 use director::Activity;
 use parking_lot::{Condvar, Mutex};
@@ -173,6 +176,7 @@ impl Practice {
     /// Stops the nodes and services, and waits until they have exited.
     pub fn stop(&self) {
         self.programs.close();
+        self.forget_process_ids();
     }
 
     fn round(&self) -> Option<Arc<Round>> {

@@ -6,9 +6,10 @@ use crate::founding::MINUTE_MS;
 use crate::keys::generate;
 use crate::people::{OBSERVERS, ORGANISATIONS, OWN_STATION, SCANNER_STATION, UNIVERSITY};
 use crate::progress::SavedProgress;
-use crate::round::{BOARD_PROGRAM, Round};
+use crate::round::Round;
 use crate::station::unit_of;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use tamga_author::author::{RecordBuilder, prove_delegated_key};
 use tamga_commission::audit_board::keys::KeyFolder;
 use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, BallotCondition, DelegatedGrant};
@@ -46,6 +47,11 @@ pub(crate) fn plan_and_roll(cluster: &Cluster, progress: &SavedProgress) -> Step
         let draft = draft.with_claim(&state, SystemClock.now_ms())?;
         cluster.publish(&[draft.sign(&keys.iter().collect::<Vec<_>>())?])?;
     }
+    roll_dice(cluster, progress)
+}
+
+/// Rolls the dice for the latest plan, unless it has them.
+pub(crate) fn roll_dice(cluster: &Cluster, progress: &SavedProgress) -> StepResult {
     let state = cluster.state()?;
     let Some(audit) = state.paper_audits().last().filter(|audit| audit.seed.is_none()) else { return Ok(()) };
     progress.advance_clock(audit.plan.roll_ms + MINUTE_MS)?;
@@ -87,7 +93,8 @@ fn delegate(
 }
 
 /// Assigns a unit to the members of the person's board.
-pub(crate) fn assign_person(cluster: &Cluster, state: &State) -> StepResult {
+pub(crate) fn assign_person(round: &Round, state: &State) -> StepResult {
+    let cluster = &round.cluster;
     let Some(unit) = unit_for_person(state) else { return Ok(()) };
     let builder = cluster.builder()?;
     let mut records = Vec::new();
@@ -97,8 +104,7 @@ pub(crate) fn assign_person(cluster: &Cluster, state: &State) -> StepResult {
         }
     }
     cluster.publish(&records)?;
-    // The board's program reads the ledger when it starts, so a page that was opened earlier would show no work.
-    cluster.shell.stop(BOARD_PROGRAM);
+    round.board_assignments.fetch_add(1, Ordering::Relaxed);
     Ok(())
 }
 

@@ -14,7 +14,7 @@ pub(crate) const DISTRICT_TERRITORY: u32 = 3;
 
 /// The station that a person can play.
 pub(crate) const OWN_STATION: u32 = 1001;
-/// The station that has a scanner, and whose protocol can be falsified.
+/// The station that has a scanner. A vendor's terminal can serve it, and its protocol can be falsified.
 pub(crate) const SCANNER_STATION: u32 = 1002;
 
 /// The members of every station's commission, starting with the chair and the secretary.

@@ -2,7 +2,6 @@
 
 use crate::StepResult;
 use crate::keys::PASSPHRASE;
-use crate::progress::FoundedRound;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_ledger::ids::ElectionId;
@@ -25,12 +24,12 @@ impl From<Failure> for ExitError {
     }
 }
 
-/// Runs a workflow for a role that the computer plays. Nobody reads its notices unless it fails.
+/// Runs a workflow for a role that the computer plays, on the ledger with this address and id. Nobody reads its notices
+/// unless it fails.
 pub(crate) fn run_task<T>(
-    round: Option<&FoundedRound>,
+    ledger: Option<(String, ElectionId)>,
     task: impl FnOnce(&Tasks<'_>) -> Result<T, Failure>,
 ) -> StepResult<T> {
-    let ledger = round.map(|round| (round.url(), round.election));
     let Outcome { result, report, mut notices, .. } =
         Outcome::collect(Language::En, None, |output| task(&Tasks::new(ledger, PASSPHRASE, output)));
     result.map_err(|failure| {

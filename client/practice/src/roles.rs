@@ -34,6 +34,7 @@ pub(crate) enum Role {
     Holder,
     AuditBoard,
     Court,
+    Vendor,
 }
 
 /// A role as the page presents it.
@@ -46,7 +47,7 @@ pub(crate) struct RoleCard {
 }
 
 impl Role {
-    pub(crate) const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 10] = [
         Self::Voter,
         Self::Station,
         Self::District,
@@ -56,6 +57,7 @@ impl Role {
         Self::Holder,
         Self::AuditBoard,
         Self::Court,
+        Self::Vendor,
     ];
 
     pub(crate) fn from_id(id: &str) -> Option<Self> {
@@ -73,6 +75,7 @@ impl Role {
             Self::Holder => ("holder", (Place::Holder, "")),
             Self::AuditBoard => ("audit-board", (Place::AuditBoard, "")),
             Self::Court => ("court", (Place::CourtReport, "")),
+            Self::Vendor => ("vendor", (Place::Site, "/stations/1002")),
         };
         RoleCard { id, title: self.title(language), start }
     }
@@ -88,6 +91,7 @@ impl Role {
             Self::Holder => language.say_as("role", "Holder"),
             Self::AuditBoard => language.say_as("role", "Audit board"),
             Self::Court => language.say_as("role", "Court"),
+            Self::Vendor => language.say_as("role", "Equipment vendor"),
         }
     }
 
@@ -115,6 +119,7 @@ impl Role {
                 language.say("Count a station's paper ballots again, and see whether its protocol is true.")
             }
             Self::Court => language.say("Read the verified report on everything that station 1002 has recorded."),
+            Self::Vendor => language.say("Connect your own terminal or scanner to station 1002."),
         }
     }
 

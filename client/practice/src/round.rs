@@ -7,8 +7,9 @@ use crate::founding::TAG_KEYS;
 use crate::people::{CENTRE, DISTRICT, MEMBERS, OBSERVERS, ORGANISATIONS, OWN_STATION, SCANNER_STATION};
 use crate::roles::Place;
 use crate::station::{Station, device_key, folder_of, member_key_names, member_keys, unit_of};
+use crate::vendor;
 use crate::volunteer::Observers;
-use crate::{StepResult, block_on, relay, retry};
+use crate::{Practice, StepResult, block_on, relay, retry};
 use axum::Router;
 use axum::response::{Html, IntoResponse as _, Redirect, Response};
 use axum::routing::get;
@@ -17,13 +18,14 @@ use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use tamga_commission::console::{Console, ConsolePlan};
 use tamga_device::DeviceOptions;
 use tamga_ledger::ids::Digest;
 use tamga_message::ToMessage as _;
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
-use tamga_platform::disk::OsDisk;
+use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_registry::{OfflineVoterList, RegistryClient, StationCard, TlsIdentity, VoterListFile};
 use tamga_station::pages::{SigningMember, SitePlan, StationPages};
@@ -32,11 +34,10 @@ use tamga_verify::source::{HttpSource, Source};
 use tamga_web::{LocalServer, ServerHandle, hand_over, url};
 use tamga_words::Language;
 use tokio::net::TcpListener;
-use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-/// The name of the program that serves the audit board's page.
-pub(crate) const BOARD_PROGRAM: &str = "board";
+/// The file in a station's folder from which its devices read their token.
+pub(crate) const TOKEN_FILE: &str = "device.token";
 /// The court bundle's name in the round's folder.
 pub(crate) const COURT_FILE: &str = "court.tamga";
 
@@ -61,6 +62,12 @@ pub(crate) struct Round {
     pub(crate) other_stations: Vec<Station>,
     pub(crate) offices: BTreeMap<&'static str, Office>,
     pub(crate) observers: Observers,
+    /// The address of the scanner station's device API, and its token.
+    pub(crate) vendor_api: String,
+    pub(crate) vendor_token: String,
+    /// How often the person's audit board has been given a unit. The board's program reads the ledger when it starts,
+    /// so each assignment gets a new one. The earlier ones keep serving their tabs.
+    pub(crate) board_assignments: AtomicU32,
     station_address: String,
     /// The address at which the latest court report is served.
     court_address: SocketAddr,
@@ -72,21 +79,27 @@ pub(crate) struct Round {
 
 impl Round {
     /// Starts the services of a round whose nodes are running.
-    pub(crate) fn start(cluster: Cluster, is_cut: &watch::Sender<bool>) -> StepResult<Self> {
+    pub(crate) fn start(cluster: Cluster, practice: &Arc<Practice>) -> StepResult<Self> {
         let mut tasks = JoinSet::new();
         cluster.state()?;
         let (direct, enrolment) = start_services(&cluster)?;
         let mut relayed = direct.clone();
         for address in relayed.nodes.iter_mut().chain([&mut relayed.registry, &mut relayed.enrolment]) {
-            let (relay, serve) = block_on(relay::bind(*address, is_cut.subscribe()))?;
+            let (relay, serve) = block_on(relay::bind(vec![*address], practice.is_cut.subscribe()))?;
             tasks.spawn(serve);
             *address = relay;
         }
         let own_station = open_station(&cluster, &enrolment, OWN_STATION, &direct, &relayed, &mut tasks)?;
         let others = cluster.kind.stations().filter(|number| *number != OWN_STATION);
         let others = others.map(|number| open_station(&cluster, &enrolment, number, &direct, &direct, &mut tasks));
-        let other_stations = others.collect::<StepResult<_>>()?;
-        let station_address = serve_station(&cluster, &own_station, &mut tasks)?;
+        let other_stations: Vec<Station> = others.collect::<StepResult<_>>()?;
+        let station_server = start_server(&mut tasks)?;
+        open_pages(&cluster, &own_station, &new_token())?.mount(&station_server, Router::new());
+        let scanner_station = other_stations.iter().find(|station| station.number() == SCANNER_STATION);
+        let vendor_token = new_token();
+        let vendor_pages = open_pages(&cluster, scanner_station.ok_or("no station has a scanner")?, &vendor_token)?;
+        let vendor_server = start_server(&mut tasks)?;
+        vendor_server.mount_with_api(Router::new(), vendor::wrap_api(vendor_pages.device_api(), practice));
         let mut offices = BTreeMap::new();
         for party in ORGANISATIONS.into_iter().chain([DISTRICT]) {
             offices.insert(party, open_office(&cluster, &enrolment, party, &mut tasks)?);
@@ -99,7 +112,10 @@ impl Round {
             other_stations,
             offices,
             observers: Observers::default(),
-            station_address,
+            vendor_api: vendor_server.device_address(),
+            vendor_token,
+            board_assignments: AtomicU32::new(0),
+            station_address: station_server.address(),
             court_address,
             court_report,
             _tasks: Mutex::new(tasks),
@@ -118,6 +134,7 @@ impl Round {
     pub(crate) fn visit(&self, place: Place, path: &str, language: Language) -> StepResult<Response> {
         let shell = &self.cluster.shell;
         let site = self.cluster.founded.url();
+        let ledger = &self.cluster.url;
         let path = url(language, path);
         let address = match place {
             Place::Site => return Ok(Redirect::to(&format!("{site}{path}")).into_response()),
@@ -129,11 +146,12 @@ impl Round {
             Place::Station => self.station_address.clone(),
             Place::Console(party) => self.offices.get(party).ok_or("no such console")?.address.clone(),
             Place::Holder => {
-                let line = format!("tamga holders serve {site} --folder holder-{OBSERVERS} --no-browser");
+                let line = format!("tamga holders serve {ledger} --folder holder-{OBSERVERS} --no-browser");
                 shell.serve("holder", &line, "address")?
             }
             Place::AuditBoard => {
-                shell.serve(BOARD_PROGRAM, &format!("tamga paper-audit board {site} --folder board"), "address")?
+                let name = format!("board-{}", self.board_assignments.load(Ordering::Relaxed));
+                shell.serve(&name, &format!("tamga paper-audit board {ledger} --folder board"), "address")?
             }
         };
         Ok(hand_over(&address, &path).ok_or("the program printed an unknown kind of address")?)
@@ -166,8 +184,8 @@ fn start_server(tasks: &mut JoinSet<()>) -> StepResult<ServerHandle> {
 /// Starts the registry and the enrolment service.
 fn start_services(cluster: &Cluster) -> StepResult<(Connections, Enrolment)> {
     let files = "--key ../keys/registry/record.key --voters voters.csv --folder registry";
-    let site = cluster.founded.url();
-    let line = format!("tamga registry serve roll {site} {files} {TAG_KEYS} --requests-per-minute 600");
+    let ledger = &cluster.url;
+    let line = format!("tamga registry serve roll {ledger} {files} {TAG_KEYS} --requests-per-minute 600");
     let registry = cluster.shell.serve("registry", &line, "registry")?;
     let (address, key) = registry.split_once('#').ok_or("the registry printed no key")?;
     let registry_key = serde_json::from_value(key.into())?;
@@ -219,11 +237,12 @@ fn open_station(
     Ok(Station { kind: cluster.kind, desk, members: member_keys(&cluster.keys, number)? })
 }
 
-/// Serves a station's pages, and returns their start address.
-fn serve_station(cluster: &Cluster, station: &Station, tasks: &mut JoinSet<()>) -> StepResult<String> {
+/// Creates a station's pages, and saves its devices' token where a real station does.
+fn open_pages(cluster: &Cluster, station: &Station, device_token: &str) -> StepResult<StationPages> {
+    OsDisk.replace(&folder_of(cluster, station.number()).join(TOKEN_FILE), device_token.as_bytes())?;
     let members = MEMBERS.lines().zip(member_key_names(station.number()));
     let members = members.map(|(name, key)| SigningMember { name: name.to_owned(), key: cluster.keys.file_of(&key) });
-    let pages = StationPages::new(SitePlan {
+    Ok(StationPages::new(SitePlan {
         desk: Arc::clone(&station.desk),
         members: members.collect(),
         quorum: cluster.trust.election().member_quorum as usize,
@@ -231,19 +250,16 @@ fn serve_station(cluster: &Cluster, station: &Station, tasks: &mut JoinSet<()>) 
         language: Language::En,
         site: Some(cluster.founded.url()),
         browser_token: String::new(),
-        device_token: new_token(),
+        device_token: device_token.to_owned(),
         rehearsal: true,
-    });
-    let server = start_server(tasks)?;
-    pages.mount(&server, Router::new());
-    Ok(server.address())
+    }))
 }
 
 fn open_office(cluster: &Cluster, enrolment: &Enrolment, party: &str, tasks: &mut JoinSet<()>) -> StepResult<Office> {
     let nodes = cluster.founded.addresses();
     let console = Console::open(ConsolePlan {
         election: cluster.founded.election,
-        source: Box::new(HttpSource::new(&cluster.founded.url())?),
+        source: Box::new(HttpSource::new(&cluster.url)?),
         connect: Box::new(move |trust| {
             connect(trust, &nodes, DeviceOptions::default()).map_err(|error| error.to_message())
         }),

@@ -7,14 +7,14 @@ use crate::ballots::{FIRST_ROUND_MARKS, SECOND_ROUND_MARKS, count_pile, parliame
 use crate::cluster::Cluster;
 use crate::elections::ElectionKind;
 use crate::keys::Keys;
-use crate::people::{MEMBERS, OWN_STATION};
+use crate::people::{MEMBERS, OWN_STATION, SCANNER_STATION};
 use crate::{StepResult, block_on};
 use ed25519_dalek::SigningKey;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_author::author::{close_phase, open_phase, phase};
 use tamga_author::counting::CountsByConstituency;
-use tamga_ledger::kinds::{Counters, MemberRole, Phase, StationPhase};
+use tamga_ledger::kinds::{Counters, MemberRole, Phase, StationPhase, VoidedBallot};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::{Signer, public_key};
 use tamga_station::{Desk, DeskAnswer, Field, Figures, ReportOutcome, Sheet};
@@ -78,14 +78,23 @@ impl Station {
         format!("{}000", self.number())
     }
 
-    /// Returns the counters that match the voters whom the desk has admitted.
+    /// Returns the counts that the scanner station has been sent. A vendor may choose any, and its box then holds those.
+    fn sent_counts(&self) -> Option<CountsByConstituency> {
+        self.desk.scanner_counts().filter(|_| self.number() == SCANNER_STATION)
+    }
+
+    /// Returns the counters that match the voters whom the desk has admitted. Those who are still due a ballot leave
+    /// without one.
     pub(crate) fn counters(&self) -> Counters {
         let day = self.desk.day();
         let [own, other] = day.admitted();
-        let [own_left, other_left] = day.without_ballot();
+        let mut left = day.without_ballot();
+        day.due().iter().for_each(|visit| left[usize::from(visit.remote)] += 1);
+        let [own_left, other_left] = left;
         let printed_own = own.saturating_sub(own_left);
         let printed_other = other.saturating_sub(other_left);
         let ballots = printed_own + printed_other;
+        let scanned = self.sent_counts().map_or(ballots, |counts| to_figure(counts.values().flatten().sum()));
         Counters {
             identified_local: own,
             identified_remote: other,
@@ -94,7 +103,7 @@ impl Station {
             printed_own,
             printed_other,
             spoiled: 0,
-            scanned: if self.desk.has_scanner() { ballots } else { 0 },
+            scanned: if self.desk.has_scanner() { scanned } else { 0 },
         }
     }
 
@@ -119,6 +128,10 @@ impl Station {
             if is_own || ballots > 0 {
                 counts.insert(ballot.number, count_pile(&marks, ballots, ballot.positions()));
             }
+        }
+        if let Some(sent) = self.sent_counts() {
+            counts.values_mut().for_each(|pile| pile.fill(0));
+            counts.extend(sent);
         }
         counts
     }
@@ -176,7 +189,9 @@ impl Station {
         let groups = [self.kind.own_voters(self.number()), self.kind.visitors(self.number())];
         for voter in groups.iter().flat_map(|voters| voters.iter().skip(wave).step_by(waves)) {
             match block_on(self.desk.identify(&voter.number.parse()?, FINGERPRINT)) {
-                answer if answer.is_ballot() => block_on(self.desk.ballot_given())?,
+                DeskAnswer::Ballot { .. } | DeskAnswer::StillDue { .. } | DeskAnswer::MayHaveBallot { .. } => {
+                    block_on(self.desk.ballot_given())?;
+                }
                 answer @ (DeskAnswer::NoLine | DeskAnswer::NoAnswer | DeskAnswer::Disk(_)) => {
                     return Err(format!("station {}: {answer:?}", self.number()).into());
                 }
@@ -201,24 +216,34 @@ impl Station {
             return Ok(());
         }
         block_on(self.desk.ballot_given())?;
+        for identification in self.desk.day().due().iter().filter_map(|visit| visit.records.last()) {
+            block_on(self.desk.left_without_ballot(&self.signers(), identification, VoidedBallot::NotPrinted))?;
+        }
         if self.desk.has_scanner() {
             block_on(self.desk.report_scanner_counts(&self.signers(), self.paper_counts()))?;
         }
         self.report(&close_phase(self.roll_size(), self.counters(), None))
     }
 
-    /// Types the protocol twice and signs it. Discards whatever a person has typed but not signed.
+    /// Types the protocol twice and signs it. Discards whatever a person has typed but not signed. If a vendor's
+    /// terminal has sent the protocol, a member confirms its figures instead.
     pub(crate) fn sign_protocol(&self, counts: &CountsByConstituency) -> StepResult {
         let desk = &self.desk;
         if desk.day().count.is_some_and(|count| count.is_signed() && count.refusal == 0) {
             return Ok(());
         }
-        desk.type_again()?;
+        let count = desk.day().count.filter(|count| count.refusal == 0);
+        let sent = count.and_then(|count| count.device_figures().cloned());
+        if sent.is_none() {
+            desk.type_again()?;
+        }
         let sheet = desk.sheet(None, &[]).ok_or("the election has no form")?;
-        let figures = self.fill_in(&sheet, counts);
+        let figures = sent.unwrap_or_else(|| self.fill_in(&sheet, counts));
         for member in MEMBERS.lines().take(2) {
             desk.type_in(&sheet, member, figures.clone())?;
         }
+        // The terminal may have changed its figures just before an earlier attempt typed them.
+        desk.resolve_figures(figures)?;
         desk.draft_protocol(&self.members.iter().map(public_key).collect::<Vec<_>>(), vec![self.bag_seal()])?;
         let record = desk.day().count.and_then(|count| count.record()).ok_or("the protocol was not drafted")?;
         for member in &self.members {

@@ -37,9 +37,11 @@ pub(crate) enum Step {
     OwnOpening,
     MorningVoters,
     EveningVoters,
+    VendorScanner,
     OthersClose,
     OwnClosing,
     ExtendedClose,
+    VendorProtocol,
     OthersCount,
     OwnProtocol,
     Delivery,
@@ -57,14 +59,16 @@ pub(crate) enum Step {
 }
 
 impl Step {
-    const ALL: [Self; 21] = [
+    const ALL: [Self; 23] = [
         Self::OthersOpen,
         Self::OwnOpening,
         Self::MorningVoters,
         Self::EveningVoters,
+        Self::VendorScanner,
         Self::OthersClose,
         Self::OwnClosing,
         Self::ExtendedClose,
+        Self::VendorProtocol,
         Self::OthersCount,
         Self::OwnProtocol,
         Self::Delivery,
@@ -89,7 +93,7 @@ impl Step {
     pub(crate) fn phase(self) -> Phase {
         match self {
             step if step < Self::EveningVoters => Phase::Open,
-            step if step < Self::OthersCount => Phase::Close,
+            step if step < Self::VendorProtocol => Phase::Close,
             _ => Phase::Count,
         }
     }
@@ -100,6 +104,7 @@ impl Step {
         match self {
             Self::OwnOpening | Self::OwnClosing => &[(Role::Station, "/day")],
             Self::OwnProtocol => &[(Role::Station, "/protocol")],
+            Self::VendorScanner | Self::VendorProtocol => &[(Role::Vendor, "/stations/1002")],
             Self::VotingSeal => &[(Role::Centre, "/next")],
             Self::Release => &[(Role::Holder, "")],
             Self::DistrictCases => &[(Role::District, "/cases")],
@@ -118,7 +123,10 @@ impl Step {
             return true;
         }
         let own = &round.own_station;
+        let vendors_desk = round.station(SCANNER_STATION).map(|station| &station.desk);
         match self {
+            Self::VendorScanner => vendors_desk.is_none_or(|desk| desk.scanner_counts().is_some()),
+            Self::VendorProtocol => vendors_desk.is_none_or(|desk| desk.day().count.is_some_and(|one| one.has_begun())),
             Self::OwnOpening => own.desk.day().has_begun(),
             Self::OwnClosing => own.desk.day().is_closed(),
             Self::OwnProtocol => own.desk.day().count.is_some_and(|count| count.is_recorded()),
@@ -136,7 +144,7 @@ impl Step {
     pub(crate) fn prepare_turn(self, role: Role, round: &Round, state: &State) -> StepResult {
         match self {
             Self::Release => commissions::start_release(&round.cluster, UNIVERSITY),
-            Self::BoardCount => paper_audit::assign_person(&round.cluster, state),
+            Self::BoardCount => paper_audit::assign_person(round, state),
             Self::ResultsSeal if role == Role::Observers => commissions::propose_results_seal(round),
             _ => Ok(()),
         }
@@ -171,8 +179,8 @@ impl Step {
             Self::DistrictTable => commissions::sign_table(cluster, DISTRICT_TERRITORY)?,
             Self::RegionalTables => commissions::sign_regional_tables(cluster, state)?,
             Self::AuditPlan => paper_audit::plan_and_roll(cluster, &practice.progress)?,
-            // The automatic boards count the person's unit along with the others.
-            Self::BoardCount => {}
+            // The next step does this work along with the other units'.
+            Self::VendorScanner | Self::VendorProtocol | Self::BoardCount => {}
             Self::OtherBoards => return paper_audit::count_pending(round, state),
             Self::ResultsSeal => commissions::seal_results(cluster)?,
         }
@@ -213,6 +221,11 @@ fn admit_voters(practice: &Practice, round: &Round, waves: Range<usize>) -> Step
     Ok(())
 }
 
+/// Moves the clock to just after a station's closing time.
+pub(crate) fn skip_to_closing(practice: &Practice, round: &Round, station: &Station) -> StepResult {
+    set_time(practice, round, station.desk.closes_ms() + AFTER_CLOSING_MS)
+}
+
 /// Closes the automatic stations whose voting no act has extended. Then moves on to the person's closing time.
 fn close_on_time(practice: &Practice, round: &Round) -> StepResult {
     let own = &round.own_station;
@@ -226,7 +239,7 @@ fn close_on_time(practice: &Practice, round: &Round) -> StepResult {
     if !*practice.is_cut.borrow() {
         block_on(own.desk.catch_up())?;
     }
-    set_time(practice, round, own.desk.closes_ms() + AFTER_CLOSING_MS)
+    skip_to_closing(practice, round, own)
 }
 
 /// Closes each remaining station at its own time, because an earlier closing would be flagged.
@@ -234,7 +247,7 @@ fn close_extended(practice: &Practice, round: &Round) -> StepResult {
     let mut open: Vec<_> = round.other_stations.iter().filter(|station| !station.desk.day().is_closed()).collect();
     open.sort_by_key(|station| station.desk.closes_ms());
     open.into_iter().try_for_each(|station| {
-        set_time(practice, round, station.desk.closes_ms() + AFTER_CLOSING_MS)?;
+        skip_to_closing(practice, round, station)?;
         station.close_polls()
     })
 }

@@ -291,8 +291,10 @@ const fn describe_step(step: Step, language: Language) -> &'static str {
     match step {
         Step::OthersOpen | Step::OwnOpening => language.say("The stations are opening…"),
         Step::MorningVoters | Step::EveningVoters => language.say("Voters are arriving…"),
-        Step::OthersClose | Step::OwnClosing | Step::ExtendedClose => language.say("The stations are closing…"),
-        Step::OthersCount | Step::OwnProtocol | Step::Delivery => {
+        Step::VendorScanner | Step::OthersClose | Step::OwnClosing | Step::ExtendedClose => {
+            language.say("The stations are closing…")
+        }
+        Step::VendorProtocol | Step::OthersCount | Step::OwnProtocol | Step::Delivery => {
             language.say("The stations are counting and sending their protocols…")
         }
         Step::VotingSeal | Step::Confirmations => language.say("The central commission is sealing the voting…"),
@@ -316,6 +318,10 @@ const fn describe_task(step: Step, role: Role, language: Language) -> &'static s
         (Step::OwnProtocol, _) => {
             language.say("These are the ballots that you counted. Type them into the protocol twice, and sign it.")
         }
+        (Step::VendorScanner, _) => {
+            language.say("Identify voters with your terminal. Sending the scanner's counts closes the polls.")
+        }
+        (Step::VendorProtocol, _) => language.say("Send the protocol from your terminal. The members then sign it."),
         (Step::VotingSeal, _) => language.say("All stations have closed. Seal the voting."),
         (Step::Release, _) => language.say("The university's holder is waiting for you. Open the totals together."),
         (Step::DistrictCases | Step::CentralCases, _) => language.say("Decide the open complaints."),

@@ -6,12 +6,14 @@
 //! | `papers` | the figures that a person would read from paper during their turn |
 //! | `choice` | the buttons that start another election |
 //! | `cards` | the roles, the sample voters and the trouble |
+//! | `vendor` | the address, the token and the voters for a vendor's terminal |
 //! | `volunteer` | the protocol that the volunteer sends, and the progress of their copy |
 
 mod cards;
 mod choice;
 mod day;
 mod papers;
+mod vendor;
 mod volunteer;
 
 use crate::director::Activity;
@@ -105,6 +107,7 @@ async fn show(State(practice): Shared, PageLanguage(language): PageLanguage) -> 
             (language.say("The practice election has stopped. Run tamga practice again to continue."))
         }
         (day::render(&view))
+        (vendor::render(&view))
         (volunteer::render(&view))
         (cards::render_roles(&view))
         (cards::render_supplies(&view))

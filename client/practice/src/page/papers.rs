@@ -58,8 +58,8 @@ pub(super) fn render(round: &Round, step: Step, language: Language) -> Markup {
                 }
             }
         }
-        // The holder's key has no passphrase.
-        @if step != Step::Release {
+        // The holder's key has no passphrase, and a vendor signs nothing.
+        @if !matches!(step, Step::Release | Step::VendorScanner | Step::VendorProtocol) {
             dl.papers { div { dt { (language.say("Passphrase")) } dd.secret { (PASSPHRASE) } } }
         }
     }

@@ -279,6 +279,11 @@ impl Services {
         state.unwrap_or(ProcessState::Ended { code: None, reason: String::new() })
     }
 
+    /// Returns the id of a service's process, if it is in the group.
+    pub fn process_id(&self, log: &Path) -> Option<u32> {
+        Some(lock(&self.0).as_ref()?.get(log)?.child.id())
+    }
+
     /// Stops the services whose log `is_selected` accepts, and waits until they have exited.
     pub fn stop_where(&self, is_selected: impl Fn(&Path) -> bool) {
         let mut selected = BTreeMap::new();

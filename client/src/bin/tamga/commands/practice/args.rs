@@ -17,6 +17,9 @@ pub(crate) struct PracticeArgs {
     /// Only print the address, without opening a browser.
     #[arg(long)]
     pub(crate) no_browser: bool,
+    /// Play the day until station 1002 waits for your terminal, and print how to reach it (docs/guides/vendors.md).
+    #[arg(long)]
+    pub(crate) vendor: bool,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]

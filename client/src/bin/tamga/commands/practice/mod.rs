@@ -11,13 +11,15 @@ use std::sync::Arc;
 use tamga_office::live_pages::bind_pages;
 use tamga_platform::paths::config_folder;
 use tamga_platform::process::{open_browser, stop_requested};
-use tamga_practice::{ElectionKind, Practice};
+use tamga_practice::{ElectionKind, Practice, VendorAccess};
 use tamga_words::say;
 
 #[derive(Serialize)]
 struct PracticeInfo<'a> {
     address: String,
     folder: &'a Path,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    vendor: Option<VendorAccess>,
 }
 
 pub(crate) fn run(arguments: &PracticeArgs, output: &Output) -> CliResult {
@@ -40,21 +42,37 @@ pub(crate) fn run(arguments: &PracticeArgs, output: &Output) -> CliResult {
 }
 
 async fn serve(practice: &Arc<Practice>, folder: &Path, arguments: &PracticeArgs, output: &Output) -> CliResult {
-    let language = output.language();
     let server = bind_pages(arguments.port, practice.pages(), output).await?;
     let stop = stop_requested().map_err(library_error)?;
-    let info = PracticeInfo { address: server.handle().address(), folder };
-    let address = &info.address;
-    output.print("practice", "serving", &info, || {
-        say!(language, "Open {address} in a browser. Keep this window open while you work.", address)
-    });
-    if !arguments.no_browser {
-        // The address has been printed, so a missing browser is not an error.
-        let _ = open_browser(address);
-    }
+    let address = server.handle().address();
     tokio::select! {
+        Err(failure) = announce(practice, PracticeInfo { address, folder, vendor: None }, arguments, output) => Err(failure),
         served = server.serve() => served.map_err(library_error),
         played = practice.run() => played.map(drop).map_err(library_error),
         () = stop => Ok(()),
     }
+}
+
+/// Prints the page's address. For a vendor, that waits until their station is ready.
+async fn announce(
+    practice: &Practice,
+    mut info: PracticeInfo<'_>,
+    arguments: &PracticeArgs,
+    output: &Output,
+) -> CliResult {
+    let language = output.language();
+    let address = &info.address;
+    let invitation = say!(language, "Open {address} in a browser. Keep this window open while you work.", address);
+    if arguments.vendor {
+        output.print_notice(&invitation);
+        output.print_notice(language.say("This takes about half a minute."));
+        info.vendor = Some(practice.play_until_vendor().await.map_err(library_error)?);
+    }
+    output
+        .print("practice", "serving", &info, || info.vendor.as_ref().map_or(invitation, |one| one.describe(language)));
+    if !arguments.no_browser && !arguments.vendor {
+        // The address has been printed, so a missing browser is not an error.
+        let _ = open_browser(&info.address);
+    }
+    Ok(())
 }
