@@ -171,6 +171,22 @@ async function orderFurtherSum() {
   await awaitHub('#deputies :text("Алиева Чолпон, Жээнбаев Тилек, Осмонова Бермет")');
 }
 
+async function planAuditAgain() {
+  step("the automatic boards count the second audit that the commission plans");
+  assert.equal((await read("paper-audit")).decision, "restart");
+  const page = await openTab("#take-centre");
+  await page.goto(new URL("/ru/paper-audit/plan", page.url()).href);
+  const today = (await awaitHtml(page, "/ru/acts/new/annul", 'name="date"')).match(/\d\d\.\d\d\.\d{4}/)?.[0] ?? "";
+  const tomorrow = new Date(Date.parse(today.split(".").reverse().join("-")) + 86400000).toISOString().slice(0, 10);
+  await page.fill("#roll", `${tomorrow} 10:00`);
+  for (const organisation of ["university", "lawyers"]) await addSigner(page, organisation);
+  await review(page);
+  await sign(page, passphrase);
+  await recorded(page);
+  await page.close();
+  await until("the second audit", async () => !["restart", "awaiting-seed", "counting"].includes((await read("paper-audit")).decision));
+}
+
 await play(async () => {
   await start("--election", "parliament");
   await awaitHub("#open");
@@ -195,6 +211,7 @@ await play(async () => {
   await awaitHub("[data-now=over]");
   await checkResult();
   await orderFurtherSum();
+  await planAuditAgain();
   runTamga("audit", site, "--genesis", await hub.innerText("#election-id"));
   assert.equal(await stop("SIGTERM"), 0);
 });
