@@ -132,11 +132,11 @@ async fn vendors_request_survives_a_restart_and_a_ballot_that_was_not_handed_out
     vendor.repeat("GET", "records/protocol/receipt", &Value::Null, 200).await;
     let site = vendor.address("site");
     let unit = until("the protocol on the site", async || {
-        let station = http::get(site, "/api/v1/stations/1002").await.unwrap().json();
+        let station = get(site, "/api/v1/stations/1002").await.unwrap().json();
         if station["units"][0]["hand"].is_null() { Err(station) } else { Ok(station["units"][0].clone()) }
     })
     .await;
-    assert_eq!((&unit["identified_local"], &unit["hand"]["counts"]), (&json!(15), &counts["1"]));
-    let irregularities = http::get(site, "/api/v1/irregularities").await.unwrap();
-    assert!(!irregularities.text().contains("\"station\":1002"), "{}", irregularities.text());
+    assert_eq!((&unit["identified_local"], &unit["without_ballot"]), (&json!(15), &json!(1)));
+    assert_eq!((&unit["closing"]["printed_own"], &unit["discrepancies"]), (&json!(14), &json!([])));
+    assert_eq!(unit["hand"]["counts"], counts["1"]);
 }

@@ -78,7 +78,7 @@ impl Station {
         format!("{}000", self.number())
     }
 
-    /// Returns the counts that the scanner station has been sent. A vendor may choose any, and its box then holds those.
+    /// Returns the scanner station's stored counts. A vendor may send any, and the box then holds those ballots.
     fn sent_counts(&self) -> Option<CountsByConstituency> {
         self.desk.scanner_counts().filter(|_| self.number() == SCANNER_STATION)
     }

@@ -1,22 +1,5 @@
 //! The protocol between a station and the registry: JSON over HTTP/1.1 and TLS 1.3, with the registry's key pinned.
-//!
-//! ```text
-//! POST /v1/attestations                                    signed in the headers: see `signature`
-//! { "personal_number": "…", "station": 14, "unit": 1, "device": "KEY ID", "method": 4 }
-//! ─► 200 { "voter": null }                                 not on any roll
-//! ─► 200 { "voter": { "tag", "home_station", "registry", "at_ms", "nonce", "signature" } }
-//! ─► 401 sign again with the registry's time;  403 refused;  429 too many requests;  503 retry
-//!
-//! POST /v1/surname-checks                                  signed in the same way
-//! { "personal_number": "…", "station": 14, "unit": 1, "device": "KEY ID", "letters": "…" }
-//! ─► 200 { "result": "match" | "no-match" | "unknown" | "too-many-guesses" };  404 this registry has no names
-//!
-//! POST /v1/voter-list                                      the body is the device's card
-//! ─► 200 the signed offline voter list, encrypted for that device;  403 not registered;  404 no list
-//!
-//! POST /v1/status                                          the body is ignored
-//! ─► 200 { "registry": "KEY ID" };  503 nodes would reject this instance's attestations
-//! ```
+//! docs/reference/registry-api.md specifies it.
 //!
 //! Retrying is always safe: each answer has its own nonce, and the ledger accepts only one of them.
 

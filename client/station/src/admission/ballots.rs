@@ -25,7 +25,7 @@ pub(crate) struct AnnouncedBallot {
     is_repeatable: bool,
 }
 
-/// Who asks about a voter. That decides whether asking again is a retry.
+/// The source of a request about a voter. It decides whether asking again is a retry.
 #[derive(Clone, Copy)]
 pub(crate) enum Asker<'a> {
     /// A page. Somebody may have acted on the earlier answer, for example in another tab.

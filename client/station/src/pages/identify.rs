@@ -180,7 +180,8 @@ fn render_repeat_question(logged: &LoggedAnswer, language: Language) -> Markup {
             h1 { (logged.answer.headline(language)) }
             @if let Some(earlier) = logged.repeats {
                 p {
-                    (say!(language, "Answer {earlier} already said to give one. If the voter has it, press Enter.", earlier))
+                    (say!(language, "Answer {earlier} already said to give one. If the voter has it, press Enter.",
+                        earlier))
                 }
             } @else {
                 p { (logged.answer.reason(language)) " " (language.say("If the voter has the ballot, press Enter.")) }

@@ -49,7 +49,7 @@ impl RecordProgress {
         Self { status, record, entry, receipt: record.map(|record| format!("records/{record}/receipt")) }
     }
 
-    /// Describes the identification of the admitted voter whom `is_wanted` selects. If it had to be filed again, this is
+    /// Describes the identification of the admitted voter whom `is_wanted` selects. If it was filed again, this is
     /// the newest one.
     pub(super) fn from_visit(desk: &Desk, is_wanted: impl Fn(&RollLeaf, &Visit) -> bool) -> Option<Self> {
         // The spool is read first, so that a record that leaves it meanwhile has its verdict in the journal.

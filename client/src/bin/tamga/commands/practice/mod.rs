@@ -44,9 +44,9 @@ pub(crate) fn run(arguments: &PracticeArgs, output: &Output) -> CliResult {
 async fn serve(practice: &Arc<Practice>, folder: &Path, arguments: &PracticeArgs, output: &Output) -> CliResult {
     let server = bind_pages(arguments.port, practice.pages(), output).await?;
     let stop = stop_requested().map_err(library_error)?;
-    let address = server.handle().address();
+    let info = PracticeInfo { address: server.handle().address(), folder, vendor: None };
     tokio::select! {
-        Err(failure) = announce(practice, PracticeInfo { address, folder, vendor: None }, arguments, output) => Err(failure),
+        Err(failure) = announce(practice, info, arguments, output) => Err(failure),
         served = server.serve() => served.map_err(library_error),
         played = practice.run() => played.map(drop).map_err(library_error),
         () = stop => Ok(()),
