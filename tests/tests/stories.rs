@@ -60,5 +60,6 @@ mod submit_and_verify;
 mod surface;
 mod tampered;
 mod terminal;
+mod vendors;
 mod watching;
 mod witnesses;

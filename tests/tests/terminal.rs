@@ -68,7 +68,7 @@ fn example_is_short_and_has_no_wire_code() {
 
 #[tokio::test]
 async fn terminal_files_all_three_kinds_across_restarts_and_the_loss_of_a_node() {
-    let mut rehearsal = Rehearsal::open(Plan { after_hours: true, ..Plan::with_nodes(4) }).await;
+    let mut rehearsal = Rehearsal::open(Plan { hours: tamga_tests::Hours::Past, ..Plan::with_nodes(4) }).await;
     let workplace = Workplace::new(&rehearsal);
     let first = workplace.identify(&rehearsal, 0).await.ended_with(0);
     assert!(first.out.contains("is verified: accepted"), "{first:?}");

@@ -5,6 +5,7 @@ mod answers;
 mod bad_night;
 mod confirmation;
 mod desks;
+mod device_api;
 mod evening;
 mod faulty_registry;
 mod interrupted;
@@ -14,6 +15,7 @@ mod piles;
 mod printed;
 mod recovery;
 mod registry;
+mod restarts;
 mod scanner_secrecy;
 mod spare;
 pub(crate) mod town;
@@ -76,7 +78,7 @@ async fn every_voter_is_admitted_once_despite_network_and_power_cuts() {
     let desk = town.desk();
     assert!(matches!(ask(&desk, "10000000000003").await, DeskAnswer::HadBallot { .. }));
     assert!(
-        matches!(ask(&desk, "10000000000004").await, DeskAnswer::StillDue { .. }),
+        matches!(ask(&desk, "10000000000004").await, DeskAnswer::MayHaveBallot { .. }),
         "the power went before the next voter"
     );
     assert_eq!(desk.not_sent(), 3);
