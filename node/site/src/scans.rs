@@ -178,6 +178,9 @@ pub(super) fn render_check(language: tamga_words::Language) -> Markup {
         details.more #check-file
             data-same=(language.say("This file is the recorded document, or one of its pages."))
             data-other=(language.say("This file is not the recorded document or one of its pages."))
+            data-advice=(language.say(
+                "This does not make it a forgery: another photograph of the same paper is always a different file."
+            ))
             data-unnamed=(language.say("This record names no document."))
             data-needed=(language.say("Choose a file.")) {
             summary { (language.say("Check a file")) }

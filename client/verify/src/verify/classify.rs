@@ -6,7 +6,6 @@
 //! considered accuses nobody.
 
 use super::error::{FailureKind, VerifyError};
-use crate::documents::FileSearch;
 #[cfg(feature = "reports")]
 use crate::mirror::MirrorError;
 use crate::monitor::AlarmKind;
@@ -93,14 +92,6 @@ impl Refutation {
         // Honest pictures have short runs of zeros, so only a lost sector counts.
         let has_hole = file.split(|byte| *byte != 0).any(|run| run.len() >= SECTOR_BYTES);
         (read_attachments(file).is_ok() && !has_hole).then_some(Self::FALSE_COPY)
-    }
-
-    /// Returns the contradiction in a file that is presented as a recorded document, if any. Without its page list, a
-    /// genuine page looks the same as a false one. If the file `is_converted` before it is published, another version
-    /// may have converted it to other bytes.
-    #[must_use]
-    pub fn from_file_search(search: &FileSearch, is_converted: bool) -> Option<Self> {
-        (search.matches.is_empty() && search.unread == 0 && !is_converted).then_some(Self::FALSE_COPY)
     }
 
     /// Says whom the contradiction accuses, and what to do next.

@@ -1,4 +1,6 @@
 //! `tamga verify` for a scan or another document: says whether the file is the one that a record names.
+//!
+//! A file that no record names contradicts nothing, so it is never refuted.
 
 use super::args::VerifyArgs;
 use crate::support::checkpoint_view::CheckpointView;
@@ -14,7 +16,7 @@ use tamga_pictures::{PictureError, prepare_pages, rewrite_pdf};
 use tamga_platform::disk::Disk;
 use tamga_verify::court::describe_naming_record;
 use tamga_verify::documents::{FileMatch, FileSearch, NamingRecord, find_file, read_naming_records};
-use tamga_verify::verify::{FailureKind, Refutation, VerifiedSource};
+use tamga_verify::verify::{FailureKind, VerifiedSource};
 use tamga_words::{Language, say};
 
 #[derive(Serialize)]
@@ -86,13 +88,14 @@ fn find_as_published<E>(file: &[u8], find: impl Fn(&[u8]) -> Result<FileSearch, 
 }
 
 fn report(content: &DocumentOutput, output: &Output) -> CliResult {
-    let failure = FailureKind::from_refutation(Refutation::from_file_search(&content.search, content.is_converted));
     let language = output.language();
     let FileSearch { matches, unread } = &content.search;
-    let (outcome, word) = match failure {
-        _ if !matches.is_empty() => ("verified", headline(true, language)),
-        FailureKind::Refuted => ("refuted", headline(false, language)),
-        FailureKind::Unchecked => ("unchecked", language.say("NOT EVERYTHING COULD BE CHECKED")),
+    // Without its page list, a genuine page looks like any other file. So does one that another version converted.
+    let is_absent = *unread == 0 && !content.is_converted;
+    let (outcome, word) = match matches.is_empty() {
+        false => ("verified", headline(true, language)),
+        true if is_absent => ("not-recorded", language.say("NOT RECORDED")),
+        true => ("unchecked", language.say("NOT EVERYTHING COULD BE CHECKED")),
     };
     output.print("verify", outcome, content, || {
         let finding = match matches.is_empty() {
@@ -101,6 +104,12 @@ fn report(content: &DocumentOutput, output: &Output) -> CliResult {
         };
         let mut lines = vec![format!("{word}  {finding}")];
         lines.extend(matches.iter().map(|one| describe_match(one, language)));
+        if matches.is_empty() {
+            let reassurance = language.say(
+                "This does not make it a forgery: another photograph of the same paper is always a different file.",
+            );
+            lines.push(reassurance.to_owned());
+        }
         lines.extend((*unread > 0).then(|| {
             say!(
                 language,
@@ -119,7 +128,7 @@ fn report(content: &DocumentOutput, output: &Output) -> CliResult {
         lines.push(content.checkpoint.describe(language));
         lines.join("\n  ")
     });
-    if matches.is_empty() { Err(Failure::Reported(failure)) } else { Ok(()) }
+    if matches.is_empty() { Err(Failure::Reported(FailureKind::Unchecked)) } else { Ok(()) }
 }
 
 fn describe_match(found: &FileMatch, language: Language) -> String {
