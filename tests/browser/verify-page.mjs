@@ -20,7 +20,7 @@ const said = { textContent: "{}" };
 
 // ---- a form, or what to do instead
 function seen(others) {
-  const [form, instead] = [{ hidden: true }, { hidden: false }];
+  const [form, instead] = [{ hidden: true, addEventListener() {} }, { hidden: false }];
   const lists = { ".script-only": [form], ".without-script": [instead] };
   run("https://site.example", others, { "#said": said, "#verify-form": form }, lists);
   return { form: !form.hidden, instead: !instead.hidden };

@@ -44,9 +44,7 @@ pub(super) fn embed_script_messages(scene: &Scene, units: &[Arc<UnitAssessment>]
     }
     if tamga_labels::places::has_codes(&scene.definition) {
         // A receipt proves only the station's number in records, which must not be taken for its code.
-        let place = json!(say!(scene, "the station in row {row} of the election's definition", row = "{0}"));
-        messages["atStation"] = place.clone();
-        messages["atUnit"] = place;
+        messages["atRow"] = json!(say!(scene, "the station in row {row} of the election's definition", row = "{0}"));
     }
     if scene.is_single_office() {
         messages["singleOffice"] = json!(scene.site.core.trust().election_id().to_string());

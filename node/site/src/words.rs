@@ -33,6 +33,7 @@ script! {
     courtVerified: "Verified: these records are in the ledger. That does not show that their figures are right.";
     refuted: "FAILED: do not trust this data.";
     unchecked: "Not checked.";
+    unrecorded: "Not recorded.";
     failed: "The check could not be finished: {0}";
     insecure: "This page came over an unencrypted connection, so someone on the network could have changed the check. \
          For an important check, use https.";
@@ -107,6 +108,7 @@ script! {
     noLog: "The server's own signature is missing or invalid.";
     latest: "This is the server's current ledger.";
     badSignature: "A signature is invalid: {0}";
+    authorSignature: "A signature on entry {0} is invalid, or its key is not registered.";
     court: "This is not a court bundle in a supported version, or it is damaged.";
     courtLinks: "The signed states in the bundle are not consistent with each other ({0}).";
     courtBody: "The bundle includes the confidential body of entry {0} without a court order.";
@@ -125,8 +127,13 @@ script! {
     courtAnnuls: "Act {0} of {1} annuls the vote: {2} (entry {3}). This file cannot show whether that act is still in force.";
     courtMore: "More records were checked in the same way but are not listed here: {0}.";
     courtSaid: "This text in the file is not signed: {0}";
-    courtBodies: "The file includes confidential bodies of records ({0}), which were not checked here.";
-    courtNotChecked: "Not checked: the authors' signatures (tamga verify checks them), the rules (tamga audit), and whether the ledger has more records on this subject.";
+    courtBodies: "The file includes confidential bodies of records ({0}), which are exactly those that were signed.";
+    courtAltered: "The confidential body of entry {0} is not the one that was signed.";
+    courtSigned: "Every record's signatures are valid.";
+    courtFiles: "Attached files, each of which matches its record: {0}.";
+    courtFilesAbsent: "Files that the records name, but that are not attached: {0}.";
+    courtFileAltered: "An attached file has been altered: no record in the bundle names it.";
+    courtNotChecked: "Not checked: the rules, and whether the ledger has more records on this subject (tamga verify --ledger checks both).";
     atElection: "the whole election";
     atConstituency: "constituency {0}";
     atStation: "station {0}";

@@ -1,6 +1,7 @@
 """Courts' bundles (FORMAT.md §18), from the pinned genesis digest on."""
 
 from . import Fault, shapes
+from .attachments import check_files, split_bundle
 from .class_s import CELL_PROOF
 from .crypto import key_id
 from .damage import Contradiction
@@ -17,9 +18,7 @@ CONTEXT = {2, 3, 4, 18, 20, 21, 25, 33, 35}
 
 def verify_court(data, pinned):
     """The leaves that are asked for; raises if anything does not hold."""
-    if data.endswith(b"TAMGA/AT"):
-        # Attached files follow the bundle. They prove nothing about the ledger.
-        data = data[: int.from_bytes(data[-12:-8], "big")]
+    data, files = split_bundle(data)
     fields = shaped(data, shapes.COURT, "court", 256 << 20)
     version, tool, subject, order, way, links, items, *hashes = fields
     if version != "tamga/court/v1" or len(tool.encode()) > 1_024 or len(order.encode()) > 1_024:
@@ -37,9 +36,11 @@ def verify_court(data, pinned):
         if several(tree, [(item[0], tree.leaf(item[2])) for item in items], last.size, given) != root:
             raise Contradiction("the shared proof leads to another root")
     try:
-        return read(trust, subject, order, items, pinned)
+        asked = read(trust, subject, order, items, pinned)
     except Fault as fault:
         raise Contradiction(*fault.args) from None
+    check_files(files, (entry for _, is_asked, entry, _ in items if is_asked))
+    return asked
 
 
 def walk(trust, links):

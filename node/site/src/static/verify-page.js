@@ -2,7 +2,7 @@
 "use strict";
 (() => {
   const SAID = JSON.parse(document.querySelector("#said").textContent);
-  const say = (key, ...values) => values.reduce((text, value, i) => text.replace(`{${i}}`, value), SAID[key] ?? key);
+  const say = (key, ...values) => (SAID[key] ?? key).replace(/\{(\d)\}/g, (mark, i) => values[i] ?? mark);
   const field = (id) => document.querySelector(`#${id}`);
   // Entries of a court's bundle that are listed; the rest is counted.
   const SHOWN_MAX = 100;
@@ -29,7 +29,12 @@
   /** Where it is about. Of a record that shows counts too early there is a stub, which does not say it. */
   function placeOf({ scope }, report) {
     if (scope?.[0] === CONSTITUENCY_SCOPE && report.omitsConstituency(scope[1])) return say("atElection");
-    return scope ? say(["atElection", "atConstituency", "atStation", "atUnit"][scope[0]], ...scope.slice(1)) : say("atHidden");
+    if (!scope) return say("atHidden");
+    const [level, number, unit] = scope;
+    if (level <= CONSTITUENCY_SCOPE) return say(["atElection", "atConstituency"][level], number);
+    // Only a bundle has the definition that gives a station its own code.
+    if (!report.codes && SAID.atRow) return say("atRow", number);
+    return say(level === 2 ? "atStation" : "atUnit", report.codes?.get(number) ?? number, unit);
   }
 
   class Report {
@@ -63,10 +68,10 @@
       const made = (tag, name, text) => Object.assign(document.createElement(tag), { className: name, textContent: text });
       // What was found before a check broke off is shown, but it answers no question.
       const sure = this.finished && this.lines.some(([state]) => state === "good");
-      const verdict = this.refuted ? "refuted" : sure ? "verified" : "unchecked";
+      const verdict = this.refuted ? "refuted" : this.isUnrecorded ? "unrecorded" : sure ? "verified" : "unchecked";
       const list = made("ul", "checked", "");
       list.append(...this.lines.map(([state, text]) => made("li", state, text)));
-      const sign = { refuted: "✗", verified: "✓", unchecked: "?" }[verdict];
+      const sign = { refuted: "✗", verified: "✓", unchecked: "?", unrecorded: "?" }[verdict];
       // All of it follows from the election's id, which only the reader can compare.
       const sentence = this.assumed ? `${this.sentence} ${say("assumed")}` : this.sentence;
       const doubts = verdict === "verified" ? [...this.doubts].map((text) => made("p", "flag", text)) : [];
@@ -102,6 +107,18 @@
     if (!globalThis.TamgaFallback) throw new Error(say("oldBrowser"));
   }
 
+  // The report of the check that was asked for last. An earlier check that is still running shows nothing.
+  let current = null;
+
+  // Removes the verdict, because the file or a setting that it was about has changed.
+  function clear() {
+    const place = field("verify-result");
+    current = null;
+    delete place.dataset.verdict;
+    place.className = "";
+    place.textContent = "";
+  }
+
   // Runs a check and shows its report, however it ends.
   async function run(check, button) {
     const place = field("verify-result");
@@ -109,10 +126,10 @@
     if (button) (button.closest("p") ?? button).after(place);
     // A link or the field for codes may press a button that is folded away.
     button?.closest("details")?.setAttribute("open", "");
-    delete place.dataset.verdict;
-    place.className = "";
+    clear();
     place.textContent = say("working");
     const report = new Report();
+    current = report;
     try {
       await loadFallback();
       if (location.protocol === "http:" && globalThis.isSecureContext === false) report.open("insecure");
@@ -124,7 +141,7 @@
         report.finished = false;
       }
     }
-    report.show();
+    if (current === report) report.show();
   }
 
   // ---- what is remembered: the last checkpoint of each election that this browser has verified
@@ -162,6 +179,7 @@
       if (await Tamga.founded(genesis)) throw new Error(say("otherElection", `${genesis.title}, ${genesis.id}`));
       throw Tamga.looksZeroFilled(entry) ? new Tamga.Fault("bytes") : new Tamga.Refuted("otherElection", genesis.id);
     }
+    await Tamga.checkGenesis(genesis).catch(unlessZeroFilled(entry));
     if (history) await Tamga.follow(genesis, history).catch(unlessZeroFilled(history));
     report.assumed = !pinned;
     report.election = genesis.id;
@@ -248,10 +266,11 @@
   async function verifyReceipt(report, bytes, url, pinned, genesisFile) {
     const receipt = understood("receipt", () => Tamga.parseReceipt(bytes));
     const node = url ? new Tamga.Node(url) : null;
-    const fromFile = genesisFile ?? receipt.genesis ?? enclosed("genesis");
+    const fromFile = receipt.genesis ?? genesisFile ?? enclosed("genesis");
     const entry = fromFile ?? (node ? await node.bytes("api/v1/genesis") : null);
     if (!entry) throw new Error(say("genesisNeeded"));
-    const history = receipt.history ?? (await node?.bytes("history").catch(() => null)) ?? enclosed("history");
+    // A file that brings its own genesis record has to stand on its own, as it does in `tamga verify`.
+    const history = receipt.genesis ? receipt.history : (await node?.bytes("history").catch(() => null)) ?? enclosed("history");
     const genesis = await trusted(report, pinned, entry, history, fromFile ? "stated" : "unpinned");
     const note = await checkpoint(report, genesis, receipt.checkpoint);
     await Tamga.proven(receipt).catch(unlessZeroFilled(bytes));
@@ -278,14 +297,23 @@
     await Court.included(bundle, note).catch((error) => { throw isDamaged ? new Tamga.Fault("bytes") : error; });
     const entries = Court.read(bundle);
     const asked = entries.filter((entry) => entry.asked);
+    const unknown = entries.find(({ parsed }) => parsed.record && !SAID.kinds[parsed.kind]);
+    if (unknown) throw new Error(say("recordNamed", unknown.parsed.kind));
+    await Court.checkAuthors(entries, genesis.authors);
+    const absentFiles = Court.checkFiles(bundle.files, asked);
     report.isBundle = true;
+    report.codes = Court.stationCodes(entries);
     for (const { parsed } of asked) report.assess(parsed);
     const constituency = report.omitsConstituency(bundle.number) ? "courtElection" : "courtConstituency";
-    report.good(["", "courtStation", constituency, "courtRecords"][bundle.what], bundle.number || asked.length);
+    const subject = ["", "courtStation", constituency, "courtRecords"][bundle.what];
+    report.good(subject, (subject === "courtStation" && report.codes.get(bundle.number)) || bundle.number || asked.length);
     for (const { leaf, parsed, number, date } of Court.annulments(asked)) {
       report.open("courtAnnuls", number, date, placeOf(parsed, report), leaf);
     }
     report.good("courtIncluded", entries.length, note.size, asked.length);
+    report.good("courtSigned");
+    if (bundle.files.length > 0) report.good("courtFiles", bundle.files.length);
+    if (absentFiles > 0) report.open("courtFilesAbsent", absentFiles);
     for (const { leaf, parsed } of asked.slice(0, SHOWN_MAX)) {
       const place = placeOf(parsed, report);
       report.good("courtEntry", leaf, whatOf(parsed), place, clock(parsed.time), verdictOf(parsed), Tamga.hex(parsed.id));
@@ -293,7 +321,7 @@
     if (asked.length > SHOWN_MAX) report.open("courtMore", asked.length - SHOWN_MAX);
     report.open("courtSaid", [bundle.order, bundle.tool].filter(Boolean).join("; "));
     const bodies = bundle.items.filter(({ body }) => body.length > 0).length;
-    if (bodies > 0) report.open("courtBodies", bodies);
+    if (bodies > 0) report.good("courtBodies", bodies);
     report.open("courtNotChecked");
     await againstNow(report, pinned, genesis, node, note);
   }
@@ -326,34 +354,28 @@
     await againstMemory(report, genesis, node, latest);
   }
 
-  // Where each kind of record names its document: a protocol, a countersignature, an act and a case (FORMAT.md §5).
-  const DOCUMENT_FIELDS = { 12: 10, 13: 4, 16: 7, 17: 6 };
-  const PAGE_LIST = new TextEncoder().encode("TAMGA/PL");
-
   // Returns the digests of a document's pages, if its digest is that of a page list.
   async function listPages(node, digest) {
     const root = await node.bytes(`documents/${Tamga.hex(digest)}`);
     // A server that sends another file proves nothing about the reader's.
     if (!Tamga.same(Blake3.hash(root), digest)) throw new Error(`/documents/${Tamga.hex(digest)}`);
-    return Tamga.same(root.subarray(0, 8), PAGE_LIST) ? Tamga.cbor(root.subarray(8)).map((page) => page[4]) : [];
+    return Tamga.listedPages(root);
   }
 
   async function verifyDocument(report, url, pinned, leaf, bytes) {
-    const { same, other, unnamed } = field("check-file").dataset;
+    const { same, other, advice, unnamed } = field("check-file").dataset;
     const node = new Tamga.Node(url);
     const [, note] = await shown(report, node, pinned);
     if (leaf >= note.size) throw new Error(say("notCovered", leaf, note.size));
     const entry = await node.entry(leaf, note.size);
     await Tamga.included(node, note, leaf, entry);
     report.good("included", leaf, note.size);
-    const parsed = Tamga.parseEntry(entry);
-    const { kind, verdict } = parsed;
-    const digest = verdict !== REFUSED && kind in DOCUMENT_FIELDS ? Tamga.parseBody(parsed)[DOCUMENT_FIELDS[kind]] : undefined;
-    if (digest?.length !== 32) throw new Error(unnamed);
+    const digest = Tamga.namedDocument(Tamga.parseEntry(entry));
+    if (!digest) throw new Error(unnamed);
     const own = Blake3.hash(bytes);
     const isNamed = Tamga.same(own, digest) || (await listPages(node, digest)).some((page) => Tamga.same(page, own));
-    if (isNamed) report.sentence = same;
-    else report.bad(other);
+    report.isUnrecorded = !isNamed;
+    report.sentence = isNamed ? same : `${other} ${advice}`;
   }
 
   async function findOwn(report, url, pinned, tag) {
@@ -438,13 +460,6 @@
     return new Uint8Array(await chosen.arrayBuffer());
   }
 
-  // Programs for mail put a carriage return before each line feed, and a mark in front: without them the bytes are canonical again.
-  function restored(bytes) {
-    const readable = (some) => { try { return Boolean(Tamga.cbor(some)); } catch { return false; } };
-    const unix = bytes.filter((byte, at) => byte !== 13 || bytes[at + 1] !== 10);
-    return !readable(bytes) && readable(unix) ? unix : bytes;
-  }
-
   // Opens the page that reads a protocol's QR code. A saved copy of this page uses the server that the reader names.
   function openPrinted(text) {
     const language = document.documentElement.lang;
@@ -464,16 +479,11 @@
       return new Promise(() => {});
     }
     if (!chosen && !pasted) throw new Error(say("receiptNeeded"));
-    let text = pasted;
-    if (chosen) {
-      // Canonical bytes of a receipt begin with an array; a text file begins with a letter or a brace.
-      const start = chosen[0] === 0xef && chosen[1] === 0xbb && chosen[2] === 0xbf ? 3 : 0;
-      if (chosen[start] >> 5 === 4) return restored(chosen.subarray(start));
-      text = understood("receipt", () => Tamga.text(chosen)).trim();
-    }
+    // Canonical bytes begin with an array. The only other file that `tamga verify` accepts is a node's JSON response.
+    if (chosen && chosen[0] >> 5 === 4) return chosen;
     return understood("receipt", () => {
-      if (text.startsWith("{")) text = JSON.parse(text).cbor ?? "";
-      return Tamga.unbase64(text.replace(/\s+/g, ""));
+      const text = chosen ? Tamga.text(chosen) : pasted;
+      return Tamga.unbase64(chosen || text.startsWith("{") ? JSON.parse(text).cbor ?? "" : text);
     });
   }
 
@@ -530,6 +540,7 @@
   if (typeof Tamga === "undefined" || (field("verify-form") && typeof Court === "undefined")) return;
   for (const hidden of document.querySelectorAll(".script-only")) hidden.hidden = false;
   for (const instead of document.querySelectorAll(".without-script")) instead.hidden = true;
+  field("verify-form")?.addEventListener("input", clear);
   if (field("node") && own) field("node").value = root;
   // The link below a scan names its record.
   if (/^#file-\d+$/.test(location.hash) && field("check-file")) {

@@ -29,7 +29,7 @@ var Tamga = (() => {
 
   // ---- bytes
   const utf8 = (text) => new TextEncoder().encode(text);
-  const text = (bytes) => new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+  const text = (bytes) => new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
   const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
   const unhex = (string) => Uint8Array.from(string.match(/../g) ?? [], (pair) => parseInt(pair, 16));
   function unbase64(string) {
@@ -39,6 +39,9 @@ var Tamga = (() => {
       return reject("bytes");
     }
   }
+  // In a note, bytes have only one spelling. `atob` also accepts others.
+  const canonical64 = (string) => (btoa(String.fromCharCode(...unbase64(string))) === string ? unbase64(string) : reject("note"));
+  const isBytes = (value, length = value?.length) => value instanceof Uint8Array && value.length === length;
   const same = (a, b) => a.length === b.length && a.every((byte, i) => byte === b[i]);
   function join(...parts) {
     const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
@@ -246,10 +249,10 @@ var Tamga = (() => {
     if (more.length !== 1 || more[0] !== "" || !/^(0|[1-9]\d*)$/.test(size)) reject("note");
     if (!extension?.startsWith("blake3 ")) reject("note");
     const signatures = note.slice(end + 2).split("\n").slice(0, -1).map((line) => {
-      const found = /^— (\S+) (\S+)$/.exec(line) ?? reject("note");
-      return { name: found[1], bytes: unbase64(found[2]) };
+      const found = /^— ([^\s+\p{Cc}]+) (\S{8,})$/u.exec(line) ?? reject("note");
+      return { name: found[1], bytes: canonical64(found[2]) };
     });
-    const roots = { sha256: unbase64(root), blake3: unbase64(extension.slice(7)) };
+    const roots = { sha256: canonical64(root), blake3: canonical64(extension.slice(7)) };
     if (roots.sha256.length !== 32 || roots.blake3.length !== 32 || Number(size) > Number.MAX_SAFE_INTEGER) reject("note");
     return { text: note.slice(0, end + 1), note, origin, size: Number(size), roots, signatures };
   }
@@ -340,22 +343,55 @@ var Tamga = (() => {
 
   // ---- records
   const [ELECTION, GOVERNANCE, REFUSED] = [1, 20, 2];
-  const [NODE_ADD, NODE_KEYS, POLICY_EPOCH] = [1, 4, 16];
+  const [NODE_ADD, NODE_KEYS, ORGANISATION_KEYS, POLICY_EPOCH] = [1, 4, 5, 16];
   function parseEntry(entry) {
-    const [version, time, verdict, code, flags, form, payload] = cbor(entry);
-    if (version !== 1 || !(payload instanceof Uint8Array)) reject("bytes");
+    const [version, time, verdict, code, flags, form, payload, ...more] = cbor(entry);
+    if (version !== 1 || !isBytes(payload) || more.length > 0 || !Number.isInteger(time)) reject("bytes");
     const said = { time, verdict, code, flags, form };
     if (form === 1) return { ...said, id: cbor(payload)[0], kind: cbor(payload)[1] };
-    const [record, signatures] = cbor(payload);
+    const [record, signatures, ...rest] = cbor(payload);
+    if (form !== 0 || rest.length > 0 || !isBytes(record) || !Array.isArray(signatures)) reject("bytes");
     const header = cbor(record);
-    return { ...said, record, signatures, kind: header[2], kindVersion: header[3], scope: header[4], body: header[11], id: Blake3.derive("tamga 2025 record id v1", record) };
+    const named = { signers: header[5], confidential: header[12] };
+    return { ...said, ...named, record, signatures, kind: header[2], kindVersion: header[3], scope: header[4], body: header[11], id: Blake3.derive("tamga 2025 record id v1", record) };
   }
 
-  // Decodes a body's fields. An ordered recount (body version 2) wraps its protocol's fields with the order's id.
+  // Decodes a body's fields. Version 2 of a protocol (an ordered recount) or of an act wraps the fields of version 1.
   function parseBody({ kind, kindVersion, body }) {
-    const PROTOCOL = 12;
-    return kind === PROTOCOL && kindVersion === 2 ? cbor(body)[0] : cbor(body);
+    const [PROTOCOL, LEGAL_ACT] = [12, 16];
+    return [PROTOCOL, LEGAL_ACT].includes(kind) && kindVersion === 2 ? cbor(body)[0] : cbor(body);
   }
+
+  const keyId = (key) => hex(Blake3.derive("tamga 2025 key id v1", key).subarray(0, 16));
+
+  // Fails unless a record has a valid signature by each of its signers, in their order. `keys` maps key ids to keys.
+  async function checkSignatures({ record, signers, signatures }, keys, leaf) {
+    if (signatures.length !== signers.length || !signatures.every((one) => isBytes(one, 64))) reject("bytes");
+    const message = join(utf8("tamga/record/v1\n"), record);
+    for (const [place, signer] of signers.entries()) {
+      const key = keys.get(hex(signer));
+      if (!key || !(await ed25519(key, signatures[place], message))) refute("authorSignature", leaf);
+    }
+  }
+
+  // The genesis digest covers only the record, so the rest of its entry has to be checked on its own.
+  async function checkGenesis({ entry, keys }) {
+    const parsed = parseEntry(entry);
+    if (parsed.verdict !== 0 || parsed.code !== 0 || !Array.isArray(parsed.flags) || parsed.flags.length > 0) reject("genesis");
+    await checkSignatures(parsed, new Map(keys.map((key) => [keyId(key), key])), 0);
+  }
+
+  // Where each kind of record names its document: a protocol, a countersignature, an act, a case and a scan (FORMAT.md §5).
+  const DOCUMENT_FIELDS = { 12: 10, 13: 4, 16: 7, 17: 6, 37: 1 };
+
+  // Returns the digest of the document that an accepted record names, if any.
+  function namedDocument(parsed) {
+    const digest = parsed.record && parsed.verdict !== REFUSED && parsed.kind in DOCUMENT_FIELDS ? parseBody(parsed)[DOCUMENT_FIELDS[parsed.kind]] : undefined;
+    return isBytes(digest, 32) ? digest : undefined;
+  }
+
+  // Returns the digests of the pages that a document's root lists. A document of one page has no list.
+  const listedPages = (root) => (same(root.subarray(0, 8), utf8("TAMGA/PL")) ? cbor(root.subarray(8)).map((page) => page[4]) : []);
 
   // What the genesis record says, if it is the one with this id.
   function parseGenesis(entry, pinned) {
@@ -366,6 +402,8 @@ var Tamga = (() => {
     const election = cbor(body);
     const origin = `${election[2]}/${id.slice(0, 16)}`;
     return { id, entry, origin, record, signatures, keys: election[6].map((organisation) => organisation[2]), title: [...new Set(election[1])].join(" / "), real: election[0] === 1, policies: [{ leaf: 0, policy: parsePolicy(election[7]) }],
+      // The keys with which organisations and nodes sign records. `follow` adds later ones.
+      authors: election[6].flatMap((organisation) => [organisation[2], ...organisation[4].map((node) => node[4])]),
       logs: election[6].flatMap((organisation) => organisation[4].map((node) => node[3])) };
   }
 
@@ -383,11 +421,12 @@ var Tamga = (() => {
   // checkpoint that satisfies the policy before it, and the one that it brings. Nothing of a step is believed before that. A step that is
   // left out makes later checkpoints fail.
   async function follow(genesis, history) {
-    const [version, steps] = cbor(history);
-    if (version !== 1) reject("history");
+    const [version, steps, ...more] = cbor(history);
+    if (version !== 1 || more.length > 0 || !Array.isArray(steps) || !steps.every((step) => isBytes(step))) reject("history");
     let last = 0;
     for (const step of steps) {
       const receipt = parseReceipt(step);
+      if (receipt.genesis) reject("history");
       const { kind, verdict, body } = parseEntry(receipt.entry);
       const [action, content] = body && kind === GOVERNANCE && verdict !== REFUSED ? cbor(body) : reject("history");
       const policies = [genesis.policies[genesis.policies.length - 1].policy];
@@ -398,8 +437,14 @@ var Tamga = (() => {
       }
       if (receipt.leaf <= last) reject("history", String(receipt.leaf));
       last = receipt.leaf;
-      if (action === NODE_ADD) genesis.logs.push(content[2][3]);
-      if (action === NODE_KEYS) genesis.logs.push(content[0][3]);
+      const node = action === NODE_ADD ? content[2] : action === NODE_KEYS ? content[0] : undefined;
+      if (node) {
+        genesis.logs.push(node[3]);
+        genesis.authors.push(node[4]);
+      }
+      if (action === ORGANISATION_KEYS) genesis.authors.push(content[1]);
+      // A step needs no log signature, but one that it has must be valid.
+      await signers(note, genesis.logs.map((key) => ({ name: note.origin, type: 1, public: key })));
       if (action === POLICY_EPOCH) genesis.policies.push({ leaf: receipt.leaf, policy: policies[1] });
     }
   }
@@ -418,10 +463,15 @@ var Tamga = (() => {
   // A receipt [1, leaf, entry, path, path, checkpoint], or a bundle that carries the genesis entry before it.
   function parseReceipt(bytes) {
     const whole = cbor(bytes);
-    if (whole.length === 3 && whole[0] === 1) return { genesis: whole[1], ...parseReceipt(whole[2]) };
-    if (whole.length === 4 && whole[0] === 2) return { genesis: whole[1], history: whole[3], ...parseReceipt(whole[2]) };
+    if (!Array.isArray(whole)) reject("receipt");
+    if ((whole.length === 3 && whole[0] === 1) || (whole.length === 4 && whole[0] === 2)) {
+      const receipt = whole.slice(1).every((part) => isBytes(part)) ? parseReceipt(whole[2]) : reject("receipt");
+      return receipt.genesis ? reject("receipt") : { ...receipt, genesis: whole[1], history: whole[3] };
+    }
     if (whole.length !== 6 || whole[0] !== 1) reject("receipt");
     const [, leaf, entry, sha, blake, checkpoint] = whole;
+    const isPath = (path) => Array.isArray(path) && path.every((hash) => isBytes(hash, 32));
+    if (!Number.isInteger(leaf) || !isBytes(entry) || !isPath(sha) || !isPath(blake) || typeof checkpoint !== "string") reject("receipt");
     return { leaf, entry, paths: { sha256: sha, blake3: blake }, checkpoint };
   }
 
@@ -464,6 +514,6 @@ var Tamga = (() => {
 
   return {
     Fault, Refuted, refute, looksZeroFilled, TREES, Node, cbor, hex, unhex, unbase64, same, text, parseNote, parseEntry, parseGenesis, parseReceipt, founded, policyAt, follow,
-    parseBody, proven, included, rootsAt, cosigned, admission, ed25519, hasEd25519,
+    isBytes, keyId, checkSignatures, checkGenesis, namedDocument, listedPages, parseBody, proven, included, rootsAt, cosigned, admission, ed25519, hasEd25519,
   };
 })();
