@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { runInThisContext } from "node:vm";
 
 class Element {
-  dataset = { same: "{all} agree", differ: "{others} of {all} differ" };
+  dataset = { same: "{all} agree", differ: "{others} of {all} differ", unreadable: "whole numbers" };
   scrollIntoView() {}
 }
 const verdict = new Element();
@@ -40,3 +40,4 @@ function compared(...pairs) {
 }
 assert.equal(compared(["1,040", "1 040"], ["17", "0017"], ["0", "00"], ["5", ""]), "✓ 3 agree");
 assert.equal(compared(["1,040", "1,140"], ["10", "1"]), "✗ 2 of 2 differ");
+for (const typed of ["-11", "1.1", "11a"]) assert.equal(compared(["11", typed], ["5", "5"]), "? whole numbers", typed);

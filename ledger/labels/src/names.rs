@@ -201,11 +201,38 @@ pub fn transliterate(text: &str) -> String {
     out
 }
 
+/// Latin letters, each with the accented letters that a search treats as the same.
+pub const ACCENTED_LETTERS: [(char, &str); 15] = [
+    ('a', "àáâãäåāăą"),
+    ('c', "çćč"),
+    ('d', "ďđ"),
+    ('e', "èéêëēėęě"),
+    ('g', "ğģ"),
+    ('i', "ìíîïīįı"),
+    ('k', "ķ"),
+    ('l', "ļľł"),
+    ('n', "ñńņň"),
+    ('o', "òóôõöøő"),
+    ('r', "ř"),
+    ('s', "śşšș"),
+    ('t', "ţťț"),
+    ('u', "ùúûüūůűų"),
+    ('z', "źżž"),
+];
+
+fn remove_accent(letter: char) -> char {
+    if letter.is_ascii() {
+        return letter;
+    }
+    ACCENTED_LETTERS.iter().find(|(_, accented)| accented.contains(letter)).map_or(letter, |(plain, _)| *plain)
+}
+
 /// Normalises text for searching: lower-case Latin letters and digits, with common spelling variants merged.
 #[must_use]
 pub fn normalise_for_search(text: &str) -> String {
-    let small =
-        transliterate(text).to_lowercase().replace("zh", "j").replace("kh", "h").replace("yo", "e").replace('y', "i");
+    let latin: String = transliterate(text).to_lowercase().chars().map(remove_accent).collect();
+    // Many keyboards lack ң, so people type н.
+    let small = latin.replace("zh", "j").replace("kh", "h").replace("yo", "e").replace('y', "i").replace("ng", "n");
     let plain: String = small.chars().map(|sign| if sign.is_alphanumeric() { sign } else { ' ' }).collect();
     plain.split_whitespace().collect::<Vec<_>>().join(" ")
 }

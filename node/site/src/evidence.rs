@@ -214,10 +214,14 @@ pub(super) fn render_status(scene: &Scene, unit: &UnitAssessment) -> Markup {
     }
 }
 
-/// Renders the assessment of a unit's protocol on a page other than its station's.
+/// Renders the assessment of a unit's protocol on a page that compares it with a paper. That the ledger's own accounts
+/// agree is left out, because a reader would take it for a statement about their paper.
 pub(super) fn render_elsewhere(scene: &Scene, unit: UnitId) -> Markup {
+    let assessed = scene.supplement.assessed_unit(unit);
     html! {
-        @if let Some(assessed) = scene.supplement.assessed_unit(unit) { (render_status(scene, assessed)) }
+        @if let Some(assessed) = assessed.filter(|one| one.needs_attention || one.status != Agreement::Agrees) {
+            (render_status(scene, assessed))
+        }
         @if scene.is_contradicted(unit) {
             @let address = format!("{}#accounts-{}", scene.link(&format!("stations/{}", unit.station)), unit.unit);
             p { a href=(address) { (scene.say("All counts side by side")) " →" } }

@@ -6,7 +6,7 @@ use http::{StatusCode, header};
 use maud::{Markup, html};
 use serde_json::json;
 use tamga_labels::ballot::BallotKind;
-use tamga_labels::names::{has_number, normalise_for_search, station_name, transliterate};
+use tamga_labels::names::{ACCENTED_LETTERS, has_number, normalise_for_search, station_name, transliterate};
 use tamga_labels::places::has_codes;
 use tamga_ledger::definition::{Definition, Territory};
 use tamga_ledger::kinds::{Candidate, Constituency, Station};
@@ -23,6 +23,10 @@ use super::{
 const LETTERS_MAX: usize = 200;
 /// The maximum number of search results shown in each category.
 const SHOWN_MAX: usize = 30;
+
+/// How the words begin that people put beside a station's number, as [`normalise_for_search`] spells them.
+const STATION_WORDS: [&str; 9] =
+    ["shailoo", "uchast", "ushk", "shuk", "uik", "izbirateln", "nomer", "pollin", "station"];
 
 /// Renders the search field, pre-filled with `asked`.
 pub(super) fn field(scene: &Scene, asked: &str) -> Markup {
@@ -69,6 +73,9 @@ pub(super) fn page(scene: Scene) -> Response {
         return redirect(&scene.link(&format!("p/{code}")));
     }
     let mut found = search(&scene, &asked);
+    if found.stations.is_empty() {
+        found.stations = search(&scene, &remove_station_words(&asked)).stations;
+    }
     found.stations.retain(|station| scene.is_listed(station.number));
     let place = match (&found.constituencies[..], &found.candidates[..], &found.stations[..], &found.territories[..]) {
         ([one], [], [], []) => Some(constituency::path(&scene.definition, one.number)),
@@ -97,14 +104,34 @@ pub(super) fn page(scene: Scene) -> Response {
             p { a href=(scene.link("stations")) { (scene.say("Polling stations")) " →" } }
         }
         @else if is_nothing {
-            // Surnames can look like a code, but have no digit or hyphen.
-            @if paper::code_in(&asked).is_some() && asked.contains(|sign: char| sign == '-' || sign.is_ascii_digit()) {
+            @if is_written_as_code(&asked) {
                 p.note { (paper::explain_unknown_code(&scene)) }
             } @else { p.note { (no_results_message(scene.lang, scene.is_single_office())) } }
             (browse(&scene))
         } @else { (render_results(&scene, &found)) }
     };
     PageContent::new("find", scene.say("Find"), main).answer(&scene)
+}
+
+/// Returns whether a query is written like a protocol's code. A surname has no digit or hyphen, and a town with a
+/// station's number rarely has two groups of five.
+fn is_written_as_code(asked: &str) -> bool {
+    let is_grouped = asked.split_whitespace().all(|group| group.chars().count() >= 5);
+    paper::code_in(asked).is_some() && is_grouped && asked.contains(|sign: char| sign == '-' || sign.is_ascii_digit())
+}
+
+/// Removes the words for "polling station" from a query with a number, as in "1002-шайлоо участкасы" or "№7101 УШК".
+fn remove_station_words(asked: &str) -> String {
+    if !asked.contains(|sign: char| sign.is_ascii_digit()) {
+        return asked.to_owned();
+    }
+    let is_separator = |sign: char| !sign.is_alphanumeric();
+    let is_meant = |part: &&str| {
+        let word = normalise_for_search(part);
+        !STATION_WORDS.iter().any(|stem| word.starts_with(stem))
+    };
+    let rest: String = asked.split_inclusive(is_separator).filter(is_meant).collect();
+    rest.trim_matches(is_separator).to_owned()
 }
 
 fn redirect(place: &str) -> Response {
@@ -188,9 +215,12 @@ pub(super) fn places(site: &Site, published: &PublishedState, lang: Lang) -> Str
     }
     let letters =
         ('а'..='я').chain(['ё', 'ң', 'ө', 'ү']).map(|sign| (sign.to_string(), transliterate(&sign.to_string())));
-    let letters: BTreeMap<String, String> = letters.collect();
-    json!({ "letters": letters, "nothing": no_results_message(lang, is_single_office(definition)), "places": places })
-        .to_string()
+    let mut letters: BTreeMap<String, String> = letters.collect();
+    for (plain, accented) in ACCENTED_LETTERS {
+        letters.extend(accented.chars().map(|letter| (letter.to_string(), plain.to_string())));
+    }
+    let nothing = no_results_message(lang, is_single_office(definition));
+    json!({ "letters": letters, "nothing": nothing, "stationWords": STATION_WORDS, "places": places }).to_string()
 }
 
 /// Finds the constituencies, candidates, territories and stations whose name contains every word of the query. If the
@@ -308,5 +338,33 @@ fn render_results(scene: &Scene, found: &SearchResults<'_>) -> Markup {
             h2 { (scene.say("Constituencies")) }
             ul.plain { @for one in &found.constituencies { li { a href=(constituency(one)) { (scene.constituency_name(one)) } } } }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn words_for_a_station_are_removed_from_beside_its_number() {
+        for asked in ["1002-шайлоо участкасы", "№1002 УШК", "избирательный участок № 1002", "Polling station 1002"]
+        {
+            assert_eq!(remove_station_words(asked), "1002", "{asked}");
+        }
+        assert_eq!(remove_station_words("УИК North/1"), "North/1");
+        assert_eq!(remove_station_words("Шайлообеков"), "Шайлообеков");
+    }
+
+    #[test]
+    fn letters_that_a_keyboard_may_lack_match_their_plain_forms() {
+        for (typed, name) in [("Жаны-Арык", "Жаңы-Арык"), ("Tirane", "Tiranë"), ("Chisinau", "Chișinău")]
+        {
+            assert_eq!(normalise_for_search(typed), normalise_for_search(name));
+        }
+    }
+
+    #[test]
+    fn town_with_a_number_is_not_taken_for_a_code() {
+        assert_eq!(["Tirane 1700", "p2djz jacr0", "P2DJZ-JACR0"].map(is_written_as_code), [false, true, true]);
     }
 }

@@ -62,6 +62,8 @@ struct FigureRow {
     code: Option<String>,
     value: u64,
     typed: Option<u64>,
+    /// The typed text, if it is not a whole number.
+    unreadable: Option<String>,
 }
 
 impl FigureRow {
@@ -70,22 +72,31 @@ impl FigureRow {
     }
 }
 
-/// Parses a figure that the user typed, treating `1 040`, `1,040` and `01040` alike. A number that overflows is
-/// returned as `u64::MAX`, which matches no protocol.
+/// Parses a figure that the user typed, treating `1 040`, `1,040` and `01040` alike. A separator only counts before a
+/// group of three digits. A number that overflows is returned as `u64::MAX`, which matches no protocol.
 fn figure(text: &str) -> Option<u64> {
-    let digits: String = text.chars().filter(char::is_ascii_digit).collect();
-    (!digits.is_empty()).then(|| digits.parse().unwrap_or(u64::MAX))
+    let mut groups = text.trim().split(|sign: char| sign.is_whitespace() || ",.".contains(sign));
+    let is_digits = |group: &str| !group.is_empty() && group.bytes().all(|sign| sign.is_ascii_digit());
+    let first = groups.next().filter(|group| is_digits(group))?;
+    let digits = groups
+        .try_fold(first.to_owned(), |digits, group| (group.len() == 3 && is_digits(group)).then(|| digits + group))?;
+    Some(digits.parse().unwrap_or(u64::MAX))
 }
 
 fn rows(scene: &Scene, found: &PublishedProtocol) -> Vec<FigureRow> {
     let form = station::form_of(scene, &found.protocol.lines);
-    let typed = |field: &str| scene.parameter(field).and_then(figure);
+    let row = |field: String, name: String, code: Option<String>, value: u64| {
+        let text = scene.parameter(&field).filter(|text| !text.trim().is_empty());
+        let typed = text.and_then(figure);
+        let unreadable = text.filter(|_| typed.is_none()).map(str::to_owned);
+        FigureRow { field, name, code, value, typed, unreadable }
+    };
     let line = |(number, line): (usize, &tamga_ledger::kinds::LineValue)| {
         let title = form.and_then(|form| form.lines.iter().find(|one| one.code == line.code));
         let title = title.map_or("", |one| scene.lang.title(&one.title));
         let field = format!("l{number}");
         let name = format!("{} {title}", line.code);
-        FigureRow { typed: typed(&field), field, name, code: Some(line.code.clone()), value: line.value }
+        row(field, name, Some(line.code.clone()), line.value)
     };
     let home = scene.definition.shown_constituency(found.unit.station);
     let candidates = scene.definition.constituency(home).map_or(&[][..], |one| &one.candidates);
@@ -93,7 +104,7 @@ fn rows(scene: &Scene, found: &PublishedProtocol) -> Vec<FigureRow> {
         let field = format!("c{number}");
         let place =
             position.map_or_else(String::new, |place| format!("{}. ", scene.definition.ballot_number(home, place)));
-        FigureRow { typed: typed(&field), field, name: place + &name, code: None, value: *value }
+        row(field, place + &name, None, *value)
     };
     let counts = scene.lang.count_labels(candidates).zip(&found.protocol.counts).enumerate();
     let counts =
@@ -111,12 +122,19 @@ pub(super) fn page(scene: Scene) -> Response {
     let rows = rows(&scene, &found);
     let has_mismatch = rows.iter().any(FigureRow::differs);
     let is_contradicted = scene.is_contradicted(found.unit);
+    let has_unreadable = rows.iter().any(|row| row.unreadable.is_some());
+    let unreadable_message = scene.say("Type each figure as a whole number, such as 1040.");
     let comparison = html! {
-        @if rows.iter().any(|row| row.typed.is_some()) { (verdict(&scene, &code, &rows, is_contradicted)) }
-        (protocol_status(&scene, &found, has_mismatch || is_contradicted))
+        @if has_unreadable {
+            p.note.preliminary role="status" { (unreadable_message) }
+        } @else if rows.iter().any(|row| row.typed.is_some()) {
+            (verdict(&scene, &code, &rows, is_contradicted))
+        }
+        (protocol_status(&scene, &found, has_mismatch || has_unreadable || is_contradicted))
         @if scene.site.is_mirror {
             // On a mirror, a script does the comparison and fills in the placeholders.
             p.note #compared role="status" data-kept hidden data-contradicted[is_contradicted]
+                data-unreadable=(unreadable_message)
                 data-same=(match_message(&scene, "{all}"))
                 data-differ=(mismatch_message(&scene, "{others}", "{all}")) {}
         }
@@ -137,7 +155,7 @@ pub(super) fn page(scene: Scene) -> Response {
                 tbody {
                     @for row in &rows {
                         @let other = row.differs();
-                        tr.differs[other] {
+                        tr.differs[other || row.unreadable.is_some()] {
                             th scope="row" { label for=(row.field) { (row.name) } }
                             td.n {
                                 (scene.lang.number(row.value))
@@ -145,7 +163,7 @@ pub(super) fn page(scene: Scene) -> Response {
                             }
                             td.n {
                                 input id=(row.field) name=(row.field) inputmode="numeric" size="6" autocomplete="off"
-                                    value=[row.typed];
+                                    value=[row.typed.map(|typed| typed.to_string()).or_else(|| row.unreadable.clone())];
                             }
                         }
                     }
@@ -342,6 +360,12 @@ pub(super) fn copy(scene: Scene) -> Response {
     with_security_headers(respond(fields, text), "default-src 'none'")
 }
 
+/// Quotes a station's code, which can be any text, so that a shell passes it on as one argument.
+pub(super) fn quote_for_shell(text: &str) -> String {
+    let is_plain = text.chars().all(|sign| sign.is_alphanumeric() || "/.-_".contains(sign));
+    if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -352,6 +376,7 @@ mod tests {
             assert_eq!(figure(text), Some(1_040), "{text}");
         }
         assert_eq!(["", " ", "–", "000"].map(figure), [None, None, None, Some(0)]);
+        assert_eq!(["-11", "1.1", "1 1", "11a", "1,0400", ",040"].map(figure), [None; 6]);
         assert_eq!(figure(&"9".repeat(30)), Some(u64::MAX), "it is compared, too");
     }
 

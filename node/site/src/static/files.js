@@ -41,7 +41,7 @@
     return /^[0-9A-TV-Z]{10}$/.test(signs) ? `${signs.slice(0, 5)}-${signs.slice(5)}` : null;
   }
 
-  /** @typedef {{letters: Record<string, string>, nothing: string, places: [string, string, string][]}} Places */
+  /** @typedef {{letters: Record<string, string>, nothing: string, stationWords: string[], places: [string, string, string][]}} Places */
 
   /**
    * Looks for a protocol, places and people as a node does: each word of the question has to be in the name.
@@ -54,10 +54,13 @@
       if ((await fetch(protocol, { method: "HEAD" })).ok) return location.replace(protocol);
     }
     /** @type {Places} */
-    const { letters, nothing, places } = await (await fetch(new URL(`site/places-${language}.json`, root))).json();
+    const { letters, nothing, stationWords, places } = await (await fetch(new URL(`site/places-${language}.json`, root))).json();
     const latin = [...question.toLowerCase()].map((sign) => letters[sign] ?? sign).join("");
-    const spelled = latin.replaceAll("zh", "j").replaceAll("kh", "h").replaceAll("yo", "e").replaceAll("y", "i");
-    const words = spelled.split(/[^\p{L}\p{N}]+/u).filter(Boolean).map((word) => (/^\d+$/.test(word) ? ` ${word} ` : word));
+    const spelled = latin.replaceAll("zh", "j").replaceAll("kh", "h").replaceAll("yo", "e").replaceAll("y", "i").replaceAll("ng", "n");
+    const typed = spelled.split(/[^\p{L}\p{N}]+/u).filter(Boolean);
+    const hasNumber = typed.some((word) => /^\d+$/.test(word));
+    const meant = typed.filter((word) => !hasNumber || !stationWords.some((stem) => word.startsWith(stem)));
+    const words = meant.map((word) => word.replace(/^0+(?=\d+$)/, "")).map((word) => (/^\d+$/.test(word) ? ` ${word} ` : word));
     const fits = places.filter(([text]) => words.every((word) => text.includes(word)));
     // Spelled as asked comes first: others may be many.
     /** @param {string} title */
@@ -78,9 +81,16 @@
   /** Compares what was typed from a paper with the protocol on the page. @param {HTMLFormElement} form */
   function compare(form) {
     let [all, others] = [0, 0];
+    let hasUnreadable = false;
     for (const row of form.querySelectorAll("tbody tr")) {
       const [field, figure] = [row.querySelector("input"), row.querySelector("td")];
       if (!field || !figure) continue;
+      if (!/^(\d+([\s,.]\d{3})*)?$/.test(field.value.trim())) {
+        hasUnreadable = true;
+        row.classList.toggle("differs", true);
+        figure.textContent = figure.textContent?.replace(/ [✓✗]$/, "") ?? "";
+        continue;
+      }
       // On paper, figures may begin with zeros.
       const [typed, known] = [field.value, figure.textContent ?? ""].map((text) => text.replace(/\D/g, "").replace(/^0+(?=\d)/, ""));
       all += typed === "" ? 0 : 1;
@@ -91,11 +101,12 @@
       figure.textContent = figure.textContent?.replace(/ [✓✗]$/, "") + (typed === "" ? "" : typed === known ? " ✓" : " ✗");
     }
     const verdict = found("#compared", HTMLElement);
-    if (!verdict || all === 0) return;
-    const said = (others === 0 ? verdict.dataset.same : verdict.dataset.differ) ?? "";
-    verdict.textContent = `${others === 0 ? "✓" : "✗"} ${said.replaceAll("{all}", `${all}`).replace("{others}", `${others}`)}`;
-    verdict.className = others > 0 ? "note preliminary" : "contradicted" in verdict.dataset ? "note" : "note good";
-    verdict.hidden = false;
+    if (!verdict) return;
+    verdict.hidden = all === 0 && !hasUnreadable;
+    const { same, differ, unreadable } = verdict.dataset;
+    const [sign, said = ""] = hasUnreadable ? ["?", unreadable] : others === 0 ? ["✓", same] : ["✗", differ];
+    verdict.textContent = `${sign} ${said.replaceAll("{all}", `${all}`).replace("{others}", `${others}`)}`;
+    verdict.className = others > 0 || hasUnreadable ? "note preliminary" : "contradicted" in verdict.dataset ? "note" : "note good";
     verdict.scrollIntoView({ block: "nearest" });
   }
 
