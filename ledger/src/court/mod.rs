@@ -12,6 +12,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `bytes` | the file format (FORMAT.md §18) |
+//! | `select` | which entries a bundle has |
 //! | `verify` | all-or-nothing verification |
 //!
 //! Architecture invariant: nothing in a bundle can link a voter to a ballot. It may only carry class V bodies, which
@@ -19,7 +20,9 @@
 //! for data that would open one.
 
 mod bytes;
+mod select;
 mod verify;
 
 pub use bytes::{COURT_BYTES_MAX, CourtBundle, CourtFileError, CourtItem, LINKS_MAX, Link, Subject, TEXT_BYTES_MAX};
+pub use select::BundleSelection;
 pub use verify::{CourtError, VerifiedCourt, VerifiedItem, concerns};

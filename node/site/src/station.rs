@@ -212,6 +212,7 @@ impl StationContent {
         }
         let html = html! {
             (render_sections(scene, station))
+            (render_bundle_offer(scene, number))
             (PreEscaped(r#"<details class="more">"#)) (lists::for_station(scene, number))
         };
         Some(Self {
@@ -220,6 +221,31 @@ impl StationContent {
             about: statements.join(" "),
             html: split_at_gaps(scene, number, html.into_string()),
         })
+    }
+}
+
+/// Offers a station's court bundle. A mirror cannot build one, so it only shows the command.
+///
+/// The content is shared between addresses, so the command has the placeholder that a mirror's script fills in.
+fn render_bundle_offer(scene: &Scene, number: u32) -> Markup {
+    let code = scene.definition.station_code(number);
+    let election = scene.site.core.trust().election_id();
+    html! {
+        details.more #bundle {
+            summary { (scene.say("Evidence for a court")) }
+            p { (scene.say("A court bundle is one file with this station's records and their proofs. It can be checked offline.")) }
+            @if !scene.site.is_mirror {
+                @let name = format!("station-{}.tamga", code.replace(|sign: char| !sign.is_alphanumeric(), "-"));
+                p { a href=(format!("/api/v1/stations/{number}/bundle")) download=(name) { (scene.say("Download the court bundle")) } }
+            }
+            @if scene.site.is_mirror || scene.has_roll() {
+                @if !scene.site.is_mirror { p { (scene.say("The download omits the voter roll and ordinary identifications.")) } }
+                p { (scene.say("This command makes a complete bundle. URL is the address of this site.")) }
+                pre tabindex="0" {
+                    "tamga bundle URL --genesis " (election) " --station " (super::paper::quote_for_shell(&code)) " --out station.tamga"
+                }
+            }
+        }
     }
 }
 

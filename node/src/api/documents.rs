@@ -80,7 +80,7 @@ fn refuse(refusal: ReadRefusal) -> Problem {
 }
 
 /// Checks that a file may be served, and returns its type and size.
-async fn check_readable(site: &Site, digest: Digest, is_party: bool) -> Result<(MediaType, usize), Problem> {
+pub(super) async fn check_readable(site: &Site, digest: Digest, is_party: bool) -> Result<(MediaType, usize), Problem> {
     let published = site.published_size()?.get();
     match site.core.documents().check_readable(digest, published).await.map_err(refuse)? {
         (MediaType::Encrypted, _) if !is_party => Err(refuse(ReadRefusal::PartiesOnly)),

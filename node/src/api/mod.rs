@@ -13,6 +13,7 @@
 //! | `sized_cache` | a cache with a limit in bytes, for bundles and pages |
 //! | `fast_path` | cached tiles, proofs and pages, before the router runs |
 //! | `entries` | `/api/v1/records/{id}`, `/api/v1/entries/{index}` |
+//! | `court` | `/api/v1/stations/{number}/bundle` |
 //! | `proofs` | `/api/v1/proofs/…`, `/api/v1/receipts/{leaf}` |
 //! | `figures` | `/api/v1/turnout`, `/api/v1/results`, `/api/v1/units/{station}` |
 //! | `territories` | `/api/v1/territories`, `/api/v1/totals`, `/api/v1/paper-audit` |
@@ -58,6 +59,7 @@ mod catalogue;
 mod changes;
 mod checkpoint;
 mod courier;
+mod court;
 mod custody;
 mod decisions;
 mod documents;

@@ -38,6 +38,7 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
         ("/api/v1/stations", get(catalogue::stations)),
         ("/api/v1/stations/{number}", get(catalogue::station)),
         ("/api/v1/stations/{number}/records", get(catalogue::station_records)),
+        ("/api/v1/stations/{number}/bundle", get(super::court::station_bundle)),
         ("/api/v1/units/{station}", get(figures::units)),
         ("/api/v1/turnout", get(figures::turnout)),
         ("/api/v1/results", get(figures::results)),

@@ -2,20 +2,13 @@
 
 use crate::source::{Archive, SourceError, Tree};
 use crate::verify::{VerifiedSource, VerifyError, first_covering, over_entries, prove_heads_consistent};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::court::{
-    COURT_BYTES_MAX, CourtBundle, CourtError, CourtFileError, CourtItem, Link, Subject, TEXT_BYTES_MAX, concerns,
+    BundleSelection, COURT_BYTES_MAX, CourtBundle, CourtError, CourtFileError, Link, Subject, TEXT_BYTES_MAX,
 };
-use tamga_ledger::definition::Definition;
-use tamga_ledger::entry::Entry;
-use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{
-    Body, CarriedRevocation, Custody, DefinitionPart, Delegation, HolderClass, Holders, KeyRegistration,
-    KeyReplacement, KeyRevocation, Kind, Seal, Stage, StationPhase,
-};
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::note::VerifiedCheckpoint;
-use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::{
     Blake3Tree, LeafIndex, MultiProof, Sha256Tree, TILE_WIDTH, TileHashReader, TilePath, TreeHash, TreeSize,
     TwinConsistencyProof,
@@ -61,15 +54,6 @@ impl From<SourceError> for MakeError {
     }
 }
 
-/// An entry that may need to be included in the court bundle.
-struct GatheredEntry {
-    entry: Vec<u8>,
-    asked: bool,
-    /// The keys needed to verify the entry's signatures.
-    signers: Vec<KeyId>,
-    kind: Option<Kind>,
-}
-
 /// Reads every entry that the checkpoint covers, builds the bundle, and verifies it before returning it. `progress`
 /// receives the number of entry bundles read and their total.
 ///
@@ -86,26 +70,26 @@ pub fn make(
     if wanted.order.len().max(wanted.tool.len()) > TEXT_BYTES_MAX {
         return Err(unreadable(CourtFileError::Range("a text")));
     }
-    let GatheredEntries { mut found, archived } = gather(ledger, &wanted.subject, progress)?;
-    let sealed = match archived {
+    let selection = over_entries(ledger, progress, |entries| gather_entries(entries, &wanted.subject))??;
+    let sealed = match selection.archive_seal() {
         Some(leaf) => as_of(ledger, first_covering(ledger, leaf)?),
         None => as_of(ledger, ledger.checkpoint.clone()),
     };
     // Decisions about nodes and keys made after the Archive seal are only covered by the latest checkpoint.
-    let is_later = found.iter().any(|(leaf, found)| found.asked && *leaf >= sealed.size().get());
+    let is_later = selection.last_asked().is_some_and(|leaf| leaf >= sealed.size().get());
     let ledger = if is_later { ledger } else { &sealed };
-    found.retain(|leaf, _| *leaf < ledger.size().get());
-    let chosen = select_needed(found, !wanted.order.is_empty());
-    if !chosen.values().any(|found| found.asked) {
-        return Err(MakeError::Nothing);
-    }
-    let leaves: Vec<LeafIndex> = chosen.keys().filter_map(|leaf| LeafIndex::new(*leaf).ok()).collect();
-    let asked: Vec<u64> = chosen.iter().filter(|(_, found)| found.asked).map(|(leaf, _)| *leaf).collect();
     let bodies = BodyLookup { ledger, wanted };
-    let mut items = Vec::with_capacity(chosen.len());
-    for (leaf, found) in leaves.iter().zip(chosen.into_values()) {
-        let body = if found.kind == Some(Kind::Identification) { bodies.fetch(leaf.get())? } else { Vec::new() };
-        items.push(CourtItem { leaf: *leaf, asked: found.asked, entry: found.entry, body });
+    let mut items = Vec::new();
+    for (kind, mut item) in selection.into_items(ledger.size().get(), !wanted.order.is_empty()) {
+        if kind == Some(Kind::Identification) {
+            item.body = bodies.fetch(item.leaf.get())?;
+        }
+        items.push(item);
+    }
+    let leaves: Vec<LeafIndex> = items.iter().map(|item| item.leaf).collect();
+    let asked: Vec<u64> = items.iter().filter(|item| item.asked).map(|item| item.leaf.get()).collect();
+    if asked.is_empty() {
+        return Err(MakeError::Nothing);
     }
     let bundle = CourtBundle {
         tool: wanted.tool.clone(),
@@ -134,150 +118,20 @@ fn as_of<'a>(ledger: &VerifiedSource<'a>, checkpoint: VerifiedCheckpoint) -> Ver
     VerifiedSource { files: files.with_latest(ledger.size()), trust, history, genesis, checkpoint, scratch: None }
 }
 
-/// The entries collected for a court bundle, by leaf index, and the leaf index of the Archive seal if there is one.
-struct GatheredEntries {
-    found: BTreeMap<u64, GatheredEntry>,
-    archived: Option<u64>,
-}
-
-/// Collects the entries that the court bundle may need: the requested entries, key registrations and revocations,
-/// custody events, the definition and the stage seals. Every entry is verified against the checkpoint, so the source
-/// cannot omit one unnoticed.
-fn gather(
-    ledger: &VerifiedSource<'_>,
-    subject: &Subject,
-    progress: impl FnMut(u64, u64),
-) -> Result<GatheredEntries, MakeError> {
-    over_entries(ledger, progress, |entries| gather_entries(entries, subject))?
-}
-
-fn gather_entries(
+/// Collects the entries that the court bundle may need. The caller verifies every entry against the checkpoint, so the
+/// source cannot omit one unnoticed.
+fn gather_entries<'a>(
     entries: &mut dyn Iterator<Item = (u64, Vec<u8>)>,
-    subject: &Subject,
-) -> Result<GatheredEntries, MakeError> {
-    let mut found = BTreeMap::new();
-    let mut definition = Definition::default();
-    let mut archived = None;
+    subject: &'a Subject,
+) -> Result<BundleSelection<'a>, MakeError> {
+    let mut selection = BundleSelection::new(subject);
     for (leaf, bytes) in entries {
-        let Ok(entry) = Entry::from_bytes(&bytes) else { continue };
-        let record = record_of(&entry);
-        let id = entry.record_id();
-        let asked = match &record {
-            Some(record) => concerns(subject, record, &id, &definition),
-            None => subject.names(&id),
-        };
-        let kind = record.as_ref().and_then(|record| Kind::from_number(record.kind));
-        // Only accepted records are context. Any key holder can get one refused, nothing depends on a refused one, and
-        // the bundle may not have its key.
-        let accepted = kind.filter(|_| entry.verdict.is_accepted());
-        let context = matches!(
-            accepted,
-            Some(
-                Kind::Key
-                    | Kind::KeyRevocation
-                    | Kind::KeyReplacement
-                    | Kind::Holders
-                    | Kind::DefinitionPart
-                    | Kind::Seal
-                    | Kind::Custody
-            )
-        );
-        if let Some(record) = record.as_ref().filter(|_| accepted == Some(Kind::DefinitionPart))
-            && let Ok(part) = DefinitionPart::from_bytes(&record.body)
-        {
-            // Ignore errors as the bundle's verifier does, since earlier parts may be missing.
-            drop(definition.add(&part));
-        }
-        if let Some(record) = record.as_ref().filter(|_| accepted == Some(Kind::Seal))
-            && Seal::from_bytes(&record.body).is_ok_and(|seal| seal.stage == Stage::Archive as u8)
-        {
-            archived = Some(leaf);
-        }
-        if asked || context || leaf == 0 {
-            let signers = record.map(|record| record.signers).unwrap_or_default();
-            found.insert(leaf, GatheredEntry { entry: bytes, asked, signers, kind });
-        }
-        if found.len() > ITEMS_MAX {
+        selection.offer(leaf, bytes);
+        if selection.count() > ITEMS_MAX {
             return Err(MakeError::TooMany);
         }
     }
-    Ok(GatheredEntries { found, archived })
-}
-
-/// Keeps the requested entries and the entries that support them:
-/// - the full custody history of the equipment involved;
-/// - the registrations, replacements and revocations of the keys that signed a requested entry or such a custody event;
-/// - the registrations of the registry's keys if `with_bodies` is set, because the bodies hold its attestations;
-/// - the registrations and revocations of the territorial keys that signed any of these registrations;
-/// - the records that appoint any holder who is among the signers;
-/// - the whole definition and all stage seals.
-fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> BTreeMap<u64, GatheredEntry> {
-    let asked = found.values().filter(|found| found.asked);
-    let mut needed: BTreeSet<KeyId> = asked.flat_map(|found| found.signers.iter().copied()).collect();
-    let pieces = involved_serials(&found, &needed);
-    let piece = |found: &GatheredEntry| {
-        body::<Custody>(found, Kind::Custody).is_some_and(|custody| pieces.contains(&custody.serial))
-    };
-    needed.extend(found.values().filter(|found| piece(found)).flat_map(|found| found.signers.iter().copied()));
-    let registers = |found: &GatheredEntry, needed: &BTreeSet<KeyId>| {
-        body::<KeyRegistration>(found, Kind::Key).is_some_and(|registration| {
-            let registry = |class: u8| with_bodies && class == HolderClass::Registry as u8;
-            registration.grants.iter().any(|grant| registry(grant.class) || needed.contains(&grant.key.id()))
-        }) || body::<KeyReplacement>(found, Kind::KeyReplacement).is_some_and(|replacement| {
-            replacement.keys.iter().any(|new| needed.contains(&new.key.id()) || needed.contains(&new.old))
-        }) || body::<Delegation>(found, Kind::Key)
-            .is_some_and(|delegation| delegation.grants.iter().any(|grant| needed.contains(&grant.key.id())))
-    };
-    // A key is registered before it signs, so one pass from newest to oldest finds every grantor.
-    let mut grantors = BTreeSet::new();
-    for (leaf, found) in found.iter().rev() {
-        if registers(found, &needed) {
-            needed.extend(&found.signers);
-            grantors.insert(*leaf);
-        }
-    }
-    let stays = |found: &GatheredEntry| match found.kind {
-        Some(Kind::Key) => registers(found, &needed),
-        // Kept only through `grantors`, because the bundle must also have the keys that signed it.
-        Some(Kind::KeyReplacement) => false,
-        Some(Kind::Holders) => body::<Holders>(found, Kind::Holders)
-            .is_some_and(|named| named.holders.iter().any(|holder| needed.contains(&holder.signing_key.id()))),
-        Some(Kind::KeyRevocation) => body::<KeyRevocation>(found, Kind::KeyRevocation)
-            .or_else(|| body::<CarriedRevocation>(found, Kind::KeyRevocation).map(|copy| copy.revocation))
-            .is_some_and(|revocation| revocation.keys.iter().any(|key| needed.contains(key))),
-        Some(Kind::Custody) => piece(found),
-        _ => true,
-    };
-    found.retain(|leaf, found| found.asked || grantors.contains(leaf) || stays(found));
-    found
-}
-
-/// Returns the serial numbers of the equipment involved in the requested entries. An item is involved if one of those
-/// entries names it or was signed with its key.
-///
-/// The court bundle needs each item's full history, including any report that it was lost. The records in that history
-/// have other scopes than the requested entries, so a search by scope would miss them.
-fn involved_serials(found: &BTreeMap<u64, GatheredEntry>, signers: &BTreeSet<KeyId>) -> BTreeSet<String> {
-    let mut serials = BTreeSet::new();
-    for found in found.values() {
-        if let Some(custody) = body::<Custody>(found, Kind::Custody)
-            && (found.asked || custody.key.0.is_some_and(|key| signers.contains(&key)))
-        {
-            serials.insert(custody.serial);
-        } else if let Some(phase) = body::<StationPhase>(found, Kind::StationPhase).filter(|_| found.asked) {
-            serials.extend(phase.equipment);
-        }
-    }
-    serials
-}
-
-fn body<B: Body>(found: &GatheredEntry, kind: Kind) -> Option<B> {
-    // This is called for every gathered entry, so only decode those of the right kind.
-    if found.kind != Some(kind) {
-        return None;
-    }
-    let entry = Entry::from_bytes(&found.entry).ok()?;
-    B::from_bytes(&record_of(&entry)?.body).ok()
+    Ok(selection)
 }
 
 /// Looks up the confidential bodies to disclose.
@@ -356,10 +210,12 @@ fn prove_leaves<H: TreeHash>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tamga_ledger::entry::Payload;
+    use tamga_ledger::entry::{Entry, Payload};
     use tamga_ledger::hidden::{EncryptionKey, KeyProof};
     use tamga_ledger::ids::{ElectionId, Maybe, Nonce, PublicKey, Signature};
-    use tamga_ledger::kinds::{Holder, KeyGrant, ReplacementKey};
+    use tamga_ledger::kinds::{
+        Body as _, Holder, HolderClass, Holders, KeyGrant, KeyRegistration, KeyReplacement, ReplacementKey,
+    };
     use tamga_ledger::record::{RECORD_FORMAT, Record, Scope, SignedRecord};
     use tamga_ledger::verdict::Verdict;
 
@@ -413,7 +269,7 @@ mod tests {
 
     fn leaves_for_station_1(entries: Vec<Vec<u8>>) -> Vec<u64> {
         let gathered = gather_entries(&mut (1..).zip(entries), &Subject::Station(1)).unwrap();
-        select_needed(gathered.found, false).into_keys().collect()
+        gathered.into_items(u64::MAX, false).map(|(_, item)| item.leaf.get()).collect()
     }
 
     #[test]
