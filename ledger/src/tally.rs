@@ -16,6 +16,7 @@
 //! | `places` | results by station and unit |
 //! | `share` | [`share`], [`shares`]: percentages, rounded half up |
 //! | `succession` | [`successor`]: who takes a vacant seat |
+//! | `supposed` | [`supposed_results`]: the results if some units had filed other protocols |
 //! | `statements` | whether a seal, a declaration or an audit plan states the true outcome |
 //! | `paper_audits` | which paper audit applies to an outcome |
 //! | `estimate` | the estimate from a parallel count's sample |
@@ -37,6 +38,7 @@ mod share;
 mod standing;
 pub mod statements;
 mod succession;
+mod supposed;
 
 // These released functions add the assessment's doubts to the results. Nothing in this module calls them.
 #[doc(inline)]
@@ -63,6 +65,7 @@ pub use share::{Shares, WHOLE, Withheld, permille, share, shares, shares_of};
 pub use standing::LegalStatus;
 pub(crate) use succession::succession_fits;
 pub use succession::{Succession, successor};
+pub use supposed::{SupposedProtocol, supposed_results};
 
 use crate::codec;
 use crate::definition::Definition;

@@ -248,7 +248,8 @@ fn protocol(body: &Protocol, record: &Record, wording: TextOptions) -> String {
     let mut text = format!("{basis}, {} {}", body.form, body.form_version);
     if let Some(earlier) = record.supersedes.0 {
         let corrects = language.say("corrects");
-        text += &format!("\n  {corrects} {earlier}, {} {}", language.say("reason"), body.explanation);
+        let reason = tamga_labels::correction_reason(body.explanation, language);
+        text += &format!("\n  {corrects} {earlier}, {}: {reason}", language.say("reason"));
     }
     if let Some(order) = tamga_ledger::kinds::OrderedRecount::order_of(record) {
         text += &format!("\n  {} {order}", language.say("recount order"));

@@ -33,6 +33,7 @@ pub mod filing;
 pub mod holders;
 pub mod import;
 pub mod open_seats;
+pub mod papers;
 pub mod prepare;
 pub mod record;
 pub mod registry;

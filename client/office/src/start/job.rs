@@ -6,11 +6,12 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
+use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::paths::cache_folder;
 use tamga_words::Language;
-use tamga_workflows::support::error::{CliResult, describe_failure, library_error};
+use tamga_workflows::support::error::{CliResult, Failure, describe_failure, library_error};
 use tamga_workflows::support::outcome::Outcome;
 use tamga_workflows::support::output::Output;
 use tamga_workflows::support::pins::Pins;
@@ -24,6 +25,7 @@ const REPORT_BYTES_MAX: u64 = 64 << 20;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum JobKind {
     Verify,
+    Papers,
     Audit,
     Station,
     Practice,
@@ -80,6 +82,12 @@ pub(super) fn choose_temporary_path() -> io::Result<PathBuf> {
     Ok(folder.join(format!("start-{}", hex::encode(random_bytes::<8>(&OsEntropy)))))
 }
 
+/// Returns the election with this digest or pinned name.
+pub(super) fn find_election(digest: &str) -> Result<ElectionId, Failure> {
+    let pinned = Pins::read(&OsDisk).ok().and_then(|pins| Some(pins.get(digest)?.genesis));
+    pinned.map_or_else(|| digest.parse(), Ok).map_err(library_error)
+}
+
 /// Runs a check of the election with this `digest` or pinned name. `check` receives the path for its report.
 pub(super) fn run_check(
     command: &str,
@@ -90,8 +98,7 @@ pub(super) fn run_check(
 ) -> JobResult {
     let mut page = None;
     let run = |output: &Output| {
-        let pinned = Pins::read(&OsDisk).ok().and_then(|pins| Some(pins.get(digest)?.genesis));
-        let election = pinned.map_or_else(|| digest.parse(), Ok).map_err(library_error)?;
+        let election = find_election(digest)?;
         let path = choose_temporary_path().map_err(library_error)?;
         let checked = check(&Tasks::new(Some((source, election)), "", output), path.clone());
         page = OsDisk.read(&path, REPORT_BYTES_MAX).ok();

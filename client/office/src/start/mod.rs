@@ -5,6 +5,7 @@
 pub mod args;
 mod job;
 mod pages;
+mod papers;
 mod report;
 
 use crate::live_pages::bind_pages;

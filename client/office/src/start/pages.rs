@@ -1,6 +1,7 @@
 //! The start page, and the page that shows the result of a command.
 
 use super::job::{Job, JobKind, JobResult, choose_temporary_path, run_check, run_server};
+use super::papers;
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Path, State};
 use axum::http::HeaderValue;
@@ -21,13 +22,17 @@ const UPLOAD_BYTES_MAX: usize = 64 << 20;
 const STYLE: &str = include_str!("start.css");
 
 /// The commands that have been started. The URL of a command's result page contains the command's index in this list.
-type Jobs = Arc<Mutex<Vec<Arc<Job>>>>;
+pub(super) type Jobs = Arc<Mutex<Vec<Arc<Job>>>>;
 
 pub(super) fn router() -> Router {
     Router::new()
         .route("/start.css", get(async || stylesheet(STYLE)))
         .route("/{language}", get(async |PageLanguage(language)| render_start(language, &FormData::default())))
         .route("/{language}/verify", post(verify_file).layer(DefaultBodyLimit::max(UPLOAD_BYTES_MAX)))
+        .route(
+            "/{language}/papers",
+            get(papers::show).post(papers::submit).layer(DefaultBodyLimit::max(UPLOAD_BYTES_MAX)),
+        )
         .route("/{language}/audit", post(audit_election))
         .route("/{language}/station", post(start_station))
         .route("/{language}/practice", post(start_practice))
@@ -37,7 +42,7 @@ pub(super) fn router() -> Router {
         .with_state(Jobs::default())
 }
 
-fn layout(language: Language, path: &str, title: &str) -> Layout {
+pub(super) fn layout(language: Language, path: &str, title: &str) -> Layout {
     Layout::new(language, path, title).stylesheet("/start.css").link("", language.say("Start page"))
 }
 
@@ -81,6 +86,11 @@ fn render_start(language: Language, form: &FormData) -> Response {
                     .hint(language.say("Optional. With it, a court's report also says whether the station can change the outcome."))
                     .state(form))
                 button #verify { (language.say("Verify the file")) }
+            }
+            form.task method="get" action=(url(language, "/papers")) {
+                h2 { (language.say("Test a paper protocol")) }
+                p { (language.say("For a court: compares a paper with the ledger, and says who wins if the paper is right.")) }
+                button.quiet #papers { (language.say("Type the paper's figures")) }
             }
             form.task method="post" action=(url(language, "/audit")) {
                 h2 { (language.say("Audit an election")) }
@@ -130,15 +140,26 @@ async fn audit_election(
 }
 
 async fn start_station(State(jobs): State<Jobs>, PageLanguage(language): PageLanguage) -> Response {
-    add_job(&jobs, language, Job::spawn(JobKind::Station, move || run_server("station", language)))
+    start_server(&jobs, language, JobKind::Station, "station")
 }
 
 async fn start_office(State(jobs): State<Jobs>, PageLanguage(language): PageLanguage) -> Response {
-    add_job(&jobs, language, Job::spawn(JobKind::Office, move || run_server("office", language)))
+    start_server(&jobs, language, JobKind::Office, "office")
 }
 
 async fn start_practice(State(jobs): State<Jobs>, PageLanguage(language): PageLanguage) -> Response {
-    add_job(&jobs, language, Job::spawn(JobKind::Practice, move || run_server("practice", language)))
+    start_server(&jobs, language, JobKind::Practice, "practice")
+}
+
+/// Starts a server, unless it is running already. A second one would fail, and its page would say that it has stopped.
+fn start_server(jobs: &Jobs, language: Language, kind: JobKind, command: &'static str) -> Response {
+    let mut jobs = jobs.lock().unwrap_or_else(PoisonError::into_inner);
+    let running = jobs.iter().position(|job| job.kind == kind && job.result().is_none());
+    let index = running.unwrap_or_else(|| {
+        jobs.push(Job::spawn(kind, move || run_server(command, language)));
+        jobs.len() - 1
+    });
+    redirect(language, &format!("/result/{index}"))
 }
 
 fn save_upload(bytes: &[u8]) -> io::Result<PathBuf> {
@@ -147,7 +168,7 @@ fn save_upload(bytes: &[u8]) -> io::Result<PathBuf> {
     Ok(path)
 }
 
-fn add_job(jobs: &Jobs, language: Language, job: Arc<Job>) -> Response {
+pub(super) fn add_job(jobs: &Jobs, language: Language, job: Arc<Job>) -> Response {
     let mut jobs = jobs.lock().unwrap_or_else(PoisonError::into_inner);
     jobs.push(job);
     redirect(language, &format!("/result/{}", jobs.len() - 1))
@@ -162,6 +183,7 @@ async fn show_result(
     let Some(job) = job else { return redirect(language, "") };
     let title = match job.kind {
         JobKind::Verify => language.say("Verify a file"),
+        JobKind::Papers => language.say("Test a paper protocol"),
         JobKind::Audit => language.say("Audit an election"),
         JobKind::Station => language.say("Run a polling station"),
         JobKind::Office => language.say("Take part in running an election"),
@@ -200,6 +222,8 @@ fn render_result(language: Language, title: &str, index: usize, kind: JobKind, r
         (JobKind::Station, _) => error_notice(language.say("The station has stopped.")),
         (JobKind::Office, _) => error_notice(language.say("The program has stopped.")),
         (JobKind::Practice, _) => error_notice(language.say("The practice election has stopped.")),
+        // The report has its own headline, and passes no verdict on the paper.
+        (JobKind::Papers, Some(0)) => html! {},
         (_, Some(0)) => notice(language.say("The check passed.")),
         (_, Some(1)) => error_notice(language.say("The check failed.")),
         _ => error_notice(language.say("The check could not be completed.")),

@@ -179,7 +179,7 @@ impl<'a> Signers<'a> {
     }
 
     /// Lists each kind of signer once, with a count: `member of station 7 (2)`.
-    fn describe(&self, record: &Record, language: Language) -> String {
+    pub(super) fn describe(&self, record: &Record, language: Language) -> String {
         let mut counted: Vec<(String, usize)> = Vec::new();
         for key in &record.signers {
             let name = self.name(key, language);

@@ -141,6 +141,11 @@ fn describe_with_code(record: &NamingRecord, station_code: Option<&str>, languag
 }
 
 impl CourtDocument<'_> {
+    /// Returns the first of the document's pages that is at hand.
+    pub(super) fn first_file(&self) -> Option<&[u8]> {
+        self.pages.iter().find(|page| page.included).map(|page| page.file)
+    }
+
     /// Describes the document in one line.
     #[must_use]
     pub fn describe(&self, language: Language) -> String {
@@ -177,28 +182,40 @@ pub(super) fn render_thumbnail(documents: &[CourtDocument<'_>], unit: UnitId, la
     let mut pages = scans.flat_map(|one| one.pages.iter().map(|page| (one.record.leaf, page.file)));
     html! {
         @if let Some((leaf, file)) = pages.find(|(_, file)| MediaType::from_start(file).is_image()) {
-            @let address = format!("data:{};base64,{}", MediaType::from_start(file).mime(), BASE64.encode(file));
-            a.thumbnail href="#documents" {
-                img src=(address) alt=(language.say("Document"));
-                (language.say("entry")) " " (leaf)
-            }
+            a href="#documents" { (render_picture(file, &say!(language, "Scan recorded in entry {leaf}", leaf))) }
+        }
+    }
+}
+
+fn to_data_url(file: &[u8], mime: &str) -> String {
+    format!("data:{mime};base64,{}", BASE64.encode(file))
+}
+
+/// Renders a small image above its caption. A file that is no image only gets the caption.
+pub(super) fn render_picture(file: &[u8], caption: &str) -> Markup {
+    let media = MediaType::from_start(file);
+    html! { span.thumbnail { @if media.is_image() { img src=(to_data_url(file, media.mime())) alt=""; } (caption) } }
+}
+
+/// Renders an image, or else a link that saves the file as `name`.
+pub(super) fn render_file(file: &[u8], name: &str, language: Language) -> Markup {
+    let media = MediaType::from_start(file);
+    html! {
+        @if media.is_image() {
+            img src=(to_data_url(file, media.mime())) alt=(language.say("Document"));
+        } @else {
+            a href=(to_data_url(file, "application/octet-stream")) download=(name) { (language.say("Download")) }
         }
     }
 }
 
 fn render_page(page: &CourtPage<'_>, language: Language) -> Markup {
     let media = MediaType::from_start(page.file);
-    let address = |mime: &str| format!("data:{mime};base64,{}", BASE64.encode(page.file));
     html! {
         figure {
-            @if media.is_image() {
-                img src=(address(media.mime())) alt=(language.say("Document"));
-            } @else if media == MediaType::Text {
+            @if media == MediaType::Text {
                 p.text { (String::from_utf8_lossy(page.file)) }
-            } @else {
-                @let name = format!("{}.{}", page.digest, media.extension());
-                a href=(address("application/octet-stream")) download=(name) { (language.say("Download")) }
-            }
+            } @else { (render_file(page.file, &format!("{}.{}", page.digest, media.extension()), language)) }
             figcaption.detail { "BLAKE3 " code { (page.digest) } }
         }
     }

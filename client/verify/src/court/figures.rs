@@ -26,6 +26,10 @@ pub(crate) fn describe_record(record: &Record, definition: &Definition, language
     if let Some(place) = places::coded_place(definition, record.scope, language) {
         words = words.replacen(&wording.describe_place(record.scope), &place, 1);
     }
+    // A form's code only tells a reader something if the election has several forms.
+    if let (Ok(protocol), 1) = (Protocol::from_record(record), definition.forms().len()) {
+        words = words.replacen(&format!(", {} {}", protocol.form, protocol.form_version), "", 1);
+    }
     let Some(figures) = figures(record, definition, language) else {
         return Some(words.replace("\n  ", "; "));
     };

@@ -112,7 +112,7 @@ fn find(results: &[CertainResult], constituency: u32) -> Option<&CertainResult> 
 
 /// Returns whether the outcome holds regardless of uncounted ballots. Unlike [`CertainResult::is_decided`], this
 /// includes a tie that has yet to be decided by lot.
-fn is_exact(result: &CertainResult) -> bool {
+pub(super) fn is_exact(result: &CertainResult) -> bool {
     result.is_decided() || result.outcome == Outcome::Tied
 }
 

@@ -11,12 +11,14 @@
 //! | `influence` | whether one station can change the outcome |
 //! | `facts` | the acts and counts that a summary reports |
 //! | `irregularities` | the flags, rejections and cases that a summary reports |
+//! | `exhibit` | [`Exhibit`]: paper protocols beside the ledger, and the outcome if they are right |
 //! | `summary` | the report's first sheet |
 //! | `report` | [`court_report`]: the summaries and the full report as one page |
 
 mod acts;
 mod describe;
 mod documents;
+mod exhibit;
 mod facts;
 mod figures;
 mod influence;
@@ -27,6 +29,7 @@ mod report;
 mod summary;
 
 pub use describe::{describe_court_bundle, kind_name, record_kind_name, verdict_in_words};
+pub use exhibit::{Exhibit, ExhibitFile, ExhibitInputs, PaperProtocol};
 pub(crate) use figures::describe_record;
 pub use ledger::LedgerFindings;
 pub use make::{BundleRequest, MakeError, make};

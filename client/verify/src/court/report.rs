@@ -13,7 +13,7 @@ use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt};
 use tamga_ledger::record::UnitId;
 
 /// The CSS for the summary sheets. When printed, a summary uses a font small enough to fit on one A4 page.
-const SUMMARY_STYLE: &str = concat!(
+pub(super) const SUMMARY_STYLE: &str = concat!(
     tamga_labels::accounts_css!(),
     "\
 .status{font-size:1.15em;font-weight:bold;padding:.5em .7em;border:2px solid #555;border-left-width:10px}\
@@ -24,6 +24,10 @@ const SUMMARY_STYLE: &str = concat!(
 .counts th[scope=row]{text-align:left;font-weight:normal;background:none;overflow-wrap:anywhere}\
 .summary .accounts{font-size:.9em}.summary .accounts tr>*{padding-block:.05em}\
 .thumbnail{display:block;margin-top:1em}.thumbnail img{display:block;max-width:100%;max-height:4.5cm}\
+.suppositions{margin:.4em 0}.suppositions tr>*{padding:.15em .4em;overflow-wrap:anywhere}\
+.suppositions [scope=row]{width:28%;background:none}.suppositions tr:nth-child(3) td{font-weight:bold}\
+.pictures{display:flex;flex-wrap:wrap;gap:0 .6em}.pictures .thumbnail{flex:0 1 45%;margin:.3em 0;overflow-wrap:anywhere}\
+.pictures .thumbnail img{max-height:3.6cm;border:1px solid #999}.paper{break-inside:avoid}\
 .outcome li:first-child{font-weight:bold}\
 figure{margin:1rem 0;break-inside:avoid}figure img{max-width:100%;max-height:24cm;border:1px solid #999}\
 #documents li{overflow-wrap:anywhere}\

@@ -9,16 +9,19 @@
 //! | `added` | gives added stations a spare each |
 //! | `records` | decides what each row files |
 //! | `plan` | holds back the rows in doubt, and closes the unused spares |
+//! | `papers` | reads paper protocols in the same layout, without filing them |
 //! | `export`, `report` | the record of the export, and the fate of every row |
 
 mod added;
 mod export;
 mod layout;
+mod papers;
 mod places;
 mod plan;
 mod records;
 mod report;
 
+pub(crate) use papers::read_published_layout;
 pub use plan::plan_import;
 pub use report::ImportReport;
 

@@ -1,5 +1,6 @@
 //! The workflows with the options that the office, the start page and the practice election use.
 
+mod papers;
 mod replacement;
 
 pub use crate::prepare::election::import::DefinitionTables;

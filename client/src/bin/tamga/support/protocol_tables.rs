@@ -20,6 +20,7 @@ use tamga_ledger::kinds::Form;
 use tamga_platform::disk::Disk;
 use tamga_tables::read::Omissions;
 use tamga_words::{Language, say};
+use tamga_workflows::papers::read_papers;
 
 /// The maximum size of a form or mapping file.
 const FILE_BYTES_MAX: u64 = 1 << 20;
@@ -97,8 +98,10 @@ pub(crate) fn read_protocol_table(
     output: &Output,
 ) -> Result<(TypedProtocols, HiddenCounts, SkippedRows), Failure> {
     let mut file = reading.read(table, None, &**disk)?;
-    let several = typed_by == TypedBy::Observers;
-    let typed = file.import(output, |input| read_confirmed_protocols(input, known, form, several));
+    let typed = file.import(output, |input| match typed_by {
+        TypedBy::Commission => read_confirmed_protocols(input, known, form, false),
+        TypedBy::Observers => read_papers(input, known, form),
+    });
     let ((typed, hidden), omitted) = typed.map_err(|error| report_unusable_table(table, error, output))?;
     require_figures(table, &typed)?;
     file.save(&**disk, output)?;

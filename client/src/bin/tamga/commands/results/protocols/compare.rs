@@ -1,9 +1,11 @@
 //! `tamga protocols compare`: compares a table of an observer's own protocol copies with the ledger.
 
 use super::args::ProtocolsCompareArgs;
+use super::exhibit::read_inputs;
 use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure};
+use crate::support::files::write_file;
 use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{require_definition, scan_entries, select_form};
 use crate::support::output::{Output, headline};
@@ -15,11 +17,13 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::Arc;
+use tamga_client::court::Exhibit;
 use tamga_client::election::import::{HiddenCounts, RowFault, TypedProtocol};
 use tamga_client::report::notes::hides_large_cell;
 use tamga_client::report::{ProtocolFigure, is_single_office};
 use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_labels::parallel::words::{choice, exported_choice};
+use tamga_labels::places::unit_code;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Basis, Form, Kind, LineValue, Protocol, ProtocolBasis};
@@ -29,13 +33,14 @@ use tamga_ledger::submission::record_of;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
 use tamga_words::{Language, say};
+use tamga_workflows::papers::examine_papers;
 
 const NAME: &str = "protocols";
 /// The maximum number of units printed as text. `--json` and `--out` have all of them.
 const UNITS_SHOWN_MAX: usize = 20;
 
 #[derive(Serialize)]
-struct ComparisonOutput {
+struct ComparisonOutput<'a> {
     checkpoint: CheckpointView,
     /// The number of observers' copies that were compared with a protocol in the ledger.
     compared: usize,
@@ -57,6 +62,9 @@ struct ComparisonOutput {
     counts_hidden: Vec<String>,
     #[serde(flatten)]
     left_out: SkippedRows,
+    /// The outcome if the copies are right. Absent without `--html`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exhibit: Option<Exhibit<'a>>,
 }
 
 #[derive(Serialize)]
@@ -128,7 +136,13 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
     let form = select_form(definition, arguments.form.as_deref())?;
     let input = (&*arguments.table, &arguments.reading);
     let (typed, remote, left_out) = read_protocol_table(input, TypedBy::Observers, (definition, form), disk, output)?;
+    let inputs = read_inputs(arguments, &opened, disk, output.language())?;
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, output.language(), output)?;
+    let mut exhibit = None;
+    if let Some((path, inputs)) = arguments.exhibit.html.as_ref().zip(inputs) {
+        let examined = exhibit.insert(examine_papers(&typed.protocols, &remote, form, &opened, &state, output)?);
+        write_file(disk, path, examined.render_report(&inputs, output.language()).as_bytes())?;
+    }
     let mut differing = Vec::new();
     let mut without_protocol = Vec::new();
     let mut votes_hidden = BTreeSet::new();
@@ -182,6 +196,7 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
         votes_hidden,
         counts_hidden,
         left_out,
+        exhibit,
     };
     if let Some(file) = file {
         file.write(&[content.table(definition, form, output.language())], disk)?;
@@ -309,7 +324,7 @@ fn figure_label(
     }
 }
 
-impl ComparisonOutput {
+impl ComparisonOutput<'_> {
     fn text(&self, definition: &Definition, form: &Form, language: Language) -> String {
         let compared = self.compared;
         let differing = self.differing.len();
@@ -341,7 +356,7 @@ impl ComparisonOutput {
             let _ = writeln!(text, "{what}");
         }
         for one in self.differing.iter().take(UNITS_SHOWN_MAX) {
-            let unit = &one.unit;
+            let unit = unit_code(definition, one.id);
             let row = one.row;
             let leaf = one.leaf;
             let _ = writeln!(text, "{}", say!(language, "unit {unit} (row {row}; entry {leaf})", unit, row, leaf));
@@ -369,6 +384,7 @@ impl ComparisonOutput {
             let _ = writeln!(text, "{what}: {}", units.join(", "));
         }
         text += &self.left_out.text(language);
+        text.extend(self.exhibit.iter().map(|exhibit| format!("\n{}", exhibit.describe_outcomes(language))));
         text
     }
 

@@ -5,6 +5,7 @@ mod check;
 mod compare;
 mod define;
 mod enter;
+mod exhibit;
 mod publish;
 mod publish_args;
 mod rehearse;

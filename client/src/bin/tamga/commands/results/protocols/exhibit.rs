@@ -1,0 +1,56 @@
+//! The options of `tamga protocols compare` that turn the copies into exhibits for a court.
+
+use super::args::ProtocolsCompareArgs;
+use crate::support::error::Failure;
+use crate::support::files::read_document_file;
+use clap::Args;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_client::court::ExhibitInputs;
+use tamga_client::verify::VerifiedSource;
+use tamga_platform::disk::Disk;
+use tamga_words::Language;
+use tamga_workflows::papers::{NamedFile, prepare_inputs};
+
+#[derive(Debug, Args)]
+pub(crate) struct ExhibitArgs {
+    /// Write a report for a court, in Kyrgyz, Russian and English: each copy beside every version in the ledger, and
+    /// the outcome if the copies are right.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) html: Option<PathBuf>,
+    /// A photograph or scan of a paper, for the report. May be repeated.
+    #[arg(long, value_name = "FILE", requires = "html")]
+    picture: Vec<PathBuf>,
+}
+
+fn name_file(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// Reads the files that the report names. Returns `None` if no report is asked for.
+pub(super) fn read_inputs(
+    arguments: &ProtocolsCompareArgs,
+    ledger: &VerifiedSource<'_>,
+    disk: &Arc<dyn Disk>,
+    language: Language,
+) -> Result<Option<ExhibitInputs>, Failure> {
+    if arguments.exhibit.html.is_none() {
+        return Ok(None);
+    }
+    let read = |path: &PathBuf| Ok(NamedFile { name: name_file(path), bytes: read_document_file(disk, path)? });
+    let pictures = arguments.exhibit.picture.iter().map(read).collect::<Result<_, Failure>>()?;
+    prepare_inputs(read(&arguments.table)?, list_options(arguments), pictures, ledger, language).map(Some)
+}
+
+/// Lists the options that decide how the table is read.
+fn list_options(arguments: &ProtocolsCompareArgs) -> Vec<String> {
+    let reading = &arguments.reading;
+    let mut options = Vec::new();
+    options.extend(arguments.form.iter().map(|form| format!("--form={form}")));
+    options.extend(reading.input.sheet.iter().map(|sheet| format!("--sheet={sheet}")));
+    options.extend(reading.column.iter().map(|choice| format!("--column={}={}", choice.role, choice.column)));
+    options.extend(reading.ignored.ignore_column.iter().map(|column| format!("--ignore-column={column}")));
+    options.extend(reading.skip_rows.iter().map(|row| format!("--skip-rows={row}")));
+    options.extend(reading.columns_file.iter().map(|file| format!("--columns-file={}", name_file(file))));
+    options
+}
