@@ -72,6 +72,8 @@ pub(crate) struct DrawnSample {
 /// Links that a coordinator can print and export for a while.
 pub(crate) struct NewLinks {
     pub(crate) expires_ms: u64,
+    /// Identifies the form that made the links, so that a browser which sends it again gets the same ones.
+    pub(crate) form_id: String,
     pub(crate) invitees: Vec<Invitee>,
     pub(crate) invitations: Vec<Invitation>,
 }

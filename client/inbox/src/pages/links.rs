@@ -3,7 +3,7 @@
 use super::list::{ListQuery, download};
 use super::{Page, Visit, describe_role};
 use crate::inbox::NewLinks;
-use crate::{Invitation, Invitee};
+use crate::{InboxError, Invitation, Invitee};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use std::sync::Arc;
 use tamga_site::qr_svg;
@@ -15,7 +15,32 @@ const CARDS_SHOWN_MAX: usize = 12;
 /// How long new links stay in memory for their files.
 const KEPT_MS: u64 = 3_600_000;
 
-pub(super) fn present(visit: &Visit, invitees: Vec<Invitee>, invitations: Vec<Invitation>, reading: &Markup) -> Page {
+/// The hidden field that tells one showing of a form from another.
+const FORM_ID: &str = "form-id";
+
+pub(super) fn render_form_id(visit: &Visit) -> Markup {
+    html! { input type="hidden" name=(FORM_ID) value=(visit.inbox.now_ms()); }
+}
+
+/// Returns the links that this form has already made for these people, as when their page is reloaded.
+pub(super) fn find_repeated(
+    visit: &Visit,
+    form: &FormData,
+    invitees: &[Invitee],
+) -> Result<Option<Vec<Invitation>>, InboxError> {
+    let links = visit.inbox.read(|state| state.new_links.get(&visit.person.id).cloned())?;
+    let links =
+        links.filter(|links| form.has(FORM_ID) && links.form_id == form.text(FORM_ID) && links.invitees == invitees);
+    Ok(links.map(|links| links.invitations.clone()))
+}
+
+pub(super) fn present(
+    visit: &Visit,
+    form: &FormData,
+    invitees: Vec<Invitee>,
+    invitations: Vec<Invitation>,
+    reading: &Markup,
+) -> Page {
     let language = visit.language;
     let count = invitees.len();
     let shown = count.min(CARDS_SHOWN_MAX);
@@ -36,7 +61,8 @@ pub(super) fn present(visit: &Visit, invitees: Vec<Invitee>, invitations: Vec<In
         }
         (render_cards(&invitees[..shown], &invitations, true, language))
     };
-    let links = NewLinks { expires_ms: visit.inbox.now_ms().saturating_add(KEPT_MS), invitees, invitations };
+    let expires_ms = visit.inbox.now_ms().saturating_add(KEPT_MS);
+    let links = NewLinks { expires_ms, form_id: form.text(FORM_ID).to_owned(), invitees, invitations };
     visit.inbox.read(|state| state.new_links.insert(visit.person.id, Arc::new(links)))?;
     Ok(visit.render("/people", language.say("New links"), &main))
 }

@@ -43,6 +43,7 @@ pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
         @for fault in &faults { p.notice.bad { (language.translate_error(fault)) } }
         div.columns hidden[is_browsing] {
             form method="post" action=(action) autocomplete="off" {
+                (links::render_form_id(visit))
                 h2 { (language.say("One person")) }
                 (FormField::select("role", language.say_as("inbox", "Role"), roles.to_vec()).state(form))
                 (FormField::text("name", language.say("Name or nickname")).state(form))
@@ -52,6 +53,7 @@ pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
                 button #invite name="step" value="invite" { (language.say("Make a link")) }
             }
             form method="post" action=(action) enctype="multipart/form-data" {
+                (links::render_form_id(visit))
                 h2 { (language.say("Many people")) }
                 @let label = language.say("A table with the columns Name, Phone, Station and Role");
                 (TABLE.render(FormField::file("table", label).state(form), form, language))
@@ -156,7 +158,7 @@ pub(super) fn change(visit: &Visit, form: &FormData) -> Page {
     }
     if let Ok(person) = form.text("renew").parse() {
         let (invitee, invitation) = visit.inbox.renew(person, Some(&visit.token))?;
-        return links::present(visit, vec![invitee], vec![invitation], &Markup::default());
+        return links::present(visit, form, vec![invitee], vec![invitation], &Markup::default());
     }
     if !form.has("step") && !form.has("role") && !is_check(form) {
         return show(visit, form);
@@ -168,6 +170,9 @@ pub(super) fn change(visit: &Visit, form: &FormData) -> Page {
         read_one(visit, &mut form)
     };
     let Some((invitees, reading)) = read else { return show(visit, &form) };
+    if let Some(invitations) = links::find_repeated(visit, &form, &invitees)? {
+        return links::present(visit, &form, invitees, invitations, &reading);
+    }
     let invitations = match visit.inbox.invite(&invitees, Some(&visit.token)) {
         Err(error @ (InboxError::ContactTooLong | InboxError::Region { .. } | InboxError::TooManyPeople { .. })) => {
             form.reject("", language.translate_error(&error));
@@ -175,7 +180,7 @@ pub(super) fn change(visit: &Visit, form: &FormData) -> Page {
         }
         other => other?,
     };
-    links::present(visit, invitees, invitations, &reading)
+    links::present(visit, &form, invitees, invitations, &reading)
 }
 
 /// Parses the form for one person. Like [`read_table`], it also returns what was left out, which is nothing.

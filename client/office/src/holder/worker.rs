@@ -148,10 +148,6 @@ impl Worker {
                 release = next;
             }
             let shares = ShareReport::new(&session);
-            lock(&self.view).report = Translations::new(|language| match &release {
-                Release::Idle(totals) => [&shares.text(language), totals.get(language)].join("\n"),
-                Release::Running => shares.text(language),
-            });
             let (stage, notes) = match release {
                 Release::Running => {
                     (HolderStage::Working, Translations::new(|one| one.say("Waiting for the other holders.")))
@@ -160,6 +156,13 @@ impl Worker {
                     find_stage(&session.state, session.holder.number(&session.state).map_err(library_error)?)
                 }
             };
+            lock(&self.view).report = Translations::new(|language| match &release {
+                // The last round's summary is out of date once a further sum is ordered.
+                Release::Idle(totals) if stage != HolderStage::Ordered => {
+                    [&shares.text(language), totals.get(language)].join("\n")
+                }
+                _ => shares.text(language),
+            });
             let outcome = match self.offer(stage, notes, POLL_EVERY) {
                 Some(Order::Lock) => return Ok(SessionEnd::Lock),
                 Some(Order::Test) if stage == HolderStage::Test => take_key_test(&session),

@@ -15,9 +15,10 @@ use tamga_device::DeliveryError;
 use tamga_ledger::commitment::Commitment;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{ActEffect, Body as _, Kind, LegalAct, TotalOpening};
+use tamga_ledger::kinds::{ActEffect, Body as _, Kind, LegalAct, Stage, TotalOpening, VotingSeal};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
 use tamga_ledger::state::{RecordedAct, in_force};
+use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::LeafIndex;
 use tokio::time::timeout;
 use zeroize::Zeroizing;
@@ -54,6 +55,9 @@ pub(super) struct LedgerFacts {
     acts_from: u64,
     /// The first leaf that has not been searched for Holders records yet.
     holders_from: u64,
+    /// The first leaf that has not been searched for the Results seal yet.
+    seals_from: u64,
+    are_results_sealed: bool,
     /// The first leaf that has not been searched for this unit's reports yet.
     pub(super) next_unread_leaf: u64,
     /// Whether the station's records have been read to the end at least once.
@@ -91,9 +95,33 @@ impl UnitContext {
         self.facts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Reads the Holders records and legal acts that are new since the last call.
+    /// Reads the Holders records, legal acts and seals that are new since the last call.
     pub(crate) async fn read_facts(&self) -> Result<(), DeskError> {
         self.read_holders().await?;
+        self.read_acts().await?;
+        // Until the polls close, there is no protocol to correct.
+        if self.day().is_closed() { self.read_results_seal().await } else { Ok(()) }
+    }
+
+    async fn read_results_seal(&self) -> Result<(), DeskError> {
+        let from = self.ledger_facts().seals_from;
+        for (leaf, entry) in self.read_entries("seal", from).await? {
+            let record = record_of(&entry).filter(|_| entry.verdict.is_accepted());
+            let body = record.and_then(|record| VotingSeal::of_record(&record).ok());
+            let mut facts = self.ledger_facts();
+            facts.are_results_sealed |= body.is_some_and(|body| body.seal.stage == Stage::Results as u8);
+            facts.seals_from = leaf + 1;
+        }
+        Ok(())
+    }
+
+    /// Returns whether the ledger is known to reject any correction: the results are sealed, and no recount is awaited.
+    pub(crate) fn are_corrections_closed(&self) -> bool {
+        let are_results_sealed = self.ledger_facts().are_results_sealed;
+        are_results_sealed && self.awaited_recount().is_none()
+    }
+
+    async fn read_acts(&self) -> Result<(), DeskError> {
         let from = self.ledger_facts().acts_from;
         let entries = self.read_entries("legal-act", from).await?;
         let mut facts = self.ledger_facts();

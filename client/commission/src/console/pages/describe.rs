@@ -11,6 +11,7 @@ use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::{Draft, rotation_word};
 use tamga_labels::acts::{describe_effect, name_issuer};
+use tamga_labels::zone::Zone;
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{
     ActEffect, Basis, Body, Case, Delegation, Form, HolderClass, Issuer, KeyRegistration, KeyReplacement,
@@ -216,6 +217,11 @@ pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
             }
             @if act.effective_ms != 0 { dt { (language.say("Takes effect")) } dd { (page.time(act.effective_ms)) } }
             dt { (language.say("Document")) } dd { (documents::render_link(page, &act.document)) }
+        }
+        @if act.date.as_str() > Zone::new(page.definition()).local(page.now_ms).date() {
+            p.notice.bad id="future-date" {
+                (say!(language, "This act is dated {date}, which is in the future. Check its date.", date = act.date))
+            }
         }
         @if is_late_recount(page, act) { p.notice.bad id="late-recount" { (late_recount_warning(language)) } }
         @if let (ActEffect::Confirm { protocol }, Scope::Unit(unit)) = (&act.effect, scope) {

@@ -17,9 +17,12 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Title;
 use tamga_platform::disk::OsDisk;
 use tamga_station::enrolment::new_passphrase;
-use tamga_web::{FormData, FormField};
+use tamga_web::{FormData, FormField, language_code};
+use tamga_words::Language;
 use tamga_workflows::prepare::organisation_keys::create_missing_keys;
 use tamga_workflows::support::error::{CliResult, library_error};
+use tamga_workflows::support::outcome::Outcome;
+use tamga_workflows::tasks::Tasks;
 
 pub(super) static KEYS: Step = Step {
     id: "keys",
@@ -181,7 +184,10 @@ fn describe_review_inputs(round: &Round<'_>) -> Option<String> {
 
 fn show_signing(round: &Round<'_>, form: &FormData) -> Card {
     let language = round.language;
-    let review = || render_output(&read_text(&round.path("review.txt")));
+    // A restored or older folder only has the review in the office's own language.
+    let files = [name_review_file(language), "review.txt".to_owned()];
+    let read_review = || files.iter().map(|file| read_text(&round.path(file))).find(|text| !text.is_empty());
+    let review = || render_output(&read_review().unwrap_or_default());
     let signed = || Card::done(html! { details { summary { (language.say("What you signed")) } (review()) } });
     match describe_review_inputs(round) {
         _ if round.id().is_some() => signed(),
@@ -234,9 +240,17 @@ fn review(round: &Round<'_>, form: &FormData, folder: &Path) -> CliResult {
     if round.number == 2 {
         text = round.first().run(form, |tasks| tasks.verify_second_round(folder.join("election")))?.1 + "\n\n";
     }
-    text += &round.run(form, |tasks| tasks.review_genesis(folder))?.0;
-    write(&round.path("review.txt"), text)?;
+    write(&round.path("review.txt"), text.clone() + &round.run(form, |tasks| tasks.review_genesis(folder))?.0)?;
+    // The review runs by itself, before anybody has chosen the language of the page.
+    for language in Language::ALL {
+        let outcome = Outcome::collect(language, None, |output| Tasks::new(None, "", output).review_genesis(folder));
+        write(&round.path(&name_review_file(language)), text.clone() + &outcome.result?)?;
+    }
     write(&round.path("reviewed.inputs"), inputs)
+}
+
+fn name_review_file(language: Language) -> String {
+    format!("review.{}.txt", language_code(language))
 }
 
 fn read_signed_id(round: &Round<'_>) -> Option<ElectionId> {

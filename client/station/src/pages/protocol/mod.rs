@@ -67,7 +67,7 @@ fn render(site: &PageState, form: &FormData, status: &Markup, language: Language
             None => p { (language.say("This election has no protocol form.")) },
             Some(_) if site.desk().context().protocol_from_elsewhere().is_some() => {
                 p #filed-elsewhere { (language.say("The ledger already has this unit's protocol, which was signed elsewhere.")) }
-                (signing::render_correction_form(true, language))
+                (signing::render_correction_form(site, true, language))
             }
             Some(_) if !is_closed && count.typed.is_empty() => {
                 p {

@@ -50,7 +50,7 @@ pub(super) fn render(
         (render_signers(site, count, form, language))
         @if count.is_signed() && count.refusal == 0 { (render_after_signing(site, count, form, language)) }
         @if site.desk().counting().may_correct(count) {
-            (render_correction_form(count.is_recorded(), language))
+            (render_correction_form(site, count.is_recorded(), language))
         } @else if !count.is_signed() || count.refusal > 0 {
             (render_step_button("signers", language.say("Keep the figures and change who signs"), language))
             (render_restart(language))
@@ -138,7 +138,12 @@ fn render_after_signing(site: &PageState, count: &Count, form: &FormData, langua
     }
 }
 
-pub(super) fn render_correction_form(is_recorded: bool, language: Language) -> Markup {
+pub(super) fn render_correction_form(site: &PageState, is_recorded: bool, language: Language) -> Markup {
+    if site.desk().context().are_corrections_closed() {
+        let text =
+            language.say("The results are sealed. The ledger accepts a new protocol only after a recount is ordered.");
+        return html! { p #sealed { (text) } };
+    }
     // In the order of their codes, which start at 1.
     let reasons = [
         language.say("arithmetic error"),
