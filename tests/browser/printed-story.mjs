@@ -226,7 +226,7 @@ const source = (await phone.getAttribute(".scan img", "src")) ?? "";
 const published = Buffer.from(await (await fetch(`${world.url}${source}`)).arrayBuffer());
 assert.deepEqual(await readCodes(published), [link], "the published scan still holds the protocol");
 await phone.click(".scan a[href*='#file-']");
-for (const [buffer, verdict] of /** @type {const} */ ([[Buffer.concat([published, Buffer.of(0)]), "refuted"], [published, "verified"]])) {
+for (const [buffer, verdict] of /** @type {const} */ ([[Buffer.concat([published, Buffer.of(0)]), "unrecorded"], [published, "verified"]])) {
   await phone.setInputFiles("#document-file", [{ name: "scan.jpg", mimeType: "image/jpeg", buffer }]);
   await phone.click("#verify-document");
   await phone.waitForSelector(`#verify-result[data-verdict=${verdict}]`);

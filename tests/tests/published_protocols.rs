@@ -1,6 +1,7 @@
 //! A commission publishes its protocols from tables, with the real programs.
 
 mod console;
+mod court;
 mod failover;
 mod imports;
 mod office;

@@ -42,12 +42,18 @@ pub fn is_check(form: &FormData) -> bool {
 }
 
 /// Replaces the options that an error recommends with the labels of their fields.
-pub fn name_fields(error: &str, language: Language) -> String {
+pub fn name_fields<'a>(error: &'a str, language: Language) -> String {
     let labels = [
         ("--sheet", language.say("Sheet of the workbook")),
         ("--ignore-column", language.say("Columns to ignore, one per line")),
     ];
-    labels.iter().fold(error.to_owned(), |text, (option, label)| text.replace(option, &format!("“{label}”")))
+    // A page has a list for each column instead of `--column`, so the clause that recommends it is dropped.
+    let without_advice = |line: &'a str| {
+        let problem = line.split_once("--column").and_then(|(start, _)| start.rsplit_once([':', ';', '.']));
+        problem.map_or(line, |(problem, _)| problem)
+    };
+    let error = error.lines().map(without_advice).collect::<Vec<_>>().join("\n");
+    labels.iter().fold(error, |text, (option, label)| text.replace(option, &format!("“{label}”")))
 }
 
 impl TableField {

@@ -73,6 +73,8 @@ pub(crate) struct ProtocolsCompareArgs {
     #[command(flatten)]
     pub(crate) sheet: SpreadsheetArgs,
     #[command(flatten)]
+    pub(crate) exhibit: super::exhibit::ExhibitArgs,
+    #[command(flatten)]
     pub(crate) cache: AuditCacheArgs,
 }
 
