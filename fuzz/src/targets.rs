@@ -405,7 +405,7 @@ fn form(bytes: &[u8]) {
 /// Fuzzes the parser of election definitions, without any included files.
 fn election(bytes: &[u8]) {
     struct One<'a>(&'a [u8]);
-    impl tamga_author::election::Files for One<'_> {
+    impl tamga_author::election::DefinitionSource for One<'_> {
         fn read(&self, name: &str) -> Result<Vec<u8>, String> {
             if name == "one" { Ok(self.0.to_vec()) } else { Err("there is no other file".to_owned()) }
         }

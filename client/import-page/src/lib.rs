@@ -57,6 +57,7 @@ pub fn name_fields<'a>(error: &'a str, language: Language) -> String {
 }
 
 impl TableField {
+    /// Creates a field with this name in its form.
     pub const fn new(name: &'static str) -> Self {
         Self { name, kept: Mutex::new(Vec::new()) }
     }

@@ -21,6 +21,7 @@
 //! Invariants: nothing is acknowledged before it is durable. No name, phone number or link is stored in the clear, and
 //! no request or network address is logged.
 
+#![allow(missing_docs, reason = "only Tamga's own crates use these items")]
 
 mod access;
 mod calls;

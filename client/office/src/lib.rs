@@ -6,6 +6,7 @@
 //! | [`office`] | one party's steps from an empty machine to the archive |
 //! | [`holder`] | all of a holder's work |
 
+#![allow(missing_docs, reason = "only Tamga's own crates use these items")]
 
 pub mod admin;
 pub mod holder;

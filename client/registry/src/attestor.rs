@@ -35,6 +35,7 @@ pub type AttestationFuture<'a> =
 
 /// The outcome of asking the registry, with the details that a desk needs in order to try again.
 pub struct RegistryReply {
+    /// The attestation, or `None` for a person who is on no roll.
     pub answer: Result<Option<AttestationResponse>, RegistryError>,
     /// The number of the instance that answered.
     pub instance: usize,
@@ -52,6 +53,7 @@ impl RegistryReply {
     }
 }
 
+/// The future that a call to the registry returns.
 pub type RegistryFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// A source of attestations. Retrying a request is always safe, because each attestation has its own nonce and only one

@@ -26,6 +26,7 @@
 //! questions to the caller's [`Frontend`](support::output::Frontend). Where a guess has no support, it fails with an
 //! error that names the option. A step's options are in `args.rs` beside it, and their comments become `--help`.
 
+#![allow(missing_docs, reason = "only Tamga's own crates use these items")]
 
 pub mod define;
 mod error;

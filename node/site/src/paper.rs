@@ -360,12 +360,6 @@ pub(super) fn copy(scene: Scene) -> Response {
     with_security_headers(respond(fields, text), "default-src 'none'")
 }
 
-/// Quotes a station's code, which can be any text, so that a shell passes it on as one argument.
-pub(super) fn quote_for_shell(text: &str) -> String {
-    let is_plain = text.chars().all(|sign| sign.is_alphanumeric() || "/.-_".contains(sign));
-    if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

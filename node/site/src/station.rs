@@ -242,7 +242,7 @@ fn render_bundle_offer(scene: &Scene, number: u32) -> Markup {
                 @if !scene.site.is_mirror { p { (scene.say("The download omits the voter roll and ordinary identifications.")) } }
                 p { (scene.say("This command makes a complete bundle. URL is the address of this site.")) }
                 pre tabindex="0" {
-                    "tamga bundle URL --genesis " (election) " --station " (super::paper::quote_for_shell(&code)) " --out station.tamga"
+                    "tamga bundle URL --genesis " (election) " --station " (shlex::try_quote(&code).unwrap_or_default()) " --out station.tamga"
                 }
             }
         }

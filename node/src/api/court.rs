@@ -20,7 +20,7 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::store::{Store, StoredTree};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::{
-    ConsistencyProof, LeafIndex, SeveralProof, TileHashReader, TileKind, TilePath, TreeSize, TwinConsistencyProof,
+    ConsistencyProof, LeafIndex, MultiProof, TileHashReader, TileKind, TilePath, TreeSize, TwinConsistencyProof,
 };
 use tamga_site::PublishedState;
 
@@ -142,12 +142,12 @@ fn prove_leaves<H: StoredTree>(
     store: &Store,
     leaves: &[LeafIndex],
     size: TreeSize,
-) -> Result<SeveralProof<H>, Problem> {
+) -> Result<MultiProof<H>, Problem> {
     let read = |path: &TilePath| {
         let level = if let TileKind::Hashes(level) = path.kind() { level } else { 0 };
         store.tile::<H>(level, path.index(), path.width())
     };
-    SeveralProof::prove(&mut TileHashReader::<H, _>::new(size, read), leaves, size)
+    MultiProof::prove(&mut TileHashReader::<H, _>::new(size, read), leaves, size)
         .map_err(|error| Problem::internal(&error))
 }
 

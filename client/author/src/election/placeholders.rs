@@ -13,6 +13,7 @@ const KEY: &str = "placeholders";
 /// A part of a definition that is still an example. Its message says how to fill it in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("placeholder")]
+#[allow(missing_docs, reason = "each variant names its setting")]
 pub enum Placeholder {
     #[error("the origin is a placeholder: set a name under your own domain, and delete \"origin\" from this list")]
     Origin,

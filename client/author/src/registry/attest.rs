@@ -55,6 +55,7 @@ impl Registry {
         }
     }
 
+    /// Returns the part that signs attestations.
     pub fn into_signer(self) -> AttestationSigner {
         AttestationSigner::new(self.election, Arc::new(self.key), self.entropy)
     }
@@ -88,14 +89,17 @@ impl AttestationSigner {
         self.key_id
     }
 
+    /// Returns the election for which attestations are signed.
     pub const fn election(&self) -> &ElectionId {
         &self.election
     }
 
+    /// Returns the signing key.
     pub fn key(&self) -> Arc<dyn Signer> {
         Arc::clone(&self.key)
     }
 
+    /// Returns the source of randomness.
     pub fn entropy(&self) -> Arc<dyn Entropy> {
         Arc::clone(&self.entropy)
     }

@@ -12,12 +12,12 @@
 
 use super::adapter::{RegistryAdapter, RegistryError, RollEntry};
 use super::number::PersonalNumber;
-use super::roll_file::{RollColumns, RollFile, RollFileError, RollRead, SortedRoll, VOTERS_MAX, read_roll_with};
+use super::roll_file::{RollFile, RollFileError, RollRead, SortedRoll, VOTERS_MAX, read_roll_with};
 use super::tag::TagKeys;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read, Write};
 use tamga_ledger::ids::{Digest, ElectionId, RollLeaf};
-use tamga_tables::read::{Format, Omissions};
+use tamga_tables::read::Omissions;
 
 const HEADER: &[u8] = b"tamga roll v1\n";
 const CONTEXT: &str = "tamga 2025 imported roll v1";

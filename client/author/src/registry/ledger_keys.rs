@@ -18,14 +18,18 @@ use tamga_verify::verify::{VerifiedSource, VerifyError, definition, prove_entry}
 /// A key that a Key record registered, or that the definition carried over from the first round.
 #[derive(Debug, Clone, Copy)]
 pub struct RegisteredKey {
+    /// The public key.
     pub key: PublicKey,
+    /// The role of the key's owner.
     pub class: HolderClass,
+    /// The place that the key covers.
     pub scope: Scope,
     valid_from_ms: u64,
     valid_until_ms: u64,
 }
 
 impl RegisteredKey {
+    /// Returns whether this time is within the key's period of validity.
     pub const fn is_valid_at(&self, time_ms: u64) -> bool {
         self.valid_from_ms <= time_ms && time_ms <= self.valid_until_ms
     }

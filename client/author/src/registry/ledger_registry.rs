@@ -189,14 +189,17 @@ impl LedgerRegistry {
         self.read().keys.get(id).copied()
     }
 
+    /// Returns whether the ledger has revoked this key.
     pub fn is_revoked(&self, id: &KeyId) -> bool {
         self.read().revoked.contains(id)
     }
 
+    /// Returns the keys from which voters' tags are derived.
     pub fn tag_keys(&self) -> &TagKeys {
         &self.tags
     }
 
+    /// Returns the registry's clock.
     pub fn clock(&self) -> Arc<dyn Clock> {
         Arc::clone(&self.clock)
     }

@@ -24,6 +24,8 @@
 //! | `people` | the importer of lists of people |
 //! | `members` | the importer of stations' appointed members, for the definition's seats and for enrolment |
 
+#![allow(missing_docs, reason = "only Tamga's own crates use these items")]
+
 mod analysis;
 mod ballots;
 mod candidates;

@@ -7,6 +7,8 @@
 //! consists of spaces and tabs, which earlier versions and other JSON readers ignore. A file without it is accepted.
 //! Any other format whose readers ignore trailing bytes can end with the same checksum.
 
+#![allow(missing_docs, reason = "only Tamga's own crates use these items")]
+
 mod synced_length;
 
 pub use synced_length::SyncedLength;

@@ -319,7 +319,6 @@ fn describe_concern(concern: &Concern, wording: TextOptions) -> String {
                 ],
             )
         }
-        other => format!("{other:?}"),
     }
 }
 

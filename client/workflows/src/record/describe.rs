@@ -270,7 +270,7 @@ impl<'a> RecordSummary<'a> {
     /// Formats the summary, with `done` as its last line.
     pub(super) fn text(&self, done: &str, language: Language) -> String {
         let soft: String =
-            self.soft_relations_broken.unwrap_or_default().iter().map(|broken| format!("\n  ! {broken}")).collect();
+            self.soft_relations_broken.iter().map(|broken| format!("\n  ! {broken}")).collect();
         let confirmed = self.confirmed_protocol.iter().flat_map(|text| text.lines());
         let confirmed: String = confirmed.map(|line| format!("\n  | {line}")).collect();
         format!(

@@ -23,7 +23,6 @@ use std::sync::Arc;
 use tamga_author::author::Draft;
 use tamga_author::drafting::discloses_counts;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::Record;
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::tree::LeafIndex;

@@ -108,7 +108,7 @@ pub fn report_failed_audit(
 ) -> Failure {
     let refutation = Refutation::from_report(&report);
     let text = format_failed_audit(&report, language);
-    let content = FailedAuditOutput { checkpoint, audit: with_frozen_findings(report) };
+    let content = FailedAuditOutput { checkpoint, audit: report };
     output.report_failed_check(command, refutation, &content, || text)
 }
 

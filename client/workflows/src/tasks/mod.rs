@@ -335,7 +335,6 @@ impl<'a> Tasks<'a> {
             html: Some(html),
             genesis_file: None,
             history: None,
-            source: None,
             ledger,
             document: None,
         };

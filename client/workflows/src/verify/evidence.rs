@@ -7,7 +7,7 @@ use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_ledger::evidence::{Claim, EVIDENCE_BYTES_MAX, Evidence, EvidenceError, VerifiedEvidence};
+use tamga_ledger::evidence::{Claim, Evidence, EvidenceError, VerifiedEvidence};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::tree::TreeSize;
@@ -15,7 +15,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_verify::evidence::{SourceCopy, describe_evidence};
 use tamga_verify::report::text_page;
-use tamga_verify::source::{LedgerFiles, SourceError};
+use tamga_verify::source::LedgerFiles;
 use tamga_verify::verify::VerifyError;
 use tamga_words::{Language};
 

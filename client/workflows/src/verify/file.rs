@@ -127,7 +127,6 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
             });
             (trust, Ok(verified.map_err(|error| unless_damaged(error.into(), &entry, &path))?))
         }
-        _ => return Err(VerifyError::NoReceipt(NoReceipt::Text).into()),
     };
     let verified = verified.map_err(|error| unless_damaged(error.into(), &bytes, &arguments.file))?;
     if find_counted_unit(&verified).is_none() {

@@ -236,7 +236,7 @@ proptest! {
             rows.iter().map(|row| row.iter().map(|cell| cell.replace('\n', " ")).collect()).collect();
         let (file, encoding) = saved.text(&rows);
         let format = Format { encoding: encoding.map(|name| name.parse().unwrap()), ..Format::default() };
-        prop_assert_eq!(&texts(&Table::open(&file[..], &format).unwrap().records(&COLUMNS).unwrap()), &due);
+        prop_assert_eq!(&texts(&import_records(Table::open(&file[..], &format).unwrap(), &COLUMNS).unwrap()), &due);
         prop_assert_eq!(&read(&saved.xlsx(&rows)), &due, "xlsx");
         prop_assert_eq!(&read(&saved.ods(&rows)), &due, "ods");
     }

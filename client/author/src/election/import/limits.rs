@@ -12,7 +12,9 @@ use toml_edit::{DocumentMut, Item, Table, TomlError, value};
 /// The limits of stations abroad, which can serve a whole city. `None` keeps the usual limit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct LimitsAbroad {
+    /// The most desks at one station.
     pub desks: Option<u32>,
+    /// The most voters that one station may admit.
     pub voters_max: Option<u32>,
 }
 

@@ -327,6 +327,7 @@ pub enum RowFault {
     },
     /// The name is "against all", a placeholder, or has a remark that the candidate has left.
     #[error("“{name}” is not just a candidate's name: delete the row, or move the remark to the column “Статус”")]
+    #[allow(missing_docs, reason = "the message describes the field")]
     NotACandidate { name: String },
     /// An error that any table of results can have, with its own code.
     #[error("{0}")]

@@ -15,7 +15,7 @@ use crate::support::args::PassphraseArgs;
 use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error, write_error};
 use crate::support::files::{read_file, write_file, write_json};
 use crate::support::keys::load_record_key;
-use crate::support::output::{Output, Question, headline};
+use crate::support::output::{Output, Question};
 use args::{
     CeremonyArgs, CeremonyCardArgs, CeremonyDraftArgs, CeremonyFilesArgs, CeremonyMergeArgs,
     CeremonySignArgs, CeremonyStep,
@@ -32,7 +32,6 @@ use tamga_keys::{NodeCard, OrganisationCard, Purpose, check_mode, grouped, read_
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::record::RECORD_BYTES_MAX;
-use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;

@@ -7,7 +7,7 @@ use tamga_tables::read::{Encoding, Format, Table, TableError};
 /// Returns the name in the last row.
 fn read_name(file: &[u8], encoding: &str) -> Result<String, TableError> {
     let format = Format { encoding: encoding.parse().ok(), ..Format::default() };
-    Ok(texts(&Table::open(file, &format)?.records(&COLUMNS)?).pop().unwrap().swap_remove(1))
+    Ok(texts(&super::import_records(Table::open(file, &format)?, &COLUMNS)?).pop().unwrap().swap_remove(1))
 }
 
 fn encode_utf16(text: &str) -> Vec<u8> {
