@@ -168,6 +168,5 @@ fn ceremony_folder_reports_its_stage_and_the_next_command() {
     let signed = fine(&format!("ceremony sign round --id {id} --key {}", keys.join(" ")));
     snapshot::add("The last signature", signed.out.lines().find(|line| line.contains("genesis.cbor")).unwrap());
     step("founded", "tamga-node join round ");
-    fine(&format!("ceremony check round/genesis.cbor --id {id}"));
     assert!(fine(&format!("verify round/genesis.cbor --genesis {id}")).out.contains("this is the genesis record"));
 }

@@ -230,9 +230,9 @@ fn candidates_and_stations_are_imported_from_tables() {
     assert_eq!(taken["candidates"]["first_and_last"][0], "Үлгүев Көчүрмө", "{taken:#}");
     for (table, due) in [
         ("Округ,ФИО,Пол\n1,?лг?ев К?ч?рм?,м\n1,Мисалова ?лг?,ж\n", "2 names have lost letters"),
-        ("Округ,№,ФИО,Пол\n1,1,А Б,м\n1,3,В Г,ж\n", "the places on the ballot are 1, 3, and 1 to 2 are due"),
+        ("Округ,№,ФИО,Пол\n1,1,А Б,м\n1,3,В Г,ж\n", "the ballot positions are 1, 3, but they must run from 1 to 2"),
         ("Округ,ФИО,Пол,Статус\n1,А Б,x,\n1,В Г,ж,болеет\n", "“x” is no sex"),
-        ("Округ,ФИО,Пол\n1,А Б,м\n1,В Г,ж\n,Д Е,м\n2,Ж З,ж\n", "“” has no number of a constituency"),
+        ("Округ,ФИО,Пол\n1,А Б,м\n1,В Г,ж\n,Д Е,м\n2,Ж З,ж\n", "“” does not contain a constituency number"),
     ] {
         write("candidates.csv", table);
         let (code, printed) = json_of(&["import", &election, "--candidates", &path("candidates.csv")]);

@@ -133,9 +133,9 @@ struct FailureCase<'a> {
     shown: [&'a str; 3],
     /// The JSON field `code`.
     code: &'a str,
-    /// A part of the JSON field `error`, which keeps its original wording because programs compare it.
+    /// A part of the JSON field `error`.
     error: &'a str,
-    /// A part of the JSON field `message`, which has the current wording.
+    /// A part of the JSON field `message`.
     message: &'a str,
 }
 
@@ -170,28 +170,28 @@ fn input_errors_are_translated_but_json_errors_stay_in_english() {
             command: &["election", "check", &nowhere],
             shown: ["программа менен", "встроенные", "built in"],
             code: "cli.read_failed",
-            error: &format!("cannot read {nowhere}: {not_found}; those that come with the program: "),
+            error: &format!("cannot read {nowhere}: {not_found}; built in: "),
             message: &format!("cannot read {nowhere}: {not_found}; built in: "),
         },
         FailureCase {
             command: &["protocols", "check", &nowhere, "--form", "no-form", "--mapping", &nowhere],
             shown: ["программа менен", "встроенные", "built in"],
             code: "cli.read_failed",
-            error: &format!("cannot read no-form: {not_found}; those that come with the program: "),
+            error: &format!("cannot read no-form: {not_found}; built in: "),
             message: &format!("cannot read no-form: {not_found}; built in: "),
         },
         FailureCase {
             command: &import,
             shown: ["64 белги", "64 шестнадцатеричных", "must have 64 hexadecimal"],
             code: "cli.invalid_tag_key",
-            error: "a key file has 64 hexadecimal digits",
+            error: "a key file must have 64 hexadecimal digits",
             message: "a key file must have 64 hexadecimal digits",
         },
         FailureCase {
-            command: &["day", "seed", "--out", &key],
+            command: &["record", "seed", "--out", &key],
             shown: ["буга чейин", "уже существует", "already exists"],
             code: "cli.seed_exists",
-            error: "is there already: what was committed under a seed can be opened with this seed only",
+            error: "already exists: commitments made with a seed can only be opened with that seed",
             message: "already exists: commitments made with a seed can only be opened with that seed",
         },
     ];

@@ -184,7 +184,7 @@ fn a_real_registry_does_not_start_with_unsafe_keys_or_the_wrong_roll() {
         ("registry/record.key", "record.key", "record.key is not encrypted"),
         ("commission.tag", "commission.hex", "commission.hex is not encrypted"),
         ("--registry-passphrase-file registry.passphrase", "", "give its passphrase with --registry-passphrase-file"),
-        ("commission.passphrase", "registry.passphrase", "commission.tag: the passphrase does not open it"),
+        ("commission.passphrase", "registry.passphrase", "commission.tag: wrong passphrase"),
         ("commission.tag", "other.tag", "imported with other tag keys"),
         ("roll.tamga", "other.tamga", "file: 1. Voters whom the ledger does not list at their station: 2."),
         ("--admin 127.0.0.1:0", "--admin 0.0.0.0:0", "must be on loopback"),

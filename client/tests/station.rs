@@ -106,7 +106,7 @@ fn offline_voter_list_must_be_signed_by_the_registry_and_cannot_be_downgraded() 
     let start = station_command(&world);
     let with = |pack: &str| format!("{start} --pack {pack}");
 
-    assert_refused(&desk, &with("unsigned.pack --require-signed-pack"), "only signed packs");
+    assert_refused(&desk, &with("unsigned.pack --require-signed-pack"), "only signed offline voter lists");
     assert_eq!(serve(&desk, &with("unsigned.pack")).printed["pack_signed"], false);
     for pack in ["stranger.pack", "chair.pack"] {
         assert_refused(&desk, &with(pack), "not a valid registry key");
@@ -114,7 +114,7 @@ fn offline_voter_list_must_be_signed_by_the_registry_and_cannot_be_downgraded() 
     assert_refused(&desk, &with("spliced.pack"), "damaged");
     assert_eq!(serve(&desk, &with("station-1.pack")).printed["pack_signed"], true);
     drop(serve(&desk, &start));
-    assert_refused(&desk, &with("unsigned.pack"), "only signed packs");
+    assert_refused(&desk, &with("unsigned.pack"), "only signed offline voter lists");
 
     revoke(&mut world, "registry");
     world.save_copy(&desk.path("copy"));
@@ -153,5 +153,5 @@ fn a_station_is_prepared_and_started_as_the_manual_says() {
     assert!(page.contains("value=\"4\""), "the pack says how many voters are listed: {page}");
 
     // Two processes would issue the same sequence numbers.
-    assert_refused(&desk, &starts, "another program uses");
+    assert_refused(&desk, &starts, "another program is using");
 }

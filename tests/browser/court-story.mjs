@@ -89,7 +89,8 @@ for (const [label, figure] of /** @type {const} */ ([[/Misalova/, "230"], [/Ulgu
 await page.setInputFiles("[name=pictures]", world.path("photograph.png"));
 await screenshot(page, { path: `${out}/court-typing.png`, fullPage: true });
 await page.click("#report");
-await page.waitForSelector(".report");
+await page.waitForSelector("#output", { state: "attached" });
+assert.equal(await page.locator(".report").count(), 1, await page.innerText("main"));
 const outcomes = await page.locator(".suppositions tr td:nth-child(2)").allInnerTexts();
 assert.deepEqual(outcomes.map((text) => /Misalova|Ulguev/.exec(text)?.[0]).slice(0, 2), ["Ulguev", "Misalova"]);
 const sheet = (await page.innerText(".report")).replaceAll("\u00a0", " ");

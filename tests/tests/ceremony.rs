@@ -303,11 +303,7 @@ async fn promtool_accepts_the_metrics_and_the_alert_rules() {
     assert!(metrics.contains("tamga_published_size"), "{metrics}");
     let promtool = PathBuf::from("promtool");
     let checked = Program::new(&promtool).line("check metrics").input(metrics).run().await;
-    // Metric names from earlier versions are kept.
-    let kept = ["tamga_clock_off_ms", "tamga_clock_skew_ms"];
-    let faults: Vec<&str> =
-        checked.err.lines().filter(|line| !kept.iter().any(|name| line.starts_with(name))).collect();
-    assert!(faults.is_empty(), "{faults:#?}");
+    assert_eq!(checked.err, "");
     let rules = Path::new(env!("CARGO_MANIFEST_DIR")).join("../packaging/prometheus/tamga.rules.test.yml");
     run(promtool, &["test", "rules", rules.to_str().unwrap()]).await.ended_with(0);
 }

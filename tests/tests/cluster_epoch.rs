@@ -112,7 +112,7 @@ async fn cluster_that_lost_its_majority_recovers_from_the_published_ledger() {
     // decide.
     let desk = Desk::new(&rehearsal);
     let (decision, drafted) = decided(&desk, "recovery", &["1", "2"]).await;
-    assert!(drafted["decision"].as_str().unwrap().contains("the cluster begins anew from size"), "{drafted:#}");
+    assert!(drafted["says"].as_str().unwrap().contains("the cluster restarts from size"), "{drafted:#}");
     let (other, _) = decided(&desk, "other", &["1", "2", "4"]).await;
 
     // Recovery refuses a running node, and one that the decision does not name.

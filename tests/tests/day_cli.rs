@@ -339,14 +339,14 @@ async fn opened(desk: &Desk<'_>, members: &[&Person; 3]) {
         ("chair", b.id.as_str(), "a unit has one chair"),
         ("secretary", &a.id, "is named twice"),
         ("driver", &c.id, "is no role, but chair, secretary, member"),
-        ("chair", "nobody", "neither a public key nor the id of one"),
+        ("chair", "nobody", "a public key or a key id"),
     ] {
         let roles = format!("{UNIT} --role chair={} --role {role}={key}", a.id);
         let refused = desk.draft(members, &roles, zero).await.ended_with(2);
         assert!(refused.text().contains(why), "{why}: {refused:?}");
     }
     let roles = format!("{UNIT} --role chair={} --role secretary={} --role member={}", a.public, b.id, c.id);
-    desk.draft(members, &roles, "countersign not-posted").await.failed_with("only a phase");
+    desk.draft(members, &roles, "countersign not-posted").await.failed_with("only to phase records");
     let said = desk.draft(members, &format!("{roles} --lang ru"), zero).await.ended_with(0).json();
     let said = said["says"].as_str().unwrap();
     for line in ["открытие, нулевой отчёт", "в списке: 50", "пломбы: S-1", &format!("председатель: {}", a.id)]
@@ -386,7 +386,7 @@ async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
     counts("1,1,1,1,0,0,0\n1,2,0,1,0,0,0\n2,1,0,1,0,0,1\n");
     desk.draft(&[scanner], UNIT, &two).await.failed_with("constituency 1 differs");
     counts("1,1,2,0,0,0,0\n1,2,0,1,0,0,0\n2,1,0,1,0,0,1\n");
-    desk.draft(members, UNIT, OPENING).await.failed_with("with the last one");
+    desk.draft(members, UNIT, OPENING).await.failed_with("including the last batch");
     desk.record(&[scanner], UNIT, &two, "accepted").await;
 }
 

@@ -84,7 +84,7 @@ async fn five_organisations_replace_a_node_one_decision_at_a_time() {
     // An impossible decision is reported before anyone signs.
     let demote = format!("role --node {OLD} --role learner");
     let few = draft(&desk, &SIGNERS[..3], "refused.cbor", &demote).await.ended_with(2);
-    assert!(few.out.contains("name more with --by"), "{few:?}");
+    assert!(few.out.contains("add more signers with --by"), "{few:?}");
     draft(&desk, &[1, 9], "refused.cbor", &demote).await.failed_with("org-9");
     draft(&desk, &SIGNERS, "refused.cbor", &demote).await.ended_with(0);
     let stranger = sign(&desk, "refused.cbor", 4).await.ended_with(2);

@@ -94,7 +94,7 @@ fn a_batch_that_the_ledger_has_is_not_drafted_again() {
             std::fs::remove_file(counting.desk.path("1.part")).unwrap();
         }
         let refused =
-            counting.drafts(1, (1, false), first).failed_with("batch 1 of this unit is in the ledger already");
+            counting.drafts(1, (1, false), first).failed_with("batch 1 of this unit is already in the ledger");
         assert!(refused.json()["error"].as_str().unwrap().ends_with("are batch 2"), "{refused:?}");
         assert_eq!(counting.part(1), part, "the part is there all the same");
     }
@@ -145,7 +145,7 @@ fn unit_closed_by_mistake_continues_its_batches() {
     counting.record((1, true), "1,1,2,0,0,0,0\n");
     let part = counting.part(1);
     let both = "1,1,2,0,0,0,0\n2,1,0,1,0,0,0\n";
-    counting.drafts(1, (2, true), both).failed_with("last batch has been made already");
+    counting.drafts(1, (2, true), both).failed_with("last batch has already been created");
     assert_eq!(counting.part(1), part);
     for report in [close_phase(4, Counters::default(), None), phase(Phase::Resume)] {
         let report = counting.world.report(1, &report);

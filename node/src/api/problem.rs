@@ -26,7 +26,7 @@ pub(crate) struct Problem {
 }
 
 impl Problem {
-    /// Creates a problem. An error in `detail` gets its original wording, which clients may compare.
+    /// Creates a problem.
     fn new(status: StatusCode, slug: &'static str, title: &'static str, detail: impl Into<String>) -> Self {
         Self { status, slug, title, detail: detail.into(), retry_after_s: None }
     }

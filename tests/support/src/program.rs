@@ -294,12 +294,11 @@ impl ProgramOutput {
         self
     }
 
-    /// Asserts that a command with `--json` exited with 2, and that its `error` contains `frozen`. That field keeps its
-    /// wording when the message for people changes.
+    /// Asserts that a command with `--json` exited with 2, and that its `error` contains `text`.
     #[track_caller]
-    pub fn failed_with(self, frozen: &str) -> Self {
+    pub fn failed_with(self, text: &str) -> Self {
         let failed = self.ended_with(2);
-        assert!(failed.json()["error"].as_str().is_some_and(|error| error.contains(frozen)), "{frozen}: {failed:?}");
+        assert!(failed.json()["error"].as_str().is_some_and(|error| error.contains(text)), "{text}: {failed:?}");
         failed
     }
 

@@ -120,7 +120,7 @@ impl fmt::Display for MalformedReason {
     }
 }
 
-/// Serialises as the original English message, regardless of the output language.
+/// Serialises as the English message, regardless of the output language.
 impl Serialize for MalformedReason {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&self.in_words(Language::En))

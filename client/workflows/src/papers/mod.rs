@@ -9,6 +9,7 @@ mod table;
 pub use table::{PaperForm, read_papers};
 
 use crate::support::error::{Failure, invalid_file, library_error, usage_error};
+use crate::support::files::shell_quote;
 use crate::support::output::Output;
 use sha2::{Digest as _, Sha256};
 use tamga_author::election::import::{HiddenCounts, TypedProtocol};
@@ -51,7 +52,7 @@ pub fn prepare_inputs(
     words.extend(pictures.iter().flat_map(|picture| ["--picture".to_owned(), to_path(&picture.name)]));
     let command = format!(
         "tamga protocols compare COPY {} --genesis {} --lang {} --html report.html",
-        words.iter().map(|word| quote_for_shell(word)).collect::<Vec<_>>().join(" "),
+        words.iter().map(shell_quote).collect::<Vec<_>>().join(" "),
         ledger.trust.election_id(),
         language.select("ky", "ru", "en")
     );
@@ -62,11 +63,6 @@ pub fn prepare_inputs(
     let pictures = pictures.into_iter().map(prepare).collect::<Result<_, _>>()?;
     let pages = vec![table.bytes.clone()];
     Ok(ExhibitInputs { table: table.into_exhibit(pages), pictures, command })
-}
-
-fn quote_for_shell(word: &str) -> String {
-    let is_plain = word.chars().all(|sign| sign.is_alphanumeric() || "/.,-_=".contains(sign));
-    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }
 
 /// Tests the papers of a table against an audited ledger. `remote` has their votes for other constituencies.

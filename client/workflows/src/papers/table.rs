@@ -9,6 +9,7 @@ use tamga_author::election::import::{
 };
 use tamga_labels::ballot::omits_against_all;
 use tamga_labels::names::station_name;
+use tamga_labels::places::has_codes;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Form;
 use tamga_tables::read::Omissions;
@@ -28,6 +29,8 @@ pub fn read_papers(
     // A trial must not leave its questions in the log that the user sees.
     let for_trial = || TableInput { log: Default::default(), ..input.clone() };
     let fits_better = |errors: usize| match read_template(&for_trial()) {
+        // Only the published layout knows stations' own codes. The template would take a code for a row's number.
+        _ if has_codes(definition) => true,
         Ok(((typed, _), _)) => errors == 0 && !typed.unused.is_empty(),
         Err(ImportError::Rows(faults)) => errors < faults.list.len(),
         Err(_) => true,
@@ -51,6 +54,8 @@ pub struct PaperForm {
     /// The label of each figure.
     pub labels: Vec<String>,
     code: String,
+    /// Whether stations have their own codes. The table then has the published layout, which has no column for units.
+    is_coded: bool,
     /// The headings of the station's and the unit's columns, and of "against all" if the ballot lacks it.
     other_headings: Vec<String>,
     language: Language,
@@ -79,6 +84,7 @@ impl PaperForm {
             units: known.units.clone(),
             labels,
             code: definition.station_code(number),
+            is_coded: has_codes(definition),
             other_headings,
             language,
         })
@@ -87,10 +93,15 @@ impl PaperForm {
     /// Writes a CSV file with one figure for each label. Typed figures take the same path as any other table, so that
     /// the command can repeat the report.
     pub fn write_table(&self, unit: u32, figures: &[Option<u32>]) -> Result<Vec<u8>, Failure> {
-        let headings = self.other_headings.iter().chain(&self.labels).map(String::as_str);
+        let mut fixed: Vec<_> =
+            self.other_headings.iter().zip([Cell::from(&self.code), unit.into(), 0_u32.into()]).collect();
+        if self.is_coded {
+            fixed.truncate(1);
+        }
+        let (headings, cells): (Vec<_>, Vec<_>) = fixed.into_iter().unzip();
+        let headings = headings.into_iter().chain(&self.labels).map(String::as_str);
         let mut table = Table::new(self.title.as_str(), self.language, headings);
-        let fixed = [Cell::from(&self.code), unit.into(), 0_u32.into()].into_iter().take(self.other_headings.len());
-        table.push(fixed.chain(figures.iter().map(|figure| Cell::from(*figure))));
+        table.push(cells.into_iter().chain(figures.iter().map(|figure| Cell::from(*figure))));
         table.write(write::Form::Csv).map_err(library_error)
     }
 }

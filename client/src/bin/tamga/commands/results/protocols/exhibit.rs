@@ -48,6 +48,7 @@ fn list_options(arguments: &ProtocolsCompareArgs) -> Vec<String> {
     let mut options = Vec::new();
     options.extend(arguments.form.iter().map(|form| format!("--form={form}")));
     options.extend(reading.input.sheet.iter().map(|sheet| format!("--sheet={sheet}")));
+    options.extend(reading.input.encoding.iter().map(|encoding| format!("--encoding={encoding}")));
     options.extend(reading.column.iter().map(|choice| format!("--column={}={}", choice.role, choice.column)));
     options.extend(reading.ignored.ignore_column.iter().map(|column| format!("--ignore-column={column}")));
     options.extend(reading.skip_rows.iter().map(|row| format!("--skip-rows={row}")));
