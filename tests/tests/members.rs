@@ -207,9 +207,9 @@ async fn organisation_replaces_its_node_without_downtime() {
         assert!(receipt.is_ok(), "{one:?}: {receipt:?}");
     }
 
-    // After a power cut, only Raft's membership says where the new node is. Its own configuration names nobody.
+    // After a power cut, only Raft's membership has the addresses, if the new node was told of the removed one alone.
     rehearsal.power_cut().await;
-    rehearsal.node_mut(NEW).configure(|config| config.peers.clear()).unwrap();
+    rehearsal.node_mut(NEW).configure(|config| config.peers[0].id = OLD).unwrap();
     for id in [1, 2, NEW] {
         rehearsal.node_mut(id).restart().unwrap();
     }
