@@ -37,12 +37,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tamga_client::author::Grant;
 use tamga_client::registry::{CommissionKey, RegistryKey, TagKeys};
-use tamga_client::station::connection::RegistryClient;
 use tamga_client::station::{AttestationRequest, Attestor as _};
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{Attestation, AttestedVoter, HolderClass};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain, public_key};
+use tamga_registry::RegistryClient;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 

@@ -5,12 +5,12 @@ use crate::fuzz::assert_survives_mutations;
 use crate::prelude::*;
 use ed25519_dalek::SigningKey;
 use tamga_analysis::Sample;
-use tamga_verify::words::{TextOptions, record_in_wording};
 use tamga_commission::service::MemberTable;
 use tamga_station::StationCard;
 use tamga_station::enrolment::{
     EnrolmentCode, EnrolmentRequest, FormCode, RequestedMember, Role, Seat, SignedMessage, StationCall,
 };
+use tamga_verify::words::{TextOptions, record_in_wording};
 use tamga_words::Language;
 
 const ELECTION: ElectionId = ElectionId([3; 32]);

@@ -153,7 +153,10 @@ mod import {
     /// interruption.
     #[test]
     fn additional_table_is_checked_against_earlier_imports() {
-        let import = |table: &[u8], earlier| ImportedRoll::import_file(RollFile::new(table), &keys(1, 1, 2), None, earlier, |_, _| {}).map(|(roll, ..)| roll);
+        let import = |table: &[u8], earlier| {
+            ImportedRoll::import_file(RollFile::new(table), &keys(1, 1, 2), None, earlier, |_, _| {})
+                .map(|(roll, ..)| roll)
+        };
         let first = import(TABLE, None).unwrap();
         let more = [TABLE, b"10000000000004,3\n"].concat();
         let both = import(&more, Some(first.clone())).unwrap();
@@ -174,7 +177,12 @@ mod import {
         let table = encoding_rs::WINDOWS_1251.encode(text).0;
         let import = |pin: &str, station: &str| {
             let columns = RollColumns { pin: pin.to_owned(), station: station.to_owned() };
-            ImportedRoll::import_file(RollFile::with_columns(&table[..], Format { encoding: "windows-1251".parse().ok(), ..Format::default() }, Some(columns)),
+            ImportedRoll::import_file(
+                RollFile::with_columns(
+                    &table[..],
+                    Format { encoding: "windows-1251".parse().ok(), ..Format::default() },
+                    Some(columns),
+                ),
                 &keys(1, 1, 2),
                 None,
                 None,

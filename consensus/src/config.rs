@@ -14,7 +14,6 @@ use crate::error::StartError;
 use crate::network::Dialer;
 use crate::types::{ClusterId, NodeId};
 
-
 /// The minimum time without a message from the leader before it is presumed lost, however short the heartbeat interval
 /// is. A busy machine can pause a process for this long.
 const SILENCE_MIN: Duration = Duration::from_secs(1);

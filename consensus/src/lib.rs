@@ -130,4 +130,3 @@ pub use wal::repair::{
     LogDamage, LogPlace, LogRemedy, LogRepair, LogRepairError, LogReport, NewIdentity, examine_log, payloads_behind,
     repair_log,
 };
-

@@ -4,7 +4,6 @@ use std::fmt;
 
 use bytes::Bytes;
 
-
 /// Maximum payload size of an entry, in bytes: 1 MiB for the caller's batch, plus its framing.
 pub const PAYLOAD_BYTES_MAX: usize = 1024 * 1024 + 128 * 1024;
 

@@ -173,7 +173,6 @@ fn body(bytes: &[u8]) {
         RecordKind::ProtocolScan => check::<kinds::ProtocolScan>(bytes),
         RecordKind::OfficialFigures => check::<kinds::OfficialCounts>(bytes),
         RecordKind::Takedown => check::<kinds::Takedown>(bytes),
-        _ => panic!("add {kind:?} to this target"),
     }
 }
 

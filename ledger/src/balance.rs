@@ -9,7 +9,6 @@ use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-
 /// The point in the day at which a unit reports its counters: either while polls are open or at closing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Moment {

@@ -29,7 +29,6 @@ use crate::tree::{LeafIndex, TreeSize};
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 
-
 /// Maximum size of an encoded inquiry or answer, in bytes.
 pub const INQUIRY_BYTES_MAX: usize = 4_096;
 /// Maximum difference between an inquiry's timestamp and the receiving node's clock, in milliseconds.

@@ -75,7 +75,10 @@ fn peer_listener(identity: &TlsIdentity, pins: &LivePins) -> PeerListener {
 fn public_listener(plaintext: bool) -> PublicListener {
     PublicListener {
         server: server(Router::new().route("/", get(|| async { "hello" }))),
-        tls: { let certificate = ReloadableCertificate::new(&identity()).unwrap(); public_server(&certificate, &certificate).unwrap() },
+        tls: {
+            let certificate = ReloadableCertificate::new(&identity()).unwrap();
+            public_server(&certificate, &certificate).unwrap()
+        },
         plaintext,
         handshake_timeout: PATIENCE,
         write_stall_max: SOON,
@@ -215,7 +218,10 @@ async fn connect(running: &RunningNode) -> TcpStream {
 async fn one_port_speaks_tls_and_plaintext_in_both_versions() {
     let identity = identity();
     let listener = PublicListener {
-        tls: { let certificate = ReloadableCertificate::new(&identity).unwrap(); public_server(&certificate, &certificate).unwrap() },
+        tls: {
+            let certificate = ReloadableCertificate::new(&identity).unwrap();
+            public_server(&certificate, &certificate).unwrap()
+        },
         ..public_listener(true)
     };
     let running = RunningNode::start(listener, Gate::new(8, 8)).await;

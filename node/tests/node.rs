@@ -16,7 +16,6 @@ use tamga_ledger::promise::NodeRefusal;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::trust::Trust;
 use tamga_node::config::Config;
-use tamga_node::server::{Listener, Network, TcpNetwork};
 use tamga_node::proto::reading_client::ReadingClient;
 use tamga_node::proto::receipts_client::ReceiptsClient;
 use tamga_node::proto::submission_client::SubmissionClient;
@@ -26,6 +25,7 @@ use tamga_node::proto::{
 };
 use tamga_node::provision::generate_node;
 use tamga_node::run::{ADDRESSES_FILE, Addresses, NodeDeps, RunError, run};
+use tamga_node::server::{Listener, Network, TcpNetwork};
 use tamga_platform::blocking::BoxFuture;
 use tamga_test_support::http::{Answer, ask, found, post, wait_for};
 use tokio::net::TcpStream;

@@ -288,7 +288,7 @@ fn attacker_reads_votes_from_an_observers_copy_of_three_ballots() {
     let mut day = HONEST.clone();
     let copy = Countersign {
         target: Maybe(None),
-        finding: Finding::Copy as u8,
+        finding: CountersignFinding::Copy as u8,
         lines: vec![],
         counts: vec![2, 0, 1],
         photo: Maybe(None),

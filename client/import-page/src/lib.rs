@@ -4,7 +4,6 @@
 //! A page declares a `static` [`TableField`] and renders it. Its handler [reads](TableField::read) the table, passes it
 //! to an importer, and then either [rejects](TableField::reject) it or [finishes](TableField::finish).
 
-
 mod render;
 
 pub use render::{render_check_button, render_reading};

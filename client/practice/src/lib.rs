@@ -28,6 +28,7 @@
 //! Every step can be repeated, so a stop at any moment loses nothing. A round whose set-up was interrupted is deleted
 //! and founded again. `tamga_platform::practice` keeps all of this apart from real elections.
 
+#![allow(missing_docs, reason = "only Tamga's own crates use these items")]
 
 mod ballots;
 mod cluster;

@@ -64,10 +64,9 @@ pub(crate) fn read_name_rows(
     (heading, pin, names): (&Heading, usize, &[usize]),
     mut add: impl FnMut(&PersonalNumber, &Row<'_>) -> Result<(), VoterListError>,
 ) -> Result<SkippedNames, VoterListError> {
-    let mut usage = Usage::default();
     // With a second required column, the reader recognises a station's name as a subheading, as it does in a roll.
-    usage.required = vec![pin, names.first().copied().unwrap_or(pin)];
-    usage.optional = names.to_vec();
+    let required = vec![pin, names.first().copied().unwrap_or(pin)];
+    let usage = Usage { required, optional: names.to_vec(), ..Usage::default() };
     // The roll decides who may vote, so a column of statuses changes nothing here.
     let mut rows = table.stream(heading, usage)?.listing_unread_columns().obeying_corrections();
     let mut skipped = SkippedNames::default();

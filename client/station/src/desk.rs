@@ -193,7 +193,11 @@ impl Desk {
     ///
     /// # Errors
     /// Same as [`report`](Self::report).
-    pub(crate) async fn report_unused_box(&self, members: &[&dyn Signer], unit: UnitId) -> Result<ReportOutcome, DeskError> {
+    pub(crate) async fn report_unused_box(
+        &self,
+        members: &[&dyn Signer],
+        unit: UnitId,
+    ) -> Result<ReportOutcome, DeskError> {
         self.context.report_unused_box(members, unit).await
     }
 }

@@ -233,7 +233,7 @@ impl World {
     /// Founds an election with this plan and the voters of `table`.
     pub fn from_plan(plan: GenesisPlan, table: &str, more: usize, setting: Setting) -> Self {
         let majority = setting.majority.then_some(MajorityRule::OF_ALL_WHO_TOOK_PART);
-        let (parts, _) = definition(setting).into_all_parts(majority, &ExtraParts::default()).unwrap();
+        let (parts, _) = definition(setting).into_all_parts(majority, &Default::default()).unwrap();
         Self::from_parts(plan, table, more, setting, &parts)
     }
 

@@ -5,11 +5,11 @@
 use crate::common::{Setting, World, genesis_plan, key, organisation};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::station::connection::{RegistryClient, TlsIdentity};
 use tamga_keys::{Passphrase, Purpose, write_key};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::OsEntropy;
+use tamga_registry::{RegistryClient, TlsIdentity};
 use tamga_test_support::program::{Process, Program};
 use tamga_test_support::wait::block_on;
 use tempfile::TempDir;

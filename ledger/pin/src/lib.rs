@@ -1,6 +1,5 @@
 //! Recognises a TLS peer by its public key, for nodes, devices, services and readers.
 
-
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};

@@ -13,7 +13,6 @@ use crate::verdict::{Flag, Verdict};
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 
-
 /// Maximum size of an encoded promise or refusal.
 pub const PROMISE_BYTES_MAX: usize = 4_096;
 

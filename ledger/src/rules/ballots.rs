@@ -182,7 +182,12 @@ impl State {
     ///
     /// # Errors
     /// Returns the code with which an opening would be rejected. The signer and the opening's contents are not checked.
-    pub(crate) fn remote_cells_to_open(&self, basis: Basis, constituency: u32, legal: &Legal) -> Result<RemoteCells, Refusal> {
+    pub(crate) fn remote_cells_to_open(
+        &self,
+        basis: Basis,
+        constituency: u32,
+        legal: &Legal,
+    ) -> Result<RemoteCells, Refusal> {
         if self.has_rules_4() {
             return Err(Refusal::ScopeInvalid);
         }

@@ -4,7 +4,6 @@
 //! libraries and everything that depends on those. The `git-version` crate watches git's index too, which changes far
 //! more often than the commit.
 
-
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;

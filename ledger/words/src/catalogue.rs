@@ -134,5 +134,4 @@ mod tests {
     fn a_missing_translation_falls_back_to_english_with_its_plurals() {
         assert_eq!(VOTES.format(Language::Ky, &[("n", &1)]), "1 vote");
     }
-
 }

@@ -32,7 +32,6 @@ use super::stale_pages::{ChangedStations, RenderedPages, read_document_statuses}
 use super::view::{ProtocolView, Supplement};
 use super::{Lang, OPENAPI, Page, PublishedState, Request, ShownState, Site, assets, find, frame, json, pages};
 
-
 /// The site sections that a mirror stores for every snapshot of earlier results. The downloadable tables are stored
 /// too, except the large table of stations. In a snapshot, links to any other section lead to its current version.
 const PAST_SECTIONS: [&str; 6] = ["", "results", "constituencies", "elected", "closest", "acts"];

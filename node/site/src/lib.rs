@@ -158,7 +158,6 @@ pub use spares::is_unused_spare;
 pub use station_frame::{StationContent, StationFrame};
 pub use voter_counts::{GappedHtml, VoterCount};
 
-
 use std::fmt::Debug;
 use std::sync::Arc;
 

@@ -34,8 +34,8 @@ use tamga_platform::calendar::iso_utc;
 use self::measures::DiskUse;
 use crate::certificates::Certificates;
 use crate::core::{Core, MissingCosigner, NodeStatus, Stall};
-use crate::server::{Handler, HttpServer, Stop};
 use crate::publish::PublicationStatus;
+use crate::server::{Handler, HttpServer, Stop};
 use crate::witnesses::Witnesses;
 
 /// The interval at which buffered samples are drained from the metrics histograms.
@@ -80,7 +80,7 @@ impl Admin {
     }
 
     /// Attaches the node's core once it has started. Later calls have no effect.
-    pub(crate) fn set_core(&self, core: &Arc<Core>) {
+    pub fn set_core(&self, core: &Arc<Core>) {
         let _only_the_first_counts = self.core.set(Arc::clone(core));
     }
 
@@ -191,7 +191,7 @@ const fn roll(status: &NodeStatus) -> &'static str {
 fn hindrances(StatusReport { status, stalled, .. }: &StatusReport) -> Vec<String> {
     let mut reasons = Vec::new();
     if let Some(fatal) = &status.fatal {
-        reasons.push(format!("must stop: {}", fatal.to_string()));
+        reasons.push(format!("must stop: {}", fatal));
     }
     if let Some(damage) = &status.damaged {
         reasons.push(damage.to_string());

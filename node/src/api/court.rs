@@ -138,11 +138,7 @@ fn empty_proof<H>() -> Result<ConsistencyProof<H>, Problem> {
     ConsistencyProof::new(Vec::new()).map_err(|error| Problem::internal(&error))
 }
 
-fn prove_leaves<H: StoredTree>(
-    store: &Store,
-    leaves: &[LeafIndex],
-    size: TreeSize,
-) -> Result<MultiProof<H>, Problem> {
+fn prove_leaves<H: StoredTree>(store: &Store, leaves: &[LeafIndex], size: TreeSize) -> Result<MultiProof<H>, Problem> {
     let read = |path: &TilePath| {
         let level = if let TileKind::Hashes(level) = path.kind() { level } else { 0 };
         store.tile::<H>(level, path.index(), path.width())

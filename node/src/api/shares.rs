@@ -52,9 +52,7 @@ impl Shares for SharesService {
 
 fn refusal(error: &ShareRequestError) -> Status {
     match error {
-        ShareRequestError::Codec(_) | ShareRequestError::Content => {
-            Status::invalid_argument(error.to_string())
-        }
+        ShareRequestError::Codec(_) | ShareRequestError::Content => Status::invalid_argument(error.to_string()),
         _ => Status::permission_denied(error.to_string()),
     }
 }

@@ -80,7 +80,6 @@ pub use crate::shared::supervisor::FailedTask;
 use crate::shared::supervisor::Supervisor;
 pub use tamga_consensus::{Member, NodeId};
 
-
 /// A handle to the running core of a node. The listeners, the site and the binaries all use it.
 pub struct Core {
     /// A trait object, so that the compiler need not walk every component to prove `Send` and `Sync`. It repeats that
@@ -320,11 +319,6 @@ impl Core {
     #[must_use]
     pub fn is_ready(&self) -> bool {
         self.stall().is_none() && self.status().is_ready()
-    }
-
-    /// Updates the metrics gauges from the node's current status. Call this before rendering the metrics.
-    pub(crate) fn record_gauges(&self) {
-        self.parts.record_gauges();
     }
 
     /// Returns the number of submissions refused at admission since startup, by author (if authenticated) and refusal

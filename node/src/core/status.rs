@@ -253,22 +253,6 @@ impl Parts {
         };
         roster.in_force().map(line).collect()
     }
-
-    /// Updates the metrics gauges with the values in this status.
-    pub(crate) fn record_gauges(&self) {
-        let status = self.status();
-        metrics::gauge!("tamga_raft_term").set(status.term as f64);
-        metrics::gauge!("tamga_raft_leader").set(f64::from(u8::from(status.role == "leader")));
-        metrics::gauge!("tamga_applied_size").set(status.applied_size as f64);
-        metrics::gauge!("tamga_published_size").set(status.published_size as f64);
-        metrics::gauge!("tamga_apply_lag").set(status.apply_lag as f64);
-        metrics::gauge!("tamga_raft_log_purged_index").set(status.log_purged as f64);
-        metrics::gauge!("tamga_outbox_records").set(status.outbox_records as f64);
-        metrics::gauge!("tamga_outbox_bytes").set(status.outbox_bytes as f64);
-        metrics::gauge!("tamga_pending_records").set(self.forwarded.queue.len() as f64);
-        metrics::gauge!("tamga_cosigned_size").set(status.cosigned_size as f64);
-        metrics::gauge!("tamga_ready").set(f64::from(u8::from(status.is_ready() && self.context.stall().is_none())));
-    }
 }
 
 const fn role_name(role: Role) -> &'static str {

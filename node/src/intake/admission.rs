@@ -603,5 +603,5 @@ fn advice(rejection: &Rejection) -> String {
         "secret-in-clear" => "put voter tags and salts into the confidential body only, and make a new record",
         _ => "correct the record and sign it again",
     };
-    format!("{}; {remedy}", rejection.to_string())
+    format!("{}; {remedy}", rejection)
 }

@@ -42,7 +42,6 @@ use crate::server::{Network, Stop, Stopper};
 use crate::shared::supervisor::Supervisor;
 use crate::witnesses::WitnessesError;
 
-
 /// The name of the file in the data folder that lists the node's listening addresses.
 pub const ADDRESSES_FILE: &str = "addresses.json";
 /// How long connecting to a peer may take, handshake included.

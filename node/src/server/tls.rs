@@ -27,10 +27,7 @@ use tamga_server::tls::provider;
 use tokio::sync::watch;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
-pub use tamga_server::tls::{
-    NODE_NAME, ReloadableCertificate, TlsError, TlsIdentity, not_after_s, public_server,
-};
-
+pub use tamga_server::tls::{NODE_NAME, ReloadableCertificate, TlsError, TlsIdentity, not_after_s, public_server};
 
 /// Maps each pinned certificate key to its node.
 #[derive(Debug, Clone, PartialEq, Eq)]

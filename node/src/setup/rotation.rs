@@ -3,7 +3,6 @@
 //! A node loads the keys of `next/` and `previous/` too, and the ledger selects those that sign. So files only need to
 //! move when a later rotation needs `next/` again. Each step is atomic, and a run that was interrupted can be repeated.
 
-
 use std::path::Path;
 
 use ed25519_dalek::SigningKey;

@@ -29,7 +29,6 @@ pub use self::alone::{Alone, AloneSetup, alone_deps, alone_tuning, other_cosigne
 pub use self::paperwork::{RecordWithDocument, read_file, store_file, upload_document};
 use crate::core::{Core, NodeSecrets};
 
-
 /// An election for tests, which builds signed records and tracks each author's sequence number.
 #[derive(Debug)]
 pub struct TestElection {

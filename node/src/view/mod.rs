@@ -12,4 +12,3 @@ pub use tamga_site::view::{
     ProtocolView, TableView, Turnout, Unequal, UnitEquipment, UnitView, View,
 };
 pub(crate) use tamga_site::view::{Supplement, UnitDetailsView, Views};
-

@@ -211,7 +211,7 @@ async fn node_that_reads_a_damaged_byte_neither_leads_nor_cosigns_and_the_others
 /// Returns the status code and the body of an admin route.
 async fn admin_page(core: &Arc<Core>, path: &str) -> (StatusCode, String) {
     let admin = Admin::new(None);
-    admin.started(core);
+    admin.set_core(core);
     let response = admin.router().oneshot(Request::get(path).body(Body::empty()).unwrap()).await.unwrap();
     let status = response.status();
     (status, String::from_utf8(to_bytes(response.into_body(), 1 << 20).await.unwrap().to_vec()).unwrap())

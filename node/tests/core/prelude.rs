@@ -24,9 +24,9 @@ pub(crate) use tamga_ledger::tree::{LeafIndex, TreeSize};
 pub(crate) use tamga_ledger::verdict::{Refusal, Verdict};
 pub(crate) use tamga_node::config::Limits;
 pub(crate) use tamga_node::core::{Answer, Core, CoreError, Tuning};
-pub(crate) use tamga_node::server::Stopper;
 pub(crate) use tamga_node::peer;
 pub(crate) use tamga_node::proto::EntriesPart;
+pub(crate) use tamga_node::server::Stopper;
 pub(crate) use tamga_node::testing::{
     Alone, AloneSetup, TestElection, alone_deps, alone_tuning, other_cosigners, record_key, secrets,
 };

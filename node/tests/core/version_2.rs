@@ -83,7 +83,7 @@ async fn overdue_roll_seal_is_reported_until_the_roll_is_sealed() {
     let clock = Arc::new(SystemClock);
     let site = api::router(&Site::new(Arc::clone(&alone.core), blocking, clock, Limits::default(), stop));
     let admin = Admin::new(None);
-    admin.started(&alone.core);
+    admin.set_core(&alone.core);
     let says = async |path: &str, words: &str| {
         let router = if path == "/readyz" { admin.router() } else { site.clone() };
         let answer = router.oneshot(Request::get(path).body(Body::empty()).unwrap()).await.unwrap();

@@ -52,10 +52,12 @@ impl Blueprint {
     pub fn parliament(size: &Size, schedule: &Schedule) -> Result<Self, AuthorError> {
         let shipped = &*definition::PARLIAMENT;
         let plan = definition::plan(size, schedule);
-        let mut extra = ExtraParts::default();
-        extra.choices = shipped.definition().extra_parts().choices;
-        extra.station_limits = station_limits(shipped.definition(), size);
-        extra.without_scanner = units_without_scanner(&plan.stations);
+        let extra = ExtraParts {
+            choices: shipped.definition().extra_parts().choices,
+            station_limits: station_limits(shipped.definition(), size),
+            without_scanner: units_without_scanner(&plan.stations),
+            ..ExtraParts::default()
+        };
         let (parts, definition) = plan.into_all_parts(None, &extra)?;
         Ok(Self { rules: RULES_VERSION, parts, definition, genesis: plan_genesis(shipped, schedule) })
     }

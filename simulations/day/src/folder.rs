@@ -7,7 +7,9 @@ use tamga_platform::disk::{Disk as _, OsDisk};
 /// The folder that holds all of a run's files. It is removed on drop unless `keep` is set.
 #[derive(Debug)]
 pub struct Folder {
+    /// Where the folder is.
     pub path: PathBuf,
+    /// Whether the folder outlives the run.
     pub keep: bool,
 }
 

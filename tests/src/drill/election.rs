@@ -55,10 +55,12 @@ pub(super) fn define(rules: u32, mut plan: DefinitionPlan, genesis: GenesisPlan)
     }
     let mut choices = shipped.definition().extra_parts().choices.unwrap();
     choices.registration_order = vec![REGISTRATION_ORDER.to_vec(); CONSTITUENCIES.len()];
-    let mut extra = ExtraParts::default();
-    extra.choices = Some(choices);
-    extra.station_limits = vec![StationLimits::new(0, MEMBERS, 2, 3_000)];
-    extra.without_scanner = ALL_STATIONS.into_iter().filter(|one| !WITH_SCANNER.contains(one)).map(unit).collect();
+    let extra = ExtraParts {
+        choices: Some(choices),
+        station_limits: vec![StationLimits::new(0, MEMBERS, 2, 3_000)],
+        without_scanner: ALL_STATIONS.into_iter().filter(|one| !WITH_SCANNER.contains(one)).map(unit).collect(),
+        ..ExtraParts::default()
+    };
     let mut blueprint = Blueprint::new(rules, plan.clone(), genesis)?;
     (blueprint.parts, blueprint.definition) = plan.into_all_parts(None, &extra)?;
     Ok(blueprint)

@@ -45,7 +45,10 @@ fn project_stays_below_its_ceilings() {
         ("public_items", count_library_items(&sources)),
         ("manual_words", pages.iter().map(|(_, page)| page.split_whitespace().count()).sum()),
         ("packages", read_tracked(&["Cargo.lock"])[0].1.matches("[[package]]").count()),
-        ("commands", count_commands(&tamga::Arguments::command()) + count_commands(&tamga_node_arguments::Arguments::command())),
+        (
+            "commands",
+            count_commands(&tamga::Arguments::command()) + count_commands(&tamga_node_arguments::Arguments::command()),
+        ),
     ];
     let ceilings: BTreeMap<String, usize> = toml::from_str(include_str!("../../../.ci/ceilings.toml")).unwrap();
     println!("{figures:?}");

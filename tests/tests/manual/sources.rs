@@ -140,8 +140,8 @@ fn broken_link_is_reported_with_its_page_and_line() {
 fn no_comment_is_wider_than_120_characters() {
     let mut wide = Vec::new();
     for (path, text) in read_sources(".rs") {
-            let lines = (1..).zip(text.lines()).filter(|(_, line)| is_wide_comment(line));
-            wide.extend(lines.map(|(number, _)| format!("{path}:{number}")));
+        let lines = (1..).zip(text.lines()).filter(|(_, line)| is_wide_comment(line));
+        wide.extend(lines.map(|(number, _)| format!("{path}:{number}")));
     }
     assert!(wide.is_empty(), "wrap these comments at {COMMENT_WIDTH_MAX} characters:\n{}", wide.join("\n"));
 }

@@ -238,8 +238,7 @@ fn read_duration(section: &Section<'_, '_>, key: &str, target_ms: &mut u64) {
 
 fn read_source(sources: &Section<'_, '_>, choice: Choice) -> Option<ChoiceSource> {
     let section = sources.section(choice_key(choice))?;
-    let mut source = ChoiceSource::default();
-    source.choice = choice;
+    let mut source = ChoiceSource { choice, ..ChoiceSource::default() };
     for (text, target) in
         [(section.text("article"), &mut source.article), (section.text_due("source"), &mut source.source)]
     {

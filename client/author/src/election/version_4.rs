@@ -20,8 +20,8 @@ pub(super) fn extra_parts(
     files: &dyn DefinitionSource,
     problems: &mut Problems,
 ) -> ExtraParts {
-    let mut parts = ExtraParts::default();
-    parts.station_limits = station_limits(main_file, &lists.limits, problems);
+    let station_limits = station_limits(main_file, &lists.limits, problems);
+    let mut parts = ExtraParts { station_limits, ..ExtraParts::default() };
     super::version_6::add_parts(main_file, lists, &mut parts, problems);
     if !main_file.has_rules_4() {
         // The missing version is one mistake, however many keys need it.

@@ -127,10 +127,12 @@ impl Version6Settings {
 
 fn read_protocols(section: &Section<'_, '_>) -> ProtocolsOnly {
     let read_codes = |key| section.texts(key).into_iter().map(|code| code.value).collect();
-    let mut settings = ProtocolsOnly::default();
-    settings.publishes_every_station = section.flag("publish_small_stations").is_some_and(|flag| flag.value);
-    settings.electorate_lines = read_codes("electorate_lines");
-    settings.took_part_lines = read_codes("took_part_lines");
+    let settings = ProtocolsOnly {
+        publishes_every_station: section.flag("publish_small_stations").is_some_and(|flag| flag.value),
+        electorate_lines: read_codes("electorate_lines"),
+        took_part_lines: read_codes("took_part_lines"),
+        ..ProtocolsOnly::default()
+    };
     section.finish();
     settings
 }

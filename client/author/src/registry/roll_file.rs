@@ -240,8 +240,7 @@ impl<R: Read> RollFile<R> {
         let [pin, station] =
             self.places.map(|place| (place + 1, heading.names.get(place).cloned().unwrap_or_default()));
         (self.read.pin, self.read.station) = (pin, station);
-        let mut usage = Usage::default();
-        usage.required = self.places.to_vec();
+        let usage = Usage { required: self.places.to_vec(), ..Usage::default() };
         let rows = match table.stream(&heading, usage) {
             Ok(rows) => {
                 rows.confirming(vocabulary::ACTION_WORDS, std::mem::take(&mut self.ignored)).obeying_corrections()

@@ -31,4 +31,3 @@ impl ProtocolForm<'_> {
         if figures.len() == group.fields.len() { figures } else { Figures::new() }
     }
 }
-

@@ -10,4 +10,3 @@ mod describe;
 
 pub use copy::SourceCopy;
 pub use describe::{Language, describe_evidence};
-

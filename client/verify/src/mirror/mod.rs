@@ -38,7 +38,6 @@ use batch::FileBatch;
 pub use page_writer::PageWriter;
 pub use site::{Put, SiteGenerator};
 
-
 use crate::source::{
     BaseCopy, DirectorySource, Resource, Source, SourceError, bodies_are_erased, bodies_belong, download_with_base,
     merge_signatures,

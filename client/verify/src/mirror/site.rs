@@ -62,4 +62,3 @@ pub trait SiteGenerator {
     /// update, because that data may be incorrect.
     fn forget(&mut self) {}
 }
-

@@ -53,4 +53,3 @@ pub use unit::{
     correction_reason_word, table_reports, unit_report,
 };
 pub use unit_evidence::UnitEvidence;
-

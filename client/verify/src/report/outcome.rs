@@ -90,4 +90,3 @@ fn summarise_contest(
 pub const fn advisory_note(language: Language) -> &'static str {
     outcome::advisory_note(language)
 }
-

@@ -70,7 +70,6 @@ pub use page::is_page;
 pub use proxy::{Proxy, ProxyProtocol, describe_proxy, find_proxy};
 pub(crate) use zeros::{is_zero_filled, looks_zero_filled};
 
-
 use std::fmt;
 use std::sync::Arc;
 use tamga_ledger::history::HISTORY_BYTES_MAX;

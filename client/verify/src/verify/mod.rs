@@ -57,4 +57,3 @@ pub use results::{ActSubject, ActView, ConstituencyView, HourTurnout, ResultsVie
 pub use rolls::{RecordedRoll, rolls, rolls_and_seal};
 pub use undersigned::open_for_audit;
 pub use unsigned::UnsignedProof;
-

@@ -167,9 +167,7 @@ fn wrong_scope_error(class: ClassName) -> Failure {
                 ("--station N", language.say("an observer's key covers the country, a station or a unit"))
             }
             ClassName::Territorial => ("--territory N", language.say("a territorial commission has one territory")),
-            ClassName::Custodian => {
-                ("--station N", language.say("a custodian's key covers the country or a station"))
-            }
+            ClassName::Custodian => ("--station N", language.say("a custodian's key covers the country or a station")),
         };
         match options {
             "" => format!("{why}: {}", language.say("do not give a station or a constituency")),

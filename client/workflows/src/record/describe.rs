@@ -126,9 +126,7 @@ fn removal_reason_label(reason: u8, language: Language) -> &'static str {
         Some(RemovalReason::Lost) => language.say("its machine or its disk is lost"),
         Some(RemovalReason::KeyCompromised) => language.say("one of its keys may be compromised"),
         Some(RemovalReason::Withdrawn) => language.say("its organisation withdraws it"),
-        Some(RemovalReason::Misbehaved) => {
-            language.say("it has signed contradictory statements or broken promises")
-        }
+        Some(RemovalReason::Misbehaved) => language.say("it has signed contradictory statements or broken promises"),
         None => language.say("a reason unknown to this program"),
     }
 }
@@ -171,8 +169,8 @@ fn describe_decision(decision: &Decision, language: Language) -> String {
         Decision::ClusterEpoch { number, size, sha256, blake3, voters, learners } => {
             let list = |ids: &[u32]| ids.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
             let head = say!(language, "cluster epoch {number}: the cluster restarts from size {size}", number, size);
-            let rest = language
-                .say("all other nodes are removed permanently; records beyond that size are submitted again");
+            let rest =
+                language.say("all other nodes are removed permanently; records beyond that size are submitted again");
             let voting = language.say("voters");
             let learning = language.say("learners");
             let voters = list(voters);
@@ -218,11 +216,7 @@ pub(crate) struct RecordSummary<'a> {
 }
 
 impl<'a> RecordSummary<'a> {
-    pub(super) fn new(
-        draft: &Draft,
-        soft: &'a [BrokenRelation],
-        wording: TextOptions,
-    ) -> Result<Self, Failure> {
+    pub(super) fn new(draft: &Draft, soft: &'a [BrokenRelation], wording: TextOptions) -> Result<Self, Failure> {
         let record = draft.record();
         let description = describe_record(record, wording)?;
         // Programs read the JSON fields, so those always name the constituency.
@@ -269,8 +263,7 @@ impl<'a> RecordSummary<'a> {
 
     /// Formats the summary, with `done` as its last line.
     pub(super) fn text(&self, done: &str, language: Language) -> String {
-        let soft: String =
-            self.soft_relations_broken.iter().map(|broken| format!("\n  ! {broken}")).collect();
+        let soft: String = self.soft_relations_broken.iter().map(|broken| format!("\n  ! {broken}")).collect();
         let confirmed = self.confirmed_protocol.iter().flat_map(|text| text.lines());
         let confirmed: String = confirmed.map(|line| format!("\n  | {line}")).collect();
         format!(

@@ -60,4 +60,3 @@ pub fn run(arguments: &RecordCommand, disk: &Arc<dyn Disk>, output: &Output) -> 
         RecordCommand::Policy(arguments) => write_policy(arguments, disk, output),
     }
 }
-

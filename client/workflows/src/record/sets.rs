@@ -188,12 +188,7 @@ pub(super) fn show_set(file: &SetFile, disk: &dyn Disk, output: &Output) -> CliR
     Ok(())
 }
 
-pub(super) fn sign_set(
-    set: &DraftSet,
-    arguments: &SignArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
+pub(super) fn sign_set(set: &DraftSet, arguments: &SignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let language = output.language();
     let content = SetSummary::from_file(set, &**disk, language)?;
     let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
@@ -205,12 +200,7 @@ pub(super) fn sign_set(
     Ok(())
 }
 
-pub(super) fn merge_set(
-    set: DraftSet,
-    arguments: &MergeArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
+pub(super) fn merge_set(set: DraftSet, arguments: &MergeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let language = output.language();
     let content = SetSummary::from_file(&set, &**disk, language)?;
     let paths = if arguments.shares.is_empty() {
@@ -228,12 +218,7 @@ pub(super) fn merge_set(
 
 /// Submits a file that contains several records. If they are drafts, they are first signed with the given keys. Any
 /// remaining signatures are read from signature files in the same folder.
-pub(super) fn submit_set(
-    file: SetFile,
-    arguments: &SubmitArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
+pub(super) fn submit_set(file: SetFile, arguments: &SubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let signed = match file {
         SetFile::Signed(set) => set,
         SetFile::Drafts(set) => {

@@ -57,11 +57,7 @@ fn to_unsigned_draft(submission: &Submission) -> Result<Draft, Failure> {
     Draft::from_bytes(&record.to_bytes()).map_err(library_error)
 }
 
-pub(super) fn sign_record(
-    arguments: &SignArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
+pub(super) fn sign_record(arguments: &SignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, disk)? {
         warn_of_unchecked_keys(set.drafts(), output);
         warn_of_hidden_votes(set.drafts(), output);
@@ -74,8 +70,7 @@ pub(super) fn sign_record(
     check_before_signing(std::slice::from_ref(&draft), arguments.ledger.as_deref(), disk, output)?;
     let language = output.language();
     let wording = pinned_wording(&draft.record().election, &**disk, language);
-    let content =
-        RecordSummary::new(&draft, &[], wording)?.with_confirmed(&draft, &arguments.draft, &**disk, wording);
+    let content = RecordSummary::new(&draft, &[], wording)?.with_confirmed(&draft, &arguments.draft, &**disk, wording);
     let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
     let share = draft.share_with(key.signer()).map_err(library_error)?;
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &share.key.id()));
@@ -116,11 +111,7 @@ fn warn_of_hidden_votes(drafts: &[Draft], output: &Output) {
     }
 }
 
-pub(super) fn merge_record(
-    arguments: &MergeArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
+pub(super) fn merge_record(arguments: &MergeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, disk)? {
         return merge_set(set, arguments, disk, output);
     }

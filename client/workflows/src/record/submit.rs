@@ -47,11 +47,7 @@ struct SubmitOutput {
 }
 
 /// Submits one record and prints its verdict. The file is either fully signed, or a draft to sign with the given keys.
-pub(super) fn submit_record(
-    arguments: &SubmitArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
+pub(super) fn submit_record(arguments: &SubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     if let Some(set) = read_set(&arguments.record, disk)? {
         return submit_set(set, arguments, disk, output);
     }
@@ -77,11 +73,7 @@ pub(super) fn submit_record(
 }
 
 /// Submits a record to the node that was consulted when it was drafted.
-pub(super) fn submit_to_source(
-    submission: &Submission,
-    opened: &VerifiedSource<'_>,
-    output: &Output,
-) -> CliResult {
+pub(super) fn submit_to_source(submission: &Submission, opened: &VerifiedSource<'_>, output: &Output) -> CliResult {
     submit_to_nodes(submission, opened, &NodeArgs { nodes: Vec::new() }, output)
 }
 
@@ -131,12 +123,7 @@ fn submit_to_nodes(
 ///
 /// The check is needed because the ledger may have changed since the record was drafted. Even a rejected record can be
 /// published, and comparing its counts with those of an accepted version could reveal how a single ballot was marked.
-fn ensure_acceptable(
-    id: RecordId,
-    record: &Record,
-    opened: &VerifiedSource<'_>,
-    output: &Output,
-) -> CliResult {
+fn ensure_acceptable(id: RecordId, record: &Record, opened: &VerifiedSource<'_>, output: &Output) -> CliResult {
     let language = output.language();
     let Some(refusal) = preview_or_warn(opened, record, 0, None, output)?.and_then(|answer| answer.refusal) else {
         return Ok(());
@@ -151,8 +138,7 @@ fn ensure_acceptable(
         waits_for: Vec::new(),
     };
     let why = language.say("not sent: the ledger would reject the record, which could make its counts public");
-    Err(output
-        .report_refutation("record", &content, || format!("{}\n  {why}", format_verdict(&content, language))))
+    Err(output.report_refutation("record", &content, || format!("{}\n  {why}", format_verdict(&content, language))))
 }
 
 /// Returns the error for a file that is not a signed record, with a hint if it is an unsigned draft.
@@ -190,11 +176,7 @@ fn format_publication(content: &SubmitOutput, language: Language) -> String {
 }
 
 /// Asks for confirmation before submitting an irreversible record.
-pub(super) fn confirm_if_irreversible(
-    submission: &Submission,
-    yes: bool,
-    output: &Output,
-) -> CliResult {
+pub(super) fn confirm_if_irreversible(submission: &Submission, yes: bool, output: &Output) -> CliResult {
     let language = output.language();
     let record = submission.signed.parse().map_err(library_error)?;
     irreversible_effect(&record, language).map_or(Ok(()), |what| confirm(yes, what, output))

@@ -11,7 +11,7 @@ use tamga_ledger::audit::{Check, Finding, Report};
 use tamga_ledger::state::State;
 use tamga_verify::report::audit::{class_name, sentence};
 use tamga_verify::verify::{Refutation, VerifiedSource};
-use tamga_words::{Language};
+use tamga_words::Language;
 
 /// Returns the audit report's headline. A copy of the ledger with missing files is reported as unchecked, not as
 /// refuted.
@@ -116,4 +116,3 @@ pub fn report_failed_audit(
 pub fn report_to_value(report: &Report) -> serde_json::Value {
     serde_json::to_value(report).unwrap_or_default()
 }
-

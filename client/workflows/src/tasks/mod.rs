@@ -329,15 +329,8 @@ impl<'a> Tasks<'a> {
     pub fn verify_file(&self, file: PathBuf, html: PathBuf) -> CliResult {
         let SourceArgs { source, pinned } = self.place()?;
         let ledger = Some(source).filter(|source| !source.is_empty());
-        let arguments = VerifyArgs {
-            file,
-            pinned,
-            html: Some(html),
-            genesis_file: None,
-            history: None,
-            ledger,
-            document: None,
-        };
+        let arguments =
+            VerifyArgs { file, pinned, html: Some(html), genesis_file: None, history: None, ledger, document: None };
         verify::file::run(&arguments, &self.disk, self.output)
     }
 }

@@ -92,8 +92,6 @@ impl Tasks<'_> {
     /// Submits the decisions, and waits until the last one is published. `signatures` has a list for each signer.
     pub fn submit_replacement(&self, set: DraftSet, signatures: &[Vec<Share>]) -> CliResult {
         let signed = set.merge(signatures).map_err(library_error)?;
-        self.with_ledger(|opened| {
-            submit_change((&signed, true), opened, &SOURCE_NODES, self.output)
-        })
+        self.with_ledger(|opened| submit_change((&signed, true), opened, &SOURCE_NODES, self.output))
     }
 }

@@ -26,7 +26,7 @@ use tamga_paper_audit::AuditStatus;
 use tamga_platform::disk::Disk;
 use tamga_verify::documents::{DocumentReport, check_documents};
 use tamga_verify::report::audit::{
-    AuditPage, render_audit, paper_audit_summary, program_word, sentence, step_back_sentence,
+    AuditPage, paper_audit_summary, program_word, render_audit, sentence, step_back_sentence,
 };
 use tamga_verify::report::notes::LedgerNotes;
 use tamga_verify::report::{Program, programs, summary_lines};

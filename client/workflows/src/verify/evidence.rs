@@ -17,7 +17,7 @@ use tamga_verify::evidence::{SourceCopy, describe_evidence};
 use tamga_verify::report::text_page;
 use tamga_verify::source::LedgerFiles;
 use tamga_verify::verify::VerifyError;
-use tamga_words::{Language};
+use tamga_words::Language;
 
 #[derive(Serialize)]
 struct EvidenceOutput {

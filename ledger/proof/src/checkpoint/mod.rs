@@ -12,5 +12,5 @@
 mod text;
 mod verified;
 
-pub use text::{Checkpoint, CheckpointError, };
+pub use text::{Checkpoint, CheckpointError};
 pub use verified::{CheckpointVerifyError, Cosignature, CosignatureCheck, UnverifiedCheckpoint, VerifiedCheckpoint};

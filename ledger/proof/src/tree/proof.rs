@@ -144,7 +144,12 @@ impl<H: TreeHash> InclusionProof<H> {
     /// # Errors
     /// [`ProofError::IndexOutsideTree`] if `index` is not in the tree, or [`ProofError::WrongLength`] if the proof has
     /// the wrong number of hashes.
-    pub(crate) fn root_from_inclusion_proof(&self, leaf: Hash, index: LeafIndex, size: TreeSize) -> Result<Hash, ProofError> {
+    pub(crate) fn root_from_inclusion_proof(
+        &self,
+        leaf: Hash,
+        index: LeafIndex,
+        size: TreeSize,
+    ) -> Result<Hash, ProofError> {
         let outside = ProofError::IndexOutsideTree { index, size };
         let last = size.last_index().ok_or(outside)?; // step 1
         index.within(size).map_err(|_| outside)?;

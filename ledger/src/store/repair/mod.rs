@@ -77,7 +77,6 @@ use super::types::{FsckReport, LogPosition};
 use self::peers::PeerFetcher;
 use self::segment::EntryRepairer;
 
-
 pub(super) use self::swap::{refuse_unfinished, sweep};
 
 /// A peer's response for one leaf.

@@ -12,7 +12,9 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use std::io::{Cursor, Write as _};
 use std::time::{Duration, Instant};
-use tamga_tables::read::{BOOK_CELLS_MAX, Column, Defect, Format, ImportErrors, ImportPlan, Kind, NotWhole, Records, Table, TableError, plain};
+use tamga_tables::read::{
+    BOOK_CELLS_MAX, Column, Defect, Format, ImportErrors, ImportPlan, Kind, NotWhole, Records, Table, TableError, plain,
+};
 use tamga_tables::write;
 use zip::write::SimpleFileOptions;
 
@@ -30,10 +32,14 @@ fn read_records(bytes: &[u8], columns: &[Column<'_>]) -> Result<Records, TableEr
 fn import_records(table: Table<&[u8]>, columns: &[Column<'_>]) -> Result<Records, TableError> {
     let mut read = None;
     let plan = ImportPlan::new(columns, usize::MAX).confirming(&|_| false, &[]);
-    let outcome = table.import(&plan, |_, defect| defect, |contents, _| {
- read = Some(contents.records.clone());
- Ok(())
- });
+    let outcome = table.import(
+        &plan,
+        |_, defect| defect,
+        |contents, _| {
+            read = Some(contents.records.clone());
+            Ok(())
+        },
+    );
     if let Err(ImportErrors { table, rows }) = outcome {
         let mut rows = rows.into_iter().filter(|(_, defect)| !matches!(defect, Defect::WrongCount { .. }));
         table.or_else(|| rows.next().map(|(line, defect)| TableError::Row { line, defect })).map_or(Ok(()), Err)?;

@@ -33,7 +33,6 @@ pub use supplement::{HolderView, HoldersView, HomeTurnout, ReleaseStage, Release
 pub use supplements::Supplements;
 pub use unit_details::{HiddenCells, NoticeView, Scanner, UnitDetailsView};
 
-
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::sync::Arc;

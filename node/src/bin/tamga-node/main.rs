@@ -47,11 +47,11 @@ use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
 use tamga_node::config::{Config, Log, LogFormat, Settings};
 use tamga_node::erase::{erase, erase_shares, holds_shares, not_erased};
 use tamga_node::keys::{Passphrases, PublicNode, Purpose, check_modes, read_key};
-use tamga_node::server::TcpNetwork;
 use tamga_node::provision::{GeneratedOrganisation, generate_node_for, generate_organisation};
 use tamga_node::recovery::{StoppedNode, recover, standing};
 use tamga_node::repair::{Outcome, RepairOptions, repair};
 use tamga_node::run::{NodeDeps, RunError, run_with_address};
+use tamga_node::server::TcpNetwork;
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk, Open, OsDisk};
@@ -514,8 +514,8 @@ fn show_keys(folder: &Path, passphrases: &Passphrases) -> Result<(), Failure> {
 }
 
 fn node_card(folder: &Path, out: &Path, address: Option<&str>, passphrases: &Passphrases) -> Result<(), Failure> {
-    let card = PublicNode::card_of_folder(&OsDisk, folder, passphrases, address)
-        .map_err(|error| failure(FAILED)(&error))?;
+    let card =
+        PublicNode::card_of_folder(&OsDisk, folder, passphrases, address).map_err(|error| failure(FAILED)(&error))?;
     let text = serde_json::to_string_pretty(&card).unwrap_or_default() + "\n";
     OsDisk.replace(out, text.as_bytes()).map_err(|error| failure(FAILED)(&error))?;
     print!("{}", card.text());

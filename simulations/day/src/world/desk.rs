@@ -77,6 +77,7 @@ pub(super) struct Ballot {
 }
 
 impl Desk {
+    /// Creates the desk of this station.
     pub fn new(keys: &AuthorKeys, station: &Station, definition: &Definition) -> Result<Self, CountingError> {
         let number = station.number;
         let boxes = Boxes {

@@ -21,6 +21,7 @@ use tamga_station::{Field, Figures};
 
 /// One station's members and scanner.
 #[derive(Debug)]
+#[allow(missing_docs, reason = "the types describe the fields")]
 pub struct StationStaff<'a> {
     pub builder: &'a RecordBuilder,
     pub trust: &'a Trust,

@@ -415,7 +415,7 @@ mod tests {
         let mut form = FormData::default();
         let fields = [("origin", "kenesh.example"), ("day", "2027-11-28"), ("number", "1"), ("date", "2027-09-30")];
         fields.into_iter().chain([(PARLIAMENT.rules_field, rules)]).for_each(|(name, text)| form.set(name, text));
-        let rules = read_rules(&mut form, &PARLIAMENT, None, Language::En)?;
+        let rules = read_rules(&mut form, &PARLIAMENT, Language::En)?;
         let head = format_head(&form, &PARLIAMENT, (480, 1_200), PARLIAMENT.protocol_form, "decree");
         let territories = PRESIDENT.read_file(TERRITORIES_FILE);
         for (name, text) in [(MAIN_FILE, head + &rules), (TERRITORIES_FILE, territories), ("decree", "Act".into())] {
@@ -445,7 +445,7 @@ mod tests {
     #[test]
     fn a_parliament_takes_its_seats_from_the_appointments_and_has_no_second_round() {
         let folder = tempfile::tempdir().unwrap();
-        let state = |version: u32| complete_rules(&PARLIAMENT.format_rules(), version, None);
+        let state = |version: u32| complete_rules(&PARLIAMENT.format_rules(), version);
         assert!(define_parliament(folder.path(), &state(5), [11, 7, 11]).is_none());
         for rules in [String::new(), state(6)] {
             let plan = define_parliament(folder.path(), &rules, [11, 7, 11]).unwrap();

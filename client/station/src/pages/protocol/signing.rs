@@ -65,11 +65,9 @@ pub(super) fn render(
 fn render_status(site: &PageState, count: &Count, language: Language) -> Markup {
     let due_ms = site.desk().protocol_due_ms();
     match (count.leaf, Refusal::from_number(count.refusal)) {
-        (_, Some(refusal)) => error_notice(&say!(
-            language,
-            "The protocol was rejected: {reason}",
-            reason = language.say(refusal.text())
-        )),
+        (_, Some(refusal)) => {
+            error_notice(&say!(language, "The protocol was rejected: {reason}", reason = language.say(refusal.text())))
+        }
         (Some(_), None) if site.desk().context().is_protocol_blocked() => {
             error_notice(explain_obstacle(Obstacle::ProtocolBlocked, language))
         }

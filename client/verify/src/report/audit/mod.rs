@@ -13,4 +13,3 @@ pub use super::sheet::STYLE;
 pub use describe::{check_name, class_name, not_proven, sentence, step_back_sentence};
 pub use page::{AuditPage, program_word, render_audit};
 pub use paper::{paper_audit_details, paper_audit_summary};
-

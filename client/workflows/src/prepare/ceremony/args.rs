@@ -123,4 +123,3 @@ pub struct CeremonyMergeArgs {
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
 }
-

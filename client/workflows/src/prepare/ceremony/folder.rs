@@ -154,8 +154,7 @@ pub(super) fn resolve_files(
     };
     if files.cards.is_empty() {
         return lacks(&|language| {
-            language
-                .say("no key cards of organisations were found: put them in this folder, or pass them with --card")
+            language.say("no key cards of organisations were found: put them in this folder, or pass them with --card")
         });
     }
     if files.election.is_none() && files.parts.is_empty() {

@@ -17,8 +17,8 @@ use crate::support::files::{read_file, write_file, write_json};
 use crate::support::keys::load_record_key;
 use crate::support::output::{Output, Question};
 use args::{
-    CeremonyArgs, CeremonyCardArgs, CeremonyDraftArgs, CeremonyFilesArgs, CeremonyMergeArgs,
-    CeremonySignArgs, CeremonyStep,
+    CeremonyArgs, CeremonyCardArgs, CeremonyDraftArgs, CeremonyFilesArgs, CeremonyMergeArgs, CeremonySignArgs,
+    CeremonyStep,
 };
 use folder::{CeremonyFolder, format_after_signing, resolve_files};
 use plan::CeremonyInputs;

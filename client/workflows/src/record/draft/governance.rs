@@ -25,9 +25,7 @@ use sha2::{Digest as _, Sha256};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_author::author::{
-    Draft, node_remove, node_set_role, organisation_keys, policy_text, release,
-};
+use tamga_author::author::{Draft, node_remove, node_set_role, organisation_keys, policy_text, release};
 use tamga_keys::NodeCard;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::judge::check_epoch;

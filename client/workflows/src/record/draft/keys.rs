@@ -36,11 +36,7 @@ struct RequestFile<'a> {
     grant: KeyGrant,
 }
 
-pub(crate) fn draft_keys(
-    arguments: &KeyDraftArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
+pub(crate) fn draft_keys(arguments: &KeyDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let KeyDraftArgs { place, requests, by, numbering, out } = arguments;
     let source = open_source(&place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;

@@ -219,11 +219,7 @@ fn propose_all(
     Ok(())
 }
 
-pub(crate) fn draft_case(
-    arguments: &CaseDraftArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
+pub(crate) fn draft_case(arguments: &CaseDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_writable(&opened)?;

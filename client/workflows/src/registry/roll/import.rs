@@ -198,10 +198,7 @@ pub(crate) fn import_roll(
 }
 
 fn report_roll_errors(faults: &[RollFault], total: u64, output: &Output) -> Failure {
-    let view = |error: &RollFault| RollErrorView {
-        line: error.line,
-        what: error.what.in_words(Language::En),
-    };
+    let view = |error: &RollFault| RollErrorView { line: error.line, what: error.what.in_words(Language::En) };
     let content = RollErrors { total, faults: faults.iter().map(view).collect() };
     let language = output.language();
     output.print(NAME, "faults", &content, || {

@@ -51,8 +51,7 @@ fn a_removal_is_noticed_far_down_an_unread_column() {
 fn stream(text: &str) -> Result<(Vec<Result<String, Defect>>, Omissions), TableError> {
     let mut table = Table::open(text.as_bytes(), &Format::default())?;
     let heading = table.heading(&COLUMNS)?;
-    let mut usage = Usage::default();
-    usage.required = vec![0, 1];
+    let usage = Usage { required: vec![0, 1], ..Usage::default() };
     let mut stream = table.stream(&heading, usage)?;
     let mut rows = Vec::new();
     loop {

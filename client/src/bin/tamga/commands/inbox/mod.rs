@@ -26,9 +26,7 @@ pub(crate) fn run(command: &InboxCommand, disk: &Arc<dyn Disk>, output: &Output)
         InboxCommand::Sample { inbox, size } => create::run_sample(&open_inbox(&inbox.folder, disk)?, *size, output),
         InboxCommand::Status(inbox) => print_status(&open_inbox(&inbox.folder, disk)?, output),
         InboxCommand::Ledger(command) => ledger::run(command, disk, output),
-        InboxCommand::Erase { inbox, keep_links } => {
-            people::erase(&inbox.folder, !keep_links, disk, output)
-        }
+        InboxCommand::Erase { inbox, keep_links } => people::erase(&inbox.folder, !keep_links, disk, output),
     }
 }
 

@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
-use tamga_client::station::connection::DEFAULT_REQUESTS_PER_MINUTE;
+use tamga_registry::DEFAULT_REQUESTS_PER_MINUTE;
 use tamga_workflows::registry::args::{RegistryTagKeyArgs, TagKeyArgs, VoterTableArgs};
 use tamga_workflows::table::ColumnChoice;
 

@@ -18,7 +18,6 @@ use startup::{Startup, prepare_startup};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::station::connection::{RegistryClient, RegistryFailover, TlsIdentity};
 use tamga_client::station::pages::{Pages, SigningMember, SitePlan};
 use tamga_client::station::{Attestor, Desk, DeskPlan, PATIENCE, StationCard};
 use tamga_keys::Key;
@@ -27,6 +26,7 @@ use tamga_office::live_pages::describe_private_address;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_registry::{RegistryClient, RegistryFailover, TlsIdentity};
 use tamga_words::say;
 use tokio::time::timeout;
 

@@ -41,10 +41,13 @@ impl std::fmt::Display for DeliveryFailure {
     }
 }
 
+/// Delivers an alarm's JSON, or says why that failed.
+type SendAlarm = Box<dyn Fn(&str) -> Result<(), String> + Send + Sync>;
+
 struct Recipient {
     name: &'static str,
     queue: Arc<AlarmQueue>,
-    send: Box<dyn Fn(&str) -> Result<(), String> + Send + Sync>,
+    send: SendAlarm,
     failure: Mutex<Option<DeliveryFailure>>,
 }
 

@@ -73,7 +73,7 @@ pub(crate) struct ProtocolsCompareArgs {
     #[command(flatten)]
     pub(crate) sheet: SpreadsheetArgs,
     #[command(flatten)]
-    pub(crate) exhibit: super::exhibit::ExhibitArgs,
+    pub(crate) exhibit: ExhibitArgs,
     #[command(flatten)]
     pub(crate) cache: AuditCacheArgs,
 }
@@ -179,4 +179,15 @@ pub(crate) struct ProtocolsDraftArgs {
     pub(crate) file: PathBuf,
     #[command(flatten)]
     pub(crate) input: InputSheetArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ExhibitArgs {
+    /// Write a report for a court, in Kyrgyz, Russian and English: each copy beside every version in the ledger, and
+    /// the outcome if the copies are right.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) html: Option<PathBuf>,
+    /// A photograph or scan of a paper, for the report. May be repeated.
+    #[arg(long, value_name = "FILE", requires = "html")]
+    pub(crate) picture: Vec<PathBuf>,
 }

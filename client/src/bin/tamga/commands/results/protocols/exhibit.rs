@@ -1,9 +1,8 @@
-//! The options of `tamga protocols compare` that turn the copies into exhibits for a court.
+//! Reads the files with which `tamga protocols compare` turns the copies into exhibits for a court.
 
 use super::args::ProtocolsCompareArgs;
 use crate::support::error::Failure;
 use crate::support::files::read_document_file;
-use clap::Args;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::court::ExhibitInputs;
@@ -11,17 +10,6 @@ use tamga_client::verify::VerifiedSource;
 use tamga_platform::disk::Disk;
 use tamga_words::Language;
 use tamga_workflows::papers::{NamedFile, prepare_inputs};
-
-#[derive(Debug, Args)]
-pub(crate) struct ExhibitArgs {
-    /// Write a report for a court, in Kyrgyz, Russian and English: each copy beside every version in the ledger, and
-    /// the outcome if the copies are right.
-    #[arg(long, value_name = "FILE")]
-    pub(crate) html: Option<PathBuf>,
-    /// A photograph or scan of a paper, for the report. May be repeated.
-    #[arg(long, value_name = "FILE", requires = "html")]
-    picture: Vec<PathBuf>,
-}
 
 fn name_file(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
