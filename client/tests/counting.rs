@@ -32,7 +32,11 @@ fn each_error_in_a_counts_file_is_reported_with_its_line() {
         (b"1,1,0,0,0,0,4294967297\n", "line 1: 4294967297 is more than a cell can hold"),
         (b"1,1,0,0,0,0,-1\n", "line 1: \"-1\" is not a number"),
         (b"1\n", "line 1: expected a batch, a constituency and a count for each position"),
-        (b"1,1,0,0,0,0,0\n\n\xff", "line 3: \"я\" is not a number"),
+        (
+            b"1,1,0,0,0,0,0\n\n\xff",
+            "line 3: the text is not UTF-8. Name the file's encoding, for example with --encoding windows-1251, or save \
+             it as .xlsx or as CSV UTF-8",
+        ),
     ];
     for (text, due) in cases {
         let faults = read_counts(text, &KNOWN).unwrap_err();

@@ -231,7 +231,7 @@ fn candidates_and_stations_are_imported_from_tables() {
     for (table, due) in [
         ("Округ,ФИО,Пол\n1,?лг?ев К?ч?рм?,м\n1,Мисалова ?лг?,ж\n", "2 names have lost letters"),
         ("Округ,№,ФИО,Пол\n1,1,А Б,м\n1,3,В Г,ж\n", "the ballot positions are 1, 3, but they must run from 1 to 2"),
-        ("Округ,ФИО,Пол,Статус\n1,А Б,x,\n1,В Г,ж,болеет\n", "“x” is no sex"),
+        ("Округ,ФИО,Пол,Статус\n1,А Б,x,\n1,В Г,ж,болеет\n", "“x” is not a valid sex"),
         ("Округ,ФИО,Пол\n1,А Б,м\n1,В Г,ж\n,Д Е,м\n2,Ж З,ж\n", "“” does not contain a constituency number"),
     ] {
         write("candidates.csv", table);

@@ -133,7 +133,7 @@ fn generate_seeds() -> Seeds {
     seeds.insert("store", files.iter().enumerate().map(of_file).filter(|seed| seed.len() < 16 << 10).collect());
     let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("data");
     seeds.insert("form", vec![std::fs::read(data.join("forms/ru-20fz-12.toml")).unwrap()]);
-    seeds.insert("election", vec![std::fs::read(data.join("elections/example-small/election.toml")).unwrap()]);
+    seeds.insert("election", vec![std::fs::read(data.join("elections/example-small-v6/election.toml")).unwrap()]);
     seeds.insert("roll", vec![roll()]);
     let counts: [&[u8]; 3] = [
         b"# batch, constituency, counts\n1, 1, 3, 0, 0, 0\n1, 2, 0, 1, 0, 0\n2, 1, 5, 1, 0, 1\n",

@@ -348,7 +348,12 @@ fn arbitrary_bytes_never_panic_and_every_row_is_counted_once() {
         let mut table = clean(10).into_bytes();
         let at = at.min(table.len());
         table.splice(at..at, noise);
-        let (report, found) = findings(&table);
+        let (report, found) = match check_table(MAPPING, &table) {
+            Err(CheckError::Table(why)) if why.contains("--encoding") && str::from_utf8(&table).is_err() => {
+                findings(String::from_utf8_lossy(&table).as_bytes())
+            }
+            checked => checked.unwrap(),
+        };
         prop_assert_eq!(report.rows, report.accepted + report.malformed);
         prop_assert_eq!(found.is_empty(), report.is_clean());
     });

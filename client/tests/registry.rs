@@ -29,7 +29,7 @@ fn a_tag_depends_on_both_keys_and_on_the_election() {
 #[test]
 fn every_faulty_line_is_reported_and_nothing_is_imported() {
     let text = b"pin,station\n10000000000001,1\nx,1\n10000000000002\n10000000000003,0\n10000000000003,+1\n\
-        10000000000004,1,2\n\xff,1\n10000000000001,2\r\n\n";
+        10000000000004,1,2\n?,1\n10000000000001,2\r\n\n";
     let (lines, total) = faults(text);
     assert_eq!(total, 7);
     let expected = [
@@ -232,7 +232,7 @@ mod import {
         desk.write("faulty.csv", &format!("{table}10000000000001,2\n"));
         let keys = format!("--genesis {} --registry-key registry --commission-key commission", "33".repeat(32));
         let import =
-            |table| desk.run(&format!("--json roll import {table} {keys} --definition example-small --out roll"));
+            |table| desk.run(&format!("--json roll import {table} {keys} --definition example-small-v6 --out roll"));
         let text = import("faulty.csv").ended_with(1).out;
         assert!(
             text.contains("\"line\": 5") && text.contains("the same voter as in line 3") && !text.contains("100000000")

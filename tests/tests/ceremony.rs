@@ -5,6 +5,7 @@
 
 use crate::prelude::*;
 use std::io::Write as _;
+use tamga_ledger::definition::{DefinitionPart, PRESENTATION_PART_KIND, Presentation};
 use tamga_ledger::kinds::Body as _;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
 use tokio::time::{Instant, sleep};
@@ -147,7 +148,10 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
     assert_eq!(fingerprints.len(), 5);
     // The commission has the definition and the plan, assembles, and hands everything out.
     let commission = &all[0];
-    let parts = World::found(Plan::with_nodes(1), &root.path().join("elsewhere")).1.parts;
+    let mut parts = World::found(Plan::with_nodes(1), &root.path().join("elsewhere")).1.parts;
+    // Every definition of version 6 has this part, by which the ceremony recognises it.
+    let content = codec::encode(&Presentation::new(360));
+    parts.push(DefinitionPart { part_kind: PRESENTATION_PART_KIND, number: parts.len() as u32, content });
     for (number, part) in parts.iter().enumerate() {
         std::fs::write(commission.desk(&format!("part-{number}.cbor")), part.to_bytes()).unwrap();
         hand_out(commission, &all, &format!("part-{number}.cbor"));
@@ -155,7 +159,7 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
     std::fs::write(commission.desk("plan.toml"), PLAN).unwrap();
     std::fs::write(commission.desk("decree.txt"), "the decree").unwrap();
     let papers = commission.papers(&all, parts.len());
-    let plan = ["--plan", &commission.desk("plan.toml"), "--rules", "6"];
+    let plan = ["--plan", &commission.desk("plan.toml")];
     let drafted = commission.ceremony("draft", &papers, &plan).await.ended_with(0);
     let id = drafted.json()["election_id"].as_str().unwrap().to_owned();
     hand_out(commission, &all, "draft.cbor");

@@ -181,8 +181,8 @@ async fn check_bundle(desk: &Desk<'_>, original: &str) {
     fs::write(&forgery, photograph(b"", 2)).unwrap();
     verify(&[&bundle, "--document", original]).await.ended_with(0);
     verify(&[original, "--ledger", &desk.url]).await.ended_with(0);
-    verify(&[&forgery, "--ledger", &desk.url]).await.ended_with(1);
-    verify(&[&bundle, "--document", &forgery]).await.ended_with(1);
+    assert_eq!(verify(&[&forgery, "--ledger", &desk.url]).await.ended_with(2).json()["outcome"], "not-recorded");
+    verify(&[&bundle, "--document", &forgery]).await.ended_with(2);
     // If earlier programs know this ledger's rules, nothing may follow the bundle itself.
     let is_separate = desk.rehearsal.world.plan.rules == 3;
     let plain = fs::read(&bundle).unwrap();

@@ -75,5 +75,5 @@ async fn signature_is_only_broken_with_consent_and_converted_originals_are_never
     fs::write(&original, tiff(0b0101_0000)).unwrap();
     assert_eq!(desk.tamga(&verify).await.ended_with(2).json()["outcome"], "unchecked");
     fs::write(&original, tamga_pictures::samples::pdf("another act")).unwrap();
-    desk.tamga(&verify).await.ended_with(1);
+    assert_eq!(desk.tamga(&verify).await.ended_with(2).json()["outcome"], "not-recorded");
 }

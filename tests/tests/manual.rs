@@ -299,6 +299,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/guides/observers.ky.md", "tamga", "a translation: the commands are those of docs/guides/observers.md"),
     ("docs/guides/observers.ru.md", "tamga", "as above"),
     ("docs/guides/enrolment.md", "tamga ", "tests/browser/enrolment-story.mjs uses the service with its own addresses"),
+    ("docs/guides/older-versions.md", "tamga holders ", "needs stored parts: client/tests/cli/holders.rs"),
     ("docs/guides/paper-audit.md", "tamga ", "needs counted ballots: client/tests/paper_audit.rs"),
     ("docs/guides/practice.md", "tamga practice", "needs a browser: tests/browser/practice-page.mjs starts it"),
     ("docs/guides/registry.md", "tamga ", "client/tests/registry_service.rs runs them from the page, without nodes"),

@@ -20,14 +20,14 @@ fn practice_keys_cannot_found_a_real_election_in_either_mode() {
     let _snapshot = snapshot!();
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
-    run(folder, true, "tamga-node init --rehearsal").ended_with(0);
+    run(folder, true, "tamga-node init --rehearsal --fourth").ended_with(0);
     run(folder, false, "tamga election copy example-small-v6 --day today --out founding/election").ended_with(0);
     let file = folder.join("founding/election/election.toml");
     let mut definition = std::fs::read_to_string(&file).unwrap().replace("rehearsal = true", "rehearsal = false");
-    for mark in ["rehearsal.", "Rehearsal: ", "Учения: ", "Машыгуу: "] {
+    for mark in ["rehearsal.", "Rehearsal: ", "Тренировка: ", "Машыгуу: "] {
         definition = definition.replace(&format!("\"{mark}"), "\"");
     }
-    std::fs::write(&file, definition).unwrap();
+    std::fs::write(&file, definition.replace("\nplaceholders", "\n# placeholders")).unwrap();
 
     run(folder, true, "tamga ceremony draft founding").snapshot(2);
     let draft = run(folder, false, "tamga --json ceremony draft founding").ended_with(0);

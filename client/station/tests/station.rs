@@ -250,6 +250,7 @@ const FIGURES: &str = "&f0-0=4&f0-1=4&f0-2=4&f0-3=1&f0-4=2&f1-0=1&f1-1=1&f1-2=0&
 /// A unit that has closed after four voters, one of them of constituency 2.
 async fn closed(town: &Town) -> Desk {
     let desk = town.open_desk().await;
+    desk.catch_up().await.unwrap();
     for number in ["10000000000001", "10000000000002", "10000000000003", "20000000000001"] {
         assert!(ask(&desk, number).await.is_ballot());
     }
@@ -371,7 +372,7 @@ async fn protocol_is_entered_twice_reconciled_signed_by_each_member_and_printed(
     assert!(browser.get("/en/protocol/print").await.is_empty(), "nothing to print before everybody has signed");
     let page = browser.post(PROTOCOL, &members[1]).await;
     snapshot_element(&page, "role=status");
-    assert!(page.contains("1 not sent yet"), "{page}");
+    assert!(page.contains("2 not sent yet"), "the protocol and its proof: {page}");
 
     // The embargo ends.
     set_time(&town, EMBARGO_MS + 60_000);
@@ -485,12 +486,14 @@ async fn wrong_voter_count_from_a_failed_computer_can_be_corrected() {
 
     let (browser, _folder) = browse(town.another_desk()).await;
     browser.post(DAY, &format!("phase=10&list_total=4&own=11&other=0&old=KEG-1&new=KEG-2{SIGNED}")).await;
-    let closing = "phase=7&early=yes&printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=0";
+    let figures = "printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=0";
+    let closing = format!("phase=7&early=yes&scanner_failed=yes&{figures}");
     let page = browser.post(DAY, &format!("{closing}{SIGNED}")).await;
     snapshot_element(&page, "id=printed_own-7-error");
     let page = browser.post("/en/day/admitted", "own=1&other=").await;
     snapshot_element(&page, "id=other-10-error");
     browser.post("/en/day/admitted", "own=1&other=0").await;
+    set_time(&town, CLOSES_MS);
     let page = browser.post(DAY, &format!("{closing}{SIGNED}")).await;
     snapshot_element(&page, "role=status");
 }
@@ -516,8 +519,9 @@ async fn voter_who_leaves_without_a_ballot_does_not_get_the_unit_flagged() {
     let page = browser.identify("10000000000002").await;
     snapshot_element(&page, "class=answer good");
     browser.post("/en", "number=").await;
-    let figures = "printed_own=2&printed_other=0&spoiled=0&slips=2&signatures=2&scanned=0";
-    let page = browser.post(DAY, &format!("phase=7&early=yes&left={left}&{figures}{SIGNED}")).await;
+    set_time(&town, CLOSES_MS);
+    let figures = "printed_own=2&printed_other=0&spoiled=0&slips=2&signatures=2&scanned=0&scanner_failed=yes";
+    let page = browser.post(DAY, &format!("phase=7&left={left}&{figures}{SIGNED}")).await;
     snapshot_element(&page, "role=status");
     assert!(page.contains("Voters who left without a ballot</td><td class=\"n\">1</td>"), "{page}");
     assert_eq!(town.world.lock().unwrap().state.unit(unit(1)).unwrap().voided.len(), 1);

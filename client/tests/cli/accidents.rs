@@ -107,9 +107,9 @@ fn assert_no_command_accuses(seed: u64) {
         ("prove @/copy --leaf 9 --out @/new", |name| name == "copy/checkpoint" || name.contains("tile/0")),
         ("verify @/saved --ledger @/copy", |name| name == "copy/genesis" || name == "copy/history"),
     ];
-    // `verify --ledger` is not here, because it looks for any file that it does not recognise among the documents.
-    let of_user: [ReadingCommand; 4] = [
+    let of_user: [ReadingCommand; 5] = [
         ("checkpoint @/copy --since-file @/saved", |name| name == "saved"),
+        ("verify @/saved --ledger @/copy", |name| name == "saved"),
         ("verify @/receipt", |name| name == "receipt"),
         ("verify @/proof", |name| name.starts_with("proof")),
         ("verify @/court", |name| name == "court"),

@@ -95,7 +95,7 @@ fn a_batch_that_the_ledger_has_is_not_drafted_again() {
         }
         let refused =
             counting.drafts(1, (1, false), first).failed_with("batch 1 of this unit is already in the ledger");
-        assert!(refused.json()["error"].as_str().unwrap().ends_with("are batch 2"), "{refused:?}");
+        assert!(refused.json()["error"].as_str().unwrap().ends_with("belong in batch 2"), "{refused:?}");
         assert_eq!(counting.part(1), part, "the part is there all the same");
     }
 

@@ -32,7 +32,7 @@ fn ignored_column_is_reported_and_needs_confirmation_if_it_could_change_a_ballot
     assert_error(stations("УИК;Округ;Часы работы\n1;1;8-18\n"), "\"Часы работы\"");
     let folder = tempfile::tempdir().unwrap();
     let [election, table] = ["election", "stations.csv"].map(|name| folder.path().join(name).display().to_string());
-    assert_eq!(tamga(&["election", "copy", "example-small", "--out", &election]).0, 0);
+    assert_eq!(tamga(&["election", "copy", "example-small-v6", "--out", &election]).0, 0);
     std::fs::write(&table, "Участки;;;;\nУИК;Округ;ТИК;Часы работы;Пусто\n1;1;Ош;8-20;\n2;2;Ош;8-20;\n").unwrap();
     let import = ["election", "import", &election, "--stations", &table];
     assert_eq!(tamga(&import).0, 2);

@@ -75,7 +75,7 @@ fn roll(table: impl AsRef<[u8]>) -> Result<(ImportedRoll, Omissions), String> {
     roll_ignoring(table.as_ref(), &[])
 }
 
-/// Returns batch, constituency and counts for the ballots of `example-small`.
+/// Returns batch, constituency and counts for the ballots of `example-small-v6`.
 fn counts(table: impl AsRef<[u8]>) -> Result<Vec<(u32, u32, Vec<u64>)>, String> {
     let batches = read_counts(table.as_ref(), SMALL.definition());
     let batches = batches.map_err(|faults| faults.iter().map(|fault| format!("{fault}\n")).collect::<String>())?;

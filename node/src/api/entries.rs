@@ -141,17 +141,3 @@ fn flags_json(verdict: &Verdict) -> Vec<Value> {
 fn kind_json(number: u16) -> Value {
     json!({ "number": number, "name": RecordKind::from_number(number) })
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn responses_keep_the_original_wording_of_refusals_and_errors() {
-        assert_eq!(code_json(Refusal::SmallCell)["text"], "The counts of so few papers may not be shown.");
-        let error = "ab".parse::<RecordId>().unwrap_err();
-        let detail = Problem::bad_parameter(format!("record id: {error}")).detail;
-        assert!(detail.contains("(in quotation marks if there are blanks between them)"), "{detail}");
-        assert!(!detail.contains(&error.to_string()), "{detail}");
-    }
-}

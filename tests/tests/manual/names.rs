@@ -20,7 +20,7 @@ mod programs {
 }
 
 /// The commands and names that were removed on purpose. `CHANGELOG.md` must mention each one.
-const REMOVED: [&str; 8] = [
+const REMOVED: [&str; 9] = [
     "holders answer",
     "holders card",
     "holders check",
@@ -28,6 +28,7 @@ const REMOVED: [&str; 8] = [
     "holders inspect",
     "holders install",
     "holders seal",
+    "record draft protocol --part=",
     "record draft total",
 ];
 
@@ -186,7 +187,9 @@ fn find_breaks(promised: &Interface, current: &Interface) -> Vec<String> {
 /// Returns whether a break is the removal of a name in [`REMOVED`] that the changelog mentions.
 fn is_announced(change: &str, changelog: &str) -> bool {
     let changelog = changelog.split_whitespace().collect::<Vec<_>>().join(" ");
-    REMOVED.iter().any(|name| change.ends_with(&format!(" {name} is gone")) && changelog.contains(&format!("{name}`")))
+    REMOVED.iter().any(|name| {
+        change.ends_with(&format!(" {name} is gone")) && changelog.contains(&format!("{}`", name.trim_end_matches('=')))
+    })
 }
 
 #[test]

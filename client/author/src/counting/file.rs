@@ -43,6 +43,10 @@ pub struct CountsFault {
 
 impl fmt::Display for CountsFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // Some errors of the table's reader name their line themselves.
+        if self.what.starts_with("line ") {
+            return f.write_str(&self.what);
+        }
         write!(f, "line {}: {}", self.line, self.what)
     }
 }
@@ -86,7 +90,10 @@ pub fn import_counts(
     let mut faults = Vec::new();
     while faults.len() < FAULTS_MAX {
         let line = table.line();
-        let row = table.next_unchecked_row().map_err(|error| vec![fault(line.max(1) as usize, error.to_string())])?;
+        let row = table.next_unchecked_row().map_err(|error| {
+            let line = if let TableError::WrongEncoding { line, .. } = error { line } else { line.max(1) };
+            vec![fault(line as usize, error.to_string())]
+        })?;
         let Some(row) = row else { break };
         if row.lines <= 1 && corrections.skipped_rows.contains(&row.line) {
             input.log.lock().skipped.push(row.line);

@@ -25,7 +25,7 @@ pub fn run(arguments: &StartArgs, output: &Output) -> CliResult {
     let language = output.language();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
     runtime.block_on(async {
-        let server = bind_pages(arguments.port, pages::router(), output).await?;
+        let server = bind_pages(arguments.port, pages::router(papers::router()), output).await?;
         let info = ServerInfo { address: server.handle().address() };
         let address = &info.address;
         output.print("start", "serving", &info, || {

@@ -1,7 +1,6 @@
 //! The start page, and the page that shows the result of a command.
 
 use super::job::{Job, JobKind, JobResult, choose_temporary_path, run_check, run_server};
-use super::papers;
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Path, State};
 use axum::http::HeaderValue;
@@ -18,21 +17,18 @@ use tamga_words::{Language, say};
 use tamga_workflows::support::pins::Pins;
 
 /// The largest file that the page accepts. `tamga verify` reads larger ones.
-const UPLOAD_BYTES_MAX: usize = 64 << 20;
+pub(super) const UPLOAD_BYTES_MAX: usize = 64 << 20;
 const STYLE: &str = include_str!("start.css");
 
 /// The commands that have been started. The URL of a command's result page contains the command's index in this list.
 pub(super) type Jobs = Arc<Mutex<Vec<Arc<Job>>>>;
 
-pub(super) fn router() -> Router {
+pub(super) fn router(further_pages: Router<Jobs>) -> Router {
     Router::new()
         .route("/start.css", get(async || stylesheet(STYLE)))
         .route("/{language}", get(async |PageLanguage(language)| render_start(language, &FormData::default())))
         .route("/{language}/verify", post(verify_file).layer(DefaultBodyLimit::max(UPLOAD_BYTES_MAX)))
-        .route(
-            "/{language}/papers",
-            get(papers::show).post(papers::submit).layer(DefaultBodyLimit::max(UPLOAD_BYTES_MAX)),
-        )
+        .merge(further_pages)
         .route("/{language}/audit", post(audit_election))
         .route("/{language}/station", post(start_station))
         .route("/{language}/practice", post(start_practice))

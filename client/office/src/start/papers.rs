@@ -1,9 +1,12 @@
-//! The page on which a court's clerk types a paper protocol, or uploads a table of several, to test it against a ledger.
+//! The page on which a court's clerk tests a typed paper protocol, or a table of several, against a ledger.
 
 use super::job::{Job, JobKind, find_election, run_check};
-use super::pages::{Jobs, add_job, layout};
+use super::pages::{Jobs, UPLOAD_BYTES_MAX, add_job, layout};
+use axum::Router;
+use axum::extract::DefaultBodyLimit;
 use axum::extract::State;
 use axum::response::Response;
+use axum::routing::get;
 use maud::html;
 use tamga_ledger::documents::MediaType;
 use tamga_web::{FormData, FormField, PageLanguage, url};
@@ -13,17 +16,17 @@ use tamga_workflows::support::error::describe_failure;
 use tamga_workflows::support::outcome::Outcome;
 use tamga_workflows::tasks::Tasks;
 
+pub(super) fn router() -> Router<Jobs> {
+    Router::new().route("/{language}/papers", get(show).post(submit).layer(DefaultBodyLimit::max(UPLOAD_BYTES_MAX)))
+}
+
 /// Serves `GET /{language}/papers`, which asks for the ledger, and for a station or a table.
-pub(super) async fn show(PageLanguage(language): PageLanguage) -> Response {
+async fn show(PageLanguage(language): PageLanguage) -> Response {
     render(language, &FormData::default(), None)
 }
 
 /// Serves `POST /{language}/papers`. A station's number leads to its fields, and figures or a table to the report.
-pub(super) async fn submit(
-    State(jobs): State<Jobs>,
-    PageLanguage(language): PageLanguage,
-    mut form: FormData,
-) -> Response {
+async fn submit(State(jobs): State<Jobs>, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
     let ledger = form.read_required("ledger", language).map(|ledger| ledger.trim_matches('"').to_owned());
     let digest = form.read_required("digest", language);
     let Some((ledger, digest)) = ledger.zip(digest) else { return render(language, &form, None) };

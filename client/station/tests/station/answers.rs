@@ -70,7 +70,7 @@ async fn a_tab_left_open_changes_nothing_after_the_closing() {
     let (_town, browser, _folder) = open_station().await;
     let tab = browser.identify(FIRST).await;
     browser.post("/en", &format!("number=&{}", answer_field(&tab))).await;
-    let figures = "printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=1";
+    let figures = "printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=1&scanner_failed=yes";
     let page = browser.post("/en/day", &format!("phase=7&early=yes&{figures}&signs0=yes&signs1=yes")).await;
     assert!(page.contains("Closing: recorded"), "{page}");
     snapshot_element(&browser.post("/en/kept", &answer_field(&tab)).await, "role=alert");

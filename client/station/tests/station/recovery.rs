@@ -34,10 +34,11 @@ async fn lose_three_admissions() -> (Town, Desk) {
 }
 
 async fn assert_each_voter_is_recorded_once(town: &Town, desk: &Desk) {
-    for _ in 0..2 {
+    // This ledger has no cluster epoch, so it rejects the restored records too, and only takes offline ones.
+    for _ in 0..3 {
         desk.deliver().await.unwrap();
     }
-    assert!(desk.waiting().is_empty());
+    assert!(desk.waiting().is_empty(), "{:?}", desk.waiting());
     {
         let world = town.world.lock().unwrap();
         let state = world.state.unit(unit(1)).unwrap();
