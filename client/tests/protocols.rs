@@ -350,7 +350,7 @@ fn arbitrary_bytes_never_panic_and_every_row_is_counted_once() {
         table.splice(at..at, noise);
         let (report, found) = match check_table(MAPPING, &table) {
             Err(CheckError::Table(why)) if why.contains("--encoding") && str::from_utf8(&table).is_err() => {
-                findings(String::from_utf8_lossy(&table).as_bytes())
+                findings(String::from_utf8_lossy(&table).replace('\u{fffd}', "?").as_bytes())
             }
             checked => checked.unwrap(),
         };

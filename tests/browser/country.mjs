@@ -289,6 +289,11 @@ for (const [index, station] of stations.entries()) {
     await station.page.bringToFront();
   }
   await enterProtocol(station, { votes: counts[index] });
+  if (station === club) {
+    // No former member signed for the club's new keys, so its protocol counts only once two organisations confirm it.
+    await awaitHtml(central, "/ru/acts/new/confirm", "5002-1");
+    await signAct("confirm", { place: "5002-1", with: "university" }, "5002", { cosigner: university });
+  }
   await finishDay(station);
 }
 

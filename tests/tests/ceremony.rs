@@ -150,7 +150,10 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
     let commission = &all[0];
     let mut parts = World::found(Plan::with_nodes(1), &root.path().join("elsewhere")).1.parts;
     // Every definition of version 6 has this part, by which the ceremony recognises it.
-    let content = codec::encode(&Presentation::new(360));
+    let mut presentation = Presentation::new(360);
+    presentation.has_sex = true;
+    presentation.has_against_all = true;
+    let content = codec::encode(&presentation);
     parts.push(DefinitionPart { part_kind: PRESENTATION_PART_KIND, number: parts.len() as u32, content });
     for (number, part) in parts.iter().enumerate() {
         std::fs::write(commission.desk(&format!("part-{number}.cbor")), part.to_bytes()).unwrap();

@@ -167,11 +167,14 @@ async fn a_mirror_is_published_by_a_plain_web_server_and_never_shows_what_was_no
 const DIFFERENT: [&str; 5] = ["href", "src", "action", "integrity", "data-events"];
 
 /// Strips those attributes from a page, and the scripts that have no others. The share text names the newest saved
-/// moment, which may differ on a node.
+/// moment, which may differ on a node. Only a node offers a court bundle for download.
 fn alike(page: &str) -> String {
     let mut page = page.to_owned();
     if let Some((before, rest)) = page.split_once("<details class=\"share-text\"") {
         page = format!("{before}{}", rest.split_once("</details>").unwrap().1);
+    }
+    if let Some((before, rest)) = page.split_once("<p><a href=\"/api/v1/stations/1/bundle\"") {
+        page = format!("{before}{}", rest.splitn(3, "</p>").last().unwrap());
     }
     for name in DIFFERENT {
         let start = format!(" {name}=\"");

@@ -101,7 +101,7 @@ fn a_batch_that_the_ledger_has_is_not_drafted_again() {
 
     let both = "1,1,2,0,0,0,0\n2,1,0,1,0,0,0\n";
     counting.record((2, true), both);
-    counting.drafts(1, (2, true), both).failed_with("last batch is in the ledger already");
+    counting.drafts(1, (2, true), both).failed_with("last batch is already in the ledger");
 }
 
 /// A batch's counts are lost, and it is drafted again without them. The node has the commitment to the right counts. A

@@ -38,7 +38,7 @@ fn ignored_column_is_reported_and_needs_confirmation_if_it_could_change_a_ballot
     assert_eq!(tamga(&import).0, 2);
     let (code, printed) = tamga(&[&import[..], &["--ignore-column", "часы работы"]].concat());
     assert_eq!(code, 0, "{printed}");
-    assert!(printed.contains("titles: rows 1\ncolumns that were not read: ТИК, Часы работы\n"), "{printed}");
+    assert!(printed.contains("titles: rows 1\ncolumns that were not read: Часы работы\n"), "{printed}");
 }
 
 #[test]
