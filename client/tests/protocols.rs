@@ -348,9 +348,11 @@ fn arbitrary_bytes_never_panic_and_every_row_is_counted_once() {
         let mut table = clean(10).into_bytes();
         let at = at.min(table.len());
         table.splice(at..at, noise);
+        // Zeros are a sign of UTF-16.
+        let is_utf8 = str::from_utf8(&table).is_ok() && !table.contains(&0);
         let (report, found) = match check_table(MAPPING, &table) {
-            Err(CheckError::Table(why)) if why.contains("--encoding") && str::from_utf8(&table).is_err() => {
-                findings(String::from_utf8_lossy(&table).replace('\u{fffd}', "?").as_bytes())
+            Err(CheckError::Table(why)) if why.contains("--encoding") && !is_utf8 => {
+                findings(String::from_utf8_lossy(&table).replace(['\u{fffd}', '\0'], "?").as_bytes())
             }
             checked => checked.unwrap(),
         };
