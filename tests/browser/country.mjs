@@ -359,7 +359,7 @@ step("anybody can verify the election, and only the lost station's closure and t
 const irregularities = await world.irregularities();
 const findings = /** @type {{ findings: { station: number, code: string }[] }[]} */ (irregularities).flatMap((group) => group.findings);
 const reported = findings.map(({ station, code }) => `${station} ${code}`).sort();
-expect(reported.join() === "5002 replaced-keys,5003 closed-by-commission", JSON.stringify(irregularities));
+expect(reported.join() === "5002 imposed-keys,5003 closed-by-commission", JSON.stringify(irregularities));
 const [result] = JSON.parse(await world.run(tamga, "--json", "results", ELECTION)).certain.constituencies;
 expect(result.outcome === "elected" && result.counts.join() === "4,1,2,0,0", JSON.stringify(result));
 

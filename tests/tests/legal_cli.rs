@@ -20,7 +20,7 @@ async fn recorded(desk: &Desk<'_>, by: u32, what: &str) -> Value {
         let about_station = told.out.contains(place) || what.contains("cancel") || what.contains("--unit");
         assert!(told.out.contains(words) && about_station, "{}", told.out);
     }
-    desk.run(&"record merge a.cbor a.json --out a.record".to_string()).await.ended_with(0);
+    desk.run("record merge a.cbor a.json --out a.record").await.ended_with(0);
 
     desk.run(&format!("record submit a.record {} {} --yes", desk.ledger, desk.node)).await.ended_with(0).json()
 }

@@ -217,8 +217,7 @@ fn found_second_round(mut world: World) -> World {
     carried.keys.push(carry("registry", HolderClass::Registry, Scope::Election));
     carried.keys.push(carry("device 1", HolderClass::Device, Scope::Unit(unit(1))));
     carried.keys.sort_by_key(|carried| carried.key);
-    let mut extra = ExtraParts::default();
-    extra.carried_keys = Some(carried);
+    let extra = ExtraParts { carried_keys: Some(carried), ..ExtraParts::default() };
     parts.extend(extra.to_parts(parts.len() as u32));
     let (genesis, trust) = common::sign_genesis(Setting::NEWEST.rules, genesis_plan(), &parts, &OsEntropy);
     world.scribe = RecordBuilder::new(*trust.election_id(), Arc::new(OsEntropy));

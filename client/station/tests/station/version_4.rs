@@ -28,10 +28,12 @@ pub(crate) fn world(rules: u32, has_scanner: bool, choices: LegalChoices, limits
         plan.constituencies.truncate(1);
         plan.stations.iter_mut().for_each(|station| station.constituency = station.constituency.min(1));
     }
-    let mut extra = ExtraParts::default();
-    extra.choices = Some(choices);
-    extra.station_limits = limits;
-    extra.without_scanner = if has_scanner { vec![BOX] } else { vec![unit(1), BOX] };
+    let extra = ExtraParts {
+        choices: Some(choices),
+        station_limits: limits,
+        without_scanner: if has_scanner { vec![BOX] } else { vec![unit(1), BOX] },
+        ..ExtraParts::default()
+    };
     let (mut parts, _) = plan.into_parts().unwrap();
     parts.extend(extra.to_parts(parts.len() as u32));
     let mut world = World::from_parts(genesis_plan(), ROLL, 0, setting, &parts);
@@ -214,10 +216,12 @@ async fn a_unit_does_not_close_without_its_last_batch_unless_the_scanner_has_fai
 #[tokio::test]
 async fn in_a_presidential_election_visitors_join_the_shown_counts_as_soon_as_the_station_closes() {
     let _snapshot = snapshot!();
-    let mut choices = LegalChoices::default();
-    choices.visitors = Visitors::Everybody;
-    choices.visitor_counts = VisitorCounts::Joined;
-    choices.embargo = EmbargoRule::OwnStation;
+    let choices = LegalChoices {
+        visitors: Visitors::Everybody,
+        visitor_counts: VisitorCounts::Joined,
+        embargo: EmbargoRule::OwnStation,
+        ..LegalChoices::default()
+    };
     let town = town(false, choices).await;
     let desk = town.desk_after_voting().await;
     assert_eq!(ask(&desk, VOTERS[3]).await.name(), DeskAnswer::HadBallot { at_ms: 0 }.name());
