@@ -87,7 +87,7 @@ export async function openSeal(page, stage) {
  * Sends a form without a browser, and returns the page that it leads to.
  * @param {Page} page any page of the console @param {string} path @param {Record<string, string>} form
  */
-async function post(page, path, form) {
+export async function post(page, path, form) {
   const { origin } = new URL(page.url());
   const response = await page.request.post(origin + path, { form, headers: { origin } });
   return { path: new URL(response.url()).pathname, html: (await response.text()).split("<main")[1] ?? "" };
