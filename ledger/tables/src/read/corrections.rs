@@ -42,7 +42,7 @@ pub struct Outline {
     pub omitted: Omissions,
     /// The rows that were left out as notes, or on request.
     pub skipped: Vec<u64>,
-    /// What the user must answer before the table can be read.
+    /// The question that the user must answer before the table can be read.
     pub question: Option<Question>,
 }
 

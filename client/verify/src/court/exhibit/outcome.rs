@@ -22,7 +22,7 @@ use tamga_words::{Language, say};
 
 const STATIONS_LISTED_MAX: usize = 6;
 
-/// What the papers mean for the outcome, if they are right.
+/// The effect of the paper protocols on the outcome, if they are right.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Effect {
@@ -39,7 +39,7 @@ pub(super) struct ContestOutcomes {
     pub(super) published: CertainResult,
     pub(super) if_papers_right: CertainResult,
     pub(super) if_annulled: CertainResult,
-    /// What the ledger's other evidence says about the published result.
+    /// The published result's standing, given the ledger's other evidence.
     #[serde(skip)]
     standing: Standing,
     /// Whether a paper has ballots for the constituency, or a supposition changes its outcome.

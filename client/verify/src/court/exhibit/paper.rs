@@ -71,7 +71,7 @@ pub(super) struct ExaminedPaper {
     pub(super) has_gaps: bool,
     /// Whether the paper's own figures break a control relation of the form.
     pub(super) is_inconsistent: bool,
-    /// What takes the place of the protocol in force. `None` if the paper changes nothing, or is omitted.
+    /// The figures that replace the protocol in force. `None` if the paper changes nothing, or is omitted.
     #[serde(skip)]
     pub(super) supposed: Option<SupposedProtocol>,
     /// The sum of the differences in the counts.

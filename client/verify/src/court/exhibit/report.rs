@@ -23,11 +23,11 @@ pub struct ExhibitFile {
     pub name: String,
     /// The file's SHA-256 digest, in hexadecimal.
     pub sha256: String,
-    /// What to embed in the report: a table's own bytes, or a picture's pages without their metadata.
+    /// The content to embed in the report: a table's own bytes, or a picture's pages without their metadata.
     pub pages: Vec<Vec<u8>>,
 }
 
-/// What the other party needs to get the same report.
+/// The inputs with which the other party gets the same report.
 #[derive(Debug)]
 pub struct ExhibitInputs {
     /// The table with the papers' figures.
@@ -38,7 +38,7 @@ pub struct ExhibitInputs {
     pub command: String,
 }
 
-/// What all languages of one report share.
+/// The data that all languages of one report share.
 struct Report<'a> {
     exhibit: &'a Exhibit<'a>,
     inputs: &'a ExhibitInputs,

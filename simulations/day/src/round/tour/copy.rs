@@ -13,7 +13,7 @@ use tamga_platform::disk::OsDisk;
 use tamga_verify::source::{DirectorySource, Resource};
 use tamga_verify::verify::{ProofBundle, VerifiedSource, audit, prove};
 
-/// What the receipt and the audit of the changed copy have shown.
+/// The results of verifying the receipt and of auditing the changed copy.
 #[derive(Serialize)]
 pub(super) struct CopyChecks {
     /// The station and the entry of the chosen protocol.

@@ -11,7 +11,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The time limit for electing a leader, and for a restarted node to catch up.
 const RECOVERED_WITHIN: Duration = Duration::from_secs(120);
 
-/// What happened when the leader was killed.
+/// The course of the failover after the leader was killed.
 #[derive(Serialize)]
 pub(super) struct Failover {
     pub(super) killed: u32,
