@@ -20,7 +20,7 @@ fn shipped_2025_election_has_the_expected_structure() {
     assert!(definition.constituencies.iter().all(|one| one.seats == 3 && (15..=16).contains(&one.candidates.len())));
     let candidates: Vec<&Candidate> = definition.constituencies.iter().flat_map(|one| &one.candidates).collect();
     assert_eq!((candidates.len(), candidates.iter().filter(|one| one.sex == 1).count()), (460, 189));
-    let of_kind = |kind: u8| definition.stations.iter().filter(|one| one.station_kind == kind).count();
+    let of_kind = |kind: Code<StationKind>| definition.stations.iter().filter(|one| one.station_kind == kind).count();
     assert_eq!((of_kind(0), of_kind(1), of_kind(2)), (2_492, 27, 100));
     // San Francisco closes last, at 10:00 on 1 December in Bishkek, when the embargo ends.
     let last: &Station = definition.stations.iter().max_by_key(|one| one.closes_ms).unwrap();

@@ -79,7 +79,7 @@ fn act(effect: ActEffect) -> LegalAct {
     LegalAct {
         number: "12/3".to_owned(),
         date: "2025-12-05".to_owned(),
-        issuer: Issuer::Central as u8,
+        issuer: Issuer::Central.code(),
         issuer_number: 0,
         effect,
         effective_ms: 0,

@@ -6,11 +6,11 @@ use crate::prelude::*;
 use ed25519_dalek::SigningKey;
 use tamga_analysis::Sample;
 use tamga_commission::service::MemberTable;
+use tamga_labels::records::{Describer, TextOptions};
 use tamga_station::StationCard;
 use tamga_station::enrolment::{
     EnrolmentCode, EnrolmentRequest, FormCode, RequestedMember, Role, Seat, SignedMessage, StationCall,
 };
-use tamga_verify::words::{TextOptions, record_in_wording};
 use tamga_words::Language;
 
 const ELECTION: ElectionId = ElectionId([3; 32]);
@@ -89,7 +89,7 @@ fn describing_a_damaged_body_causes_no_panic() {
         let template = Record { kind: seed[0].into(), ..any_record() };
         let describe = |body: &[u8]| {
             let record = Record { body: body.to_vec(), ..template.clone() };
-            matches!(record_in_wording(&record, TextOptions::new(Language::En)), Ok(Some(_)))
+            Describer::without_definition(TextOptions::new(Language::En)).describe(&record).is_ok()
         };
         if describe(&seed[1..]) {
             assert_survives_mutations(&seed[1..], describe);

@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 use ed25519_dalek::SigningKey;
-use tamga_verify::words::{TextOptions, record_in_wording};
+use tamga_labels::records::{Describer, TextOptions};
 
 /// Runs the program, and returns its output and exit code.
 fn run_for_text(arguments: &[&str]) -> (String, Option<i32>) {
@@ -283,6 +283,9 @@ fn description_of_a_closure_by_the_commission_is_translated() {
         (Language::Ru, "пункт 3/2: пункт голосования объявлен закрытым: члены комиссии не могут подписать"),
         (Language::En, "unit 3/2: the unit is declared closed: its members cannot sign"),
     ] {
-        assert_eq!(record_in_wording(&record, TextOptions::new(language)).unwrap().unwrap(), words);
+        assert_eq!(
+            Describer::without_definition(TextOptions::new(language)).describe(&record).unwrap().to_text(),
+            words
+        );
     }
 }

@@ -227,7 +227,7 @@ pub(crate) fn first_round_of(plan: Plan4, against_all: AgainstAllOption) -> (Pla
     choices.cancelled = CancelledLimit::new(1, 3, StruckVotes::Counted);
     choices.deadlines.result_ms = 36 * 3_600_000;
     let mut world = World::open_4(&plan, &[1, 2]);
-    let unused = tamga_ledger::kinds::UnitSetup { setup: tamga_ledger::kinds::Setup::Unused as u8 };
+    let unused = tamga_ledger::kinds::UnitSetup { setup: tamga_ledger::kinds::Setup::Unused.code() };
     [1, 2].into_iter().for_each(|station| world.admit(station, station, 0..12));
     [1, 2].into_iter().for_each(|station| world.close_4(station, [12, 0]));
     assert!(world.by_members_of(UnitId { station: 2, unit: 2 }, &unused).is_accepted());

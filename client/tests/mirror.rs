@@ -137,7 +137,7 @@ fn streamed_tables_equal_the_exported_ones_before_the_count() {
         election: election.to_string(),
         size: head.size.get(),
         sha256: head.roots.sha256.to_base64(),
-        rehearsal: update.trust.election().real == 0,
+        rehearsal: update.trust.election().real.is_false(),
     };
     let state = &world.state;
     let tables = all_result_tables(&results(state), &CertainView::new(state), state.definition(), &stamp, Language::En);

@@ -92,7 +92,7 @@ impl Election {
     }
 
     fn report(&mut self, unit: UnitId, change: impl FnOnce(&mut AuditCount)) {
-        let condition = BallotCondition::Intact as u8;
+        let condition = BallotCondition::Intact.code();
         let mut count = AuditCount { plan: self.audit().plan, condition, counts: vec![], mismatches: vec![], line: 0 };
         change(&mut count);
         let verdict = self.world.by_organisations(&[2, 3], Scope::Unit(unit), &count);
@@ -245,7 +245,7 @@ fn play_full_count(assert_agrees: fn(&Election, Decision)) {
     election.roll_dice();
 
     let mut broken = election.clone();
-    broken.report(broken.audit().sample[0].unit, |count| count.condition = BallotCondition::SealsBroken as u8);
+    broken.report(broken.audit().sample[0].unit, |count| count.condition = BallotCondition::SealsBroken.code());
     assert_agrees(&broken, Decision::CountEverything);
     assert_eq!(broken.remaining().len() as u32, STATIONS - 1);
     assert_eq!(broken.finish(REPORTED), Decision::Confirmed);

@@ -16,7 +16,7 @@ fn node_executables_are_compared_with_the_approved_releases() {
     let release = Governance::Release { version: "1.2.0".to_owned(), digests: vec![released] };
     world.accept(world.scribe.write(Scope::Election, &keys.each_ref(), &release).unwrap());
     for (node, digest) in [("cec", released), ("university", own)] {
-        let body = Statement { topic: Topic::Program as u8, subject: Maybe(Some(digest)), text: String::new() };
+        let body = Statement { topic: Topic::Program.code(), subject: Maybe(Some(digest)), text: String::new() };
         world.accept(world.scribe.write(Scope::Election, &[&key(&format!("{node}/promise"))], &body).unwrap());
     }
     let found = programs(&world.state);

@@ -19,9 +19,10 @@
 //! inquiry was made. Like a promise, an answer is only the node's assertion, and it is signed with the same key. For
 //! proof, fetch the receipt of the leaf it names.
 
+use crate::code::Code;
 use crate::codec::{self, CodecError};
 use crate::ids::{Digest, ElectionId, KeyId, Nonce, PublicKey, RollLeaf, Tag};
-use crate::kinds::{Attestation, AttestedVoter, HolderClass};
+use crate::kinds::{Attestation, AttestedVoter, HolderClass, IdentificationMethod};
 use crate::record::{Scope, UnitId};
 use crate::sign::{self, Domain, SignedMessage, Signer, SignerError};
 use crate::state::{KeyEntry, State};
@@ -42,9 +43,9 @@ pub struct VoterPresence {
     /// The unit where the voter is present.
     #[n(0)]
     pub unit: UnitId,
-    /// How the voter was identified, using the same codes as an identification record.
+    /// How the voter was identified.
     #[n(1)]
-    pub method: u8,
+    pub method: Code<IdentificationMethod>,
     /// The registry's attestation. Sending it in an inquiry does not use it up, so it can still be used for an
     /// identification.
     #[n(2)]

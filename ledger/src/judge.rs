@@ -293,7 +293,7 @@ impl State {
     fn is_about_unseen(&self, content: &Content, stated: &Verdict, decision: &Decision) -> bool {
         let possible = match (content, stated) {
             (Content::Seal(seal), Verdict::Refused(Refusal::SealRootMismatch)) => {
-                seal.stage == Stage::Voting as u8 && decision.is_ok()
+                seal.stage == Stage::Voting && decision.is_ok()
             }
             (Content::VotingSeal(_), Verdict::Refused(Refusal::SealRootMismatch)) => decision.is_ok(),
             (Content::AdmissionTable(_), Verdict::Refused(Refusal::AdmissionsDiffer)) => decision.is_ok(),

@@ -13,11 +13,13 @@ pub use crate::rules::custody::{
     CHECKS, CHECKS_ALL, CUSTODY_NAME_BYTES_MAX, Custody, CustodyEvent, EquipmentKind, PIECES_MAX,
 };
 pub use crate::rules::definition::{
-    Candidate, Constituency, DefinitionPart, Form, FormLine, MajorityRule, Relation, SeatRule, Station, Term,
+    Candidate, Constituency, DefinitionPart, Form, FormLine, MajorityRule, PartKind, Relation, SeatRule, Sex, Station,
+    StationKind, Term,
 };
 pub use crate::rules::embargo::{NOTICES_MAX, ProtocolNotice};
 pub use crate::rules::identification::{
-    Attestation, AttestedVoter, Identification, IdentificationSecret, IdentificationVoid, VoidedBallot,
+    Attestation, AttestedVoter, Connection, Identification, IdentificationMethod, IdentificationSecret,
+    IdentificationVoid, VoidedBallot, VoterMode,
 };
 pub use crate::rules::keys::{
     CarriedRevocation, DELEGATED_KEYS_MAX, DELEGATED_UNITS_MAX, DelegatedGrant, Delegation, GRANTS_MAX, HolderClass,
@@ -28,7 +30,9 @@ pub use crate::rules::paper_audit::{
     BallotCondition, BettingPlan, PileCount, RISK_LIMIT_PPM_MAX,
 };
 pub use crate::rules::parallel::{OfficialCounts, OfficialFigures};
-pub use crate::rules::phases::{ClosureReason, Counters, MEMBER_ROLES, MemberRole, Phase, StationPhase, UnitClosure};
+pub use crate::rules::phases::{
+    ClosureReason, CommissionRole, Counters, MEMBER_ROLES, MemberRole, Phase, StationPhase, UnitClosure,
+};
 pub use crate::rules::protocols::{
     CELL_BALLOTS_MAX, EXPLANATION_MAX, HAND_PROTOCOLS_MAX, LineValue, Protocol, ProtocolBasis,
 };
@@ -46,6 +50,7 @@ pub use crate::rules::statements::{STATEMENT_TEXT_BYTES_MAX, Statement, TOPICS_M
 pub use crate::rules::summary::{SUMMARIES_MAX, SUMMARY_SOURCES_MAX, SummaryTable, TerritorialTable};
 pub use crate::rules::takedowns::Takedown;
 pub use crate::rules::unit_setup::{Setup, UnitSetup};
+pub use tamga_proof::code::Code;
 pub use tamga_proof::genesis::{Decree, Election, NodeKeys, OfficialHour, Organisation};
 pub use tamga_proof::governance::{Governance, NodeRole, RemovalReason, RotationReason};
 pub use tamga_proof::record::{Body, CONFIDENTIAL_BYTES_MAX, ConfidentialClass, Kind, RecordKind, Title};

@@ -5,7 +5,7 @@ use tamga_ledger::state::{CustodyStatus, Piece};
 
 fn event(event: CustodyEvent) -> Custody {
     Custody {
-        item: EquipmentKind::Device as u8,
+        item: EquipmentKind::Device.code(),
         serial: "D-1".to_owned(),
         event: event as u8,
         from: Maybe(None),

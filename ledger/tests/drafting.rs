@@ -12,7 +12,7 @@ fn a_draft_gets_the_verdict_that_its_signed_record_gets_later() {
         let keys = [&key];
         let case = Case { category: 2, ..case_step(CaseState::Filed, None) };
         let accepted = world.draft(Scope::Unit(unit(1)), &keys, &case);
-        let closure = world.draft(Scope::Unit(unit(1)), &keys, &UnitClosure { reason: ClosureReason::Members as u8 });
+        let closure = world.draft(Scope::Unit(unit(1)), &keys, &UnitClosure { reason: ClosureReason::Members.code() });
         let refused = world.draft(Scope::Unit(unit(9)), &keys, &case);
         for record in [accepted, closure, refused] {
             let size = world.state.head().size;

@@ -108,7 +108,7 @@ fn policy_epoch_needs_quorums_of_both_policies_and_applies_from_its_leaf() {
     assert_eq!(world.govern(&[1, 2, 3, 4], &epoch(1, &without)), clean());
     assert_eq!(world.state.nodes().epochs()[0].leaf, at);
     // From now on three organisations are enough, and the one that was left out does not count.
-    let remove = Governance::NodeRemove { node: 5, reason: RemovalReason::Lost as u8 };
+    let remove = Governance::NodeRemove { node: 5, reason: RemovalReason::Lost.code() };
     assert_eq!(world.govern(&[1, 2, 5], &remove), refused(Refusal::GovernanceQuorum));
     assert_eq!(world.govern(&[1, 2, 3], &remove), clean());
     // Bringing it back again needs quorums under both policies.
@@ -120,7 +120,7 @@ fn policy_epoch_needs_quorums_of_both_policies_and_applies_from_its_leaf() {
 fn rotated(node: u32, change: impl FnOnce(&mut NodeKeys)) -> Governance {
     let mut keys = election_1().organisations[node as usize - 1].nodes[0].clone();
     change(&mut keys);
-    Governance::NodeRotateKeys { keys, reason: RotationReason::Routine as u8 }
+    Governance::NodeRotateKeys { keys, reason: RotationReason::Routine.code() }
 }
 
 #[test]
@@ -153,7 +153,7 @@ fn node_keys_can_be_rotated_and_old_ones_cannot_be_reused() {
     assert_eq!((nodes.by_spki(&Digest([1; 32])), nodes.by_spki(&Digest([201; 32]))), (Some(1), Some(1)));
     let Governance::NodeRotateKeys { keys, .. } = &change else { unreachable!() };
     let again = NodeKeys { tls_spki_sha256: Digest([202; 32]), ..keys.clone() };
-    let again = Governance::NodeRotateKeys { keys: again, reason: RotationReason::Compromised as u8 };
+    let again = Governance::NodeRotateKeys { keys: again, reason: RotationReason::Compromised.code() };
     assert_eq!(world.govern(&all, &again), clean());
     assert_eq!(world.state.nodes().by_spki(&Digest([201; 32])), None);
     assert_eq!(world.state.nodes().by_spki(&Digest([202; 32])), Some(1));
@@ -252,7 +252,7 @@ fn other_organisations_can_replace_a_lost_record_key() {
 fn revoke(keys: &[&SigningKey]) -> KeyRevocation {
     let mut keys: Vec<KeyId> = keys.iter().map(|key| public(key).id()).collect();
     keys.sort_unstable();
-    KeyRevocation { keys, reason: RotationReason::Compromised as u8 }
+    KeyRevocation { keys, reason: RotationReason::Compromised.code() }
 }
 
 #[test]

@@ -21,12 +21,12 @@ fn a_node_joins_is_promoted_is_removed_and_stays_known() {
     assert_eq!(world.state.nodes().by_spki(&Digest([104; 32])), Some(4));
     assert!(before.get(4).is_none(), "whoever holds the earlier registry keeps it");
 
-    let promote = Governance::NodeSetRole { node: 4, role: NodeRole::Voter as u8 };
+    let promote = Governance::NodeSetRole { node: 4, role: NodeRole::Voter.code() };
     assert_eq!(world.govern(&ALL, &promote), clean());
     assert_eq!(world.govern(&ALL, &promote), refused(Refusal::NodeRoleUnchanged));
     assert_eq!(world.state.nodes().voters().count(), 4);
 
-    let remove = Governance::NodeRemove { node: 4, reason: RemovalReason::Replaced as u8 };
+    let remove = Governance::NodeRemove { node: 4, reason: RemovalReason::Replaced.code() };
     let at = world.state.head().size.get();
     assert_eq!(world.govern(&ALL, &remove), clean());
     assert_eq!(world.govern(&ALL, &remove), refused(Refusal::NodeUnknown));
@@ -88,7 +88,7 @@ fn adding_a_node_needs_its_organisations_consent() {
     let stranger = node_add(6, NodeRole::Learner, node_keys(10));
     assert_eq!(world.govern(&[1, 2, 3, 4, 5], &stranger), refused(Refusal::OrganisationUnknown));
     // A node can be removed without its organisation's consent, because that organisation may be the one misbehaving.
-    let remove = Governance::NodeRemove { node: 9, reason: RemovalReason::Misbehaved as u8 };
+    let remove = Governance::NodeRemove { node: 9, reason: RemovalReason::Misbehaved.code() };
     assert_eq!(world.govern(&[1, 2, 3, 4], &remove), clean());
 }
 
@@ -124,7 +124,7 @@ fn node_ids_and_keys_can_never_be_reused() {
 
     // A removed node's id and keys stay reserved.
     assert_eq!(add(node_keys(4)), clean());
-    let remove = Governance::NodeRemove { node: 4, reason: RemovalReason::Lost as u8 };
+    let remove = Governance::NodeRemove { node: 4, reason: RemovalReason::Lost.code() };
     assert_eq!(world.govern(&ALL, &remove), clean());
     let mut add = |keys: NodeKeys| world.govern(&ALL, &node_add(2, NodeRole::Learner, keys));
     assert_eq!(add(node_keys(4)), refused(Refusal::NodeIdUsed));
@@ -177,8 +177,8 @@ fn a_lost_nodes_successor_cosigns_with_the_standby_key() {
 #[test]
 fn last_voting_node_cannot_be_demoted_or_removed() {
     let mut world = World::new_1();
-    let remove = |node| Governance::NodeRemove { node, reason: RemovalReason::Withdrawn as u8 };
-    let demote = |node| Governance::NodeSetRole { node, role: NodeRole::Learner as u8 };
+    let remove = |node| Governance::NodeRemove { node, reason: RemovalReason::Withdrawn.code() };
+    let demote = |node| Governance::NodeSetRole { node, role: NodeRole::Learner.code() };
     assert_eq!(world.govern(&ALL, &remove(1)), clean());
     assert_eq!(world.govern(&ALL, &demote(2)), clean());
     assert_eq!(world.govern(&ALL, &demote(3)), refused(Refusal::LastVoter));
@@ -209,7 +209,7 @@ fn unknown_governance_codes_are_refused() {
 #[test]
 fn repeated_governance_decision_is_not_applied_again() {
     let mut world = World::new_1();
-    let change = Governance::NodeSetRole { node: 3, role: NodeRole::Learner as u8 };
+    let change = Governance::NodeSetRole { node: 3, role: NodeRole::Learner.code() };
     let keys: Vec<_> = ALL.iter().map(|number| record_key(*number)).collect();
     let keys: Vec<_> = keys.iter().collect();
     let first = world.draft(Scope::Election, &keys, &change);
@@ -312,7 +312,7 @@ fn a_verifier_learns_of_a_node_from_a_receipt() {
     assert!(receipt_of_last(&world, &trust, &own_log).verify(&later).is_ok());
 
     // A promise stays valid after its node has been removed from the membership.
-    world.govern(&ALL, &Governance::NodeRemove { node: 4, reason: RemovalReason::Lost as u8 });
+    world.govern(&ALL, &Governance::NodeRemove { node: 4, reason: RemovalReason::Lost.code() });
     let receipt = receipt_of_last(&world, &trust, &log_key(1)).verify(&trust).unwrap();
     assert!(nodes.learn(&receipt, &trust));
     assert_eq!(Promise::verify(&bytes, |id| nodes.promise_keys(id)), Ok(promise));
@@ -324,9 +324,9 @@ fn a_verifier_learns_of_a_node_from_a_receipt() {
 fn a_replay_gives_the_same_registry() {
     let mut world = World::new_1();
     world.govern(&ALL, &node_add(2, NodeRole::Learner, node_keys(4)));
-    world.govern(&[1], &Governance::NodeRemove { node: 4, reason: RemovalReason::Lost as u8 });
-    world.govern(&ALL, &Governance::NodeSetRole { node: 4, role: NodeRole::Voter as u8 });
-    world.govern(&ALL, &Governance::NodeRemove { node: 1, reason: RemovalReason::Lost as u8 });
+    world.govern(&[1], &Governance::NodeRemove { node: 4, reason: RemovalReason::Lost.code() });
+    world.govern(&ALL, &Governance::NodeSetRole { node: 4, role: NodeRole::Voter.code() });
+    world.govern(&ALL, &Governance::NodeRemove { node: 1, reason: RemovalReason::Lost.code() });
     let trust = Trust::from_submission(sign_genesis(&election_1()), None).unwrap();
     let mut auditor = Auditor::new(trust);
     let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
@@ -397,7 +397,7 @@ fn new_cluster_epoch_starts_at_its_leaf_with_only_the_listed_nodes() {
     assert_eq!(nodes.get(3).unwrap().removed, Some(at));
     assert_eq!((nodes.last_leaf(), nodes.leaves().contains(&at)), (at, true));
     // A node that has left cannot return, either by a role change or by a new cluster epoch.
-    let back = Governance::NodeSetRole { node: 3, role: NodeRole::Voter as u8 };
+    let back = Governance::NodeSetRole { node: 3, role: NodeRole::Voter.code() };
     assert_eq!(world.govern(&ALL, &back), refused(Refusal::NodeUnknown));
     assert_eq!(world.govern(&ALL, &new_cluster_epoch(&world, &[1, 3], &[])), refused(Refusal::NodeUnknown));
     assert_eq!(world.govern(&ALL, &new_cluster_epoch(&world, &[1], &[])), clean());
@@ -441,7 +441,7 @@ fn a_log_key_is_known_from_the_leaf_that_registered_it() {
     assert_eq!(world.govern(&ALL, &node_add(2, NodeRole::Learner, node_keys(4))), clean());
     let mut rotated = genesis.clone();
     rotated.log_key = node_keys(5).log_key;
-    let reason = RotationReason::Routine as u8;
+    let reason = RotationReason::Routine.code();
     assert_eq!(world.govern(&ALL, &Governance::NodeRotateKeys { keys: rotated.clone(), reason }), clean());
     let nodes = world.state.nodes();
     let since = |key: &PublicKey| nodes.log_key_since(key);

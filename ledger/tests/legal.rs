@@ -84,7 +84,7 @@ fn protocol(station: u32) -> Protocol {
     Protocol {
         form: "test".to_owned(),
         form_version: 1,
-        basis: Basis::Hand as u8,
+        basis: Basis::Hand.code(),
         lines: ["1", "2", "9", "10"]
             .iter()
             .zip(figures)

@@ -52,7 +52,7 @@ fn recount_needs_an_act_and_cannot_be_superseded_by_a_lower_ranked_protocol() {
     let mut world = evening();
     sign(&mut world, 1, &hand([8, 2, 1, 1, 0]), None);
     let (first, leaf) = last(&world);
-    let recount = |counts| Protocol { basis: ProtocolBasis::Recount as u8, explanation: 3, ..hand(counts) };
+    let recount = |counts| Protocol { basis: ProtocolBasis::Recount.code(), explanation: 3, ..hand(counts) };
     let mut unordered = World { state: world.state.clone(), leaves: vec![], ..World::new_1() };
     (unordered.sequence, unordered.time_ms) = (world.sequence, world.time_ms);
     let verdict = sign(&mut unordered, 1, &recount([8, 3, 1, 0, 0]), Some(first));
@@ -87,7 +87,7 @@ fn higher_commission_can_transcribe_a_paper_protocol_and_it_is_flagged() {
         refused(Refusal::KeyNotAuthorised),
         "no hand count of its own"
     );
-    let mut typed = Protocol { basis: ProtocolBasis::Transcribed as u8, ..plain };
+    let mut typed = Protocol { basis: ProtocolBasis::Transcribed.code(), ..plain };
     assert_eq!(world.record(scope, &[&record_key(1)], &typed), refused(Refusal::ContentInvalid), "without a scan");
     typed.scan = Maybe(Some(Digest([7; 32])));
     typed.dissenting = vec![id(&member_key(1, 2))];

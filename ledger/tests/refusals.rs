@@ -27,7 +27,7 @@ fn node_may_sign_only_its_own_refusal_summaries_even_before_the_definition() {
     assert_eq!(world.record(Scope::Election, &[&record_key(1)], &one(1)), refused(Refusal::KeyNotAuthorised));
     assert_eq!(world.record(Scope::Station(1), &[&promise_key(1)], &one(1)), refused(Refusal::ScopeInvalid));
     // A node may not sign other kinds of record.
-    let remove = Governance::NodeRemove { node: 2, reason: RemovalReason::Lost as u8 };
+    let remove = Governance::NodeRemove { node: 2, reason: RemovalReason::Lost.code() };
     assert_eq!(world.record(Scope::Election, &[&promise_key(1)], &remove), refused(Refusal::KeyNotAuthorised));
 }
 
@@ -36,11 +36,11 @@ fn refusal_summary_needs_the_nodes_current_key() {
     let mut world = World::new_1();
     let mut keys = world.state.nodes().get(1).unwrap().keys.clone();
     keys.promise_key = public(&key(900));
-    let rotate = Governance::NodeRotateKeys { keys, reason: RotationReason::Routine as u8 };
+    let rotate = Governance::NodeRotateKeys { keys, reason: RotationReason::Routine.code() };
     assert_eq!(world.govern(&[1, 2, 3], &rotate), clean());
     assert_eq!(world.record(Scope::Election, &[&promise_key(1)], &one(1)), refused(Refusal::KeyRevoked));
     assert_eq!(world.record(Scope::Election, &[&key(900)], &one(1)), clean());
-    let remove = Governance::NodeRemove { node: 1, reason: RemovalReason::Withdrawn as u8 };
+    let remove = Governance::NodeRemove { node: 1, reason: RemovalReason::Withdrawn.code() };
     assert_eq!(world.govern(&[1, 2, 3], &remove), clean());
     assert_eq!(world.record(Scope::Election, &[&key(900)], &one(1)), refused(Refusal::KeyRevoked));
 }
@@ -96,7 +96,7 @@ fn node_keys_cannot_be_granted_or_revoked_like_record_keys() {
     let registration = KeyRegistration { grants: vec![grant] };
     let verdict = world.record(Scope::Election, &[&record_key(1)], &registration);
     assert_eq!(verdict, refused(Refusal::ContentInvalid));
-    let revocation = KeyRevocation { keys: vec![id(&promise_key(1))], reason: RotationReason::Compromised as u8 };
+    let revocation = KeyRevocation { keys: vec![id(&promise_key(1))], reason: RotationReason::Compromised.code() };
     let verdict = world.record(Scope::Election, &[&record_key(1)], &revocation);
     assert_eq!(verdict, refused(Refusal::ContentInvalid));
 }

@@ -229,7 +229,7 @@ fn nobody_is_on_two_rolls_once_the_roll_is_sealed() {
     for (removed, total, due) in [(twice[0], 1, refused(Refusal::SealRollsOverlap)), (twice[1], 0, clean())] {
         let amendment = RollAmendment {
             list_version: 1,
-            basis: AmendmentBasis::Corrected as u8,
+            basis: AmendmentBasis::Corrected.code(),
             document: Maybe(None),
             removed: removed.0.to_vec(),
             added: vec![],

@@ -178,7 +178,7 @@ fn act_that_takes_effect_before_an_honest_plan_arrives_does_not_accuse_its_signe
 fn machine_protocol_does_not_hold_up_a_statement() {
     let mut world = election();
     let record = draft_plan(&mut world);
-    let machine = Protocol { basis: ProtocolBasis::Machine as u8, ..protocol_4(1, &COUNTS[0], &[]) };
+    let machine = Protocol { basis: ProtocolBasis::Machine.code(), ..protocol_4(1, &COUNTS[0], &[]) };
     assert!(world.file_protocol(1, &machine).is_accepted());
     assert_eq!(force(&mut world, &record), (clean(), None));
 }

@@ -75,7 +75,7 @@ fn report_may_lag_behind_the_ledger_during_voting_but_not_at_closing() {
 fn voiding_needs_two_members_and_a_local_admission_and_counts_in_the_balance() {
     let mut world = World::open_1();
     let admitted = admit(&mut world, 3);
-    let body = IdentificationVoid { target: admitted[0], ballot: VoidedBallot::NotPrinted as u8 };
+    let body = IdentificationVoid { target: admitted[0], ballot: VoidedBallot::NotPrinted.code() };
     let single = world.record(Scope::Unit(unit(1)), &[&member_key(1, 1)], &body);
     assert_eq!(single, refused(Refusal::QuorumMissing));
     let keys = [member_key(3, 1), member_key(3, 2)];

@@ -60,7 +60,7 @@ fn protocol_with_a_lost_seed_is_superseded_by_a_recount() {
     // The ballots still exist. A recount under a new seed replaces the protocol, and states the reason.
     let order = act("7", Issuer::Central, ActEffect::Recount);
     assert_eq!(world.record(Scope::Unit(unit(4)), &[&commission], &order), clean());
-    let again = Protocol { basis: ProtocolBasis::Recount as u8, explanation: 6, ..hand(40, &[], &abroad) };
+    let again = Protocol { basis: ProtocolBasis::Recount.code(), explanation: 6, ..hand(40, &[], &abroad) };
     let flags = codes(&correct(&mut world, unit(4), &again, lost));
     assert!(flags.contains(&FlagCode::Correction.number()), "{flags:?}");
     assert!(!flags.contains(&FlagCode::CorrectionUnexplained.number()), "{flags:?}");

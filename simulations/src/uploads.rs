@@ -237,7 +237,7 @@ fn build_scan(world: &World, station: u32, noise: &[u8]) -> RunResult<(Submissio
         Document::from_pages(&pages.each_ref().map(|page| NewPage { is_own_sheet: true, ..NewPage::main(page) }))?;
     let body = Countersign {
         target: Maybe(None),
-        finding: CountersignFinding::Copy as u8,
+        finding: CountersignFinding::Copy.code(),
         lines: Vec::new(),
         counts: vec![100; world.population.positions(desk.home.unwrap_or(0))],
         photo: Maybe(Some(document.digest())),

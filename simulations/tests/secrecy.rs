@@ -266,7 +266,7 @@ fn sum_shares(dry: &DryRun, holder: u8, set: &ReleaseSet) -> Release {
         sum.add(&shares[index]).unwrap();
     }
     let item = ReleaseItem { constituency: set.constituency, set: Maybe(None), sum: sum.reveal().0 };
-    Release { step: ReleaseStep::Sum as u8, items: vec![item] }
+    Release { step: ReleaseStep::Sum.code(), items: vec![item] }
 }
 
 /// Honest holders refuse to open a total again without an annulled unit's few ballots.
@@ -288,7 +288,7 @@ fn attacker_reads_votes_from_an_observers_copy_of_three_ballots() {
     let mut day = HONEST.clone();
     let copy = Countersign {
         target: Maybe(None),
-        finding: CountersignFinding::Copy as u8,
+        finding: CountersignFinding::Copy.code(),
         lines: vec![],
         counts: vec![2, 0, 1],
         photo: Maybe(None),

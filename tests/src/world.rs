@@ -217,7 +217,7 @@ impl World {
         for (station, _) in STATIONS {
             let is_vacant = self.plan.vacant_station == Some(station);
             let own = self.keys.station_grants(&election, station).into_iter();
-            grants.extend(own.filter(|grant| !is_vacant || grant.class == HolderClass::Device as u8));
+            grants.extend(own.filter(|grant| !is_vacant || grant.class == HolderClass::Device));
         }
         match &self.second_signer {
             Some(second) => self.record_builder.register_keys_jointly(&[&self.commission, second], &grants).unwrap(),

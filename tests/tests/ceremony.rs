@@ -5,7 +5,7 @@
 
 use crate::prelude::*;
 use std::io::Write as _;
-use tamga_ledger::definition::{DefinitionPart, PRESENTATION_PART_KIND, Presentation};
+use tamga_ledger::definition::{DefinitionPart, Presentation};
 use tamga_ledger::kinds::Body as _;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
 use tokio::time::{Instant, sleep};
@@ -154,7 +154,7 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
     presentation.has_sex = true;
     presentation.has_against_all = true;
     let content = codec::encode(&presentation);
-    parts.push(DefinitionPart { part_kind: PRESENTATION_PART_KIND, number: parts.len() as u32, content });
+    parts.push(DefinitionPart { part_kind: PartKind::Presentation.code(), number: parts.len() as u32, content });
     for (number, part) in parts.iter().enumerate() {
         std::fs::write(commission.desk(&format!("part-{number}.cbor")), part.to_bytes()).unwrap();
         hand_out(commission, &all, &format!("part-{number}.cbor"));

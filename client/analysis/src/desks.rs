@@ -10,7 +10,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Body as _, Identification, Kind};
+use tamga_ledger::kinds::{Body as _, Connection, Identification, Kind};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::record_of;
 
@@ -111,7 +111,7 @@ fn online_identification(bytes: &[u8]) -> Option<(UnitId, KeyId, u64)> {
     let entry = Entry::from_bytes(bytes).ok().filter(|entry| entry.verdict.is_accepted())?;
     let record = record_of(&entry).filter(|record| record.kind == Kind::Identification as u16)?;
     let Scope::Unit(unit) = record.scope else { return None };
-    let is_online = Identification::from_bytes(&record.body).ok()?.online == 1;
+    let is_online = Identification::from_bytes(&record.body).ok()?.online == Connection::Online;
     is_online.then_some((unit, record.author_key()?, entry.time_ms))
 }
 

@@ -77,7 +77,7 @@ impl<'a> LedgerDataset<'a> {
             title: election.map_or_else(|| untranslated(""), |election| tamga_labels::parallel::words::title(election)),
             source: Source::Ledger {
                 election: self.state.election_id(),
-                rehearsal: election.is_some_and(|election| election.real == 0),
+                rehearsal: election.is_some_and(|election| election.real.is_false()),
                 entries: self.state.size().get(),
                 offline_allowance: self.offline_allowance(),
             },
@@ -175,7 +175,7 @@ impl<'a> LedgerDataset<'a> {
             Operand::AgainstAll => Some(*against_all),
             Operand::Invalid => Some(*invalid),
         };
-        let hard = self.form.iter().flat_map(|form| &form.relations).filter(|relation| relation.hard == 1);
+        let hard = self.form.iter().flat_map(|form| &form.relations).filter(|relation| relation.hard.is_true());
         let tested: Vec<_> = hard.filter_map(|relation| Some((relation, sides(relation, figure)?))).collect();
         let roll = self.state.roll(copy.unit.station).map_or(0, |roll| u64::from(roll.total()));
         let visitors = self.state.unit(copy.unit).map_or(0, |unit| u64::from(unit.identified_remote));

@@ -419,5 +419,5 @@ fn starts_with_roll(form: &Form, table: &ProtocolTable) -> bool {
 /// Returns whether a relation is hard, and covers the candidates' votes.
 pub(crate) fn checks_votes(relation: &Relation) -> bool {
     let mut operands = relation.left.iter().chain(&relation.right).map(|term| Operand::parse(&term.line));
-    relation.hard == 1 && operands.any(|operand| matches!(operand, Some(Operand::Valid | Operand::Candidates)))
+    relation.hard.is_true() && operands.any(|operand| matches!(operand, Some(Operand::Valid | Operand::Candidates)))
 }

@@ -4,7 +4,7 @@
 //! file with the registry's answer, and `VOTES` are the counts in ballot order, such as `310,204,95,7,4`.
 
 use std::error::Error;
-use tamga_device::{Counts, ElectionId, HandCount, Method, Terminal, UnitId, Voter, read_key};
+use tamga_device::{Counts, ElectionId, HandCount, IdentificationMethod, Terminal, UnitId, Voter, read_key};
 
 const USAGE: &str = "usage: terminal URL[,URL…] DIGEST STATION \
     (identify ANSWER | ballots CONSTITUENCY VOTES | protocol CONSTITUENCY VOTES FORM LINE=FIGURE…)";
@@ -19,7 +19,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let filed = match (step.as_str(), figures) {
         ("identify", [answer]) => {
             let voter = Voter::from_registry_answer(&std::fs::read(answer)?)?.ok_or("this person is on no roll")?;
-            terminal.identify(&voter, Method::Fingerprint, &read_key("device.key")?)?
+            terminal.identify(&voter, IdentificationMethod::Fingerprint, &read_key("device.key")?)?
         }
         ("ballots", [constituency, votes]) => {
             let is_last = true;

@@ -2,14 +2,14 @@
 //! trust, and keeps each one on disk until its receipt is verified.
 //!
 //! ```no_run
-//! use tamga_device::{Method, Terminal, UnitId, Voter, read_key};
+//! use tamga_device::{IdentificationMethod, Terminal, UnitId, Voter, read_key};
 //!
 //! # fn run(digest: &str, registry_answer: &[u8]) -> Result<(), Box<dyn std::error::Error>> {
 //! let nodes = ["https://node1.example:8443", "https://node2.example:8443"];
 //! let mut terminal = Terminal::open(&nodes, digest.parse()?, UnitId { station: 1002, unit: 1 }, "terminal-data")?;
 //!
 //! let voter = Voter::from_registry_answer(registry_answer)?.ok_or("this person is on no roll")?;
-//! let filed = terminal.identify(&voter, Method::Fingerprint, &read_key("device.key")?)?;
+//! let filed = terminal.identify(&voter, IdentificationMethod::Fingerprint, &read_key("device.key")?)?;
 //! println!("issue a ballot: {}", filed.verdict.is_accepted());
 //!
 //! terminal.collect_receipts(|receipt| println!("a receipt of {} bytes", receipt.to_bytes().len()))?;
@@ -75,7 +75,8 @@ pub use shares::{FetchedShares, WantedShare};
 pub use spool::{SPOOL_BYTES_MAX, Spool, SpoolError, SpoolOpened};
 pub use stream::SubmitStream;
 #[cfg(feature = "blocking")]
-pub use terminal::{HandCount, Method, Terminal, TerminalError, Voter, read_key};
+pub use tamga_ledger::kinds::IdentificationMethod;
+pub use terminal::{HandCount, Terminal, TerminalError, Voter, read_key};
 
 #[cfg(feature = "blocking")]
 pub use tamga_author::author::{close_phase, open_phase};

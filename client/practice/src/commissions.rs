@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use tamga_author::author::{Draft, is_release_due};
 use tamga_author::drafting::{draft_stage_seal, draft_territorial_table};
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::{ActEffect, Basis, Case, CaseState, Issuer, LegalAct, Stage};
+use tamga_ledger::kinds::{ActEffect, Basis, Case, CaseState, Code, Issuer, LegalAct, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign::public_key;
 use tamga_ledger::state::{RecordedCase, State};
@@ -39,11 +39,11 @@ pub(crate) fn confirm_protocols(cluster: &Cluster, state: &State) -> StepResult 
         let act = LegalAct {
             number: format!("{}-{}", unit.station, state.size().get()),
             date: BishkekTime::new(SystemClock.now_ms()).date().to_owned(),
-            issuer: Issuer::Central as u8,
+            issuer: Issuer::Central.code(),
             issuer_number: 0,
             effect: ActEffect::Confirm { protocol: protocol.id },
             effective_ms: 0,
-            final_act: 0,
+            final_act: Code::FALSE,
             document: digest_of("A confirmation in a practice election."),
         };
         cluster.record(Scope::Unit(unit), &[CENTRE, UNIVERSITY], &act)?;

@@ -135,7 +135,7 @@ pub(crate) fn count_pending(round: &Round, state: &State) -> StepResult<bool> {
         let hidden = task.piles.iter().copied().filter(|pile| *pile != shown);
         let count = AuditCount {
             plan: task.plan,
-            condition: BallotCondition::Intact as u8,
+            condition: BallotCondition::Intact.code(),
             counts: if task.piles.contains(&shown) { station.own_counts() } else { Vec::new() },
             mismatches: hidden.filter(|pile| station.has_miscounted(*pile)).collect(),
             line: station.majority_base().unwrap_or(0).into(),

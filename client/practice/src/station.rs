@@ -14,13 +14,13 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_author::author::{close_phase, open_phase, phase};
 use tamga_author::counting::CountsByConstituency;
-use tamga_ledger::kinds::{Counters, MemberRole, Phase, StationPhase, VoidedBallot};
+use tamga_ledger::kinds::{Code, Counters, IdentificationMethod, MemberRole, Phase, StationPhase, VoidedBallot};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::{Signer, public_key};
 use tamga_station::{Desk, DeskAnswer, Field, Figures, ReportOutcome, Sheet};
 
 /// The identification method for a voter who is recognised by a fingerprint.
-const FINGERPRINT: u8 = 1;
+const FINGERPRINT: Code<IdentificationMethod> = IdentificationMethod::Fingerprint.code();
 /// The reason code for a protocol that follows a recount.
 const RECOUNTED: u32 = 3;
 
@@ -175,7 +175,11 @@ impl Station {
         if self.desk.day().has_begun() {
             return Ok(());
         }
-        let roles = self.members.iter().zip(1..).map(|(key, role)| MemberRole { key: public_key(key).id(), role });
+        let roles = self
+            .members
+            .iter()
+            .zip(1..)
+            .map(|(key, role)| MemberRole { key: public_key(key).id(), role: Code::from_number(role) });
         self.report(&StationPhase {
             seals: vec![self.box_seal()],
             equipment: vec![self.serial_number()],

@@ -5,7 +5,7 @@ use crate::surname::{SurnameCheck, SurnameFuture};
 use std::pin::Pin;
 use tamga_author::registry::{PersonalNumber, Registry, RegistryAdapter, RegistryError, RollEntry};
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Attestation, AttestedVoter};
+use tamga_ledger::kinds::{Attestation, AttestedVoter, Code, IdentificationMethod};
 use tamga_ledger::record::UnitId;
 
 /// A request for an attestation. It names the requesting unit and device, and says how the voter was recognised.
@@ -16,7 +16,7 @@ pub struct AttestationRequest {
     /// The id of the device's key.
     pub device: KeyId,
     /// How the voter was recognised: 1 fingerprint, 2 face, 3 Tunduk application, 4 document shown.
-    pub method: u8,
+    pub method: Code<IdentificationMethod>,
 }
 
 /// A voter known to the registry, with a single-use attestation. This type does not implement `Debug`, because it holds

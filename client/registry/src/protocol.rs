@@ -7,7 +7,7 @@ use crate::{AttestationResponse, SurnameCheck};
 use serde::{Deserialize, Serialize};
 use tamga_author::registry::RollEntry;
 use tamga_ledger::ids::{KeyId, Nonce, Signature, Tag};
-use tamga_ledger::kinds::Attestation;
+use tamga_ledger::kinds::{Attestation, Code, IdentificationMethod};
 
 pub(crate) const PATH: &str = "/v1/attestations";
 pub(crate) const SURNAME_PATH: &str = "/v1/surname-checks";
@@ -25,7 +25,7 @@ pub(crate) struct RequestBody {
     pub(crate) station: u32,
     pub(crate) unit: u32,
     pub(crate) device: KeyId,
-    pub(crate) method: u8,
+    pub(crate) method: Code<IdentificationMethod>,
 }
 
 impl Drop for RequestBody {

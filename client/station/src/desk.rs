@@ -12,7 +12,7 @@ use tamga_author::registry::PersonalNumber;
 use tamga_device::PendingRecord;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{PublicKey, RecordId};
-use tamga_ledger::kinds::{Form, Station, StationPhase, VoidedBallot};
+use tamga_ledger::kinds::{Code, Form, IdentificationMethod, Station, StationPhase, VoidedBallot};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::Signer;
 use tamga_registry::OfflineVoterList;
@@ -275,7 +275,7 @@ impl Desk {
 
     /// Identifies a voter and returns which ballot they should get, if any. The previous voter is assumed to have
     /// received their ballot, unless [`keep_ballot`](Self::keep_ballot) has been called since they were identified.
-    pub async fn identify(&self, number: &PersonalNumber, method: u8) -> DeskAnswer {
+    pub async fn identify(&self, number: &PersonalNumber, method: Code<IdentificationMethod>) -> DeskAnswer {
         self.admission.identify(number, method).await
     }
 

@@ -17,7 +17,8 @@
 //! use tamga_words::Language;
 //!
 //! /// The identification method for a voter who has shown a document.
-//! const DOCUMENT_SHOWN: u8 = 4;
+//! use tamga_ledger::kinds::{Code, IdentificationMethod};
+//! const DOCUMENT_SHOWN: Code<IdentificationMethod> = IdentificationMethod::Document.code();
 //!
 //! async fn serve_voter(plan: DeskPlan) -> Result<(), Box<dyn std::error::Error>> {
 //!     let desk = Desk::open(Path::new("station-14"), plan)?;

@@ -146,7 +146,7 @@ pub fn governed() -> MemoryCopy {
     let mut published = CheckpointArchive::new();
     let keys: Vec<_> = ["university", "observers", "cec"].iter().map(|name| key(&format!("{name}/record"))).collect();
     let keys: Vec<_> = keys.iter().collect();
-    let change = Governance::NodeSetRole { node: 3, role: NodeRole::Learner as u8 };
+    let change = Governance::NodeSetRole { node: 3, role: NodeRole::Learner.code() };
     let record = Record::draft(*world.scribe.election(), Scope::Election, &keys, 1, Nonce([5; 16]), &change);
     world.accept(Submission::public(record.sign(&keys).unwrap()));
     let leaf = world.leaves.len() as u64 - 1;

@@ -39,7 +39,7 @@ fn start(election: &mut Election, constituencies: &[u32], draws_max: u32) {
 
 #[track_caller]
 fn report(election: &mut Election, board: u32, unit: UnitId, piles: &[u32], change: impl FnOnce(&mut AuditCount)) {
-    let condition = BallotCondition::Intact as u8;
+    let condition = BallotCondition::Intact.code();
     let mut count = AuditCount { plan: election.audit().plan, condition, counts: vec![], mismatches: vec![], line: 0 };
     change(&mut count);
     let [first, second] = [2, 3].map(|organisation| key(990_000 + 10 * board + organisation));
@@ -68,7 +68,7 @@ fn finish(election: &mut Election, paper: [u64; 5]) {
 
 fn file_recount(election: &mut Election, station: u32, counts: [u64; 5]) {
     enact(election, Scope::Station(station), ActEffect::Recount);
-    let basis = ProtocolBasis::Recount as u8;
+    let basis = ProtocolBasis::Recount.code();
     let protocol = Protocol { basis, explanation: 1, ..protocol_4(station, &counts, &[]) };
     assert!(election.world.file_protocol(station, &protocol).is_accepted());
 }
@@ -100,7 +100,7 @@ fn play_mishaps(assert_agrees: fn(&Election, Decision)) {
     assert_eq!((election.audit().draws, election.audit().discrepancies().count()), (9, 0));
 
     // The worse of two possible counts stands, whichever came first.
-    report(&mut election, 2, once[1], &[1], |count| count.condition = BallotCondition::SealsBroken as u8);
+    report(&mut election, 2, once[1], &[1], |count| count.condition = BallotCondition::SealsBroken.code());
     assert_agrees(&election, Decision::DrawMore);
     finish(&mut election, REPORTED);
     let audit = election.audit();

@@ -29,7 +29,6 @@
 //! | [`report`] | prosecutors, journalists | anomalies with their entries, and results as tables |
 //! | [`monitor`] | observers | polls all nodes, raises alarms and saves evidence |
 //! | [`evidence`] | courts, observers | explains evidence files in plain language |
-//! | [`words`] | commissions, courts | describes records in Kyrgyz, Russian and English |
 //!
 //! Both Cargo features are on by default. Polling devices turn them off.
 //!
@@ -45,6 +44,7 @@
 #![cfg_attr(not(all(feature = "http", feature = "reports")), allow(dead_code, unused_imports))]
 
 #[cfg(feature = "reports")]
+mod codes;
 pub mod court;
 pub mod documents;
 pub mod evidence;
@@ -56,4 +56,3 @@ pub mod report;
 pub mod source;
 pub mod stored;
 pub mod verify;
-pub mod words;

@@ -172,24 +172,6 @@ pub fn restored_protocol_warning(
     )
 }
 
-/// Returns what the signers of an act that confirms a protocol attest.
-#[must_use]
-pub const fn confirmation_notice(language: Language) -> &'static str {
-    language.say(
-        "By signing, you attest that you have checked the ballots and the signed voter list, and that this protocol \
-         agrees with both. Comparing it with the paper protocol is not enough.",
-    )
-}
-
-/// Returns what the signers of an act that confirms late admissions attest.
-#[must_use]
-pub const fn late_admissions_notice(language: Language) -> &'static str {
-    language.say(
-        "By signing, you attest that the signed voter list has as many voters as the unit reports, and that each voter \
-         who is reported to have voted twice has signed both lists. The station could have invented these admissions.",
-    )
-}
-
 /// Returns why the nodes would turn `draft` away although the rules would accept it. Its sequence number is ignored.
 #[must_use]
 pub fn admission_refusal(state: &State, draft: &Draft, now_ms: u64) -> Option<Refusal> {
@@ -233,7 +215,7 @@ pub fn registration_warnings(state: &State, grants: &[KeyGrant], language: Langu
     let mut warnings = Vec::new();
     for (unit, grants) in by_unit {
         let limits = state.definition().limits_of(election, unit.station);
-        let new = |class: HolderClass| grants.iter().filter(|grant| grant.class == class as u8).count();
+        let new = |class: HolderClass| grants.iter().filter(|grant| grant.class == class).count();
         let members = new(HolderClass::Member);
         let mut added_signers = members;
         if state.rules() >= 5 {

@@ -14,6 +14,7 @@ pub mod paper;
 pub mod parallel;
 pub mod places;
 pub mod publication;
+pub mod records;
 pub mod status;
 pub mod zone;
 

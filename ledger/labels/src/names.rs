@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Candidate, Constituency, Station};
+use tamga_ledger::kinds::{Candidate, Code, Constituency, Station, StationKind};
 use tamga_ledger::record::UnitId;
 use tamga_words::Language;
 
@@ -90,7 +90,7 @@ fn format_coded(definition: &Definition, station: &Station, code: &str, language
 /// Only a generic title, such as "УИК № 7", is shortened or translated. Any other title names a place and is shown in
 /// full. In "Бишкек, школа № 5", for example, 5 is the number of the school, not of the station.
 #[must_use]
-pub fn station_title(title: &str, station_kind: u8, language: Language) -> String {
+pub fn station_title(title: &str, station_kind: Code<StationKind>, language: Language) -> String {
     match (language, StationLabel::parse(title)) {
         (Language::Ky, Some(label)) if label.ky == "УИК" => {
             let (number, place) = label.rest.split_at(label.rest.find([' ', ',']).unwrap_or(label.rest.len()));
@@ -100,7 +100,7 @@ pub fn station_title(title: &str, station_kind: u8, language: Language) -> Strin
         (Language::Ru, Some(label)) => format!("{} № {}", capitalise(label.ru), label.rest),
         (Language::En, Some(label)) => {
             let kind = ["Polling station", "Remote voting station", "Polling station abroad"];
-            let kind = kind.get(usize::from(station_kind)).unwrap_or(&kind[0]);
+            let kind = kind.get(usize::from(station_kind.number())).unwrap_or(&kind[0]);
             format!("{kind} {}", transliterate(label.rest))
         }
         (_, None) => select_name(title, title, language).into_owned(),
@@ -241,7 +241,7 @@ pub fn normalise_for_search(text: &str) -> String {
 mod tests {
     use super::*;
 
-    fn station(number: u32, station_kind: u8, title: &str) -> Station {
+    fn station(number: u32, station_kind: Code<StationKind>, title: &str) -> Station {
         let title = title.to_owned();
         let units = vec![1];
         Station { number, station_kind, constituency: 1, title, opens_ms: 0, closes_ms: 0, units }

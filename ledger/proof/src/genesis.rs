@@ -3,6 +3,7 @@
 //! The genesis record is leaf 0. Its bytes determine the election's identity, and it names the rules version under
 //! which the ledger is judged.
 
+use crate::code::Code;
 use crate::ids::{Digest, ElectionId, KeyId, PublicKey};
 use crate::note::{KeyName, KeyRole, VerifierKey};
 use crate::policy::Policy;
@@ -20,9 +21,9 @@ pub const RULES_VERSION: u32 = 6;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Election {
-    /// 1 for a real election, 0 for a rehearsal.
+    /// Whether this is a real election, and not a rehearsal.
     #[n(0)]
-    pub real: u8,
+    pub real: Code<bool>,
     /// The name of the election.
     #[n(1)]
     pub title: Title,
@@ -263,7 +264,10 @@ pub fn check_genesis(genesis: &Election, record: &Record) -> Result<(), GenesisE
         return Err(GenesisError::RulesVersion(genesis.rules_version));
     }
     let rehearsal = genesis.origin_prefix.starts_with("rehearsal.");
-    if genesis.real > 1 || rehearsal == (genesis.real == 1) || KeyName::new(&genesis.origin_prefix).is_err() {
+    if genesis.real.known().is_none()
+        || rehearsal == (genesis.real.is_true())
+        || KeyName::new(&genesis.origin_prefix).is_err()
+    {
         return Err(GenesisError::Origin(genesis.origin_prefix.clone()));
     }
     check_parameters(genesis)?;

@@ -6,6 +6,7 @@
 //! No record holds a node's address. Its certificate identifies the node, and an address in a record would be public
 //! forever and need a quorum to change.
 
+use crate::code::Code;
 use crate::codec::CodecError;
 use crate::genesis::NodeKeys;
 use crate::ids::{Digest, PublicKey, Signature};
@@ -26,9 +27,9 @@ pub enum Governance {
         /// The name of the node's organisation, as in the genesis record.
         #[n(0)]
         organisation: String,
-        /// The [`NodeRole`], as a number.
+        /// The node's role.
         #[n(1)]
-        role: u8,
+        role: Code<NodeRole>,
         /// The new node's id and public keys. The id must never have been used before. None of the keys may already be
         /// registered, for any owner or role.
         #[n(2)]
@@ -41,9 +42,9 @@ pub enum Governance {
         /// The node's id.
         #[n(0)]
         node: u32,
-        /// The new [`NodeRole`], as a number. It must differ from the current role.
+        /// The new role. It must differ from the current role.
         #[n(1)]
-        role: u8,
+        role: Code<NodeRole>,
     },
     /// Removes a node permanently. Its id and keys can never be reused.
     #[n(3)]
@@ -52,9 +53,9 @@ pub enum Governance {
         /// The node's id.
         #[n(0)]
         node: u32,
-        /// The [`RemovalReason`], as a number.
+        /// Why the node is removed.
         #[n(1)]
-        reason: u8,
+        reason: Code<RemovalReason>,
     },
     /// Replaces a node's keys, starting at this record's leaf. The node's own organisation must also sign. Earlier
     /// signatures by the old keys remain valid. The batch key cannot be changed: a node that loses it must be replaced.
@@ -64,9 +65,9 @@ pub enum Governance {
         /// The node's full set of keys, including unchanged ones. `keys.id` identifies the node.
         #[n(0)]
         keys: NodeKeys,
-        /// The [`RotationReason`], as a number.
+        /// Why the keys are replaced.
         #[n(1)]
-        reason: u8,
+        reason: Code<RotationReason>,
     },
     /// Replaces an organisation's record key, standby cosigner key or both, starting at this record's leaf. The
     /// organisation itself does not have to sign, because it may have lost its key.
@@ -88,9 +89,9 @@ pub enum Governance {
         /// its scope is the whole election.
         #[n(3)]
         possession: Signature,
-        /// The [`RotationReason`], as a number.
+        /// Why the keys are replaced.
         #[n(4)]
-        reason: u8,
+        reason: Code<RotationReason>,
     },
     /// Replaces the trust policy. Checkpoints that cover this record must satisfy the new policy, and the first such
     /// checkpoint must also satisfy the previous one.

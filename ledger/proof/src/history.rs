@@ -11,9 +11,11 @@
 //! satisfies the policy established so far. Omitting a step makes later checkpoints fail verification rather than pass.
 
 use crate::checkpoint::{CheckpointVerifyError, UnverifiedCheckpoint};
+use crate::code::Code;
 use crate::codec::{self, CodecError};
 use crate::entry::{Entry, EntryError};
 use crate::governance::Governance;
+use crate::governance::NodeRole;
 use crate::nodes::{Nodes, decision};
 use crate::policy::{Policy, PolicyError};
 use crate::receipt::{RECEIPT_BYTES_MAX, Receipt, ReceiptError, VerifiedReceipt};
@@ -124,7 +126,7 @@ impl History {
         receipts.retain(|receipt| {
             let entry = Entry::from_bytes(&receipt.entry).ok();
             let Some(change) = entry.and_then(|entry| decision(&entry, trust.election_id())) else { return false };
-            let has_role = |node: u32, role: u8| registry.get(node).is_some_and(|node| node.role as u8 == role);
+            let has_role = |node: u32, role: Code<NodeRole>| registry.get(node).is_some_and(|node| role == node.role);
             let is_idle = matches!(change, Governance::NodeSetRole { node, role } if has_role(node, role));
             !is_idle && registry.apply(&change, receipt.leaf.get())
         });

@@ -27,7 +27,7 @@
 //!
 //! | layer | modules | contents |
 //! |---|---|---|
-//! | bytes | [`codec`], [`ids`], [`sign`] | canonical CBOR, identifiers, signatures |
+//! | bytes | [`codec`], [`code`], [`ids`], [`sign`] | canonical CBOR, typed codes, identifiers, signatures |
 //! | mathematics | [`tree`] | two Merkle trees and their proofs |
 //! | checkpoints | [`note`], [`policy`], [`checkpoint`] | signed notes, trust policies, verified sizes and roots |
 //! | records | [`record`], [`verdict`], [`entry`], [`submission`] | signed records and the leaf format |
@@ -41,6 +41,26 @@
 /// the lookup by number, the list of variants and the CBOR encoding.
 #[macro_export]
 macro_rules! numbered {
+    (@code $name:ident u8) => {
+        impl $name {
+            /// Returns the variant as the field of a record's body.
+            #[must_use]
+            pub const fn code(self) -> $crate::code::Code<Self> {
+                $crate::code::Code::from_number(self as u8)
+            }
+        }
+
+        impl $crate::code::Numbered for $name {
+            fn from_wire(number: u8) -> Option<Self> {
+                Self::from_number(number)
+            }
+
+            fn to_wire(self) -> u8 {
+                self as u8
+            }
+        }
+    };
+    (@code $name:ident $wider:ident) => {};
     ($(#[$meta:meta])* pub enum $name:ident: $number_type:ident {
         $($(#[$variant_meta:meta])* $variant:ident = $number:literal,)+
     }) => {
@@ -64,6 +84,8 @@ macro_rules! numbered {
             }
         }
 
+        $crate::numbered!(@code $name $number_type);
+
         impl<C> minicbor::Encode<C> for $name {
             fn encode<W: minicbor::encode::Write>(
                 &self,
@@ -84,6 +106,7 @@ macro_rules! numbered {
 }
 
 pub mod checkpoint;
+pub mod code;
 pub mod codec;
 pub mod entry;
 pub mod genesis;

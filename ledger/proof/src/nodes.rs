@@ -17,6 +17,7 @@ mod change;
 
 pub use change::decision;
 
+use crate::code::Code;
 use crate::genesis::{Election, NodeKeys};
 use crate::governance::{NodeRole, RotationReason};
 use crate::ids::{Digest, PublicKey};
@@ -65,9 +66,9 @@ pub struct RetiredKeys {
     /// The leaf index of the record that replaced these keys.
     #[n(1)]
     pub leaf: u64,
-    /// The [`RotationReason`], as a number.
+    /// Why the keys were replaced.
     #[n(2)]
-    pub reason: u8,
+    pub reason: Code<RotationReason>,
 }
 
 impl NodeEntry {
@@ -85,7 +86,7 @@ impl NodeEntry {
     /// Returns the digests of the TLS keys that are accepted for this node. The current key is always accepted. The
     /// previous key is also accepted if the last key rotation was routine.
     pub fn pins(&self) -> impl Iterator<Item = Digest> {
-        let last = self.retired.last().filter(|last| last.reason == RotationReason::Routine as u8);
+        let last = self.retired.last().filter(|last| last.reason == RotationReason::Routine);
         let before = last.map(|last| last.keys.tls_spki_sha256).filter(|pin| *pin != self.keys.tls_spki_sha256);
         std::iter::once(self.keys.tls_spki_sha256).chain(before)
     }

@@ -51,7 +51,7 @@ impl Sheet<'_> {
         let definition = subject.state.definition();
         let shown = Disclosure::from_counts(self.counts);
         let is_withheld = |code: &str| {
-            self.counts.is_empty() && form.lines.iter().any(|line| line.code == code && line.discloses == 1)
+            self.counts.is_empty() && form.lines.iter().any(|line| line.code == code && line.discloses.is_true())
         };
         let value = |operand| match operand {
             Operand::Line(code) if is_withheld(code) || self.lines.iter().all(|line| line.code != code) => None,

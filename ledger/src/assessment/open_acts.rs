@@ -123,7 +123,7 @@ fn list_open_acts<'a>(state: &'a State, legal: &Legal) -> Vec<&'a RecordedAct> {
         let is_pending = act.act.effective_ms > time_ms && legal.in_force.binary_search(&act.leaf).is_err();
         let is_endorsed = state.endorsement(act.leaf).is_some();
         // Anyone can write that a court decided, so a cancellation's own issuer does not matter.
-        let is_protected = is_endorsed || act.act.issuer >= Issuer::Court as u8;
+        let is_protected = is_endorsed || act.act.issuer >= Issuer::Court.code();
         if (is_pending && is_archived)
             || fallen.contains(&act.id)
             || (cancelled_alone.contains(&act.id) && !is_protected)

@@ -2,9 +2,10 @@
 //! confidential body. Their verdict cannot be computed again, but many false verdicts can still be refuted.
 
 use crate::entry::{Entry, Stub};
+use crate::kinds::{Code, Connection};
 use crate::record::RecordKind;
 use crate::rules::Content;
-use crate::rules::identification::{Identification, public_flags};
+use crate::rules::identification::public_flags;
 use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::{Flag, FlagCode, FlagKind, Refusal, Verdict};
@@ -22,10 +23,10 @@ const ONLINE_REFUSALS: [Refusal; 8] = [
 ];
 
 /// Returns whether an identification's confidential body can cause this rejection. `online` is from its public part.
-fn is_confidential_refusal(online: u8, refusal: Refusal) -> bool {
-    match online {
-        1 => ONLINE_REFUSALS.contains(&refusal),
-        Identification::RESTORED => {
+fn is_confidential_refusal(online: Code<Connection>, refusal: Refusal) -> bool {
+    match online.known() {
+        Some(Connection::Online) => ONLINE_REFUSALS.contains(&refusal),
+        Some(Connection::Restored) => {
             ONLINE_REFUSALS.contains(&refusal) && !refers_to_admission(&Verdict::Refused(refusal))
         }
         _ => refusal == Refusal::NotOnRoll,
@@ -33,11 +34,11 @@ fn is_confidential_refusal(online: u8, refusal: Refusal) -> bool {
 }
 
 /// Returns the flags that an auditor can only confirm by reading an identification's confidential body.
-const fn confidential_flags(online: u8, is_late: bool) -> &'static [u16] {
-    match online {
+fn confidential_flags(online: Code<Connection>, is_late: bool) -> &'static [u16] {
+    match online.known() {
         _ if is_late => &[FlagKind::PossibleDoubleVote as u16],
-        1 => &[],
-        Identification::RESTORED => &[FlagCode::OfflineCollision as u16],
+        Some(Connection::Online) => &[],
+        Some(Connection::Restored) => &[FlagCode::OfflineCollision as u16],
         _ => &[FlagCode::OfflineCollision as u16, FlagCode::OfflineForeignVoter as u16],
     }
 }

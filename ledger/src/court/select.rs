@@ -5,7 +5,7 @@ use crate::definition::Definition;
 use crate::entry::Entry;
 use crate::ids::KeyId;
 use crate::kinds::{
-    Body, CarriedRevocation, Custody, DefinitionPart, Delegation, HolderClass, Holders, KeyRegistration,
+    Body, CarriedRevocation, Code, Custody, DefinitionPart, Delegation, HolderClass, Holders, KeyRegistration,
     KeyReplacement, KeyRevocation, Kind, Seal, Stage, StationPhase,
 };
 use crate::submission::record_of;
@@ -70,7 +70,7 @@ impl<'a> BundleSelection<'a> {
             drop(self.definition.add(&part));
         }
         if let Some(record) = record.as_ref().filter(|_| accepted == Some(Kind::Seal))
-            && Seal::from_bytes(&record.body).is_ok_and(|seal| seal.stage == Stage::Archive as u8)
+            && Seal::from_bytes(&record.body).is_ok_and(|seal| seal.stage == Stage::Archive)
         {
             self.archived = Some(leaf);
         }
@@ -130,7 +130,7 @@ fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> 
     needed.extend(found.values().filter(|found| piece(found)).flat_map(|found| found.signers.iter().copied()));
     let registers = |found: &GatheredEntry, needed: &BTreeSet<KeyId>| {
         body::<KeyRegistration>(found, Kind::Key).is_some_and(|registration| {
-            let registry = |class: u8| with_bodies && class == HolderClass::Registry as u8;
+            let registry = |class: Code<HolderClass>| with_bodies && class == HolderClass::Registry;
             registration.grants.iter().any(|grant| registry(grant.class) || needed.contains(&grant.key.id()))
         }) || body::<KeyReplacement>(found, Kind::KeyReplacement).is_some_and(|replacement| {
             replacement.keys.iter().any(|new| needed.contains(&new.key.id()) || needed.contains(&new.old))

@@ -6,8 +6,8 @@ use super::secrecy::HiddenCells;
 use super::{MediaType, Page, Secrecy, UnitSecrecy, Withheld};
 use crate::ids::{Digest, KeyId, Maybe, PublicKey, RecordId};
 use crate::kinds::{
-    Basis, Body as _, Case, Countersign, LegalAct, Protocol, ProtocolBasis, ProtocolScan, RecordKind, Statement,
-    Takedown,
+    Basis, Body as _, Case, Code, Countersign, LegalAct, Protocol, ProtocolBasis, ProtocolScan, RecordKind, Statement,
+    Takedown, Topic,
 };
 use crate::record::{Record, Scope, UnitId};
 use crate::rules::Content;
@@ -27,7 +27,7 @@ const PUBLISHED_DOCUMENTS_MAX: u32 = 8;
 
 /// Before rules version 6, a takedown is a statement with this topic and a text that starts with [`TAKEDOWN_TEXT`]. The
 /// text is needed because the topic's number is free for other uses.
-const TAKEDOWN_TOPIC: u8 = 3;
+const TAKEDOWN_TOPIC: Code<Topic> = Code::from_number(3);
 const TAKEDOWN_TEXT: &str = "take down: ";
 
 /// Returns an organisation's vote to take down the file with this digest. Scope: the election; signed with its record
@@ -219,7 +219,7 @@ impl State {
                 (body.scan.0, Some(id), self.register_published_protocol(unit, id))
             }
             (Content::Protocol(body), Scope::Unit(unit)) => {
-                let is_of_machine = body.basis == ProtocolBasis::Machine as u8;
+                let is_of_machine = body.basis == ProtocolBasis::Machine;
                 // Under earlier rules, the saved state of a ledger without documents must stay the same.
                 if !is_of_machine && (self.has_rules_5() || body.scan.0.is_some()) {
                     self.register_hidden_cells(unit, id);

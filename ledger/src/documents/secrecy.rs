@@ -116,7 +116,7 @@ impl Secrecy {
             Kind::Protocol => {
                 let body = Protocol::from_record(record).ok()?;
                 // The ledger accepts no counts before the embargo ends, and shown counts have no cell.
-                (body.basis != ProtocolBasis::Machine as u8).then_some(Self::Unit(UnitSecrecy {
+                (body.basis != ProtocolBasis::Machine).then_some(Self::Unit(UnitSecrecy {
                     is_embargoed: false,
                     hides_own_counts: body.counts.is_empty(),
                     hides_remote_counts: body.cells.iter().any(|cell| cell.papers > 0),

@@ -7,8 +7,8 @@ use crate::definition::CarriedKeys;
 use crate::entry::{Entry, Payload};
 use crate::ids::{KeyId, PublicKey};
 use crate::kinds::{
-    Body as _, DefinitionPart, Delegation, Governance, HolderClass, Holders, KeyRegistration, KeyReplacement, Kind,
-    RotationReason,
+    Body as _, Code, DefinitionPart, Delegation, Governance, HolderClass, Holders, KeyRegistration, KeyReplacement,
+    Kind,
 };
 use crate::nodes::decision;
 use crate::note::KeyRole;
@@ -140,12 +140,12 @@ impl KeyHolders {
             Some(Kind::DefinitionPart) => {
                 let part = DefinitionPart::from_bytes(body).ok();
                 for carried in part.as_ref().and_then(CarriedKeys::from_part).into_iter().flat_map(|part| part.keys) {
-                    self.add_granted(carried.key, carried.class as u8, carried.scope, None);
+                    self.add_granted(carried.key, carried.class.code(), carried.scope, None);
                 }
             }
             Some(Kind::Holders) => {
                 for holder in Holders::from_bytes(body).into_iter().flat_map(|body| body.holders) {
-                    let class = HolderClass::ShareHolder as u8;
+                    let class = HolderClass::ShareHolder.code();
                     self.add_granted(holder.signing_key, class, Scope::Election, Some(holder.organisation));
                 }
             }
@@ -155,8 +155,8 @@ impl KeyHolders {
     }
 
     /// Stores the owner of a newly registered key, unless the key already has an owner.
-    fn add_granted(&mut self, key: PublicKey, class: u8, scope: Scope, organisation: Option<String>) {
-        let class = HolderClass::from_number(class);
+    fn add_granted(&mut self, key: PublicKey, class: Code<HolderClass>, scope: Scope, organisation: Option<String>) {
+        let class = class.known();
         let key_use = match class {
             Some(HolderClass::Registry) => KeyUse::Registry,
             Some(HolderClass::Device) => KeyUse::Device,
@@ -184,7 +184,7 @@ impl KeyHolders {
         let entry = decided.and_then(|receipt| Entry::from_bytes(&receipt.entry).ok());
         let reason = match entry.and_then(|entry| decision(&entry, trust.election_id())) {
             Some(Governance::NodeRotateKeys { reason, .. } | Governance::OrganisationKeys { reason, .. }) => {
-                RotationReason::from_number(reason)
+                reason.known()
             }
             _ => None,
         };

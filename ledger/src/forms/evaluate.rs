@@ -66,13 +66,13 @@ pub fn sides<'a>(relation: &'a Relation, mut value: impl FnMut(Operand<'a>) -> O
 /// Returns whether the relation holds for these values. A relation with an invalid comparator never holds.
 #[must_use]
 pub fn holds(relation: &Relation, sides: Sides) -> bool {
-    Comparator::from_number(relation.comparator).is_some_and(|comparator| comparator.holds(sides))
+    relation.comparator.known().is_some_and(|comparator| comparator.holds(sides))
 }
 
 /// Formats a relation as text, for example `L7 + L8 = L9 + L10`. [`super::parse_relation`] can parse the result.
 #[must_use]
 pub fn in_words(relation: &Relation) -> String {
-    let sign = Comparator::from_number(relation.comparator).map_or_else(|| "?".to_owned(), |sign| sign.to_string());
+    let sign = relation.comparator.known().map_or_else(|| "?".to_owned(), |sign| sign.to_string());
     format!("{} {sign} {}", side(&relation.left), side(&relation.right))
 }
 

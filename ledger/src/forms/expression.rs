@@ -12,7 +12,7 @@
 
 use super::evaluate::Comparator;
 use super::operand::{CODE_BYTES_MAX, Operand, in_code, is_code};
-use crate::kinds::{Relation, Term};
+use crate::kinds::{Code, Relation, Term};
 
 /// Maximum length of a control relation's text, in bytes.
 pub const RELATION_TEXT_BYTES_MAX: usize = 2_048;
@@ -48,7 +48,7 @@ impl ParsedRelation {
     /// that breaks a soft relation is only flagged.
     #[must_use]
     pub fn into_relation(self, hard: bool) -> Relation {
-        Relation { left: self.left, comparator: self.comparator as u8, right: self.right, hard: u8::from(hard) }
+        Relation { left: self.left, comparator: self.comparator.code(), right: self.right, hard: Code::from(hard) }
     }
 
     /// Iterates over the codes of the form lines that the relation refers to.

@@ -27,7 +27,7 @@ impl State {
         let is_older = self.enforces(Guard::Admission) && !self.has_rules_5();
         let refusal = match content {
             // A quorum could cancel the acts, and must be able to end an election whose list of acts is full.
-            Content::Seal(seal) if seal.stage == Stage::Archive as u8 && self.enforces(Guard::PendingActs) => {
+            Content::Seal(seal) if seal.stage == Stage::Archive && self.enforces(Guard::PendingActs) => {
                 let is_early = !self.pending_acts(self.sequenced_ms(time_ms)).is_empty();
                 (is_early && self.check_quorum(record).is_err()).then_some(RefusalKind::SealPremature)?
             }
@@ -44,7 +44,7 @@ impl State {
     /// Returns why rules version 6 would reject a record of an older ledger, whose recounts cannot name their orders.
     fn version_6_refusal(&self, content: &Content, record: &Record, time_ms: u64) -> Option<RefusalKind> {
         if let (Content::Protocol(body), Scope::Unit(unit)) = (content, record.scope) {
-            if body.basis == ProtocolBasis::Hand as u8 && self.awaits_recount(unit, &self.legal_at(time_ms)) {
+            if body.basis == ProtocolBasis::Hand && self.awaits_recount(unit, &self.legal_at(time_ms)) {
                 return Some(RefusalKind::OrderNotNamed);
             }
             if self.undoes_confirmation(body.basis, unit, time_ms) {

@@ -14,6 +14,7 @@ use super::denial::{Denial, require};
 use super::keys::HolderClass;
 use super::keys::unit_of;
 use super::{Context, Decision, accept};
+use crate::code::Code;
 use crate::commitment;
 use crate::commitment::{Commitment, Counts};
 use crate::ids::Digest;
@@ -36,9 +37,9 @@ pub struct BallotBatch {
     /// them.
     #[n(1)]
     pub cells: Vec<Cell>,
-    /// 1 if this is the unit's last ballot batch, otherwise 0.
+    /// Whether this is the unit's last ballot batch.
     #[n(2)]
-    pub last: u8,
+    pub last: Code<bool>,
 }
 
 body!(BallotBatch, BallotBatch);
@@ -94,10 +95,9 @@ tamga_proof::numbered! {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct TotalOpening {
-    /// A [`Basis`], as a number. It says whether the total covers the cells of the ballot batches or those of the hand
-    /// protocols.
+    /// Whether the total covers the cells of the ballot batches or those of the hand protocols.
     #[n(0)]
-    pub basis: u8,
+    pub basis: Code<Basis>,
     /// The constituency that the ballots were cast for.
     #[n(1)]
     pub constituency: u32,
@@ -299,7 +299,9 @@ pub(super) fn decide(state: &State, body: &BallotBatch, &Context { record, .. }:
     let unit_id = unit_of(record)?;
     check_batch_signers(state, record, unit_id)?;
     let numbers = body.cells.iter().map(|cell| cell.constituency);
-    if !numbers.eq(state.definition.constituencies().iter().map(|constituency| constituency.number)) || body.last > 1 {
+    if !numbers.eq(state.definition.constituencies().iter().map(|constituency| constituency.number))
+        || body.last > Code::TRUE
+    {
         return Err(Refusal::CellsInvalid.into());
     }
     state.check_working_scanner(unit_id)?;
@@ -320,7 +322,7 @@ pub(super) fn decide(state: &State, body: &BallotBatch, &Context { record, .. }:
     }
     let cells: Vec<(u32, Commitment)> = body.cells.iter().map(|cell| (cell.papers, cell.commitment)).collect();
     let number = body.number;
-    let last = body.last == 1;
+    let last = body.last.is_true();
     accept(flags, move |state, _| add_batch(state, unit_id, number, last, cells))
 }
 
@@ -365,7 +367,7 @@ pub(super) fn decide_opening(
     if state.is_embargoed(record.scope, time_ms) {
         return Err(Refusal::Embargo.into());
     }
-    let basis = Basis::from_number(body.basis).ok_or(Denial::field("basis"))?;
+    let basis = body.basis.known().ok_or(Denial::field("basis"))?;
     let constituency = state.definition.constituency(body.constituency).ok_or(Refusal::ScopeInvalid)?;
     require(body.counts.len() == constituency.positions(), "counts")?;
     match record.scope {

@@ -14,7 +14,7 @@ impl State {
         let Scope::Unit(unit) = record.scope else { return false };
         let counts = match content {
             Content::TotalOpening(opening) => &opening.counts,
-            Content::Protocol(body) if body.basis == ProtocolBasis::Machine as u8 => &body.counts,
+            Content::Protocol(body) if body.basis == ProtocolBasis::Machine => &body.counts,
             Content::Countersign(copy) => &copy.counts,
             _ => return false,
         };

@@ -119,10 +119,10 @@ impl Content {
     }
 
     /// Returns whether the record needs an [`OutcomeClaim`] under rules version 6.
-    pub(crate) const fn states_outcome(&self) -> bool {
+    pub(crate) fn states_outcome(&self) -> bool {
         match self {
             Self::LegalAct(act) => act.effect.states_outcome(),
-            Self::Seal(seal) => seal.stage == Stage::Results as u8,
+            Self::Seal(seal) => seal.stage == Stage::Results,
             Self::AuditPlan(_) | Self::BettingPlan(_) => true,
             _ => false,
         }
@@ -130,13 +130,13 @@ impl Content {
 
     /// Returns whether accepting the record can change a count or a bound once voting is over. Acts are tracked
     /// separately, because they can also take effect by the passing of time.
-    const fn changes_figures(&self, is_protocols_only: bool) -> bool {
+    fn changes_figures(&self, is_protocols_only: bool) -> bool {
         use RecordKind::{CellProof, RemoteTotal, ShareComplaint, TotalOpening};
         match self {
             // A station can file any number of machine protocols, and must not be able to hold up a seal that way.
-            Self::Protocol(protocol) => is_protocols_only || protocol.basis != ProtocolBasis::Machine as u8,
-            Self::Release(release) => release.step == ReleaseStep::Sum as u8,
-            Self::Seal(seal) => seal.stage == Stage::Voting as u8,
+            Self::Protocol(protocol) => is_protocols_only || protocol.basis != ProtocolBasis::Machine,
+            Self::Release(release) => release.step == ReleaseStep::Sum,
+            Self::Seal(seal) => seal.stage == Stage::Voting,
             Self::VotingSeal(_) => true,
             _ => matches!(self.record_kind(), TotalOpening | RemoteTotal | CellProof | ShareComplaint),
         }

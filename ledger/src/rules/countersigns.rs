@@ -14,6 +14,7 @@ use super::protocols::{LineValue, ProtocolInForce, discloses};
 use super::room::countersigns_max;
 use super::versions::Guard;
 use super::{Context, Decision, accept};
+use crate::code::Code;
 use crate::ids::{Digest, KeyId, Maybe, RecordId};
 use crate::record::Scope;
 use crate::state::{State, UnitState};
@@ -38,9 +39,9 @@ pub struct Countersign {
     /// The id of the protocol that the countersignature refers to. Empty if the protocol is not in the ledger.
     #[n(0)]
     pub target: Maybe<RecordId>,
-    /// The author's observation about the protocol: a [`CountersignFinding`], as a number.
+    /// The author's observation about the protocol.
     #[n(1)]
-    pub finding: u8,
+    pub finding: Code<CountersignFinding>,
     /// The values of the form lines that are legible on the author's paper copy of the protocol.
     #[n(2)]
     pub lines: Vec<LineValue>,
@@ -109,7 +110,7 @@ pub(super) fn decide(state: &State, copy: &Countersign, context: &Context<'_>) -
         return Err(Refusal::KeyNotAuthorised.into());
     }
     let id = unit_of(record)?;
-    let finding = CountersignFinding::from_number(copy.finding).ok_or(Denial::field("finding"))?;
+    let finding = copy.finding.known().ok_or(Denial::field("finding"))?;
     let figures = !copy.lines.is_empty() || !copy.counts.is_empty();
     let unknown = copy.target.0.is_some_and(|target| state.leaf_of(&target).is_none());
     let target_due = finding == CountersignFinding::Assent && copy.target.0.is_none();

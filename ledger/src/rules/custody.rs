@@ -7,6 +7,7 @@ use super::denial::{Denial, require};
 use super::keys::HolderClass;
 use super::phases::{seals_digest, serial_digest};
 use super::{Context, Decision, accept};
+use crate::code::Code;
 use crate::ids::{Digest, KeyId, Maybe};
 use crate::record::{Record, Scope, UnitId};
 use crate::state::State;
@@ -32,15 +33,15 @@ pub const CHECKS: [&str; 8] =
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Custody {
-    /// An [`EquipmentKind`], as a number.
+    /// The kind of equipment.
     #[n(0)]
-    pub item: u8,
+    pub item: Code<EquipmentKind>,
     /// The serial number of the piece of equipment.
     #[n(1)]
     pub serial: String,
-    /// A [`CustodyEvent`], as a number.
+    /// What happened to it.
     #[n(2)]
-    pub event: u8,
+    pub event: Code<CustodyEvent>,
     /// For a handover, the key of the person who hands the equipment over.
     #[n(3)]
     pub from: Maybe<KeyId>,
@@ -130,7 +131,7 @@ pub struct Piece {
     pub serial: String,
     /// An [`EquipmentKind`], as a number.
     #[n(1)]
-    pub(crate) item: u8,
+    pub(crate) item: Code<EquipmentKind>,
     /// The current location of the piece of equipment.
     #[n(2)]
     pub scope: Scope,
@@ -217,7 +218,7 @@ impl Piece {
     /// Returns the type of equipment.
     #[must_use]
     pub fn item(&self) -> EquipmentKind {
-        EquipmentKind::from_number(self.item).unwrap_or(EquipmentKind::Other)
+        self.item.known().unwrap_or(EquipmentKind::Other)
     }
 
     /// Returns the custody status.
@@ -260,7 +261,7 @@ impl State {
 
 pub(super) fn decide(state: &State, body: &Custody, &Context { record, .. }: &Context<'_>) -> Decision {
     check_custodians(state, record)?;
-    let event = CustodyEvent::from_number(body.event).ok_or(Denial::field("event"))?;
+    let event = body.event.known().ok_or(Denial::field("event"))?;
     check_custody_body(state, body, event, record)?;
     let digest = serial_digest(&body.serial);
     let author = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
@@ -329,7 +330,7 @@ fn check_custody_body(state: &State, body: &Custody, event: CustodyEvent, record
         event == CustodyEvent::Enter
             && state.keys.get(&id).is_some_and(|key| matches!(key.class, HolderClass::Device | HolderClass::Scanner))
     });
-    require(EquipmentKind::from_number(body.item).is_some(), "item")?;
+    require(body.item.known().is_some(), "item")?;
     require(is_name(&body.serial, CUSTODY_NAME_BYTES_MAX), "serial")?;
     require(body.place.is_empty() || is_name(&body.place, CUSTODY_NAME_BYTES_MAX), "place")?;
     require(body.seals.len() <= SEALS_MAX && (event != CustodyEvent::Seal || !body.seals.is_empty()), "seals")?;

@@ -14,6 +14,7 @@ mod parallel;
 mod protocols_only;
 mod territories;
 
+use crate::forms::Comparator;
 pub use carried::{CarriedKey, CarriedKeys};
 pub use choices::{
     AgainstAllOption, AgainstAllRule, Base, CancelledLimit, Choice, ChoiceSource, Confirmation, DURATION_MS_MAX,
@@ -21,14 +22,7 @@ pub use choices::{
     VisitorCounts, Visitors, WinningRule,
 };
 pub use counting::CountingRule;
-pub use extra_parts::{
-    BALLOT_NUMBERS_PART_KIND, COUNTING_RULES_PART_KIND, PARALLEL_PART_KIND, PRESENTATION_PART_KIND,
-    PROTOCOLS_ONLY_PART_KIND, STATION_LABELS_PART_KIND,
-};
-pub use extra_parts::{
-    CARRIED_KEYS_PART_KIND, CHOICES_PART_KIND, ExtraParts, NO_SCANNER_PART_KIND, STATION_LIMITS_PART_KIND,
-    TERRITORIES_PART_KIND,
-};
+pub use extra_parts::ExtraParts;
 pub use labels::{BallotNumbers, LABEL_BYTES_MAX, LinkedLedger, Presentation, StationLabel};
 pub use limits::{SEATS_MAX, StationLimits};
 pub use parallel::ParallelCount;
@@ -38,6 +32,7 @@ pub use territories::{TERRITORIES_MAX, Territory};
 use super::denial::require;
 use super::parallel::ParallelState;
 use super::{Context, Decision, accept};
+use crate::code::Code;
 use crate::codec;
 use crate::forms::Operand;
 use crate::ids::Digest;
@@ -53,12 +48,9 @@ use tamga_proof::genesis::Election;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct DefinitionPart {
-    /// The kind of content in this part: 1 constituencies, 2 stations, 3 protocol forms, 4 seat rule, 5 majority rule
-    /// (since rules version 2). Since version 4: 6 legal choices, 7 territories, 8 units without a scanner, 9 carried
-    /// keys. Since version 5: 10 station limits, 11 the settings of a parallel count. Since version 6: 12 the settings
-    /// of a ledger of protocols, 13 station labels, 14 ballot numbers, 15 presentation, 16 counting rules.
+    /// The kind of content in this part.
     #[n(0)]
-    pub part_kind: u8,
+    pub part_kind: Code<PartKind>,
     /// The zero-based position of this part among all parts of the definition.
     #[n(1)]
     pub number: u32,
@@ -69,6 +61,45 @@ pub struct DefinitionPart {
 }
 
 body!(DefinitionPart, DefinitionPart);
+
+tamga_proof::numbered! {
+    /// The kind of content in a [`DefinitionPart`].
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum PartKind: u8 {
+        /// The constituencies and their candidates.
+        Constituencies = 1,
+        /// The polling stations.
+        Stations = 2,
+        /// The protocol forms.
+        Forms = 3,
+        /// The seat rule.
+        SeatRule = 4,
+        /// The majority rule, since rules version 2.
+        MajorityRule = 5,
+        /// The legal choices, since version 4.
+        Choices = 6,
+        /// The territories, since version 4.
+        Territories = 7,
+        /// The units without a scanner, since version 4.
+        NoScanner = 8,
+        /// The keys carried over from a first round, since version 4.
+        CarriedKeys = 9,
+        /// The stations' ceilings, since version 5.
+        StationLimits = 10,
+        /// The settings of a parallel count, since version 5.
+        Parallel = 11,
+        /// The settings of a ledger of protocols, since version 6.
+        ProtocolsOnly = 12,
+        /// The stations' own codes, since version 6.
+        StationLabels = 13,
+        /// The candidates' numbers on the ballot, since version 6.
+        BallotNumbers = 14,
+        /// How results are presented, since version 6.
+        Presentation = 15,
+        /// The counting rules, since version 6.
+        CountingRules = 16,
+    }
+}
 
 /// A constituency with its candidates.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
@@ -109,9 +140,33 @@ pub struct Candidate {
     /// The candidate's name in Russian.
     #[n(2)]
     pub name_ru: String,
-    /// 0 for a man, 1 for a woman. The seat rule's gender quota uses this.
+    /// The candidate's sex, for the seat rule's quota.
     #[n(3)]
-    pub sex: u8,
+    pub sex: Code<Sex>,
+}
+
+tamga_proof::numbered! {
+    /// A candidate's sex.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum Sex: u8 {
+        /// A man.
+        Male = 0,
+        /// A woman.
+        Female = 1,
+    }
+}
+
+tamga_proof::numbered! {
+    /// The kind of a polling station.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum StationKind: u8 {
+        /// A station that serves the voters on its own roll, and also remote voters.
+        Ordinary = 0,
+        /// A domestic station that serves only remote voters.
+        Remote = 1,
+        /// A station abroad, which serves only remote voters.
+        Abroad = 2,
+    }
 }
 
 /// A polling station.
@@ -121,9 +176,9 @@ pub struct Station {
     /// The station's number.
     #[n(0)]
     pub number: u32,
-    /// The kind of station: 0 for ordinary, 1 for remote voting only and 2 for abroad.
+    /// The kind of station.
     #[n(1)]
-    pub station_kind: u8,
+    pub station_kind: Code<StationKind>,
     /// The station's own constituency, or 0 if it has none.
     #[n(2)]
     pub constituency: u32,
@@ -170,10 +225,10 @@ pub struct FormLine {
     /// The line's label on the form.
     #[n(1)]
     pub title: Title,
-    /// 1 if the form line reveals anything about the votes for the unit's own constituency. Such a line must be zero if
+    /// Whether the form line reveals anything about the votes for the unit's own constituency. Such a line must be zero if
     /// the protocol hides those votes.
     #[n(2)]
-    pub discloses: u8,
+    pub discloses: Code<bool>,
 }
 
 /// A control relation of the form `left comparator right`, where each side is a sum of terms.
@@ -183,16 +238,16 @@ pub struct Relation {
     /// The terms on the left-hand side of the control relation.
     #[n(0)]
     pub left: Vec<Term>,
-    /// The comparison operator: 0 for `=`, 1 for `>=` and 2 for `<=`.
+    /// The comparison operator.
     #[n(1)]
-    pub comparator: u8,
+    pub comparator: Code<Comparator>,
     /// The terms on the right-hand side of the control relation.
     #[n(2)]
     pub right: Vec<Term>,
-    /// 1 for a hard relation, 0 for a soft one. If a protocol breaks a hard relation, a device refuses to sign it and
+    /// Whether the relation is hard. If a protocol breaks a hard relation, a device refuses to sign it and
     /// the ledger excludes it from the totals. Breaking a soft relation only causes a flag.
     #[n(3)]
-    pub hard: u8,
+    pub hard: Code<bool>,
 }
 
 /// One term of a control relation: a coefficient times the value of a form line.
@@ -246,9 +301,6 @@ pub const CANDIDATES_MAX: usize = 62;
 
 /// Maximum number of control relations per form.
 pub const RELATIONS_MAX: usize = 32;
-
-/// The `part_kind` of the definition part that holds the majority rule. It is accepted since rules version 2.
-pub const MAJORITY_PART_KIND: u8 = 5;
 
 /// The assembled definition: constituencies, stations, forms and seat allocation rules.
 ///
@@ -312,20 +364,20 @@ impl Definition {
     pub fn add(&mut self, part: &DefinitionPart) -> Result<(), DefinitionError> {
         let error = |what: String| DefinitionError { part: part.number, what };
         let shape = |cause: codec::CodecError| error(cause.to_string());
-        match part.part_kind {
-            1 => {
+        match part.part_kind.known() {
+            Some(PartKind::Constituencies) => {
                 let list: Vec<Constituency> = codec::decode(&part.content, RECORD_BYTES_MAX).map_err(shape)?;
                 self.add_constituencies(list).map_err(error)
             }
-            2 => {
+            Some(PartKind::Stations) => {
                 let list: Vec<Station> = codec::decode(&part.content, RECORD_BYTES_MAX).map_err(shape)?;
                 self.add_stations(list).map_err(error)
             }
-            3 => {
+            Some(PartKind::Forms) => {
                 let list: Vec<Form> = codec::decode(&part.content, RECORD_BYTES_MAX).map_err(shape)?;
                 self.add_forms(list).map_err(error)
             }
-            4 => {
+            Some(PartKind::SeatRule) => {
                 let rule: SeatRule = codec::decode(&part.content, RECORD_BYTES_MAX).map_err(shape)?;
                 if self.seat_rule.is_some() {
                     return Err(error("a second seat rule".to_owned()));
@@ -333,7 +385,7 @@ impl Definition {
                 self.seat_rule = Some(rule);
                 Ok(())
             }
-            MAJORITY_PART_KIND => {
+            Some(PartKind::MajorityRule) => {
                 let rule: MajorityRule = codec::decode(&part.content, RECORD_BYTES_MAX).map_err(shape)?;
                 if self.majority.is_some() {
                     return Err(error("a second majority rule".to_owned()));
@@ -398,7 +450,7 @@ impl Definition {
             if candidates.iter().zip(1..).any(|(candidate, due)| candidate.position != due) {
                 return Err(format!("constituency {number}: ballot positions are not 1, 2, 3 …"));
             }
-            if candidates.iter().any(|candidate| candidate.sex > 1) {
+            if candidates.iter().any(|candidate| candidate.sex.known().is_none()) {
                 return Err(format!("constituency {number}: sex is 0 or 1"));
             }
         }
@@ -417,12 +469,14 @@ impl Definition {
                 return Err(format!("station {number} is zero or there twice"));
             }
             let home_exists = self.constituency(station.constituency).is_some();
-            match station.station_kind {
-                0 if home_exists => {}
-                1 | 2 if station.constituency == 0 => {}
-                0 => return Err(format!("station {number}: constituency {} does not exist", station.constituency)),
-                1 | 2 => return Err(format!("station {number}: a remote station or one abroad has no constituency")),
-                other => return Err(format!("station {number}: kind {other} does not exist")),
+            match station.station_kind.known() {
+                Some(StationKind::Ordinary) if home_exists => {}
+                Some(StationKind::Ordinary) => {
+                    return Err(format!("station {number}: constituency {} does not exist", station.constituency));
+                }
+                Some(_) if station.constituency == 0 => {}
+                Some(_) => return Err(format!("station {number}: a remote station or one abroad has no constituency")),
+                None => return Err(format!("station {number}: kind {} does not exist", station.station_kind)),
             }
             if station.units.is_empty() || station.units.contains(&0) || !station.units.is_sorted_by(|a, b| a < b) {
                 return Err(format!("station {number}: units are ascending numbers from 1"));
@@ -461,7 +515,7 @@ impl Definition {
                 if let Some(term) = unknown {
                     return Err(format!("{name}: relation {number} names line {:?}, which does not exist", term.line));
                 }
-                if relation.comparator > 2 || relation.hard > 1 {
+                if relation.comparator.known().is_none() || relation.hard.known().is_none() {
                     return Err(format!("{name}: relation {number} has an unknown comparator or hardness"));
                 }
             }
@@ -562,11 +616,11 @@ pub(super) fn decide(state: &State, part: &DefinitionPart, &Context { record, ti
     if part_digest(&record.body) != *due {
         return Err(Refusal::DefinitionDigest.into());
     }
-    require(part.part_kind != MAJORITY_PART_KIND || election.rules_version != 1, "part_kind")?;
-    require(part.part_kind < CHOICES_PART_KIND || state.has_rules_4(), "part_kind")?;
-    require(part.part_kind != STATION_LIMITS_PART_KIND || state.has_rules_5(), "part_kind")?;
-    require(part.part_kind != PARALLEL_PART_KIND || election.is_unofficial(), "part_kind")?;
-    require(part.part_kind < PROTOCOLS_ONLY_PART_KIND || state.has_rules_6(), "part_kind")?;
+    require(part.part_kind != PartKind::MajorityRule || election.rules_version != 1, "part_kind")?;
+    require(part.part_kind < PartKind::Choices.code() || state.has_rules_4(), "part_kind")?;
+    require(part.part_kind != PartKind::StationLimits || state.has_rules_5(), "part_kind")?;
+    require(part.part_kind != PartKind::Parallel || election.is_unofficial(), "part_kind")?;
+    require(part.part_kind < PartKind::ProtocolsOnly.code() || state.has_rules_6(), "part_kind")?;
     require(is_valid_next_part(state, election, part), "content")?;
     let part = part.clone();
     accept(Vec::new(), move |state, leaf| {

@@ -18,6 +18,7 @@ use super::statements::decide_release;
 use super::{Content, Context, Decision, accept, kinds_of};
 use crate::codec::CodecError;
 use crate::ids::{PublicKey, RecordId, Signature};
+use crate::kinds::Code;
 use crate::nodes::{NODES_MAX, ROTATIONS_MAX, signing_keys};
 use crate::note::KeyName;
 use crate::policy::{LOGS_MAX, Policy};
@@ -60,7 +61,7 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
     state.check_quorum(record)?;
     match body {
         Governance::NodeAdd { organisation, role, keys } => {
-            NodeRole::from_number(*role).ok_or(Denial::field("role"))?;
+            role.known().ok_or(Denial::field("role"))?;
             state.nodes.organisation(organisation).ok_or(Refusal::OrganisationUnknown)?;
             if !state.has_signed(organisation, record) {
                 return Err(Refusal::OrganisationConsent.into());
@@ -77,7 +78,7 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
             check_rotation(state, &node.organisation, &node.keys, keys, *reason)?;
         }
         Governance::OrganisationKeys { organisation, record_key, standby_cosigner_key, possession, reason } => {
-            RotationReason::from_number(*reason).ok_or(Denial::field("reason"))?;
+            reason.known().ok_or(Denial::field("reason"))?;
             check_organisation_keys(state, organisation, record_key, standby_cosigner_key, possession)?;
         }
         Governance::PolicyEpoch { .. } => return decide_epoch(state, body, record),
@@ -118,8 +119,14 @@ fn check_new_node(state: &State, organisation: &str, keys: &NodeKeys) -> Result<
 
 /// Checks a rotation of a node's keys. The new keys must not have been used before. The key that signs batches cannot
 /// change, because batches are verified before their position in the log is known.
-fn check_rotation(state: &State, organisation: &str, old: &NodeKeys, new: &NodeKeys, reason: u8) -> Result<(), Denial> {
-    RotationReason::from_number(reason).ok_or(Denial::field("reason"))?;
+fn check_rotation(
+    state: &State,
+    organisation: &str,
+    old: &NodeKeys,
+    new: &NodeKeys,
+    reason: Code<RotationReason>,
+) -> Result<(), Denial> {
+    reason.known().ok_or(Denial::field("reason"))?;
     if new == old || new.batch_key != old.batch_key {
         return Err(Refusal::KeysUnchanged.into());
     }
@@ -190,7 +197,7 @@ fn check_organisation_keys(
     if record_key == standby || (other_record && taken(record_key)) || (other_standby && taken(standby)) {
         return Err(Refusal::NodeKeyUsed);
     }
-    let class = HolderClass::Organisation as u8;
+    let class = HolderClass::Organisation.code();
     let message = KeyGrant::possession_message(&state.election_id(), record_key, class, Scope::Election);
     if sign::verify(record_key, Domain::Possession, &message, possession) {
         Ok(())
@@ -199,8 +206,8 @@ fn check_organisation_keys(
     }
 }
 
-fn check_role_change(state: &State, id: u32, role: u8) -> Result<(), Denial> {
-    let role = NodeRole::from_number(role).ok_or(Denial::field("role"))?;
+fn check_role_change(state: &State, id: u32, role: Code<NodeRole>) -> Result<(), Denial> {
+    let role = role.known().ok_or(Denial::field("role"))?;
     let node = state.nodes.member(id).ok_or(Refusal::NodeUnknown)?;
     if node.role == role {
         return Err(Refusal::NodeRoleUnchanged.into());
@@ -208,8 +215,8 @@ fn check_role_change(state: &State, id: u32, role: u8) -> Result<(), Denial> {
     Ok(check_voters_without(state, id, role)?)
 }
 
-fn check_removal(state: &State, id: u32, reason: u8) -> Result<(), Denial> {
-    RemovalReason::from_number(reason).ok_or(Denial::field("reason"))?;
+fn check_removal(state: &State, id: u32, reason: Code<RemovalReason>) -> Result<(), Denial> {
+    reason.known().ok_or(Denial::field("reason"))?;
     state.nodes.member(id).ok_or(Refusal::NodeUnknown)?;
     Ok(check_voters_without(state, id, NodeRole::Learner)?)
 }

@@ -11,6 +11,7 @@ use super::denial::{Denial, require};
 use super::keys::unit_of;
 use super::keys::{HolderClass, KeyEntry};
 use super::{Content, Context, Decision, Effect, accept, late_admissions};
+use crate::code::Code;
 use crate::codec;
 use crate::codec::CodecError;
 use crate::ids::{Digest, KeyId, Nonce, RecordId, Signature, Tag};
@@ -27,13 +28,12 @@ use std::collections::VecDeque;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Identification {
-    /// 0 for a local voter (at their own station), 1 for a remote voter (from another station).
+    /// Whether the voter is at their own station.
     #[n(0)]
-    pub mode: u8,
-    /// 1 if the device was online and is asking for permission to admit the voter, or 0 if it was offline and is
-    /// reporting the admission afterwards. Rules version 5 adds [`Identification::RESTORED`].
+    pub mode: Code<VoterMode>,
+    /// Whether the device asks before it admits the voter, or reports afterwards.
     #[n(1)]
-    pub online: u8,
+    pub online: Code<Connection>,
     /// The device's running count of identifications, which should have no gaps.
     #[n(2)]
     pub device_counter: u64,
@@ -41,9 +41,43 @@ pub struct Identification {
 
 body!(Identification, Identification);
 
-impl Identification {
-    /// The value of `online` with which a device reports an online admission that a cluster recovery lost.
-    pub const RESTORED: u8 = 2;
+tamga_proof::numbered! {
+    /// Where a voter votes.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum VoterMode: u8 {
+        /// At their own station.
+        Local = 0,
+        /// At another station.
+        Remote = 1,
+    }
+}
+
+tamga_proof::numbered! {
+    /// When a device tells the ledger of an admission.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum Connection: u8 {
+        /// The device was offline, and reports the admission afterwards.
+        Offline = 0,
+        /// The device is online, and asks for permission to admit the voter.
+        Online = 1,
+        /// The device reports an online admission that a cluster recovery lost. Since rules version 5.
+        Restored = 2,
+    }
+}
+
+tamga_proof::numbered! {
+    /// How a voter was identified.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum IdentificationMethod: u8 {
+        /// By a fingerprint.
+        Fingerprint = 1,
+        /// By their face.
+        Face = 2,
+        /// By the state's mobile application, Tunduk.
+        Application = 3,
+        /// By an identity document.
+        Document = 4,
+    }
 }
 
 /// A record stating that an admitted voter received no ballot. Its scope is a unit, and at least two of its members
@@ -56,9 +90,9 @@ pub struct IdentificationVoid {
     /// The record id of the identification whose voter received no ballot.
     #[n(0)]
     pub target: RecordId,
-    /// The state of the ballot that the voter did not receive: a [`VoidedBallot`], as a number.
+    /// The state of the ballot that the voter did not receive.
     #[n(1)]
-    pub ballot: u8,
+    pub ballot: Code<VoidedBallot>,
 }
 
 body!(IdentificationVoid, IdentificationVoid);
@@ -89,9 +123,9 @@ pub struct IdentificationSecret {
     /// The station whose roll lists the voter.
     #[n(2)]
     pub home_station: u32,
-    /// How the voter was identified: 1 fingerprint, 2 face, 3 Tunduk app, 4 identity document.
+    /// How the voter was identified.
     #[n(3)]
-    pub method: u8,
+    pub method: Code<IdentificationMethod>,
     /// The registry's attestation that this voter was present at this unit. Empty for an offline identification.
     #[n(4)]
     pub attestation: Vec<Attestation>,
@@ -127,7 +161,7 @@ pub struct AttestedVoter {
     /// The station whose roll lists the voter.
     pub home_station: u32,
     /// How the voter was identified.
-    pub method: u8,
+    pub method: Code<IdentificationMethod>,
 }
 
 impl Attestation {
@@ -288,10 +322,10 @@ pub(super) fn decide(
     let flags = public_flags(state, public, record, time_ms)?;
     let unit = unit_of(record)?;
     let Secret::Known(secret, attestation) = secret else { return Err(Denial::field("confidential")) };
-    match public.online {
+    match public.online.known() {
         _ if state.is_open_to_late_admissions(record.scope) => late_admissions::decide(state, secret, unit, flags),
-        1 => decide_online(state, public, secret, *attestation, unit, flags, time_ms),
-        Identification::RESTORED => restored::decide(state, public, secret, *attestation, unit, flags, time_ms),
+        Some(Connection::Online) => decide_online(state, public, secret, *attestation, unit, flags, time_ms),
+        Some(Connection::Restored) => restored::decide(state, public, secret, *attestation, unit, flags, time_ms),
         _ => decide_offline(state, secret, unit, flags, time_ms),
     }
 }
@@ -307,15 +341,15 @@ pub(crate) fn public_flags(
 ) -> Result<Vec<Flag>, Denial> {
     let device = state.check_single(record, HolderClass::Device)?;
     let unit_id = unit_of(record)?;
-    require(public.mode <= 1, "mode")?;
+    require(public.mode.known().is_some(), "mode")?;
     if state.is_open_to_late_admissions(record.scope) {
         return late_admissions::public_flags(state, public, unit_id);
     }
-    if public.online == Identification::RESTORED {
+    if public.online == Connection::Restored {
         return restored::public_flags(state, public, unit_id, device);
     }
-    require(public.online <= 1, "online")?;
-    if public.online == 1 {
+    require(matches!(public.online.known(), Some(Connection::Offline | Connection::Online)), "online")?;
+    if public.online == Connection::Online {
         if state.units.get(&unit_id).map(|unit| unit.status) != Some(UnitStatus::Open) {
             return Err(Refusal::UnitNotOpen.into());
         }
@@ -395,7 +429,7 @@ fn decide_offline(
 pub(super) fn decide_void(state: &State, void: &IdentificationVoid, &Context { record, .. }: &Context<'_>) -> Decision {
     state.check_two_members(record)?;
     let id = unit_of(record)?;
-    let ballot = VoidedBallot::from_number(void.ballot).ok_or(Denial::field("ballot"))?;
+    let ballot = void.ballot.known().ok_or(Denial::field("ballot"))?;
     let unit = state.units.get(&id).ok_or(Refusal::UnitNotOpen)?;
     let leaf = state.leaf_with(&void.target.short()).ok_or(Refusal::VoidTargetInvalid)?;
     if state.admitted_at(leaf) != Some(id) || unit.voided.contains_key(&leaf) {
@@ -472,7 +506,7 @@ fn check_mode(state: &State, public: &Identification, unit: UnitId, home: u32) -
     if remote && !state.definition.admits(unit.station, home) {
         return Err(Refusal::WrongStation);
     }
-    if remote == (public.mode == 1) { Ok(remote) } else { Err(Refusal::ModeMismatch) }
+    if remote == (public.mode == VoterMode::Remote) { Ok(remote) } else { Err(Refusal::ModeMismatch) }
 }
 
 /// Derives the state change of an accepted identification from its public body and the flags in its entry. This is for
@@ -483,12 +517,12 @@ pub(crate) fn stated_effect(authentic: &Authentic, time_ms: u64, stated: &[Flag]
     if let Some(effect) = late_admissions::stated_effect(unit, stated) {
         return Some(effect);
     }
-    let online = public.online != 0;
+    let online = public.online != Connection::Offline;
     let detail = |code: FlagCode| stated.iter().find(|flag| flag.code == code as u16).map(|flag| flag.detail);
     let identify = IdentificationEffect {
         unit,
         // Online, the rules check `mode` against the roll. Offline they do not, and the station numbers decide.
-        remote: if online { public.mode == 1 } else { detail(FlagCode::OfflineForeignVoter).is_some() },
+        remote: if online { public.mode == VoterMode::Remote } else { detail(FlagCode::OfflineForeignVoter).is_some() },
         online,
         mark: None,
         collision: detail(FlagCode::OfflineCollision),

@@ -10,6 +10,7 @@ mod replacements;
 mod revocations;
 mod seats;
 
+use crate::kinds::RotationReason;
 pub(super) use delegation::decide_delegation;
 pub use delegation::{DELEGATED_KEYS_MAX, DELEGATED_UNITS_MAX, DelegatedGrant, DelegatedRights, Delegation};
 pub(super) use grants::decide;
@@ -22,6 +23,7 @@ pub(super) use revocations::{decide_carried_revocation, decide_revocation};
 pub(super) use seats::Majority;
 pub(crate) use seats::expected_keys;
 
+use crate::code::Code;
 use minicbor::{Decode, Encode};
 
 use crate::codec;
@@ -61,9 +63,9 @@ pub struct KeyRevocation {
     /// revoked this way: a Governance record must replace it.
     #[n(0)]
     pub keys: Vec<KeyId>,
-    /// Why the keys are revoked: a [`crate::kinds::RotationReason`], as a number.
+    /// Why the keys are revoked.
     #[n(1)]
-    pub reason: u8,
+    pub reason: Code<RotationReason>,
 }
 
 body!(KeyRevocation, KeyRevocation);
@@ -106,9 +108,9 @@ pub const fn territory_scope(territory: u32) -> Scope {
     Scope::Constituency(territory)
 }
 
-const fn territory_in(class: u8, scope: Scope) -> Option<u32> {
+fn territory_in(class: Code<HolderClass>, scope: Scope) -> Option<u32> {
     match scope {
-        Scope::Constituency(number) if class == HolderClass::Territorial as u8 => Some(number),
+        Scope::Constituency(number) if class == HolderClass::Territorial => Some(number),
         _ => None,
     }
 }
@@ -120,9 +122,9 @@ pub struct KeyGrant {
     /// The public key.
     #[n(0)]
     pub key: PublicKey,
-    /// The role of the key's owner: a [`HolderClass`], as a number.
+    /// The role of the key's owner.
     #[n(1)]
-    pub class: u8,
+    pub class: Code<HolderClass>,
     /// The scope within which the key may sign.
     #[n(2)]
     pub scope: Scope,
@@ -144,20 +146,25 @@ impl KeyGrant {
     /// Returns the message that a key's owner signs to prove possession of the key. The message contains the election
     /// id, the key, its class and its scope.
     #[must_use]
-    pub fn possession_message(election: &crate::ids::ElectionId, key: &PublicKey, class: u8, scope: Scope) -> Vec<u8> {
+    pub fn possession_message(
+        election: &crate::ids::ElectionId,
+        key: &PublicKey,
+        class: Code<HolderClass>,
+        scope: Scope,
+    ) -> Vec<u8> {
         codec::encode(&(election, key, class, scope))
     }
 
     /// Returns the territory, if this is a territorial commission's key.
     #[must_use]
-    pub const fn territory(&self) -> Option<u32> {
+    pub fn territory(&self) -> Option<u32> {
         territory_in(self.class, self.scope)
     }
 
     /// Returns whether registering this key needs a second organisation's signature under rules version 4.
     #[must_use]
-    pub const fn needs_second_signature(&self) -> bool {
-        !matches!(HolderClass::from_number(self.class), Some(HolderClass::Observer | HolderClass::Custodian))
+    pub fn needs_second_signature(&self) -> bool {
+        !matches!(self.class.known(), Some(HolderClass::Observer | HolderClass::Custodian))
     }
 }
 
@@ -217,8 +224,8 @@ impl KeyEntry {
 
     /// Returns the territory, if this is a territorial commission's key.
     #[must_use]
-    pub const fn territory(&self) -> Option<u32> {
-        territory_in(self.class as u8, self.scope)
+    pub fn territory(&self) -> Option<u32> {
+        territory_in(self.class.code(), self.scope)
     }
 }
 

@@ -24,6 +24,7 @@ use super::phases::{Counters, Phase};
 use super::seals::Stage;
 use super::{Decision, Effect, accept};
 use crate::ids::RollLeaf;
+use crate::kinds::Connection;
 use crate::record::{Record, Scope, UnitId};
 use crate::state::State;
 use crate::verdict::{Flag, FlagKind, Refusal};
@@ -168,7 +169,7 @@ impl State {
 
 /// Runs the checks of a late identification that do not need its confidential body, and returns their flags.
 pub(super) fn public_flags(state: &State, public: &Identification, unit: UnitId) -> Result<Vec<Flag>, Denial> {
-    if public.online != 0 {
+    if public.online != Connection::Offline {
         return Err(Refusal::UnitNotOpen.into());
     }
     let roll = state.rolls.get(&unit.station).map_or(0, |roll| roll.total as usize);

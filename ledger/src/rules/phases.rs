@@ -11,6 +11,7 @@ use super::versions::Guard;
 use super::{Context, Decision, accept, late_admissions};
 use crate::balance;
 use crate::balance::{BalanceCheck, Moment};
+use crate::code::Code;
 use crate::ids::{Digest, KeyId, Maybe};
 use crate::record::UnitId;
 use crate::state::{State, UnitState, UnitStatus};
@@ -49,9 +50,9 @@ tamga_proof::numbered! {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct StationPhase {
-    /// A [`Phase`], as a number.
+    /// The phase that the unit enters.
     #[n(0)]
-    pub phase: u8,
+    pub phase: Code<Phase>,
     /// The number of voters on the station's copy of the voter list.
     #[n(1)]
     pub list_total: u32,
@@ -111,6 +112,19 @@ pub struct Counters {
 /// The names of member roles 1, 2 and 3.
 pub const MEMBER_ROLES: [&str; 3] = ["chair", "secretary", "member"];
 
+tamga_proof::numbered! {
+    /// The role of a member of a precinct commission.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum CommissionRole: u8 {
+        /// The chair.
+        Chair = 1,
+        /// The secretary.
+        Secretary = 2,
+        /// An ordinary member.
+        Member = 3,
+    }
+}
+
 /// A member of the precinct commission who is on duty, and their role.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
@@ -118,9 +132,9 @@ pub struct MemberRole {
     /// The member's key.
     #[n(0)]
     pub key: KeyId,
-    /// The member's role: 1 for chair, 2 for secretary and 3 for an ordinary member.
+    /// The member's role.
     #[n(1)]
-    pub role: u8,
+    pub role: Code<CommissionRole>,
 }
 
 /// A record that closes a unit whose members have not sent a final report. Scope: the unit; signed by the commission
@@ -131,9 +145,9 @@ pub struct MemberRole {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct UnitClosure {
-    /// A [`ClosureReason`], as a number.
+    /// Why the unit is closed.
     #[n(0)]
-    pub reason: u8,
+    pub reason: Code<ClosureReason>,
 }
 
 body!(UnitClosure, UnitClosure);
@@ -166,9 +180,9 @@ pub struct ClosedByCommission {
     /// The leaf index of the record that closed the unit.
     #[n(0)]
     pub leaf: u64,
-    /// A [`crate::kinds::ClosureReason`], as a number.
+    /// Why the unit was closed.
     #[n(1)]
-    pub reason: u8,
+    pub reason: Code<ClosureReason>,
 }
 
 /// Maximum number of physical seals, and of pieces of equipment, in one phase report.
@@ -177,8 +191,8 @@ const NAMED_MAX: usize = 64;
 pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time_ms, .. }: &Context<'_>) -> Decision {
     state.check_member_quorum(record)?;
     let unit_id = unit_of(record)?;
-    let phase = Phase::from_number(body.phase).ok_or(Denial::field("phase"))?;
-    let known_roles = body.roles.iter().all(|role| (1..=3).contains(&role.role) && state.keys.contains_key(&role.key));
+    let phase = body.phase.known().ok_or(Denial::field("phase"))?;
+    let known_roles = body.roles.iter().all(|role| role.role.known().is_some() && state.keys.contains_key(&role.key));
     require(known_roles, "roles")?;
     require(body.seals.len() <= NAMED_MAX, "seals")?;
     require(body.equipment.len() <= NAMED_MAX, "equipment")?;
@@ -340,10 +354,10 @@ pub(super) fn decide_closure(
     &Context { record, time_ms, .. }: &Context<'_>,
 ) -> Decision {
     let without_commission = state.check_stage_signers(record, Stage::Voting, time_ms)?;
-    let reason = ClosureReason::from_number(body.reason).ok_or(Denial::field("reason"))? as u8;
+    let reason = body.reason.known().ok_or(Denial::field("reason"))?.code();
     let id = unit_of(record)?;
     let unit = state.units.get(&id).filter(|unit| can_be_closed(state, id, unit)).ok_or(Refusal::PhaseInvalid)?;
-    let mut flags = vec![Flag::with(FlagCode::ClosedByCommission, u64::from(reason))];
+    let mut flags = vec![Flag::with(FlagCode::ClosedByCommission, u64::from(reason.number()))];
     flags.extend(without_commission);
     if state.closes_early(id, time_ms) {
         flags.push(Flag::new(FlagCode::OutsideHours));

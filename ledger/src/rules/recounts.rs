@@ -12,6 +12,7 @@ use super::seals::Stage;
 use super::versions::Guard;
 use crate::codec::CodecError;
 use crate::ids::RecordId;
+use crate::kinds::Code;
 use crate::record::{Body, Kind, Record, Scope, UnitId};
 use crate::state::State;
 use crate::verdict::RefusalKind;
@@ -75,8 +76,8 @@ impl Protocol {
     }
 }
 
-const fn may_be_recount(basis: u8) -> bool {
-    basis == ProtocolBasis::Recount as u8 || basis == ProtocolBasis::Transcribed as u8
+fn may_be_recount(basis: Code<ProtocolBasis>) -> bool {
+    basis == ProtocolBasis::Recount || basis == ProtocolBasis::Transcribed
 }
 
 /// A unit's latest protocol under each recount order, by the order's leaf. `None` has the protocol that they replaced.
@@ -146,14 +147,14 @@ impl State {
             let is_valid = is_exempt || self.recount_order(unit, time_ms).is_none();
             return if is_valid { Ok(None) } else { Err(RefusalKind::OrderNotNamed.into()) };
         };
-        require(may_be_recount(basis as u8), "basis")?;
+        require(may_be_recount(basis.code()), "basis")?;
         let order = self.recount_order(unit, time_ms).filter(|order| order.id == named);
         Ok(Some(order.ok_or(RefusalKind::OrderNotNamed)?.leaf))
     }
 
     /// Returns whether a protocol of this `basis` would let the members replace a confirmed one without a new order.
-    pub(super) fn undoes_confirmation(&self, basis: u8, unit: UnitId, time_ms: u64) -> bool {
-        ProtocolBasis::from_number(basis).is_some_and(ProtocolBasis::is_by_members)
+    pub(super) fn undoes_confirmation(&self, basis: Code<ProtocolBasis>, unit: UnitId, time_ms: u64) -> bool {
+        basis.known().is_some_and(ProtocolBasis::is_by_members)
             && !self.definition.is_protocols_only()
             && self.is_confirmed(unit)
             && !self.awaits_recount(unit, &self.legal_at(time_ms))

@@ -14,6 +14,7 @@ use super::denial::{Denial, require};
 use super::keys::HolderClass;
 use super::seals::Stage;
 use super::{Context, Decision, accept};
+use crate::code::Code;
 use crate::ids::{Digest, Maybe, RollLeaf};
 use crate::record::Scope;
 use crate::state::{SpillFile, State, Voters};
@@ -71,7 +72,7 @@ fn split_leaves(bytes: &[u8]) -> Option<Vec<RollLeaf>> {
 
 tamga_proof::numbered! {
     /// Why a roll is amended.
-    #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum AmendmentBasis: u8 {
         /// The roll is amended because voters have moved from one station to another.
@@ -106,9 +107,9 @@ pub struct RollAmendment {
     /// The version of the voter list that is amended.
     #[n(0)]
     pub list_version: u32,
-    /// Why the roll is amended: an [`AmendmentBasis`], as a number.
+    /// Why the roll is amended.
     #[n(1)]
-    pub basis: u8,
+    pub basis: Code<AmendmentBasis>,
     /// BLAKE3 digest of the document that orders the amendment.
     #[n(2)]
     pub document: Maybe<Digest>,
@@ -323,13 +324,13 @@ pub(super) fn decide_amendment(state: &State, body: &RollAmendment, &Context { r
     let Scope::Station(station) = record.scope else { return Err(Refusal::ScopeInvalid.into()) };
     let (removed, added) = body.roll_leaves().ok_or(Denial::field("removed, added"))?;
     let sealed = state.seals.contains_key(&Stage::Roll);
-    let late = AmendmentBasis::from_number(body.basis).is_some_and(AmendmentBasis::adds_to_a_sealed_roll);
+    let late = body.basis.known().is_some_and(AmendmentBasis::adds_to_a_sealed_roll);
     if sealed && !(late && removed.is_empty()) {
         return Err(Refusal::StageClosed.into());
     }
     let ascending = |leaves: &[RollLeaf]| leaves.is_sorted_by(|a, b| a < b);
     let named = removed.len() + added.len();
-    require(AmendmentBasis::from_number(body.basis).is_some(), "basis")?;
+    require(body.basis.known().is_some(), "basis")?;
     require((1..=ROLL_AMENDMENT_LEAVES_MAX).contains(&named), "removed, added")?;
     require(ascending(&removed), "removed")?;
     require(ascending(&added), "added")?;

@@ -16,7 +16,7 @@ impl State {
         let machine_protocol = || Some(self.units.get(&unit)?.protocol(Basis::Machine)?.id);
         let counts = match content {
             Content::TotalOpening(opening) => &opening.counts,
-            Content::Protocol(body) if body.basis == ProtocolBasis::Machine as u8 => &body.counts,
+            Content::Protocol(body) if body.basis == ProtocolBasis::Machine => &body.counts,
             Content::Countersign(copy) if copy.target.0.is_some() && copy.target.0 == machine_protocol() => {
                 &copy.counts
             }

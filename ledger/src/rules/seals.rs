@@ -10,6 +10,7 @@ use super::denial::{Denial, require};
 use super::rolls::{OnTwoRolls, StationRoll};
 use super::versions::Guard;
 use super::{Context, Decision, accept, frozen_tally};
+use crate::code::Code;
 use crate::codec::CodecError;
 use crate::ids::{Digest, Maybe};
 use crate::record::{Body, Kind, Record, UnitId};
@@ -54,9 +55,9 @@ impl Stage {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Seal {
-    /// A [`Stage`], as a number.
+    /// The stage that is sealed.
     #[n(0)]
-    pub stage: u8,
+    pub stage: Code<Stage>,
     /// The ledger size at the checkpoint that this seal refers to. That checkpoint must have been created before the
     /// seal.
     #[n(1)]
@@ -145,7 +146,7 @@ const ON_SEVERAL_ROLLS_MAX: usize = 65_536;
 /// Judges a Voting seal with body version 2. That version lists the units that never opened.
 pub(super) fn decide_voting(state: &State, body: &VotingSeal, context: &Context<'_>) -> Decision {
     state.check_stage_signers(context.record, Stage::Voting, context.time_ms)?;
-    require(body.seal.stage == Stage::Voting as u8, "stage")?;
+    require(body.seal.stage == Stage::Voting, "stage")?;
     require(body.units.is_sorted_by(|a, b| a < b), "units")?;
     decide_stage(state, &body.seal, &body.units, context)
 }
@@ -165,7 +166,7 @@ fn decide_stage(
     if !state.has_rules_4() {
         state.check_commission(record)?;
     }
-    let stage = Stage::from_number(seal.stage).ok_or(Denial::field("stage"))?;
+    let stage = seal.stage.known().ok_or(Denial::field("stage"))?;
     let without_commission = state.check_stage_signers(record, stage, time_ms)?;
     if state.seals.contains_key(&stage) {
         return Err(Refusal::StageClosed.into());

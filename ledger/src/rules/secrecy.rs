@@ -12,6 +12,7 @@ use super::protocols::{LineValue, moves_own_ballots};
 use super::seals::Stage;
 use super::summary::{SummaryTable, check_table};
 use crate::entry::Stub;
+use crate::kinds::Code;
 use crate::record::{RecordKind, Scope};
 use crate::state::State;
 use crate::submission::Authentic;
@@ -140,7 +141,7 @@ impl State {
     /// `true`, because it could be a misspelled reference to a line that does reveal this.
     pub(super) fn may_disclose(&self, code: &str) -> bool {
         let lines = self.definition.forms().values().flat_map(|form| &form.lines);
-        lines.filter(|line| line.code == code).map(|line| line.discloses).max() != Some(0)
+        lines.filter(|line| line.code == code).map(|line| line.discloses).max() != Some(Code::FALSE)
     }
 
     /// Returns whether `counts` has a value for every ballot position of the constituency, and covers enough ballots to

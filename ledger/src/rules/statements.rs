@@ -5,6 +5,7 @@
 use super::denial::require;
 use super::keys::HolderClass;
 use super::{Context, Decision, accept};
+use crate::code::Code;
 use crate::ids::{Digest, KeyId, Maybe};
 use crate::record::Scope;
 use crate::state::State;
@@ -19,16 +20,16 @@ pub const STATEMENT_TEXT_BYTES_MAX: usize = 256;
 pub const TOPICS_MAX: u8 = 8;
 
 /// The topic with which an organisation vouches for the record whose id is the subject. Only the assessment reads it.
-pub const ENDORSEMENT_TOPIC: u8 = 5;
+pub const ENDORSEMENT_TOPIC: Code<Topic> = Code::from_number(5);
 
 /// A general-purpose record that changes no result. Scope: the part of the election that it concerns; signed by any
 /// one registered key. Before rules version 6, it also carries votes for takedowns.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Statement {
-    /// A [`Topic`] as a number, or any other number from 1 to [`TOPICS_MAX`].
+    /// The topic. Any number from 1 to [`TOPICS_MAX`] is accepted.
     #[n(0)]
-    pub topic: u8,
+    pub topic: Code<Topic>,
     /// A digest that identifies what the statement is about. Its meaning depends on the topic.
     #[n(1)]
     pub subject: Maybe<Digest>,
@@ -97,7 +98,7 @@ impl State {
 
     /// Returns the latest `Statement` record that each key has signed on each topic.
     #[must_use]
-    pub const fn statements(&self) -> &BTreeMap<(KeyId, u8), RecordedStatement> {
+    pub const fn statements(&self) -> &BTreeMap<(KeyId, Code<Topic>), RecordedStatement> {
         &self.statements
     }
 }
@@ -114,10 +115,10 @@ pub(super) fn decide(state: &State, statement: &Statement, &Context { record, ti
         return Err(Refusal::KeyNotAuthorised.into());
     }
     let Statement { topic, subject, text } = statement;
-    let fits = match Topic::from_number(*topic) {
+    let fits = match topic.known() {
         Some(Topic::Program) => class == HolderClass::Node && subject.0.is_some() && record.scope == Scope::Election,
         Some(Topic::Probe) => subject.0.is_some(),
-        None => (1..=TOPICS_MAX).contains(topic),
+        None => (1..=TOPICS_MAX).contains(&topic.number()),
     };
     require(is_short_text(text), "text")?;
     require(fits, "topic")?;

@@ -163,7 +163,7 @@ fn check_figures(
 }
 
 fn is_disclosing(form: &Form, code: &str) -> bool {
-    form.lines.iter().any(|line| line.code == code && line.discloses == 1)
+    form.lines.iter().any(|line| line.code == code && line.discloses.is_true())
 }
 
 /// The result of comparing a summary table with the protocols and tables that it adds up.

@@ -6,6 +6,7 @@ use super::keys::{Majority, unit_of};
 use super::phases::Phase;
 use super::protocols::ProtocolBasis;
 use super::{Content, Context, Decision, accept};
+use crate::code::Code;
 use crate::record::{Record, Scope, UnitId};
 use crate::state::State;
 use crate::verdict::{Flag, FlagCode, Refusal};
@@ -16,9 +17,9 @@ use minicbor::{Decode, Encode};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct UnitSetup {
-    /// A [`Setup`], as a number.
+    /// The change to the unit's set-up.
     #[n(0)]
-    pub setup: u8,
+    pub setup: Code<Setup>,
 }
 
 body!(UnitSetup, UnitSetup);
@@ -77,8 +78,8 @@ impl State {
     pub(super) fn takes_over_unused_box(&self, content: &Content, record: &Record) -> bool {
         let Scope::Unit(unit) = record.scope else { return false };
         let uses_box = match content {
-            Content::StationPhase(report) => report.phase == Phase::Open as u8,
-            Content::Protocol(body) => ProtocolBasis::from_number(body.basis).is_some_and(ProtocolBasis::is_by_members),
+            Content::StationPhase(report) => report.phase == Phase::Open,
+            Content::Protocol(body) => body.basis.known().is_some_and(ProtocolBasis::is_by_members),
             _ => false,
         };
         uses_box && self.has_rules_5() && self.is_unused(unit) && !self.has_station_majority(record, unit)
@@ -92,7 +93,7 @@ impl State {
 }
 
 pub(super) fn decide(state: &State, body: &UnitSetup, &Context { record, .. }: &Context<'_>) -> Decision {
-    let setup = Setup::from_number(body.setup).ok_or(Denial::field("setup"))?;
+    let setup = body.setup.known().ok_or(Denial::field("setup"))?;
     let unit = unit_of(record)?;
     match setup {
         Setup::Scanner | Setup::NoScanner => {

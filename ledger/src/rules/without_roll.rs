@@ -56,5 +56,5 @@ impl State {
 
 /// Returns whether the key is for someone who files copies and complaints, or decides them.
 fn is_for_oversight(grant: &KeyGrant) -> bool {
-    matches!(HolderClass::from_number(grant.class), Some(HolderClass::Observer | HolderClass::Territorial))
+    matches!(grant.class.known(), Some(HolderClass::Observer | HolderClass::Territorial))
 }

@@ -13,6 +13,7 @@
 use crate::definition::Definition;
 use crate::disk_index::DiskIndex;
 use crate::ids::{Digest, ElectionId, KeyId, PublicKey, RecordId, RollLeaf};
+use crate::kinds::{Code, Topic};
 use crate::nodes::Nodes;
 use crate::record::{Kind, UnitId};
 use crate::rules::ballots::Basis;
@@ -150,7 +151,7 @@ pub struct State {
     pub(crate) releases: Vec<RecordedRelease>,
     /// Each key's latest statement on each topic.
     #[n(25)]
-    pub(crate) statements: BTreeMap<(KeyId, u8), RecordedStatement>,
+    pub(crate) statements: BTreeMap<(KeyId, Code<Topic>), RecordedStatement>,
     /// Identifications of voters who had already been admitted, in the order of recording.
     #[n(26)]
     pub(crate) collisions: collision_log::CollisionLog,

@@ -1,6 +1,6 @@
 //! Seat allocation: the candidates with the most votes win, subject to a gender quota, and ties are decided by lot.
 
-use crate::kinds::Candidate;
+use crate::kinds::{Candidate, Code, Sex};
 use serde::{Deserialize, Serialize};
 
 /// A candidate who gets a seat.
@@ -90,8 +90,8 @@ impl SexLimits {
         if reserved == 0 { self } else { Self([men.min(seats.saturating_sub(reserved)), women]) }
     }
 
-    pub(super) fn get(self, sex: u8) -> u32 {
-        self.0[usize::from(sex & 1)]
+    pub(super) fn get(self, sex: Code<Sex>) -> u32 {
+        self.0[usize::from(sex.number() & 1)]
     }
 }
 
@@ -107,7 +107,7 @@ pub(super) fn seats_within_limits(
     ranking.sort_by_key(|(candidate, votes)| (std::cmp::Reverse(*votes), candidate.position));
     let mut elected = Vec::new();
     let mut by_sex = [0_u32; 2];
-    let has_quota = |sex: u8, by_sex: &[u32; 2]| by_sex[usize::from(sex & 1)] < limits.get(sex);
+    let has_quota = |sex: Code<Sex>, by_sex: &[u32; 2]| by_sex[usize::from(sex.number() & 1)] < limits.get(sex);
     let mut rest = ranking.as_slice();
     while let Some((_, votes)) = rest.first().copied()
         && votes > 0
@@ -122,11 +122,11 @@ pub(super) fn seats_within_limits(
             .filter(|candidate| has_quota(candidate.sex, &by_sex))
             .collect();
         let free = seats - elected.len() as u32;
-        let fits = |sex: u8| {
+        let fits = |sex: Code<Sex>| {
             let count = eligible.iter().filter(|candidate| candidate.sex == sex).count() as u32;
-            by_sex[usize::from(sex)] + count <= limits.get(sex)
+            by_sex[usize::from(sex.number())] + count <= limits.get(sex)
         };
-        if eligible.len() as u32 > free || !fits(0) || !fits(1) {
+        if eligible.len() as u32 > free || !fits(Sex::Male.code()) || !fits(Sex::Female.code()) {
             let drawn = |lot: &&Vec<u32>| eligible.iter().all(|candidate| lot.contains(&candidate.position));
             let Some(lot) = lots.iter().rev().find(drawn) else {
                 let tied = eligible.iter().map(|candidate| candidate.position).collect();
@@ -136,7 +136,7 @@ pub(super) fn seats_within_limits(
         }
         for candidate in eligible {
             if (elected.len() as u32) < seats && has_quota(candidate.sex, &by_sex) {
-                by_sex[usize::from(candidate.sex & 1)] += 1;
+                by_sex[usize::from(candidate.sex.number() & 1)] += 1;
                 elected.push(ElectedCandidate { position: candidate.position, votes });
             }
         }

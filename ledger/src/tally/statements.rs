@@ -216,7 +216,7 @@ impl State {
             }
         };
         // Anyone can write that a court decided, so the commission's word alone is not enough.
-        let is_by_court = act.issuer >= Issuer::Court as u8 && self.check_quorum(record).is_ok();
+        let is_by_court = act.issuer >= Issuer::Court.code() && self.check_quorum(record).is_ok();
         let is_consistent = || match &act.effect {
             ActEffect::Elect { positions } => {
                 certain_result_by(self, constituency, &legal, named).is_consistent_with(&self.definition, positions)

@@ -7,7 +7,7 @@
 //! Jogorku Kenesh, as amended in 2025 (three-member constituencies, at most two members of one sex).
 
 use super::{certainly_succeeds, result_of};
-use crate::kinds::{Candidate, Constituency};
+use crate::kinds::{Candidate, Code, Constituency, Sex};
 use crate::state::State;
 use serde::{Deserialize, Serialize};
 
@@ -48,9 +48,9 @@ pub fn successor(
         return Succession::Nobody;
     };
     let stays = |position: u32| position != vacated && seated.contains(&position);
-    let of_sex = |sex: u8| candidates.iter().filter(|one| one.sex == sex && stays(one.position)).count();
+    let of_sex = |sex: Code<Sex>| candidates.iter().filter(|one| one.sex == sex && stays(one.position)).count();
     let may = |candidate: &Candidate| {
-        let woman_for_woman = leaving.sex == 0 || candidate.sex == leaving.sex;
+        let woman_for_woman = leaving.sex == Sex::Male || candidate.sex == leaving.sex;
         let has_quota = same_sex_max == 0 || of_sex(candidate.sex) < same_sex_max as usize;
         let free = candidate.position != vacated && !stays(candidate.position) && !gone.contains(&candidate.position);
         woman_for_woman && has_quota && free

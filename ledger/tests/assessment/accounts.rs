@@ -121,7 +121,7 @@ fn stations_own_recount_does_not_answer_its_first_protocol() {
         let mut world = election(rules, TRUE);
         accepted(enact(&mut world, &[1], Scope::Station(1), ActEffect::Recount));
         assert_eq!((standing(&world), station(&world, 1).status), (Standing::Incomplete, Agreement::Missing));
-        let recount = Protocol { basis: ProtocolBasis::Recount as u8, ..protocol_4(1, &SWAPPED, &[]) };
+        let recount = Protocol { basis: ProtocolBasis::Recount.code(), ..protocol_4(1, &SWAPPED, &[]) };
         accepted(world.file_protocol(1, &recount));
         assert_eq!((standing(&world), statuses(&world, Source::Protocol)), (Standing::Disputed, vec![Differs]));
         accepted(confirm(&mut world, &[1, 2], unit(1)));
@@ -138,7 +138,9 @@ fn version_5_disputes_a_printout_that_poses_as_a_recount_and_an_undone_confirmat
     accepted(world.file_protocol_by(unit(1), &[1, 2].map(kit::record_key), &transcribed(protocol_4(1, &TRUE, &[]))));
     accepted(confirm(&mut world, &[1, 2], unit(1)));
     assert_eq!(standing(&world), Standing::Settled);
-    accepted(world.file_protocol(1, &Protocol { basis: ProtocolBasis::Recount as u8, ..protocol_4(1, &SWAPPED, &[]) }));
+    accepted(
+        world.file_protocol(1, &Protocol { basis: ProtocolBasis::Recount.code(), ..protocol_4(1, &SWAPPED, &[]) }),
+    );
     assert_eq!((standing(&world), statuses(&world, Source::Transcription)), (Standing::Disputed, vec![Differs]));
 }
 
@@ -190,7 +192,7 @@ fn box_that_was_declared_unused_is_disputed_unless_its_station_opened_it() {
     for (openers, expected) in [(box_members(), Standing::Disputed), (members(1), Standing::Settled)] {
         let mut world = World::open_4(&mobile_box::plan(5), &[1, 2]);
         (1..=2).for_each(|station| world.admit(station, station, 0..12));
-        accepted(world.by_members_of(BOX, &UnitSetup { setup: Setup::Unused as u8 }));
+        accepted(world.by_members_of(BOX, &UnitSetup { setup: Setup::Unused.code() }));
         assert_eq!(assess(&world.state).unit(BOX).unwrap().status, Agreement::Agrees);
         world.enrol_box();
         accepted(world.record(Scope::Unit(BOX), &openers.each_ref(), &opening_report()));
@@ -229,7 +231,7 @@ fn three_of_five_members_answer_their_declaration_that_a_box_is_unused() {
         let keys = [1, 2, 3].map(|seat| kit::member_key(1, seat));
         let grants = vec![world.grant(&keys[2], HolderClass::Member, Scope::Station(1), &member_kinds())];
         accepted(world.by_organisations(&[1, 2], Scope::Election, &KeyRegistration { grants }));
-        accepted(world.record(Scope::Unit(BOX), &keys.each_ref(), &UnitSetup { setup: Setup::Unused as u8 }));
+        accepted(world.record(Scope::Unit(BOX), &keys.each_ref(), &UnitSetup { setup: Setup::Unused.code() }));
         world.enrol_box();
         accepted(world.record(Scope::Unit(BOX), &keys.each_ref()[..openers], &opening_report()));
         let accounts = assess_unit(&world.state, &world.state.legal(), BOX).accounts;

@@ -184,7 +184,7 @@ fn copy_protocol(world: &mut World, basis: Basis) -> bool {
     let Some(protocol) = world.state.unit(unit(1)).and_then(|recorded| recorded.protocol(basis)) else { return false };
     let copy = Countersign {
         target: Maybe(Some(protocol.id)),
-        finding: CountersignFinding::Copy as u8,
+        finding: CountersignFinding::Copy.code(),
         lines: protocol.lines.clone(),
         counts: protocol.counts.clone(),
         photo: Maybe(None),

@@ -137,7 +137,7 @@ fn voter_who_came_twice_explains_one_further_ballot() {
 fn copy_is_compared_in_the_lines_of_the_form_and_its_other_lines_are_not_saved() {
     let mut world = election(6, TRUE);
     let lines = [("1", 7), ("unknown", 7)].map(|(code, value)| LineValue { code: code.to_owned(), value }).to_vec();
-    let finding = CountersignFinding::Copy as u8;
+    let finding = CountersignFinding::Copy.code();
     let copy = Countersign { target: Maybe(None), finding, lines, counts: TRUE.to_vec(), photo: Maybe(None) };
     accepted(world.by_organisations(&[2], Scope::Unit(unit(1)), &copy));
     assert_eq!(station(&world, 1).accounts.pop().unwrap().differing_lines, ["1"]);

@@ -24,7 +24,7 @@ fn report(world: &mut World, board: [u32; 2], station: u32, count: AuditCount) {
 
 fn recount(world: &mut World, counts: [u64; 5]) {
     accepted(enact(world, &[1], Scope::Station(1), ActEffect::Recount));
-    accepted(world.file_protocol(1, &Protocol { basis: ProtocolBasis::Recount as u8, ..protocol_4(1, &counts, &[]) }));
+    accepted(world.file_protocol(1, &Protocol { basis: ProtocolBasis::Recount.code(), ..protocol_4(1, &counts, &[]) }));
 }
 
 #[test]

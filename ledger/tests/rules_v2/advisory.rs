@@ -21,7 +21,7 @@ fn the_advisory_result_withholds_a_seat_that_an_annulled_unit_decides() {
     assert_eq!(world.act(3, "1", ActEffect::Recount), clean());
     // The recount also understates the hidden cell, which must not shrink the bound.
     let mut recount = hand_protocol(3, [40, 13, 0, 12], &[12, 0, 0, 0, 0], &[(1, [0, 0, 1, 0, 0])]);
-    recount.basis = ProtocolBasis::Recount as u8;
+    recount.basis = ProtocolBasis::Recount.code();
     recount.explanation = 3;
     assert!(world.file_protocol(3, &recount).is_accepted());
     assert_eq!(world.act(3, "2", ActEffect::Annul), clean());

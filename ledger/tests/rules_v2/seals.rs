@@ -13,7 +13,7 @@ fn remark_about_an_unopened_unit_does_not_block_the_voting_seal() {
         world.time_ms = CLOSES_MS;
         world.finish(&[1, 2, 3]);
         if remarked {
-            let finding = CountersignFinding::NotPosted as u8;
+            let finding = CountersignFinding::NotPosted.code();
             let remark =
                 Countersign { target: Maybe(None), finding, lines: vec![], counts: vec![], photo: Maybe(None) };
             assert_eq!(world.record(Scope::Unit(unit(4)), &[&record_key(3)], &remark), clean());

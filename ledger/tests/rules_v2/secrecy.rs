@@ -75,7 +75,7 @@ fn rejected_copies_and_tables_are_turned_away_if_they_show_a_small_cell() {
     assert!(world.file_protocol(2, &paper(2, 3, false)).is_accepted());
     for (ballots, expected) in [(3, true), (12, false)] {
         let counts = vec![ballots, 0, 0, 0, 0];
-        let finding = CountersignFinding::Copy as u8;
+        let finding = CountersignFinding::Copy.code();
         let copy = Countersign { target: Maybe(None), finding, lines: vec![], counts, photo: Maybe(None) };
         assert_eq!(is_turned_away(&mut world, Scope::Unit(unit(2)), &copy, Refusal::KeyNotAuthorised), expected);
     }

@@ -64,7 +64,7 @@ fn the_commission_closes_a_unit_that_does_not_close_itself() {
     }
     assert_eq!(world.close_by_commission(4, 1), refused(Refusal::PhaseInvalid), "it never opened");
     let early = flagged(&[OUTSIDE, (FlagCode::ClosedByCommission, 4)]);
-    assert_eq!(world.close_by_commission(1, ClosureReason::Danger as u8), early);
+    assert_eq!(world.close_by_commission(1, ClosureReason::Danger.code()), early);
     assert_eq!(world.close_by_commission(1, 4), refused(Refusal::PhaseInvalid), "it is closed");
     assert_eq!(world.state.closed_by_commission(unit(1)).unwrap().reason, 4);
     assert_eq!(world.phase(1, Phase::Resume, Counters::default()), flagged(&[REOPENED]));

@@ -303,7 +303,7 @@ pub(crate) fn with_opened_total() -> World {
 
 fn recount(lines_add_up: bool, hidden: [u64; 5]) -> Protocol {
     let mut body = protocol_4(3, &[12, 0, 0, 0, 0], &[(1, hidden)]);
-    body.basis = ProtocolBasis::Recount as u8;
+    body.basis = ProtocolBasis::Recount.code();
     body.explanation = 3;
     body.lines[1].value += u64::from(!lines_add_up);
     body

@@ -35,7 +35,7 @@ fn version_3_rejects_the_new_parts() {
     let mut world = World { state: Default::default(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
     assert_eq!(world.submit(&sign_genesis(&plan.election())), clean());
     for part in plan.parts() {
-        let due = if part.part_kind == CHOICES_PART_KIND { refused(Refusal::ContentInvalid) } else { clean() };
+        let due = if part.part_kind == PartKind::Choices { refused(Refusal::ContentInvalid) } else { clean() };
         assert_eq!(world.by_organisations(&[1], Scope::Election, &part), due);
     }
 }

@@ -35,7 +35,7 @@ fn start(world: &mut World, constituencies: &[u32]) -> RecordId {
 }
 
 fn intact(plan: RecordId, counts: &[u64], mismatches: &[u32]) -> AuditCount {
-    let condition = BallotCondition::Intact as u8;
+    let condition = BallotCondition::Intact.code();
     AuditCount { plan, condition, counts: counts.to_vec(), mismatches: mismatches.to_vec(), line: 0 }
 }
 
@@ -175,7 +175,7 @@ fn a_plan_freezes_the_counted_units_and_the_bound() {
 fn no_count_of_a_hidden_cell_reaches_the_ledger() {
     let mut world = counted(&Plan4::new(), COUNTS);
     let id = start(&mut world, &[1]);
-    let missing = AuditCount { condition: BallotCondition::BallotsMissing as u8, ..intact(id, &COUNTS[1], &[]) };
+    let missing = AuditCount { condition: BallotCondition::BallotsMissing.code(), ..intact(id, &COUNTS[1], &[]) };
     for (station, count, refusal) in [
         (2, intact(id, &COUNTS[1], &[]), Refusal::ContentInvalid),
         (2, AuditCount { line: 2, ..intact(id, &[], &[]) }, Refusal::ContentInvalid),
@@ -205,7 +205,7 @@ fn counts_are_final_change_no_result_and_are_accepted_until_the_archive_seal() {
     let id = start(&mut world, &[1, 2]);
     assert_eq!(report(&mut world, 1, &intact(id, &REVERSED, &[])), flagged(&[(FlagCode::AuditCountDiffers, 2)]));
     assert_eq!(report(&mut world, 1, &intact(id, &COUNTS[0], &[])), refused(Refusal::AuditExists));
-    let broken = AuditCount { condition: BallotCondition::SealsBroken as u8, ..intact(id, &[], &[]) };
+    let broken = AuditCount { condition: BallotCondition::SealsBroken.code(), ..intact(id, &[], &[]) };
     assert_eq!(report(&mut world, 2, &broken), flagged(&[(FlagCode::BallotsUnusable, 3)]));
     assert_eq!(results_digest(&world.state, world.time_ms), digest);
     assert_eq!(world.seal_by(&[1, 2], Stage::Archive), clean());

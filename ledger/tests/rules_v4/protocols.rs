@@ -7,7 +7,7 @@ fn hand() -> Protocol {
 }
 
 fn recount() -> Protocol {
-    Protocol { basis: ProtocolBasis::Recount as u8, ..protocol_4(1, &[4, 6, 0, 0, 0], &[(2, [0; 5])]) }
+    Protocol { basis: ProtocolBasis::Recount.code(), ..protocol_4(1, &[4, 6, 0, 0, 0], &[(2, [0; 5])]) }
 }
 
 fn order_recount(world: &mut World, issuer: Issuer) {

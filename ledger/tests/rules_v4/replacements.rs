@@ -54,7 +54,7 @@ fn the_remaining_quorum_replaces_a_member_and_the_old_key_stops_at_once() {
 fn two_organisations_replace_a_lost_machine_with_all_its_keys() {
     let mut world = open();
     let [chair, secretary] = members(1);
-    let stolen = KeyRevocation { keys: vec![id(&device_key(1))], reason: RotationReason::Lost as u8 };
+    let stolen = KeyRevocation { keys: vec![id(&device_key(1))], reason: RotationReason::Lost.code() };
     assert_eq!(world.by_organisations(&[1], Scope::Election, &stolen), clean());
     let mut body = replacement(&world, &device_key(1), &key(900));
     body.keys.extend(replacement(&world, &chair, &key(901)).keys);
@@ -158,7 +158,7 @@ fn members_report_the_scanners_count_only_if_the_scanner_has_no_key() {
     let mut world = open();
     let batch = BallotBatch { number: 1, cells: counted::cells(1, 1, [[0; 5]; 2]), last: 0 };
     assert_eq!(world.by_members(1, &batch), refused(Refusal::KeyNotAuthorised));
-    let revocation = KeyRevocation { keys: vec![id(&scanner_key(1))], reason: RotationReason::Lost as u8 };
+    let revocation = KeyRevocation { keys: vec![id(&scanner_key(1))], reason: RotationReason::Lost.code() };
     assert_eq!(world.by_organisations(&[1], Scope::Election, &revocation), clean());
     assert_eq!(world.record(Scope::Unit(unit(1)), &[&member_key(1, 1)], &batch), refused(Refusal::QuorumMissing));
     assert_eq!(world.by_members(1, &batch), clean());

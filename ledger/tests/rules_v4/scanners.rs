@@ -59,7 +59,7 @@ fn a_failed_scanner_ends_the_batches_and_keeps_its_partial_count_hidden() {
     // Its difference from the hand count would be the last voter's ballot.
     let partial = opening(1, [11, 0, 0, 0, 0], &[(1, 1)], Basis::Machine);
     assert_eq!(world.by_members(1, &partial), refused(Refusal::NoScanner));
-    let machine = Protocol { basis: ProtocolBasis::Machine as u8, cells: vec![], ..protocol(11) };
+    let machine = Protocol { basis: ProtocolBasis::Machine.code(), cells: vec![], ..protocol(11) };
     assert_eq!(world.file_protocol(1, &machine), refused(Refusal::NoScanner));
     assert_eq!(world.file_protocol(1, &protocol(12)), clean());
     let too_few = world.file_protocol(1, &protocol(10));

@@ -80,7 +80,7 @@ fn a_territorial_key_has_no_rights_outside_its_stations() {
     for grant in &foreign {
         assert_eq!(register(&mut world, &[district.clone(), record_key(2)], grant), refused(Refusal::KeyNotAuthorised));
     }
-    let setup = UnitSetup { setup: Setup::NoScanner as u8 };
+    let setup = UnitSetup { setup: Setup::NoScanner.code() };
     assert_eq!(world.record(Scope::Unit(unit(2)), &[&district], &setup), refused(Refusal::KeyNotAuthorised));
     assert_eq!(world.record(Scope::Unit(unit(1)), &[&district], &setup), clean());
     // The north has the same number as the constituency, which must not matter.
@@ -187,7 +187,7 @@ fn version_5_exempts_only_the_first_table_after_an_ordered_recount_from_the_corr
 
         let order = legal_act("1", Issuer::Supreme, ActEffect::Recount);
         assert_eq!(world.by_organisations(&[1], Scope::Station(2), &order), clean());
-        let recount = Protocol { basis: ProtocolBasis::Recount as u8, ..protocol_4(2, &[4, 8, 1, 1, 1], &[]) };
+        let recount = Protocol { basis: ProtocolBasis::Recount.code(), ..protocol_4(2, &[4, 8, 1, 1, 1], &[]) };
         assert!(world.file_protocol(2, &recount).is_accepted());
         assert!(sign_again(&mut world, DISTRICT), "station 2 is not in the district");
         assert_eq!(sign_again(&mut world, NORTH), rules == 4);

@@ -103,7 +103,7 @@ fn keys_for_observers_copies_sign_nothing_else_and_share_one_quota() {
     let place = Scope::Unit(unit(1));
     let annulment = legal_act("1", Issuer::Supreme, ActEffect::Annul);
     assert_eq!(world.record(place, &[&keys[0]], &annulment), refused(Refusal::KeyNotAuthorised));
-    let finding = CountersignFinding::NotPosted as u8;
+    let finding = CountersignFinding::NotPosted.code();
     let report =
         Countersign { target: Maybe(None), finding, lines: Vec::new(), counts: Vec::new(), photo: Maybe(None) };
     for _ in 0..COUNTERSIGNS_MAX / 2 {

@@ -54,7 +54,7 @@ fn observer_keys_of_the_commission_cannot_shut_out_an_organisations_copy() {
         let assent = Countersign { target: Maybe(Some(protocol)), ..countersign(CountersignFinding::Assent) };
         fill_with_observers(&mut world, scope, &assent);
         assert_eq!(world.state.unit(unit(1)).unwrap().countersigned.len(), 192);
-        let copy = Countersign { finding: CountersignFinding::Copy as u8, counts: vec![8, 0, 22, 0, 0], ..assent };
+        let copy = Countersign { finding: CountersignFinding::Copy.code(), counts: vec![8, 0, 22, 0, 0], ..assent };
         assert_eq!(turned_away(&mut world, scope, &[record_key(3)], &copy), None);
         assert!(world.by_organisations(&[3], scope, &copy).is_accepted());
     }

@@ -11,7 +11,7 @@ fn plan(world: &mut World) -> Verdict {
 }
 
 fn report(world: &mut World, plan: RecordId, station: u32, counts: [u64; 5]) {
-    let condition = BallotCondition::Intact as u8;
+    let condition = BallotCondition::Intact.code();
     let count = AuditCount { plan, condition, counts: counts.to_vec(), mismatches: Vec::new(), line: 0 };
     assert!(world.by_organisations(&[3, 4], Scope::Unit(unit(station)), &count).is_accepted());
 }

@@ -26,7 +26,7 @@ fn report(world: &mut World, online: u8, (home, number): (u32, u32), registry: &
 }
 
 fn restore(world: &mut World, voter: (u32, u32), at_ms: u64) -> Verdict {
-    report(world, Identification::RESTORED, voter, &registry_key(), at_ms)
+    report(world, Connection::Restored.code(), voter, &registry_key(), at_ms)
 }
 
 #[test]
@@ -60,10 +60,10 @@ fn only_genuine_attestations_from_the_lost_period_can_be_restored() {
     assert_eq!(restore(&mut world, (1, 2), kept_ms - VALIDITY_MS), clean());
     assert_eq!(restore(&mut world, (1, 3), kept_ms + HOUR_MS), clean());
     for forger in [key(900), device_key(1)] {
-        let verdict = report(&mut world, Identification::RESTORED, (1, 4), &forger, kept_ms);
+        let verdict = report(&mut world, Connection::Restored.code(), (1, 4), &forger, kept_ms);
         assert_eq!(verdict, refused(Refusal::AttestationInvalid));
     }
-    let unattested = world.identification_with(1, 1, voter(1, 5), Identification::RESTORED, Vec::new());
+    let unattested = world.identification_with(1, 1, voter(1, 5), Connection::Restored.code(), Vec::new());
     assert_eq!(world.submit(&unattested), refused(Refusal::AttestationMissing));
     check_story(&world);
 }

@@ -9,7 +9,7 @@ use tamga_ledger::tally::Outcome;
 const DAY_MS: u64 = 86_400_000;
 
 fn file_recount(world: &mut World) -> Verdict {
-    let basis = ProtocolBasis::Recount as u8;
+    let basis = ProtocolBasis::Recount.code();
     world.file_protocol(2, &Protocol { basis, explanation: 3, ..protocol_4(2, &[15, 4, 11, 0, 0], &[]) })
 }
 

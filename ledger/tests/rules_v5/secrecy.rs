@@ -22,7 +22,7 @@ fn close_with_late_voters(rules: u32, late: u32) -> World {
 #[test]
 fn scanner_count_that_lacks_only_the_last_voter_is_never_shown() {
     let opening = opening(1, SCANNED, &[(1, 1)], Basis::Machine);
-    let machine = Protocol { basis: ProtocolBasis::Machine as u8, ..protocol_4(1, &SCANNED, &[]) };
+    let machine = Protocol { basis: ProtocolBasis::Machine.code(), ..protocol_4(1, &SCANNED, &[]) };
     let hand = protocol_4(1, &[6, 3, 3, 0, 0], &[]);
     for has_hand_protocol in [false, true] {
         let [mut earlier, mut world] = [4, 5].map(|rules| close_with_late_voters(rules, 1));
@@ -67,7 +67,7 @@ fn narrow_to_one_station(rules: u32) -> World {
     for station in 5..=7 {
         let mut keys = members(station).each_ref().map(id).to_vec();
         keys.sort_unstable();
-        let revocation = KeyRevocation { keys, reason: RotationReason::Lost as u8 };
+        let revocation = KeyRevocation { keys, reason: RotationReason::Lost.code() };
         assert_eq!(world.by_organisations(&[1], Scope::Election, &revocation), clean());
         assert_eq!(enact(&mut world, &[1], Scope::Station(station), ActEffect::Annul), clean());
     }

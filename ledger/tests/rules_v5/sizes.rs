@@ -64,7 +64,7 @@ pub(crate) fn continue_on_paper(rules: u32) -> World {
     let mut world = World::open_4(&under(rules, presidential()), &[1, 2, 3, 4]);
     world.admit(1, 1, 0..30);
     world.admit(2, 2, 0..2);
-    assert!(world.by_members_of(unit(2), &UnitSetup { setup: Setup::ScannerFailed as u8 }).is_accepted());
+    assert!(world.by_members_of(unit(2), &UnitSetup { setup: Setup::ScannerFailed.code() }).is_accepted());
     world.time_ms = CLOSES_MS;
     let counters = Counters { identified_local: 30, slips: 30, signatures: 30, printed_own: 30, ..Counters::default() };
     assert!(world.report(unit(2), Phase::Close, counters).is_accepted());

@@ -5,7 +5,7 @@ use crate::prelude::*;
 use crate::rules_v4::clean;
 use tamga_test_election::mobile_box::{BOX, ROOM, WHOLE_STATION, box_members, opening_report, plan};
 
-const UNUSED: UnitSetup = UnitSetup { setup: Setup::Unused as u8 };
+const UNUSED: UnitSetup = UnitSetup { setup: Setup::Unused.code() };
 
 fn offer<B: Body>(world: &mut World, unit: UnitId, keys: &[SigningKey], body: &B) -> Option<RefusalKind> {
     let record = world.draft(Scope::Unit(unit), &keys.iter().collect::<Vec<_>>(), body);

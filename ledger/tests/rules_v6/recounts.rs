@@ -12,7 +12,7 @@ const SECOND: [u64; 5] = [4, 0, 8, 0, 0];
 const THIRD: [u64; 5] = [4, 8, 0, 0, 0];
 
 fn recount(counts: [u64; 5]) -> Protocol {
-    Protocol { basis: ProtocolBasis::Recount as u8, explanation: 3, ..protocol_4(1, &counts, &[]) }
+    Protocol { basis: ProtocolBasis::Recount.code(), explanation: 3, ..protocol_4(1, &counts, &[]) }
 }
 
 fn in_force(world: &World) -> &ProtocolInForce {

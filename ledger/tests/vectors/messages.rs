@@ -102,7 +102,7 @@ pub fn vectors(day: &Day) -> Value {
     all.push(message("a node's answer", Domain::Answer, &promise_key(1), &inner(&answer), &answer));
 
     let device = device_key(1);
-    let class = HolderClass::Device as u8;
+    let class = HolderClass::Device.code();
     let text = KeyGrant::possession_message(&election, &public(&device), class, Scope::Unit(unit(1)));
     let signature = sign::sign(&device, Domain::Possession, &text);
     let possession = json!({

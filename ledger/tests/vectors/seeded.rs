@@ -166,7 +166,7 @@ fn record_claim_or_answer(world: &mut World, dice: &mut Dice, station: u32) {
         0..3 => {
             let lines = world.published_protocol(station, Basis::Hand, dice.pick(&[20, 60, 900]), &counts).lines;
             let lines = if dice.one_in(2) { lines } else { Vec::new() };
-            let finding = CountersignFinding::Copy as u8;
+            let finding = CountersignFinding::Copy.code();
             let copy = Countersign { target: Maybe(None), finding, lines, counts, photo: Maybe(None) };
             world.by_organisations(&[dice.pick(&[1, 3, 3, 4])], scope, &copy);
         }

@@ -9,16 +9,15 @@ use tamga_ledger::codec::{self, CodecError};
 use tamga_ledger::definition::{BallotNumbers, CountingRule, Presentation, ProtocolsOnly, StationLabel};
 use tamga_ledger::definition::{LegalChoices, StationLimits, Territory, part_digest};
 use tamga_ledger::kinds::{
-    ActEffect, AmendmentBasis, BallotBatch, Basis, Body, CHECKS, Case, CaseState, Cell, ClosureReason, Constituency,
-    Countersign, CountersignFinding, Custody, CustodyEvent, DefinitionPart, Election, EquipmentKind, Form, Governance,
-    HolderClass, Identification, IdentificationVoid, Issuer, KeyGrant, KeyRegistration, KeyRevocation, LegalAct,
-    MajorityRule, NodeKeys, NodeRole, Organisation, Phase, Protocol, ProtocolBasis, RecordKind, RefusalCount,
-    RefusalSummary, RemovalReason, RollAmendment, RollChunk, RotationReason, Seal, SeatRule, Stage, Statement, Station,
-    StationPhase, SummaryTable, Topic, TotalOpening, UnitClosure, VoidedBallot, VotingSeal,
+    ActEffect, BallotBatch, Body, CHECKS, Case, CaseState, Cell, Connection, Constituency, Countersign, Custody,
+    DefinitionPart, Election, Form, Governance, Identification, IdentificationVoid, KeyGrant, KeyRegistration,
+    KeyRevocation, LegalAct, MajorityRule, NodeKeys, Organisation, PartKind, Protocol, RecordKind, RefusalCount,
+    RefusalSummary, RollAmendment, RollChunk, Seal, SeatRule, Statement, Station, StationPhase, SummaryTable,
+    TotalOpening, UnitClosure, VoterMode, VotingSeal,
 };
 use tamga_ledger::kinds::{
     AdmissionRow, AdmissionTable, BettingPlan, ClaimedBody, DelegatedGrant, Delegation, KeyReplacement, OrderedRecount,
-    PileCount, ProtocolNotice, ProtocolScan, RemoteTotal, ReplacementKey, Setup, Takedown, TerritorialTable, UnitSetup,
+    PileCount, ProtocolNotice, ProtocolScan, RemoteTotal, ReplacementKey, Takedown, TerritorialTable, UnitSetup,
 };
 use tamga_ledger::parallel::{OfficialFigures, ParallelCount};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
@@ -31,18 +30,15 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
         RecordKind::DefinitionPart => read(body, |part: &DefinitionPart| definition_part(part, body)),
         RecordKind::Key if Delegation::from_bytes(body).is_ok() => read(body, delegation),
         RecordKind::Key => read(body, |keys: &KeyRegistration| json!({ "grants": list(&keys.grants, grant) })),
-        RecordKind::KeyRevocation => KeyRevocation::from_any_version(body).map_or(
-            Value::Null,
-            |revoked| json!({ "keys": revoked.keys, "reason": RotationReason::from_number(revoked.reason) }),
-        ),
+        RecordKind::KeyRevocation => KeyRevocation::from_any_version(body)
+            .map_or(Value::Null, |revoked| json!({ "keys": revoked.keys, "reason": revoked.reason.known() })),
         RecordKind::RollChunk => read(body, roll_chunk),
         RecordKind::RollAmendment => read(body, roll_amendment),
         RecordKind::StationPhase => read(body, station_phase),
         RecordKind::Identification => read(body, identification),
-        RecordKind::IdentificationVoid => read(
-            body,
-            |void: &IdentificationVoid| json!({ "target": void.target, "ballot": VoidedBallot::from_number(void.ballot) }),
-        ),
+        RecordKind::IdentificationVoid => {
+            read(body, |void: &IdentificationVoid| json!({ "target": void.target, "ballot": void.ballot.known() }))
+        }
         RecordKind::BallotBatch => read(body, ballot_batch),
         RecordKind::TotalOpening => read(body, total_opening),
         RecordKind::Protocol => match OrderedRecount::from_bytes(body) {
@@ -65,16 +61,14 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
         RecordKind::Seal if VotingSeal::from_bytes(body).is_ok() => read(body, voting_seal),
         RecordKind::Seal => read_stated(body, seal).unwrap_or_else(|| read(body, seal)),
         RecordKind::RefusalSummary => read(body, refusals),
-        RecordKind::UnitClosure => {
-            read(body, |closure: &UnitClosure| json!({ "reason": ClosureReason::from_number(closure.reason) }))
-        }
+        RecordKind::UnitClosure => read(body, |closure: &UnitClosure| json!({ "reason": closure.reason.known() })),
         RecordKind::Statement => read(body, statement),
         RecordKind::Holders => read(body, remote::holders),
         RecordKind::CellProof => read(body, remote::cell_proof),
         RecordKind::ShareComplaint => read(body, remote::share_complaint),
         RecordKind::Release => read(body, remote::release),
         RecordKind::ProtocolNotice => read(body, |notice: &ProtocolNotice| json!({ "protocol": notice.protocol })),
-        RecordKind::UnitSetup => read(body, |body: &UnitSetup| json!({ "setup": Setup::from_number(body.setup) })),
+        RecordKind::UnitSetup => read(body, |body: &UnitSetup| json!({ "setup": body.setup.known() })),
         RecordKind::AuditPlan if BettingPlan::from_bytes(body).is_ok() => read(body, paper_audit::betting_plan),
         RecordKind::AuditPlan => {
             read_stated(body, paper_audit::betting_plan).unwrap_or_else(|| read(body, paper_audit::plan))
@@ -109,7 +103,7 @@ where
 
 fn remote_total(total: &RemoteTotal) -> Value {
     json!({
-        "basis": Basis::from_number(total.basis),
+        "basis": total.basis.known(),
         "ballots": total.ballots,
         "counts": total.counts,
         "explanation": total.explanation,
@@ -135,11 +129,11 @@ fn key_replacement(body: &KeyReplacement) -> Value {
             "old": new.old,
             "new": new.key.id(),
             "key": new.key,
-            "class": HolderClass::from_number(new.class),
+            "class": new.class.known(),
             "scope": scope_json(&new.scope),
         })
     };
-    json!({ "keys": list(&body.keys, key), "reason": RotationReason::from_number(body.reason) })
+    json!({ "keys": list(&body.keys, key), "reason": body.reason.known() })
 }
 
 /// Renders a record's scope as JSON.
@@ -174,7 +168,7 @@ fn refusals(body: &RefusalSummary) -> Value {
 
 fn election(body: &Election) -> Value {
     json!({
-        "real": body.real == 1,
+        "real": body.real.is_true(),
         "title": body.title,
         "origin_prefix": body.origin_prefix,
         "decree": body.decree,
@@ -221,17 +215,17 @@ fn governance(change: &Governance) -> Value {
         Governance::NodeAdd { organisation, role, keys } => json!({
             "action": "node-add",
             "organisation": organisation,
-            "role": NodeRole::from_number(*role),
+            "role": role.known(),
             "keys": node(keys),
         }),
         Governance::NodeSetRole { node, role } => {
-            json!({ "action": "node-set-role", "node": node, "role": NodeRole::from_number(*role) })
+            json!({ "action": "node-set-role", "node": node, "role": role.known() })
         }
         Governance::NodeRemove { node, reason } => {
-            json!({ "action": "node-remove", "node": node, "reason": RemovalReason::from_number(*reason) })
+            json!({ "action": "node-remove", "node": node, "reason": reason.known() })
         }
         Governance::NodeRotateKeys { keys, reason } => {
-            json!({ "action": "node-rotate-keys", "keys": node(keys), "reason": RotationReason::from_number(*reason) })
+            json!({ "action": "node-rotate-keys", "keys": node(keys), "reason": reason.known() })
         }
         Governance::OrganisationKeys { organisation, record_key, standby_cosigner_key, possession, reason } => json!({
             "action": "organisation-keys",
@@ -239,7 +233,7 @@ fn governance(change: &Governance) -> Value {
             "record_key": record_key,
             "standby_cosigner_key": standby_cosigner_key,
             "possession": possession,
-            "reason": RotationReason::from_number(*reason),
+            "reason": reason.known(),
         }),
         Governance::PolicyEpoch { number, policy } => {
             json!({ "action": "policy-epoch", "number": number, "policy": policy })
@@ -262,23 +256,45 @@ fn governance(change: &Governance) -> Value {
 
 fn definition_part(part: &DefinitionPart, body: &[u8]) -> Value {
     let content = &part.content;
-    let (name, content) = match part.part_kind {
-        1 => ("constituencies", value(codec::decode::<Vec<Constituency>>(content, RECORD_BYTES_MAX))),
-        2 => ("stations", value(codec::decode::<Vec<Station>>(content, RECORD_BYTES_MAX))),
-        3 => ("forms", value(codec::decode::<Vec<Form>>(content, RECORD_BYTES_MAX))),
-        4 => ("seat-rule", value(codec::decode::<SeatRule>(content, RECORD_BYTES_MAX))),
-        5 => ("majority-rule", value(codec::decode::<MajorityRule>(content, RECORD_BYTES_MAX))),
-        6 => ("legal-choices", value(codec::decode::<LegalChoices>(content, RECORD_BYTES_MAX))),
-        7 => ("territories", value(codec::decode::<Vec<Territory>>(content, RECORD_BYTES_MAX))),
-        8 => ("units-without-scanner", value(codec::decode::<Vec<UnitId>>(content, RECORD_BYTES_MAX))),
-        9 => ("carried-keys", Value::Null),
-        10 => ("station-limits", value(codec::decode::<Vec<StationLimits>>(content, RECORD_BYTES_MAX))),
-        11 => ("parallel-count", value(codec::decode(content, RECORD_BYTES_MAX).map(|one| parallel_count(&one)))),
-        12 => ("protocols-only", value(codec::decode::<ProtocolsOnly>(content, RECORD_BYTES_MAX))),
-        13 => ("station-labels", value(codec::decode::<Vec<StationLabel>>(content, RECORD_BYTES_MAX))),
-        14 => ("ballot-numbers", value(codec::decode::<Vec<BallotNumbers>>(content, RECORD_BYTES_MAX))),
-        15 => ("presentation", value(codec::decode(content, RECORD_BYTES_MAX).map(|one| presentation(&one)))),
-        16 => ("counting-rules", value(codec::decode::<Vec<CountingRule>>(content, RECORD_BYTES_MAX))),
+    let (name, content) = match part.part_kind.known() {
+        Some(PartKind::Constituencies) => {
+            ("constituencies", value(codec::decode::<Vec<Constituency>>(content, RECORD_BYTES_MAX)))
+        }
+        Some(PartKind::Stations) => ("stations", value(codec::decode::<Vec<Station>>(content, RECORD_BYTES_MAX))),
+        Some(PartKind::Forms) => ("forms", value(codec::decode::<Vec<Form>>(content, RECORD_BYTES_MAX))),
+        Some(PartKind::SeatRule) => ("seat-rule", value(codec::decode::<SeatRule>(content, RECORD_BYTES_MAX))),
+        Some(PartKind::MajorityRule) => {
+            ("majority-rule", value(codec::decode::<MajorityRule>(content, RECORD_BYTES_MAX)))
+        }
+        Some(PartKind::Choices) => ("legal-choices", value(codec::decode::<LegalChoices>(content, RECORD_BYTES_MAX))),
+        Some(PartKind::Territories) => {
+            ("territories", value(codec::decode::<Vec<Territory>>(content, RECORD_BYTES_MAX)))
+        }
+        Some(PartKind::NoScanner) => {
+            ("units-without-scanner", value(codec::decode::<Vec<UnitId>>(content, RECORD_BYTES_MAX)))
+        }
+        Some(PartKind::CarriedKeys) => ("carried-keys", Value::Null),
+        Some(PartKind::StationLimits) => {
+            ("station-limits", value(codec::decode::<Vec<StationLimits>>(content, RECORD_BYTES_MAX)))
+        }
+        Some(PartKind::Parallel) => {
+            ("parallel-count", value(codec::decode(content, RECORD_BYTES_MAX).map(|one| parallel_count(&one))))
+        }
+        Some(PartKind::ProtocolsOnly) => {
+            ("protocols-only", value(codec::decode::<ProtocolsOnly>(content, RECORD_BYTES_MAX)))
+        }
+        Some(PartKind::StationLabels) => {
+            ("station-labels", value(codec::decode::<Vec<StationLabel>>(content, RECORD_BYTES_MAX)))
+        }
+        Some(PartKind::BallotNumbers) => {
+            ("ballot-numbers", value(codec::decode::<Vec<BallotNumbers>>(content, RECORD_BYTES_MAX)))
+        }
+        Some(PartKind::Presentation) => {
+            ("presentation", value(codec::decode(content, RECORD_BYTES_MAX).map(|one| presentation(&one))))
+        }
+        Some(PartKind::CountingRules) => {
+            ("counting-rules", value(codec::decode::<Vec<CountingRule>>(content, RECORD_BYTES_MAX)))
+        }
         _ => ("unknown", Value::Null),
     };
     json!({ "part_kind": name, "number": part.number, "digest": part_digest(body), "content": content })
@@ -294,7 +310,7 @@ fn grant(grant: &KeyGrant) -> Value {
     json!({
         "key": grant.key,
         "key_id": grant.key.id(),
-        "class": HolderClass::from_number(grant.class),
+        "class": grant.class.known(),
         "scope": territory.unwrap_or_else(|| scope_json(&grant.scope)),
         "kinds": list(&grant.kinds, |kind| json!(RecordKind::from_number(*kind))),
         "valid_from_ms": grant.valid_from_ms,
@@ -317,7 +333,7 @@ fn roll_amendment(amendment: &RollAmendment) -> Value {
     let leaves = amendment.roll_leaves();
     json!({
         "list_version": amendment.list_version,
-        "basis": AmendmentBasis::from_number(amendment.basis),
+        "basis": amendment.basis.known(),
         "document": amendment.document.0,
         "removed": leaves.as_ref().map(|(removed, _)| removed.len()),
         "added": leaves.as_ref().map(|(_, added)| added.len()),
@@ -327,7 +343,7 @@ fn roll_amendment(amendment: &RollAmendment) -> Value {
 
 fn station_phase(phase: &StationPhase) -> Value {
     json!({
-        "phase": Phase::from_number(phase.phase),
+        "phase": phase.phase.known(),
         "list_total": phase.list_total,
         "counters": phase.counters,
         "seals": phase.seals,
@@ -340,14 +356,14 @@ fn station_phase(phase: &StationPhase) -> Value {
 
 fn identification(body: &Identification) -> Value {
     json!({
-        "mode": if body.mode == 0 { "local" } else { "remote" },
-        "online": body.online == 1,
+        "mode": if body.mode == VoterMode::Local { "local" } else { "remote" },
+        "online": body.online == Connection::Online,
         "device_counter": body.device_counter,
     })
 }
 
 fn ballot_batch(batch: &BallotBatch) -> Value {
-    json!({ "number": batch.number, "cells": list(&batch.cells, cell), "last": batch.last == 1 })
+    json!({ "number": batch.number, "cells": list(&batch.cells, cell), "last": batch.last.is_true() })
 }
 
 fn cell(cell: &Cell) -> Value {
@@ -360,7 +376,7 @@ fn cell(cell: &Cell) -> Value {
 
 fn total_opening(opening: &TotalOpening) -> Value {
     json!({
-        "basis": Basis::from_number(opening.basis),
+        "basis": opening.basis.known(),
         "constituency": opening.constituency,
         "counts": opening.counts,
         "blinding": opening.blinding,
@@ -371,7 +387,7 @@ fn protocol(protocol: &Protocol) -> Value {
     json!({
         "form": protocol.form,
         "form_version": protocol.form_version,
-        "basis": ProtocolBasis::from_number(protocol.basis),
+        "basis": protocol.basis.known(),
         "lines": protocol.lines,
         "counts": protocol.counts,
         "cells": list(&protocol.cells, cell),
@@ -408,7 +424,7 @@ fn presentation(part: &Presentation) -> Value {
 fn countersign(copy: &Countersign) -> Value {
     json!({
         "target": copy.target.0,
-        "finding": CountersignFinding::from_number(copy.finding),
+        "finding": copy.finding.known(),
         "lines": copy.lines,
         "counts": copy.counts,
         "photo": copy.photo.0,
@@ -434,9 +450,9 @@ fn summary_table(table: &SummaryTable) -> Value {
 fn custody(body: &Custody) -> Value {
     let held = CHECKS.iter().enumerate().filter(|(bit, _)| body.checks & (1 << bit) != 0).map(|(_, name)| *name);
     json!({
-        "item": EquipmentKind::from_number(body.item),
+        "item": body.item.known(),
         "serial": body.serial,
-        "event": CustodyEvent::from_number(body.event),
+        "event": body.event.known(),
         "from": body.from.0,
         "to": body.to.0,
         "seals": body.seals,
@@ -464,12 +480,12 @@ fn legal_act(act: &LegalAct) -> Value {
     json!({
         "number": act.number,
         "date": act.date,
-        "issuer": Issuer::from_number(act.issuer),
+        "issuer": act.issuer.known(),
         "issuer_number": act.issuer_number,
         "effect": act.effect.slug(),
         "detail": detail,
         "effective_ms": act.effective_ms,
-        "final": act.final_act == 1,
+        "final": act.final_act.is_true(),
         "document": act.document,
     })
 }
@@ -503,7 +519,7 @@ fn voting_seal(body: &VotingSeal) -> Value {
 fn statement(statement: &Statement) -> Value {
     json!({
         "topic": statement.topic,
-        "about": Topic::from_number(statement.topic),
+        "about": statement.topic.known(),
         "subject": statement.subject.0,
         "text": statement.text,
     })
@@ -511,7 +527,7 @@ fn statement(statement: &Statement) -> Value {
 
 fn seal(seal: &Seal) -> Value {
     json!({
-        "stage": Stage::from_number(seal.stage),
+        "stage": seal.stage.known(),
         "size": seal.size,
         "sha256_root": seal.sha256_root,
         "blake3_root": seal.blake3_root,

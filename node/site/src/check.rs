@@ -9,7 +9,7 @@ use http::header;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde_json::{Value, json};
 use tamga_ledger::assessment::UnitAssessment;
-use tamga_ledger::kinds::RecordKind;
+use tamga_ledger::kinds::{Code, RecordKind};
 use tamga_ledger::tree::LeafIndex;
 use tamga_words::say;
 
@@ -282,7 +282,7 @@ pub(super) fn offline_page(scene: Scene) -> Response {
             }
             body data-site=(host) {
                 main #main {
-                    @if scene.site.core.trust().election().real != 1 {
+                    @if scene.site.core.trust().election().real != Code::TRUE {
                         p.rehearsal role="note" { (tamga_labels::rehearsal_notice(scene.lang.language())) }
                     }
                     (parallel::banner(&scene.site, lang))

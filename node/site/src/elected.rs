@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use maud::{Markup, html};
 use tamga_labels::assessment::terms;
 use tamga_labels::ballot::BallotKind;
-use tamga_ledger::kinds::Candidate;
+use tamga_ledger::kinds::{Candidate, Sex};
 
 use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
@@ -118,7 +118,7 @@ pub(super) fn section(scene: &Scene, races: &[Race<'_>]) -> Markup {
 fn seat_chart(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let seats = race::total_seats(races);
     let decided: u32 = races.iter().map(Race::decided).sum();
-    let women = races.iter().flat_map(winners).filter(|winner| winner.sex == 1).count() as u32;
+    let women = races.iter().flat_map(winners).filter(|winner| winner.sex == Sex::Female).count() as u32;
     let is_final = races.iter().all(|race| race.has_all_winners() || race.outlook == Outlook::Annulled);
     let unfilled = if is_final { scene.say("Not filled") } else { scene.say("Not decided yet") };
     let mut groups = if scene.definition.has_sex() {

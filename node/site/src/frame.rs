@@ -1,6 +1,7 @@
 //! The layout that all pages share: head, navigation, rehearsal banner and the checkpoint that the figures come from.
 
 use std::sync::Arc;
+use tamga_ledger::kinds::Code;
 
 use http::{HeaderValue, StatusCode, header};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
@@ -246,7 +247,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
             }
             body data-events="/api/v1/events" {
                 a.skip href="#main" { (say("Skip to content")) }
-                @if election.real != 1 { p.rehearsal role="note" { (rehearsal_notice(lang.language())) } }
+                @if election.real != Code::TRUE { p.rehearsal role="note" { (rehearsal_notice(lang.language())) } }
                 (parallel::banner(site, lang))
                 @if roll_due { p.rehearsal role="note" { (say("The voter roll has not been sealed yet. No polling station can open until it is.")) } }
                 (masthead(site, lang, path))

@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use maud::{Markup, html};
 use serde_json::Value;
 use tamga_labels::zone::Zone;
-use tamga_ledger::kinds::Station;
+use tamga_ledger::kinds::{Code, Station, StationKind};
 use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
 use super::Scene;
 
-const ORDINARY: u8 = 0;
-const ABROAD: u8 = 2;
+const ORDINARY: Code<StationKind> = StationKind::Ordinary.code();
+const ABROAD: Code<StationKind> = StationKind::Abroad.code();
 const MINUTE_MS: i64 = 60_000;
 /// The values of a field in milliseconds that are dates (2001 to 2286), and not durations or "never".
 const DATES_MS: std::ops::Range<u64> = 1_000_000_000_000..10_000_000_000_000;

@@ -185,7 +185,7 @@ pub(super) fn page(scene: Scene) -> Response {
 /// Renders a link to the protocol's station, whether the protocol is in force, and its assessment. If the reader's
 /// paper or other evidence differs from it, the green tick is omitted, because it would suggest that all is well.
 fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool) -> Markup {
-    let basis = ProtocolBasis::from_number(found.protocol.basis);
+    let basis = found.protocol.basis.known();
     // The protocol currently in force, which is either this one or its replacement.
     let in_force = scene.view().unit(found.unit).and_then(|unit| unit.protocol(basis != Some(ProtocolBasis::Machine)));
     html! {

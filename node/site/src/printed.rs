@@ -15,7 +15,7 @@ use tamga_labels::names::capitalise;
 use tamga_labels::paper::QR_PREFIX;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Body as _, HolderClass, Kind, Protocol, ProtocolBasis, StationPhase};
+use tamga_ledger::kinds::{Body as _, Code, CommissionRole, HolderClass, Kind, Protocol, ProtocolBasis, StationPhase};
 use tamga_ledger::record::{Record, Scope, SignedRecord};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::summary::paper_code;
@@ -161,7 +161,7 @@ fn describe_station(scene: &Scene, station: u32) -> Value {
     let labels = ballot.into_iter().flat_map(|ballot| scene.lang.count_labels(&ballot.candidates));
     let labels = labels.map(|(position, name)| position.map(|place| format!("{place}. ")).unwrap_or_default() + &name);
     let forms = scene.definition.forms().iter().map(|((code, version), form)| {
-        let lines = form.lines.iter().map(|line| json!([scene.lang.title(&line.title), line.discloses == 1]));
+        let lines = form.lines.iter().map(|line| json!([scene.lang.title(&line.title), line.discloses.is_true()]));
         (format!("{code}/{version}"), lines.collect::<Value>())
     });
     let units = scene.definition.station(station).into_iter().flat_map(|one| &one.units);
@@ -192,7 +192,7 @@ fn read_accepted(scene: &Scene, lines: &[Line], kind: Kind) -> impl Iterator<Ite
 }
 
 fn describe_version(scene: &Scene, (entry, record): (Entry, Record)) -> Option<Value> {
-    let protocol = Protocol::from_record(&record).ok().filter(|one| one.basis != ProtocolBasis::Machine as u8)?;
+    let protocol = Protocol::from_record(&record).ok().filter(|one| one.basis != ProtocolBasis::Machine)?;
     let Scope::Unit(unit) = record.scope else { return None };
     let id = entry.record_id().to_string();
     let in_force = scene.view().unit(unit).and_then(|view| view.hand.as_ref());
@@ -203,7 +203,7 @@ fn describe_version(scene: &Scene, (entry, record): (Entry, Record)) -> Option<V
         "code": paper_code(&entry.record_id()),
         "unit": unit.unit,
         "sequence": record.sequence,
-        "isTranscribed": protocol.basis == ProtocolBasis::Transcribed as u8,
+        "isTranscribed": protocol.basis == ProtocolBasis::Transcribed,
         "lines": protocol.lines.iter().map(|line| json!([line.code, line.value])).collect::<Value>(),
         "counts": protocol.counts,
     }))
@@ -213,7 +213,8 @@ fn describe_version(scene: &Scene, (entry, record): (Entry, Record)) -> Option<V
 fn describe_keys(scene: &Scene, station: u32, lines: &[Line]) -> Value {
     let reports = read_accepted(scene, lines, Kind::StationPhase).take(1);
     let roles = reports.filter_map(|(_, record)| StationPhase::from_bytes(&record.body).ok()).flat_map(|one| one.roles);
-    let roles: BTreeMap<KeyId, u8> = roles.filter(|one| one.role < 3).map(|one| (one.key, one.role)).collect();
+    let roles: BTreeMap<KeyId, Code<CommissionRole>> =
+        roles.filter(|one| one.role < CommissionRole::Member.code()).map(|one| (one.key, one.role)).collect();
     let size = scene.published.checkpoint.size.get();
     let lists = scene.site.record_index.now();
     let registered = lists.members().station(station).iter().filter(|one| one.leaf < size);
@@ -225,7 +226,7 @@ fn describe_keys(scene: &Scene, station: u32, lines: &[Line]) -> Value {
         let member = json!({
             "key": key.to_string(),
             "unit": if let Scope::Unit(unit) = scope { unit.unit } else { 0 },
-            "role": roles.get(&id).copied().unwrap_or(0),
+            "role": roles.get(&id).copied().unwrap_or(Code::from_number(0)),
             "isRevoked": lists.members().revoked_at(&id).is_some_and(|leaf| leaf < size),
         });
         (id.to_string(), member)

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use maud::{Markup, html};
 use tamga_labels::ballot::has_own_numbers;
-use tamga_ledger::kinds::{Candidate, Constituency};
+use tamga_ledger::kinds::{Candidate, Code, Constituency, Sex};
 use tamga_words::say;
 
 use super::race::{self, Outlook, Race};
@@ -218,8 +218,8 @@ fn is_long_name(name: &str) -> bool {
     name.chars().count() > NARROW_NAME_MAX || name.split([' ', '-']).any(|word| word.chars().count() > NARROW_WORD_MAX)
 }
 
-const fn passed_over(scene: &Scene, sex: u8) -> &'static str {
-    if sex == 0 {
+fn passed_over(scene: &Scene, sex: Code<Sex>) -> &'static str {
+    if sex == Sex::Male {
         scene.say("more votes, but all seats open to men are filled")
     } else {
         scene.say("more votes, but all seats open to women are filled")

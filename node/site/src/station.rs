@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use maud::{Markup, PreEscaped, html};
 use tamga_labels::names::capitalise;
-use tamga_ledger::kinds::{Candidate, Form, LineValue, Station};
+use tamga_ledger::kinds::{Candidate, Form, LineValue, Station, StationKind};
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::tally::ConstituencyResult;
 
@@ -322,9 +322,9 @@ fn closing<'a>(scene: &'a Scene, station: &Station) -> (u64, Vec<&'a ActView>) {
 }
 
 fn about(scene: &Scene, station: &Station) -> Markup {
-    let kind = match station.station_kind {
-        0 => scene.say("ordinary station"),
-        1 => scene.say("remote voting only"),
+    let kind = match station.station_kind.known() {
+        Some(StationKind::Ordinary) => scene.say("ordinary station"),
+        Some(StationKind::Remote) => scene.say("remote voting only"),
         _ => scene.say("abroad"),
     };
     let (closes_ms, longer) = closing(scene, station);
@@ -509,5 +509,6 @@ pub(super) fn form_of<'a>(scene: &'a Scene, lines: &[LineValue]) -> Option<&'a F
 /// Returns whether a protocol line is withheld for ballot secrecy. If a unit has too few ballots, its vote counts are
 /// not published. Lines that would reveal how the ballots were marked are then withheld too, and stored as 0.
 pub(super) fn is_withheld(form: Option<&Form>, counts: &[u64], code: &str) -> bool {
-    counts.is_empty() && form.is_some_and(|form| form.lines.iter().any(|line| line.code == code && line.discloses == 1))
+    counts.is_empty()
+        && form.is_some_and(|form| form.lines.iter().any(|line| line.code == code && line.discloses.is_true()))
 }

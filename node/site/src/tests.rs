@@ -178,7 +178,7 @@ fn annulment() -> LegalAct {
     LegalAct {
         number: "12/3".to_owned(),
         date: "2025-12-05".to_owned(),
-        issuer: Issuer::Central as u8,
+        issuer: Issuer::Central.code(),
         issuer_number: 0,
         effect: ActEffect::Annul,
         effective_ms: 0,

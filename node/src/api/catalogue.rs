@@ -97,7 +97,7 @@ pub(super) async fn election(State(site): SiteState, headers: HeaderMap) -> Resu
     let answer = json!({
         "checkpoint": CheckpointInfo::new(&published),
         "election_id": trust.election_id(),
-        "real": election.real == 1,
+        "real": election.real.is_true(),
         "title": election.title,
         "origin": trust.origin().to_string(),
         "decree": election.decree,

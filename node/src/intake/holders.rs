@@ -110,7 +110,7 @@ impl Intake {
     /// rejected approval is cheap and reveals nothing, so it is recorded like any other rejected record.
     async fn reason_to_turn_away(&self, record: Arc<Authentic>) -> Option<Refusal> {
         let content = record.content();
-        let is_harmless = matches!(content, Content::Release(release) if release.step == ReleaseStep::Approve as u8)
+        let is_harmless = matches!(content, Content::Release(release) if release.step == ReleaseStep::Approve)
             && !content.discloses_shares();
         let ledger = Arc::clone(&self.ledger);
         let now_ms = self.time.now_ms();

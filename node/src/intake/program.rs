@@ -41,7 +41,7 @@ impl OwnRecords {
     /// Submits a record with the hash of this node's executable, unless that hash has already been reported. Returns
     /// whether such a record is in the ledger or has been promised.
     async fn has_stated(self: &Arc<Self>, program: Digest, started_ms: u64) -> Result<bool, String> {
-        let stated = (self.members.promise_key().public_key().id(), Topic::Program as u8);
+        let stated = (self.members.promise_key().public_key().id(), Topic::Program.code());
         let newest = self.ledger.state.read().statements().get(&stated).and_then(|newest| newest.statement.subject.0);
         if newest == Some(program) {
             return Ok(true);
@@ -52,7 +52,7 @@ impl OwnRecords {
             return Ok(false);
         }
         let text = self.context.tuning.software.clone();
-        let statement = Statement { topic: Topic::Program as u8, subject: Maybe(Some(program)), text };
+        let statement = Statement { topic: Topic::Program.code(), subject: Maybe(Some(program)), text };
         match self.write_own(&statement).await {
             Some(Answer::Promise(_)) => Ok(true),
             Some(Answer::Refusal { code, .. }) => Err(format!("the statement is refused: {code}")),

@@ -130,7 +130,7 @@ impl Roster {
     pub(crate) fn adopt_decisions(&mut self, decision: &SignedDecision) {
         match &decision.0 {
             Governance::NodeAdd { organisation, role, keys } => {
-                let Some(role) = NodeRole::from_number(*role) else { return };
+                let Some(role) = role.known() else { return };
                 let pin = keys.tls_spki_sha256;
                 let known = self.ledger.get(keys.id).is_some()
                     || self.ledger.holds_spki(&pin)
@@ -215,8 +215,8 @@ pub(crate) fn voters_after(genesis: &Nodes, decisions: &[SignedDecision]) -> BTr
             continue;
         }
         let (node, role) = match decision {
-            Governance::NodeAdd { role, keys, .. } => (keys.id, NodeRole::from_number(*role)),
-            Governance::NodeSetRole { node, role } => (*node, NodeRole::from_number(*role)),
+            Governance::NodeAdd { role, keys, .. } => (keys.id, role.known()),
+            Governance::NodeSetRole { node, role } => (*node, role.known()),
             Governance::NodeRemove { node, .. } => (*node, None),
             // They do not change who votes.
             Governance::NodeRotateKeys { .. }

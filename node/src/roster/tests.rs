@@ -35,11 +35,11 @@ fn keys(id: u32, pin: u8) -> NodeKeys {
 }
 
 fn add(id: u32, pin: u8) -> Governance {
-    Governance::NodeAdd { organisation: "org2".to_owned(), role: NodeRole::Voter as u8, keys: keys(id, pin) }
+    Governance::NodeAdd { organisation: "org2".to_owned(), role: NodeRole::Voter.code(), keys: keys(id, pin) }
 }
 
 fn remove(node: u32) -> Governance {
-    Governance::NodeRemove { node, reason: RemovalReason::Lost as u8 }
+    Governance::NodeRemove { node, reason: RemovalReason::Lost.code() }
 }
 
 fn signed(election: &TestElection, organisations: &[u32], change: &Governance) -> Vec<u8> {
@@ -117,7 +117,7 @@ fn decisions_are_verified_with_the_keys_in_force_at_the_time() {
         record_key: sign::public_key(&record_key(10 + organisation)),
         standby_cosigner_key: sign::public_key(&record_key(20 + organisation)),
         possession: Signature([0; 64]),
-        reason: RotationReason::Routine as u8,
+        reason: RotationReason::Routine.code(),
     };
     let shown = [
         signed(&election, &[2, 1, 3], &add(5, 50)),
@@ -147,7 +147,7 @@ fn decisions_from_peers_can_add_nodes_but_not_displace_known_ones() {
     // Only the ledger can remove a node that is in the ledger.
     roster.adopt_decisions(&SignedDecision(remove(3)));
     assert_eq!(roster, before);
-    roster.adopt_decisions(&SignedDecision(Governance::NodeSetRole { node: 5, role: NodeRole::Learner as u8 }));
+    roster.adopt_decisions(&SignedDecision(Governance::NodeSetRole { node: 5, role: NodeRole::Learner.code() }));
     assert_eq!(roster, before);
     let mut impossible = add(7, 70);
     if let Governance::NodeAdd { role, .. } = &mut impossible {

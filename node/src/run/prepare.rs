@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use tamga_ledger::kinds::Code;
 
 use tamga_consensus::{Member, NodeId};
 use tamga_ledger::judge::NodeRegistration;
@@ -46,7 +47,7 @@ impl NodeInputs {
         let trust = Trust::from_submission(genesis.clone(), None)
             .map_err(|source| RunError::Trust { path: config.genesis.clone(), source })?;
         let identity = load_keys()?;
-        identity.check_clear(trust.election().real != 0)?;
+        identity.check_clear(trust.election().real != Code::FALSE)?;
         match trust.node(config.node) {
             Some(registered) => identity.check(&registered.keys, &config.keys_dir)?,
             None => check_joining(config, &trust, &identity)?,

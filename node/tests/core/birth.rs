@@ -192,7 +192,7 @@ fn member(cluster: &Cluster, told_by: u32, id: u32) -> Option<&'static str> {
 /// Replaces node `old` with node `new` by decisions of the organisations.
 async fn replace(cluster: &mut Cluster, old: u32, new: u32) {
     cluster.add_listener(new);
-    let add = Governance::NodeAdd { organisation: "org1".to_owned(), role: NodeRole::Voter as u8, keys: keys(new) };
+    let add = Governance::NodeAdd { organisation: "org1".to_owned(), role: NodeRole::Voter.code(), keys: keys(new) };
     decide(cluster, &add).await;
     cluster.start_node(new).await;
     let voter = |cluster: &Cluster| member(cluster, 1, new) == Some("voter");
@@ -201,7 +201,7 @@ async fn replace(cluster: &mut Cluster, old: u32, new: u32) {
         cluster.stop_node(old).await;
     }
     eventually("somebody leads", || cluster.leader().is_some()).await;
-    decide(cluster, &Governance::NodeRemove { node: old, reason: RemovalReason::Replaced as u8 }).await;
+    decide(cluster, &Governance::NodeRemove { node: old, reason: RemovalReason::Replaced.code() }).await;
     eventually("the old node is gone", || member(cluster, 1, old).is_none()).await;
 }
 

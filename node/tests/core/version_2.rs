@@ -52,7 +52,7 @@ async fn a_node_states_which_program_it_runs_once_for_each_executable() {
             alone.submit(records.next().unwrap(), PATIENCE).await.unwrap();
             let stated = statements(&alone);
             let subjects: Vec<_> = stated.iter().map(|one| (one.topic, one.subject)).collect();
-            let expected: Vec<_> = due.iter().map(|one| (Topic::Program as u8, Maybe(Some(*one)))).collect();
+            let expected: Vec<_> = due.iter().map(|one| (Topic::Program.code(), Maybe(Some(*one)))).collect();
             assert_eq!(subjects, expected);
             alone.core.shutdown().await;
         }

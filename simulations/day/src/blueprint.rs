@@ -1,6 +1,6 @@
 //! The elections that can be simulated: the shipped definitions, scaled to the run's size and moved to its hours.
 
-use crate::definition::{self, StationKind, reschedule, reschedule_genesis};
+use crate::definition::{self, reschedule, reschedule_genesis};
 use crate::scale::Size;
 use crate::schedule::Schedule;
 use std::collections::BTreeMap;
@@ -9,7 +9,7 @@ use tamga_author::author::{AuthorError, DefinitionPlan, GenesisPlan};
 use tamga_author::election::ElectionPlan;
 use tamga_ledger::definition::{Definition, ExtraParts, Round, StationLimits, Territory};
 use tamga_ledger::judge::RULES_VERSION;
-use tamga_ledger::kinds::{Candidate, DefinitionPart, MajorityRule, Station};
+use tamga_ledger::kinds::{Candidate, DefinitionPart, MajorityRule, Station, StationKind};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_verify::evidence::Language;
@@ -156,7 +156,7 @@ fn sample_stations<'a>(all: &'a [Station], size: &Size) -> Vec<&'a Station> {
     let mut sample = Vec::new();
     for (kind, count) in wanted {
         let count = count as usize;
-        let of_kind: Vec<&Station> = all.iter().filter(|station| station.station_kind == kind as u8).collect();
+        let of_kind: Vec<&Station> = all.iter().filter(|station| station.station_kind == kind).collect();
         sample.extend((0..count).filter_map(|index| of_kind.get(index * of_kind.len() / count).copied()));
     }
     sample

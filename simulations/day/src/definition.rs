@@ -6,7 +6,7 @@ use crate::schedule::Schedule;
 use std::sync::LazyLock;
 use tamga_author::author::{DefinitionPlan, GenesisPlan};
 use tamga_author::election::{ElectionFile, ElectionPlan};
-use tamga_ledger::kinds::{Constituency, Decree, Form, OfficialHour, Station};
+use tamga_ledger::kinds::{Constituency, Decree, Form, OfficialHour, Station, StationKind};
 
 /// The name of the built-in election definition that the simulation uses.
 pub const ELECTION: &str = "kg-2025-parliament-v6";
@@ -51,24 +51,12 @@ pub fn same_sex_max() -> u32 {
     election().definition.seat_rule.same_sex_max
 }
 
-/// The kind of a polling station.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[repr(u8)]
-pub enum StationKind {
-    /// A station that serves the voters on its own roll, and also remote voters.
-    Ordinary = 0,
-    /// A domestic station that serves only remote voters.
-    Remote = 1,
-    /// A station abroad, which serves only remote voters.
-    Abroad = 2,
-}
-
 /// Returns the stations for an election of the given size, with opening hours from `schedule`. They are numbered from
 /// 1: ordinary stations first, then remote ones, then those abroad.
 #[must_use]
 pub fn stations(size: &Size, schedule: &Schedule) -> Vec<Station> {
     let of_kind = |kind: StationKind, count: u32| {
-        let all = election().definition.stations.iter().filter(move |station| station.station_kind == kind as u8);
+        let all = election().definition.stations.iter().filter(move |station| station.station_kind == kind);
         all.take(count as usize)
     };
     let ordinary = of_kind(StationKind::Ordinary, size.ordinary);
@@ -80,7 +68,7 @@ pub fn stations(size: &Size, schedule: &Schedule) -> Vec<Station> {
 
 /// Returns a copy of the station with its opening and closing times taken from `schedule`.
 pub(crate) fn reschedule(station: &Station, schedule: &Schedule) -> Station {
-    let is_abroad = station.station_kind == StationKind::Abroad as u8;
+    let is_abroad = station.station_kind == StationKind::Abroad;
     let closes_ms = if is_abroad { schedule.embargo_ms() } else { schedule.closes_ms() };
     Station { opens_ms: schedule.opens_ms, closes_ms, ..station.clone() }
 }

@@ -51,7 +51,7 @@ impl World<'_> {
     /// Starts replacing a node.
     pub(crate) fn replace(&mut self, node: u32, by: u32) {
         let organisation = organisation_name(node);
-        let role = NodeRole::Learner as u8;
+        let role = NodeRole::Learner.code();
         let added = self.decide(
             &format!("n{by} is added, for n{node}"),
             &Governance::NodeAdd { organisation, role, keys: successor(by, node) },
@@ -62,7 +62,7 @@ impl World<'_> {
 
     /// Starts demoting a node to a learner.
     pub(crate) fn demote(&mut self, node: u32, until_ms: u64) {
-        let change = Governance::NodeSetRole { node, role: NodeRole::Learner as u8 };
+        let change = Governance::NodeSetRole { node, role: NodeRole::Learner.code() };
         let demoted = self.decide(&format!("n{node} learns"), &change);
         self.changes.push(Change { node, by: None, until_ms, stage: ChangeStep::Demoting(demoted) });
     }
@@ -90,7 +90,7 @@ impl World<'_> {
                     None => ChangeStep::Done,
                 },
                 ChangeStep::Voting if self.votes(joined) => {
-                    let reason = RemovalReason::Replaced as u8;
+                    let reason = RemovalReason::Replaced.code();
                     let change = Governance::NodeRemove { node, reason };
                     ChangeStep::Removing(self.decide(&format!("n{node} is removed"), &change))
                 }
@@ -106,7 +106,7 @@ impl World<'_> {
     }
 
     fn promote(&mut self, node: u32) -> RecordId {
-        let change = Governance::NodeSetRole { node, role: NodeRole::Voter as u8 };
+        let change = Governance::NodeSetRole { node, role: NodeRole::Voter.code() };
         self.decide(&format!("n{node} votes"), &change)
     }
 

@@ -207,7 +207,7 @@ impl AttackerKnowledge {
     }
 
     fn read_protocol(&mut self, unit: UnitId, protocol: &Protocol) {
-        let Some(basis) = ProtocolBasis::from_number(protocol.basis).map(ProtocolBasis::side) else { return };
+        let Some(basis) = protocol.basis.known().map(ProtocolBasis::side) else { return };
         self.add_statement(basis, self.home(unit), BTreeSet::from([unit]), &protocol.counts, None);
         if basis == Basis::Hand {
             // A corrected protocol replaces the cells of the earlier one.
@@ -215,7 +215,8 @@ impl AttackerKnowledge {
             self.add_cells(unit, basis, 0, &protocol.cells);
         }
         let form = self.definition.form(&protocol.form, protocol.form_version);
-        let disclosing = form.map(|form| form.lines.iter().filter(|line| line.discloses == 1)).into_iter().flatten();
+        let disclosing =
+            form.map(|form| form.lines.iter().filter(|line| line.discloses.is_true())).into_iter().flatten();
         let disclosed = disclosing.filter_map(|line| protocol.lines.iter().find(|one| one.code == line.code));
         let disclosed: u64 = disclosed.map(|line| line.value).sum();
         if protocol.counts.is_empty() && disclosed > 0 {
@@ -224,7 +225,7 @@ impl AttackerKnowledge {
     }
 
     fn read_opening(&mut self, scope: Scope, opening: &TotalOpening) {
-        let Some(basis) = Basis::from_number(opening.basis) else { return };
+        let Some(basis) = opening.basis.known() else { return };
         let units = match scope {
             Scope::Unit(unit) => BTreeSet::from([unit]),
             _ => self.covered_units(basis, opening.constituency),

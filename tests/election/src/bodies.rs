@@ -6,8 +6,8 @@ use tamga_ledger::ids::PublicKey;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::ids::{Digest, ElectionId, KeyId, Maybe, Nonce, RollLeaf, Tag};
 use tamga_ledger::kinds::{
-    Attestation, AttestedVoter, Counters, HolderClass, IdentificationSecret, KeyGrant, Kind, MemberRole, Phase,
-    RollChunk, Seal, Stage, StationPhase,
+    Attestation, AttestedVoter, CommissionRole, Counters, HolderClass, IdentificationMethod, IdentificationSecret,
+    KeyGrant, Kind, MemberRole, Phase, RollChunk, Seal, Stage, StationPhase,
 };
 use tamga_ledger::kinds::{Case, CaseState, Countersign, CountersignFinding, Custody, CustodyEvent, EquipmentKind};
 use tamga_ledger::kinds::{Governance, RotationReason};
@@ -30,10 +30,10 @@ pub fn grant(
     until_ms: u64,
 ) -> KeyGrant {
     let public = sign::public_key(key);
-    let message = KeyGrant::possession_message(election, &public, class as u8, scope);
+    let message = KeyGrant::possession_message(election, &public, class.code(), scope);
     KeyGrant {
         key: public,
-        class: class as u8,
+        class: class.code(),
         scope,
         kinds: kinds.iter().map(|kind| *kind as u16).collect(),
         valid_from_ms: 0,
@@ -53,7 +53,7 @@ pub fn roll(tags: impl Iterator<Item = Tag>) -> RollChunk {
 /// Builds a stage seal for the tree head `head`.
 pub fn seal(stage: Stage, head: &TreeHead, admitted: Option<Digest>, tally: Option<Digest>) -> Seal {
     Seal {
-        stage: stage as u8,
+        stage: stage.code(),
         size: head.size.get(),
         sha256_root: Digest(head.roots.sha256.to_bytes()),
         blake3_root: Digest(head.roots.blake3.to_bytes()),
@@ -65,12 +65,12 @@ pub fn seal(stage: Stage, head: &TreeHead, admitted: Option<Digest>, tally: Opti
 /// Builds a phase report for a unit whose chair has the key `chair`.
 pub fn phase(phase: Phase, list_total: u32, counters: Counters, chair: KeyId) -> StationPhase {
     StationPhase {
-        phase: phase as u8,
+        phase: phase.code(),
         list_total,
         counters,
         seals: vec!["A-1".to_owned()],
         equipment: vec![],
-        roles: vec![MemberRole { key: chair, role: 1 }],
+        roles: vec![MemberRole { key: chair, role: CommissionRole::Chair.code() }],
         checkpoint_size_seen: 0,
         protocol_digest: Maybe(None),
     }
@@ -96,7 +96,13 @@ pub fn attest(
 /// Builds the confidential body of an identification. Its salt is the hash of `salt`.
 pub fn secret(salt: &[u8], tag: Tag, home_station: u32, attestation: Vec<Attestation>) -> Vec<u8> {
     let salt = Digest(*blake3::hash(salt).as_bytes());
-    codec::encode(&IdentificationSecret { salt, tag, home_station, method: 1, attestation })
+    codec::encode(&IdentificationSecret {
+        salt,
+        tag,
+        home_station,
+        method: IdentificationMethod::Fingerprint.code(),
+        attestation,
+    })
 }
 
 /// Builds a phase report that names no seals, equipment or members.
@@ -133,15 +139,15 @@ pub const fn case_step(state: CaseState, opened_by: Option<RecordId>) -> Case {
 
 /// Builds an observer's finding without a target, figures or a photograph.
 pub const fn countersign(finding: CountersignFinding) -> Countersign {
-    Countersign { target: Maybe(None), finding: finding as u8, lines: vec![], counts: vec![], photo: Maybe(None) }
+    Countersign { target: Maybe(None), finding: finding.code(), lines: vec![], counts: vec![], photo: Maybe(None) }
 }
 
 /// Builds a custody event that names no people, seals or checks.
 pub fn custody_event(item: EquipmentKind, serial: &str, event: CustodyEvent) -> Custody {
     Custody {
-        item: item as u8,
+        item: item.code(),
         serial: serial.to_owned(),
-        event: event as u8,
+        event: event.code(),
         from: Maybe(None),
         to: Maybe(None),
         seals: vec![],
@@ -168,5 +174,5 @@ pub fn organisation_keys(
     let KeyGrant { key: record_key, possession, .. } =
         grant(election, record, HolderClass::Organisation, Scope::Election, &[], 0);
     let organisation = crate::founding::organisation_name(organisation);
-    Governance::OrganisationKeys { organisation, record_key, standby_cosigner_key, possession, reason: reason as u8 }
+    Governance::OrganisationKeys { organisation, record_key, standby_cosigner_key, possession, reason: reason.code() }
 }

@@ -4,8 +4,8 @@ use super::blinding;
 use tamga_ledger::commitment::{self, Blinding, BlindingPurpose, Counts, commit};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::SummaryTable;
 use tamga_ledger::kinds::{Basis, Cell, LineValue, Protocol, TotalOpening};
+use tamga_ledger::kinds::{ProtocolBasis, SummaryTable};
 
 pub fn cells(station: u32, number: u32, counts: [[u64; 5]; 2]) -> Vec<Cell> {
     counts
@@ -26,7 +26,7 @@ pub fn opening(constituency: u32, counts: [u64; 5], cells: &[(u32, u32)], basis:
     };
     let openings: Vec<_> = cells.iter().map(|cell| (Counts::new(vec![0; 5]).unwrap(), blinding(cell))).collect();
     let (_, sum) = commitment::sum_openings(&openings).unwrap().unwrap();
-    TotalOpening { basis: basis as u8, constituency, counts: counts.to_vec(), blinding: Digest(sum.reveal()) }
+    TotalOpening { basis: basis.code(), constituency, counts: counts.to_vec(), blinding: Digest(sum.reveal()) }
 }
 
 /// Returns the blinding factor of a hidden cell's commitment in a station's hand protocol.
@@ -39,7 +39,7 @@ pub fn protocol(lines: [u64; 4], counts: &[u64]) -> Protocol {
     Protocol {
         form: "test".to_owned(),
         form_version: 1,
-        basis: Basis::Hand as u8,
+        basis: ProtocolBasis::Hand.code(),
         lines: codes.iter().zip(lines).map(|(code, value)| LineValue { code: (*code).to_owned(), value }).collect(),
         counts: counts.to_vec(),
         cells: vec![],

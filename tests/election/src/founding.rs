@@ -5,8 +5,8 @@ use tamga_ledger::codec;
 use tamga_ledger::definition::part_digest;
 use tamga_ledger::ids::{Digest, ElectionId, Nonce, PublicKey};
 use tamga_ledger::kinds::{
-    Body as _, Candidate, Constituency, Decree, DefinitionPart, Election, Form, FormLine, NodeKeys, OfficialHour,
-    Organisation, Relation, SeatRule, Station, Term, Title,
+    Body as _, Candidate, Code, Constituency, Decree, DefinitionPart, Election, Form, FormLine, NodeKeys, OfficialHour,
+    Organisation, Relation, SeatRule, Sex, Station, Term, Title,
 };
 use tamga_ledger::note::{KeyName, KeyRole, VerifierKey};
 use tamga_ledger::policy::smallest_intersecting_k;
@@ -54,11 +54,15 @@ impl ElectionSettings {
             number,
             title: title("c"),
             seats: 2,
-            candidates: vec![candidate(1, 0), candidate(2, 1), candidate(3, 0)],
+            candidates: vec![
+                candidate(1, Sex::Male.code()),
+                candidate(2, Sex::Female.code()),
+                candidate(3, Sex::Male.code()),
+            ],
         };
         let station = |(number, station_kind, constituency): &(u32, u8, u32)| Station {
             number: *number,
-            station_kind: *station_kind,
+            station_kind: Code::from_number(*station_kind),
             constituency: *constituency,
             title: "s".to_owned(),
             opens_ms: self.opens_ms,
@@ -69,7 +73,7 @@ impl ElectionSettings {
         let form = Form {
             code: "test".to_owned(),
             version: 1,
-            lines: vec![line("1", 0), line("2", 0), line("9", 1), line("10", 1)],
+            lines: vec![line("1", Code::FALSE), line("2", Code::FALSE), line("9", Code::TRUE), line("10", Code::TRUE)],
             relations: self.relations.clone(),
         };
         let mut contents = vec![(1, codec::encode(&vec![constituency(1), constituency(2)]))];
@@ -81,7 +85,13 @@ impl ElectionSettings {
         contents.push((3, codec::encode(&vec![form])));
         contents.push((4, codec::encode(&SeatRule { same_sex_max: 1, ballot_design: Digest([0; 32]) })));
         let numbered = contents.into_iter().zip(0..);
-        numbered.map(|((part_kind, content), number)| DefinitionPart { part_kind, number, content }).collect()
+        numbered
+            .map(|((part_kind, content), number)| DefinitionPart {
+                part_kind: Code::from_number(part_kind),
+                number,
+                content,
+            })
+            .collect()
     }
 
     /// Returns the genesis record's body, with the smallest quorum size at which any two quorums intersect safely.
@@ -111,7 +121,7 @@ impl ElectionSettings {
         let k = smallest_intersecting_k(self.organisations as usize);
         policy += &format!("group organisations {k}{names}\nquorum organisations\n");
         Election {
-            real: 0,
+            real: Code::FALSE,
             title: title("test"),
             origin_prefix: "rehearsal.example/test".to_owned(),
             decree: Decree {
@@ -163,7 +173,12 @@ pub fn sign_by(election: &Election, keys: &[SigningKey]) -> Submission {
 /// Builds a control relation that compares one sum of a form's lines with another.
 pub fn relation(left: &[&str], comparator: u8, right: &[&str], hard: u8) -> Relation {
     let side = |lines: &[&str]| lines.iter().map(|line| Term { coefficient: 1, line: (*line).to_owned() }).collect();
-    Relation { left: side(left), comparator, right: side(right), hard }
+    Relation {
+        left: side(left),
+        comparator: Code::from_number(comparator),
+        right: side(right),
+        hard: Code::from_number(hard),
+    }
 }
 
 /// Returns a title with the same text in all languages.

@@ -3,7 +3,7 @@
 use crate::version_4::{Plan4, member_kinds};
 use crate::{World, bodies, id, member_key, unit, voter};
 use tamga_ledger::definition::StationLimits;
-use tamga_ledger::kinds::{Counters, HolderClass, KeyRegistration, Phase, StationPhase, UnitClosure};
+use tamga_ledger::kinds::{ClosureReason, Counters, HolderClass, KeyRegistration, Phase, StationPhase, UnitClosure};
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::Verdict;
 
@@ -34,7 +34,11 @@ impl World {
         world.admit(1, 1, 0..2);
         world.admit(3, 1, 2..3);
         world.close_4(3, [1, 0]);
-        assert!(world.by_organisations(&[1], Scope::Unit(unit(1)), &UnitClosure { reason: 1 }).is_accepted());
+        assert!(
+            world
+                .by_organisations(&[1], Scope::Unit(unit(1)), &UnitClosure { reason: ClosureReason::Connection.code() })
+                .is_accepted()
+        );
         assert!(world.seal_voting_4().is_accepted());
         world
     }

@@ -41,6 +41,7 @@ pub mod version_4;
 
 pub use bodies::{attest, secret, unit};
 pub use founding::{ElectionSettings, Role, relation, sign_by, title};
+use tamga_ledger::kinds::{Code, IdentificationMethod};
 
 use ed25519_dalek::SigningKey;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose};
@@ -180,7 +181,7 @@ pub fn node_keys(id: u32) -> NodeKeys {
 }
 
 pub fn node_add(organisation: u32, role: NodeRole, keys: NodeKeys) -> Governance {
-    Governance::NodeAdd { organisation: format!("org{organisation}"), role: role as u8, keys }
+    Governance::NodeAdd { organisation: format!("org{organisation}"), role: role.code(), keys }
 }
 
 pub fn sign_genesis(election: &Election) -> Submission {
@@ -365,8 +366,13 @@ impl World {
         let device = device_key(station);
         let counter = self.sequence + 1;
         let election = self.state.election_id();
-        let attested =
-            AttestedVoter { unit: unit(station), device: id(&device), tag: tag(voter), home_station: home, method: 1 };
+        let attested = AttestedVoter {
+            unit: unit(station),
+            device: id(&device),
+            tag: tag(voter),
+            home_station: home,
+            method: IdentificationMethod::Fingerprint.code(),
+        };
         let mut nonce = [9; 16];
         nonce[..8].copy_from_slice(&counter.to_be_bytes());
         let attestation = attest(&registry_key(), &election, &attested, self.time_ms, Nonce(nonce));
@@ -383,7 +389,11 @@ impl World {
     ) -> Submission {
         let device = device_key(station);
         let secret = secret(&self.sequence.to_be_bytes(), tag(voter), home, attestation);
-        let body = Identification { mode: u8::from(home != station), online, device_counter: self.sequence + 1 };
+        let body = Identification {
+            mode: Code::from_number(u8::from(home != station)),
+            online: Code::from_number(online),
+            device_counter: self.sequence + 1,
+        };
         let mut record = self.draft(Scope::Unit(unit(station)), &[&device], &body);
         record.confidential = Maybe(Some(confidential_digest(&secret)));
         Submission { signed: record.sign(&[&device]).unwrap(), confidential: secret }
@@ -396,7 +406,7 @@ impl World {
 
     /// Submits a ballot batch. `counts[c]` has the counts by position for constituency c + 1.
     pub fn batch(&mut self, station: u32, number: u32, counts: [[u64; 5]; 2], last: bool) -> Verdict {
-        let body = BallotBatch { number, cells: counted::cells(station, number, counts), last: u8::from(last) };
+        let body = BallotBatch { number, cells: counted::cells(station, number, counts), last: Code::from(last) };
         self.record(Scope::Unit(unit(station)), &[&scanner_key(station)], &body)
     }
 }

@@ -8,6 +8,7 @@ use ed25519_dalek::SigningKey;
 use tamga_ledger::definition::StationLimits;
 use tamga_ledger::ids::{Maybe, Nonce};
 use tamga_ledger::kinds::*;
+use tamga_ledger::kinds::{Code, Connection, IdentificationMethod, VoterMode};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::{Submission, confidential_digest};
 
@@ -47,7 +48,8 @@ impl World {
 
     /// Closes the room, whose scanner has read the ballots of the whole station.
     pub fn close_with_box_scanned(&mut self) {
-        let batch = BallotBatch { number: 1, cells: counted::cells(1, 1, [WHOLE_STATION; 2])[..1].to_vec(), last: 1 };
+        let batch =
+            BallotBatch { number: 1, cells: counted::cells(1, 1, [WHOLE_STATION; 2])[..1].to_vec(), last: Code::TRUE };
         assert!(self.record(Scope::Unit(unit(1)), &[&scanner_key(1)], &batch).is_accepted());
         assert!(self.report(unit(1), Phase::Close, self.true_counters(1)).is_accepted());
     }
@@ -63,11 +65,21 @@ impl World {
         let all = numbers.len() as u32;
         for (number, counter) in numbers.zip(1_u8..) {
             let tag = tag(voter(1, number));
-            let voter = AttestedVoter { unit: BOX, device: id(&device), tag, home_station: 1, method: 1 };
+            let voter = AttestedVoter {
+                unit: BOX,
+                device: id(&device),
+                tag,
+                home_station: 1,
+                method: IdentificationMethod::Fingerprint.code(),
+            };
             let attestation =
                 attest(&registry_key(), &self.state.election_id(), &voter, self.time_ms, Nonce([7 + counter; 16]));
             let confidential = secret(b"at home", tag, 1, vec![attestation]);
-            let body = Identification { mode: 0, online: 1, device_counter: counter.into() };
+            let body = Identification {
+                mode: VoterMode::Local.code(),
+                online: Connection::Online.code(),
+                device_counter: counter.into(),
+            };
             let mut record = self.draft(Scope::Unit(BOX), &[&device], &body);
             record.confidential = Maybe(Some(confidential_digest(&confidential)));
             assert!(self.submit(&Submission { signed: record.sign(&[&device]).unwrap(), confidential }).is_accepted());

@@ -10,9 +10,10 @@
 use crate::{EMBARGO_MS, World, founding, record_key, sign_genesis, title, unit};
 use tamga_ledger::codec;
 use tamga_ledger::definition::{
-    Base, ExtraParts, LegalChoices, MAJORITY_PART_KIND, Presentation, ProtocolsOnly, StationLabel, part_digest,
+    Base, ExtraParts, LegalChoices, Presentation, ProtocolsOnly, StationLabel, part_digest,
 };
 use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::Sex;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::Verdict;
@@ -40,7 +41,7 @@ impl ProtocolsPlan {
     pub fn with_stations(candidates: &[u32], stations: &[(u32, u32)]) -> Self {
         let candidate = |position| {
             let name = format!("Candidate {position}");
-            Candidate { position, name_ky: name.clone(), name_ru: name, sex: 0 }
+            Candidate { position, name_ky: name.clone(), name_ru: name, sex: Sex::Male.code() }
         };
         let constituency = |(number, count): (u32, &u32)| Constituency {
             number,
@@ -78,14 +79,16 @@ impl ProtocolsPlan {
     pub fn parts(&self) -> Vec<DefinitionPart> {
         let mut parts = self.founding.parts();
         for part in &mut parts {
-            match part.part_kind {
-                1 => part.content = codec::encode(&self.constituencies),
-                4 => part.content = codec::encode(&SeatRule { same_sex_max: 0, ballot_design: Digest([0; 32]) }),
+            match part.part_kind.known() {
+                Some(PartKind::Constituencies) => part.content = codec::encode(&self.constituencies),
+                Some(PartKind::SeatRule) => {
+                    part.content = codec::encode(&SeatRule { same_sex_max: 0, ballot_design: Digest([0; 32]) })
+                }
                 _ => {}
             }
         }
         let content = codec::encode(&MajorityRule::OF_ALL_WHO_TOOK_PART);
-        let majority = DefinitionPart { part_kind: MAJORITY_PART_KIND, number: parts.len() as u32, content };
+        let majority = DefinitionPart { part_kind: PartKind::MajorityRule.code(), number: parts.len() as u32, content };
         parts.extend(self.majority.then_some(majority));
         parts.extend(self.extra.to_parts(parts.len() as u32));
         parts
@@ -111,7 +114,7 @@ impl ProtocolsPlan {
         assert!(world.submit(&sign_genesis(&self.election())).is_accepted());
         for part in self.parts() {
             if !world.by_organisations(&[1], Scope::Election, &part).is_accepted() {
-                return Err(part.part_kind);
+                return Err(part.part_kind.number());
             }
         }
         world.time_ms = EMBARGO_MS;

@@ -53,7 +53,7 @@ pub fn cell_openings(station: u32, hidden: &[Hidden]) -> Vec<CellOpening> {
 /// Returns a holder's proposal to release the totals of these constituencies.
 pub fn proposal(constituencies: &[u32]) -> Release {
     let item = |constituency: &u32| ReleaseItem { constituency: *constituency, set: Maybe(None), sum: Vec::new() };
-    Release { step: ReleaseStep::Propose as u8, items: constituencies.iter().map(item).collect() }
+    Release { step: ReleaseStep::Propose.code(), items: constituencies.iter().map(item).collect() }
 }
 
 impl World {
@@ -165,7 +165,7 @@ impl World {
             let digest = self.state.proposals(*constituency).last().unwrap().digest;
             ReleaseItem { constituency: *constituency, set: Maybe(Some(digest)), sum: Vec::new() }
         };
-        Release { step: ReleaseStep::Approve as u8, items: constituencies.iter().map(item).collect() }
+        Release { step: ReleaseStep::Approve.code(), items: constituencies.iter().map(item).collect() }
     }
 
     /// Builds the `Release` body in which a holder publishes its summed shares. It covers the latest release of each
@@ -173,7 +173,7 @@ impl World {
     pub fn sums(&self, holder: u8, constituencies: &[u32]) -> Release {
         let item =
             |constituency: &u32| self.sum_of(holder, &self.state.total_releases(*constituency).last().unwrap().set);
-        Release { step: ReleaseStep::Sum as u8, items: constituencies.iter().map(item).collect() }
+        Release { step: ReleaseStep::Sum.code(), items: constituencies.iter().map(item).collect() }
     }
 
     /// Decrypts and adds up a holder's shares of the cells in `set`, whether or not their release was approved.

@@ -2,6 +2,7 @@
 
 use super::{EMBARGO_MS, NOON_MS, STATIONS, World, election_1, record_key, sign_genesis, title, unit};
 use crate::version_4::legal_act;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::Verdict;
@@ -94,7 +95,7 @@ impl World {
     }
 
     pub fn close_by_commission(&mut self, station: u32, reason: u8) -> Verdict {
-        self.record(Scope::Unit(unit(station)), &[&record_key(1)], &UnitClosure { reason })
+        self.record(Scope::Unit(unit(station)), &[&record_key(1)], &UnitClosure { reason: Code::from_number(reason) })
     }
 
     /// Submits the commission's legal act about a station.

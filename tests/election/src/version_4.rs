@@ -7,8 +7,9 @@ use super::{
     record_key, scanner_key, sign_genesis, title, unit, voter,
 };
 use ed25519_dalek::SigningKey;
-use tamga_ledger::definition::{ExtraParts, LegalChoices, MAJORITY_PART_KIND, part_digest};
+use tamga_ledger::definition::{ExtraParts, LegalChoices, part_digest};
 use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::kinds::Code;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record, Scope, UnitId};
 use tamga_ledger::submission::Submission;
@@ -78,15 +79,19 @@ impl Plan4 {
     pub fn parts(&self) -> Vec<DefinitionPart> {
         let mut parts = self.founding.parts();
         for part in &mut parts {
-            match part.part_kind {
-                1 => part.content = self.adjust_constituencies(&part.content),
-                2 => part.content = self.adjust_stations(&part.content),
+            match part.part_kind.known() {
+                Some(PartKind::Constituencies) => part.content = self.adjust_constituencies(&part.content),
+                Some(PartKind::Stations) => part.content = self.adjust_stations(&part.content),
                 _ => {}
             }
         }
         if self.majority {
             let content = codec::encode(&MajorityRule::OF_ALL_WHO_TOOK_PART);
-            parts.push(DefinitionPart { part_kind: MAJORITY_PART_KIND, number: parts.len() as u32, content });
+            parts.push(DefinitionPart {
+                part_kind: PartKind::MajorityRule.code(),
+                number: parts.len() as u32,
+                content,
+            });
         }
         parts.extend(self.extra.to_parts(parts.len() as u32));
         parts
@@ -113,7 +118,7 @@ impl Plan4 {
             constituencies.iter_mut().for_each(|constituency| constituency.seats = 1);
         }
         for candidate in constituencies.iter_mut().flat_map(|constituency| &mut constituency.candidates) {
-            candidate.sex = u8::from(self.women.contains(&candidate.position));
+            candidate.sex = Code::from_number(u8::from(self.women.contains(&candidate.position)));
         }
         codec::encode(&constituencies)
     }
@@ -212,7 +217,7 @@ impl World {
         if self.state.has_working_scanner(unit(station)) {
             let mut cells = counted::cells(station, 1, ballots.map(|ballots| [ballots, 0, 0, 0, 0]));
             cells.truncate(self.state.definition().constituencies().len());
-            let batch = BallotBatch { number: 1, cells, last: 1 };
+            let batch = BallotBatch { number: 1, cells, last: Code::TRUE };
             let verdict = self.record(Scope::Unit(unit(station)), &[&scanner_key(station)], &batch);
             assert_eq!(verdict, Verdict::Accepted(vec![]));
         }
@@ -271,7 +276,7 @@ impl World {
     /// Like [`file_protocol`](Self::file_protocol), for any unit and with any signers.
     pub fn file_protocol_by(&mut self, unit: UnitId, keys: &[SigningKey], body: &Protocol) -> Verdict {
         let keys: Vec<&SigningKey> = keys.iter().collect();
-        let side = ProtocolBasis::from_number(body.basis).unwrap().side();
+        let side = body.basis.known().unwrap().side();
         let in_force = self.state.unit(unit).and_then(|unit| unit.protocol(side)).map(|protocol| protocol.id);
         let record = Record { supersedes: Maybe(in_force), ..self.draft(Scope::Unit(unit), &keys, body) };
         let record = self.state.name_recount_order(record, self.time_ms);
@@ -289,7 +294,7 @@ pub fn replacement(world: &World, old: &SigningKey, new: &SigningKey) -> KeyRepl
     let entry = world.state.key(&id(old)).unwrap();
     let KeyGrant { key, class, scope, possession, .. } = world.grant(new, entry.class, entry.scope, &[]);
     let keys = vec![ReplacementKey { old: id(old), key, class, scope, possession }];
-    KeyReplacement { keys, reason: RotationReason::Lost as u8 }
+    KeyReplacement { keys, reason: RotationReason::Lost.code() }
 }
 
 /// Returns a hand protocol whose lines agree with its counts. `hidden` needs one cell for each constituency that
@@ -305,7 +310,7 @@ pub fn protocol_4(station: u32, shown: &[u64], hidden: &[(u32, [u64; 5])]) -> Pr
 
 /// Returns `body` marked as transcribed from the paper original.
 pub fn transcribed(body: Protocol) -> Protocol {
-    Protocol { basis: ProtocolBasis::Transcribed as u8, scan: Maybe(Some(Digest([5; 32]))), ..body }
+    Protocol { basis: ProtocolBasis::Transcribed.code(), scan: Maybe(Some(Digest([5; 32]))), ..body }
 }
 
 /// Returns a final legal act that takes effect at once.
@@ -313,11 +318,11 @@ pub fn legal_act(number: &str, issuer: Issuer, effect: ActEffect) -> LegalAct {
     LegalAct {
         number: number.to_owned(),
         date: "2025-11-30".to_owned(),
-        issuer: issuer as u8,
+        issuer: issuer.code(),
         issuer_number: 0,
         effect,
         effective_ms: 0,
-        final_act: 1,
+        final_act: Code::TRUE,
         document: Digest([3; 32]),
     }
 }

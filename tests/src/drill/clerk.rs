@@ -114,7 +114,7 @@ impl Clerk {
         // The offline list differs from the roll, so the members must confirm the figure.
         let form = format!(
             "phase={}&{SIGNERS}&list_total={list_total}&desks=1&equipment=PC-1&different=yes",
-            Phase::Open as u8
+            Phase::Open.code()
         );
         self.submit_expecting("/en/day", &form, "· open").await;
     }

@@ -21,7 +21,7 @@ impl Clerk {
         let form = format!(
             "phase={}&{SIGNERS}&printed_own={own}&printed_other={other}&spoiled=0&slips={all}&signatures={all}\
              &scanned={all}&left={left}&scanner_counts={scanned}&different=yes",
-            Phase::Close as u8
+            Phase::Close.code()
         );
         self.submit_expecting("/en/day", &form, "· closed").await;
     }

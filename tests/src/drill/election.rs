@@ -106,7 +106,7 @@ impl Election {
         let instance_grant = |key| Grant::new(HolderClass::Registry, Scope::Election).possess(&id, key);
         grants.extend(election.spare_keys.iter().map(instance_grant));
         grants.extend(ALL_STATIONS.iter().flat_map(|station| world.keys.station_grants(&id, *station)));
-        grants.retain(|grant| grant.class != HolderClass::Scanner as u8);
+        grants.retain(|grant| grant.class != HolderClass::Scanner);
         let spare = Grant::new(HolderClass::Device, Scope::Unit(unit(station_with_spare)));
         grants.push(spare.possess(&id, &SigningKey::from_bytes(&SPARE_KEY)));
         let signers = [&world.commission, &rehearsal.founded.organisations[1].record];

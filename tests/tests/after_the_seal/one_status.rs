@@ -100,7 +100,7 @@ impl ClosedElection {
         let earlier = state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
         let (cells, _) =
             self.audit_code(1).hide_cells(&world.definition, &CountsByConstituency::new(), Some(1)).unwrap();
-        let basis = ProtocolBasis::Recount as u8;
+        let basis = ProtocolBasis::Recount.code();
         let recount = Protocol { basis, cells, explanation: 3, present: Vec::new(), ..protocol };
         let draft = world.record_builder.draft(Scope::Unit(unit(1)), &signers, &recount).unwrap();
         let draft = draft.with_recount_order(state.election().unwrap(), state.acts(), SystemClock.now_ms()).unwrap();

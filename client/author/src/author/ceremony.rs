@@ -25,11 +25,8 @@ use super::versions::can_be_founded;
 use crate::election::{GenesisValues, UNSTATED_RULES, is_whole_country};
 use serde::Serialize;
 use tamga_keys::{OrganisationCard, grouped};
-use tamga_ledger::definition::{
-    CHOICES_PART_KIND, Definition, DefinitionError, PARALLEL_PART_KIND, PROTOCOLS_ONLY_PART_KIND,
-    STATION_LIMITS_PART_KIND,
-};
-use tamga_ledger::kinds::{DefinitionPart, Election, Organisation};
+use tamga_ledger::definition::{Definition, DefinitionError};
+use tamga_ledger::kinds::{Code, DefinitionPart, Election, Organisation, PartKind};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::entropy::Entropy;
 use tamga_verify::evidence::Language;
@@ -41,10 +38,10 @@ const REAL_ORGANISATIONS_MIN: usize = 4;
 /// Returns the rules version of the definition that these parts encode.
 #[must_use]
 pub fn rules_of_parts(parts: &[DefinitionPart]) -> u32 {
-    match parts.iter().map(|part| part.part_kind).max().unwrap_or(0) {
-        PROTOCOLS_ONLY_PART_KIND.. => 6,
-        STATION_LIMITS_PART_KIND.. => 5,
-        CHOICES_PART_KIND.. => 4,
+    match parts.iter().map(|part| part.part_kind).max().unwrap_or_default() {
+        last if last >= PartKind::ProtocolsOnly.code() => 6,
+        last if last >= PartKind::StationLimits.code() => 5,
+        last if last >= PartKind::Choices.code() => 4,
         _ => UNSTATED_RULES,
     }
 }
@@ -141,7 +138,7 @@ fn check_rules(
         return Err(CeremonyError::NeedsRules4(rules_version));
     }
     // A parallel count decides nothing, so one organisation may run it alone.
-    let is_parallel = parts.iter().any(|part| part.part_kind == PARALLEL_PART_KIND);
+    let is_parallel = parts.iter().any(|part| part.part_kind == PartKind::Parallel);
     if rules_version >= 4 && is_real && !is_parallel && organisations < REAL_ORGANISATIONS_MIN {
         return Err(CeremonyError::TooFewOrganisations(organisations));
     }
@@ -221,8 +218,8 @@ pub fn review(
     }
     let definition = definition_of(parts)?;
     check_embargo(election.embargo_ms, &definition)?;
-    check_rules(election.rules_version, election.real != 0, election.organisations.len(), parts)?;
-    check_titles(election.real != 0, &definition)?;
+    check_rules(election.rules_version, election.real != Code::FALSE, election.organisations.len(), parts)?;
+    check_titles(election.real != Code::FALSE, &definition)?;
     let quorum = quorum_of(election).ok_or(CeremonyError::OtherPolicy)?;
     let id = draft.election_id().to_string();
     let fingerprint = |organisation: &Organisation| {
@@ -232,7 +229,7 @@ pub fn review(
     Ok(Review {
         read_aloud: grouped(&id),
         election_id: id,
-        real: election.real != 0,
+        real: election.real != Code::FALSE,
         quorum,
         organisations: election.organisations.iter().map(fingerprint).collect(),
         lines: description::describe_draft(election, &definition, quorum, Language::En),

@@ -5,9 +5,11 @@ use super::error::AuthorError;
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 use tamga_ledger::codec;
-use tamga_ledger::definition::{Definition, DefinitionError, ExtraParts, MAJORITY_PART_KIND, part_digest};
+use tamga_ledger::definition::{Definition, DefinitionError, ExtraParts, part_digest};
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Body as _, Constituency, DefinitionPart, Form, MajorityRule, SeatRule, Station};
+use tamga_ledger::kinds::{
+    Body as _, Code, Constituency, DefinitionPart, Form, MajorityRule, PartKind, SeatRule, Station,
+};
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;
 
@@ -48,13 +50,14 @@ impl DefinitionPlan {
         majority: Option<MajorityRule>,
         extra: &ExtraParts,
     ) -> Result<(Vec<DefinitionPart>, Definition), AuthorError> {
-        let mut contents: Vec<(u8, Vec<u8>)> = Vec::new();
-        let mut add = |kind: u8, lists: Vec<Vec<u8>>| contents.extend(lists.into_iter().map(|bytes| (kind, bytes)));
-        add(1, split("constituency", self.constituencies)?);
-        add(2, split("station", self.stations)?);
-        add(3, split("form", self.forms)?);
-        add(4, vec![codec::encode(&self.seat_rule)]);
-        add(MAJORITY_PART_KIND, majority.iter().map(codec::encode).collect());
+        let mut contents: Vec<(Code<PartKind>, Vec<u8>)> = Vec::new();
+        let mut add =
+            |kind: Code<PartKind>, lists: Vec<Vec<u8>>| contents.extend(lists.into_iter().map(|bytes| (kind, bytes)));
+        add(PartKind::Constituencies.code(), split("constituency", self.constituencies)?);
+        add(PartKind::Stations.code(), split("station", self.stations)?);
+        add(PartKind::Forms.code(), split("form", self.forms)?);
+        add(PartKind::SeatRule.code(), vec![codec::encode(&self.seat_rule)]);
+        add(PartKind::MajorityRule.code(), majority.iter().map(codec::encode).collect());
         contents.extend(extra.to_parts(0).into_iter().map(|part| (part.part_kind, part.content)));
         let mut definition = Definition::default();
         let mut parts = Vec::with_capacity(contents.len());

@@ -7,7 +7,7 @@ use super::error::AuthorError;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::{ElectionId, KeyId, Nonce, PublicKey};
 use tamga_ledger::judge::check_genesis;
-use tamga_ledger::kinds::{Body as _, Decree, DefinitionPart, Election, Kind, OfficialHour, Organisation, Title};
+use tamga_ledger::kinds::{Body as _, Code, Decree, DefinitionPart, Election, Kind, OfficialHour, Organisation, Title};
 use tamga_ledger::note::{KeyName, KeyRole, VerifierKey};
 use tamga_ledger::policy::{Name, Policy, Witness, smallest_intersecting_k};
 use tamga_ledger::record::{Record, Scope};
@@ -66,7 +66,7 @@ impl GenesisDraft {
     ) -> Result<Self, AuthorError> {
         let trust_policy = policy_of(&plan)?.to_string();
         let election = Election {
-            real: u8::from(plan.real),
+            real: Code::from(plan.real),
             title: plan.title,
             origin_prefix: plan.origin_prefix,
             decree: plan.decree,

@@ -16,26 +16,26 @@ use tamga_ledger::trust::Trust;
 /// Builds a decision to add a node to `organisation`, which must be one of the signers.
 #[must_use]
 pub fn node_add(organisation: &str, role: NodeRole, keys: NodeKeys) -> Governance {
-    Governance::NodeAdd { organisation: organisation.to_owned(), role: role as u8, keys }
+    Governance::NodeAdd { organisation: organisation.to_owned(), role: role.code(), keys }
 }
 
 /// Builds a decision to promote or demote a node.
 #[must_use]
 pub const fn node_set_role(node: u32, role: NodeRole) -> Governance {
-    Governance::NodeSetRole { node, role: role as u8 }
+    Governance::NodeSetRole { node, role: role.code() }
 }
 
 /// Builds a decision to remove a node permanently.
 #[must_use]
 pub const fn node_remove(node: u32, reason: RemovalReason) -> Governance {
-    Governance::NodeRemove { node, reason: reason as u8 }
+    Governance::NodeRemove { node, reason: reason.code() }
 }
 
 /// Builds a decision to replace a node's keys. `keys` must include the unchanged keys too, and the node's organisation
 /// must be one of the signers.
 #[must_use]
 pub const fn node_rotate_keys(keys: NodeKeys, reason: RotationReason) -> Governance {
-    Governance::NodeRotateKeys { keys, reason: reason as u8 }
+    Governance::NodeRotateKeys { keys, reason: reason.code() }
 }
 
 /// Builds a decision to approve a software release, given the SHA-256 digests of its executables. Requires rules
@@ -60,13 +60,14 @@ pub fn organisation_keys(
     reason: RotationReason,
 ) -> Result<Governance, AuthorError> {
     let record_key = record.public_key();
-    let message = KeyGrant::possession_message(election, &record_key, HolderClass::Organisation as u8, Scope::Election);
+    let message =
+        KeyGrant::possession_message(election, &record_key, HolderClass::Organisation.code(), Scope::Election);
     Ok(Governance::OrganisationKeys {
         organisation: organisation.to_owned(),
         record_key,
         standby_cosigner_key,
         possession: sign::sign_with(record, Domain::Possession, &message)?,
-        reason: reason as u8,
+        reason: reason.code(),
     })
 }
 
@@ -119,6 +120,6 @@ impl RecordBuilder {
         let mut keys = keys.to_vec();
         keys.sort_unstable();
         keys.dedup();
-        self.draft(Scope::Election, organisations, &KeyRevocation { keys, reason: reason as u8 })
+        self.draft(Scope::Election, organisations, &KeyRevocation { keys, reason: reason.code() })
     }
 }

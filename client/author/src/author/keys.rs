@@ -44,7 +44,7 @@ pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
 /// the list of record kinds, so the list can be extended when the registration is drafted.
 #[must_use]
 pub fn with_version_4_kinds(mut grant: KeyGrant) -> KeyGrant {
-    let companions: &[(Kind, Kind)] = match HolderClass::from_number(grant.class) {
+    let companions: &[(Kind, Kind)] = match grant.class.known() {
         Some(HolderClass::Member) => &[
             (Kind::Protocol, Kind::CellProof),
             (Kind::Protocol, Kind::ProtocolNotice),
@@ -93,7 +93,7 @@ pub enum GrantFault {
 /// # Errors
 /// Returns [`GrantFault`] if either is invalid.
 pub fn check_grant(election: &ElectionId, grant: &KeyGrant) -> Result<(), GrantFault> {
-    let class = HolderClass::from_number(grant.class).ok_or(GrantFault::Place)?;
+    let class = grant.class.known().ok_or(GrantFault::Place)?;
     if !place_fits(class, grant.scope) {
         return Err(GrantFault::Place);
     }
@@ -159,13 +159,13 @@ impl Grant {
     }
 
     fn message(&self, election: &ElectionId, key: &PublicKey) -> Vec<u8> {
-        KeyGrant::possession_message(election, key, self.class as u8, self.scope)
+        KeyGrant::possession_message(election, key, self.class.code(), self.scope)
     }
 
     fn into_key_grant(self, key: PublicKey, possession: Signature) -> KeyGrant {
         KeyGrant {
             key,
-            class: self.class as u8,
+            class: self.class.code(),
             scope: self.scope,
             kinds: self.kinds,
             valid_from_ms: self.valid_from_ms,
@@ -230,6 +230,6 @@ impl RecordBuilder {
         };
         let mut keys: Vec<ReplacementKey> = keys.iter().map(replace).collect();
         keys.sort_unstable_by_key(|key| key.old);
-        self.draft(scope, signers, &KeyReplacement { keys, reason: reason as u8 })
+        self.draft(scope, signers, &KeyReplacement { keys, reason: reason.code() })
     }
 }

@@ -64,10 +64,6 @@ pub use seal::{
 };
 pub use set::{DraftSet, SET_BYTES_MAX, SignedSet};
 pub use station::{IdentificationFacts, Mode, balance_phase, box_phase, close_phase, open_phase, phase, replace_phase};
-/// Descriptions of records for signers, in Kyrgyz, Russian and English. Re-exported from `tamga-verify`.
-pub use tamga_verify::words::{
-    custody_word, item_word, phase_word, place_in_words, role_word, rotation_word, sealed_in_words, stage_word,
-};
 pub use time::{DateError, TimeError, TypedTime, iso_date, time_in_words};
 pub use versions::{can_be_founded, check_writable};
 

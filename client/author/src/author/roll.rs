@@ -54,7 +54,7 @@ impl RecordBuilder {
                     let (removed, added) = if is_addition { (Vec::new(), bytes) } else { (bytes, Vec::new()) };
                     let list_version = change.list_version;
                     let document = Maybe(document);
-                    let body = RollAmendment { list_version, basis: basis as u8, document, removed, added, total };
+                    let body = RollAmendment { list_version, basis: basis.code(), document, removed, added, total };
                     drafts.push(self.draft(Scope::Station(*station), &[registry], &body)?);
                 }
             }

@@ -46,7 +46,7 @@ pub fn archive_seal(head: &TreeHead) -> Seal {
 
 fn seal(stage: Stage, head: &TreeHead) -> Seal {
     Seal {
-        stage: stage as u8,
+        stage: stage.code(),
         size: head.size.get(),
         sha256_root: Digest(head.roots.sha256.to_bytes()),
         blake3_root: Digest(head.roots.blake3.to_bytes()),

@@ -6,8 +6,8 @@ use ed25519_dalek::SigningKey;
 use tamga_ledger::codec;
 use tamga_ledger::ids::{Digest, Maybe, RecordId, Tag};
 use tamga_ledger::kinds::{
-    Attestation, ClosureReason, Counters, Identification, IdentificationSecret, IdentificationVoid, Phase,
-    StationPhase, UnitClosure, VoidedBallot,
+    Attestation, ClosureReason, Code, Connection, Counters, Identification, IdentificationMethod, IdentificationSecret,
+    IdentificationVoid, Phase, StationPhase, UnitClosure, VoidedBallot, VoterMode,
 };
 use tamga_ledger::record::{Body as _, CONFIDENTIAL_BYTES_MAX, Kind, Scope, UnitId};
 use tamga_ledger::sign;
@@ -19,7 +19,7 @@ use tamga_ledger::verdict::Refusal;
 #[must_use]
 pub fn phase(phase: Phase) -> StationPhase {
     StationPhase {
-        phase: phase as u8,
+        phase: phase.code(),
         list_total: 0,
         counters: Counters::default(),
         seals: Vec::new(),
@@ -82,7 +82,7 @@ pub struct IdentificationFacts {
     /// The station on whose roll the voter is listed.
     pub home_station: u32,
     /// How the voter was recognised: 1 fingerprint, 2 face, 3 Tunduk application, 4 document shown.
-    pub method: u8,
+    pub method: Code<IdentificationMethod>,
     /// Which ballot the voter gets.
     pub mode: Mode,
     /// The device's running count of its identifications, including this one.
@@ -117,7 +117,7 @@ impl RecordBuilder {
         unit: UnitId,
         reason: ClosureReason,
     ) -> Result<Submission, AuthorError> {
-        self.write(Scope::Unit(unit), &[commission], &UnitClosure { reason: reason as u8 })
+        self.write(Scope::Unit(unit), &[commission], &UnitClosure { reason: reason.code() })
     }
 
     /// Builds a record stating that an admitted voter did not receive a ballot. At least two members must sign, and the
@@ -132,7 +132,7 @@ impl RecordBuilder {
         target: RecordId,
         ballot: VoidedBallot,
     ) -> Result<Submission, AuthorError> {
-        self.write(Scope::Unit(unit), members, &IdentificationVoid { target, ballot: ballot as u8 })
+        self.write(Scope::Unit(unit), members, &IdentificationVoid { target, ballot: ballot.code() })
     }
 
     /// Builds an identification. The voter's tag and the attestation go into the confidential body, with a fresh salt.
@@ -141,8 +141,8 @@ impl RecordBuilder {
     /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn identification(&self, device: &SigningKey, facts: &IdentificationFacts) -> Result<Submission, AuthorError> {
         let public = Identification {
-            mode: u8::from(facts.mode == Mode::Remote),
-            online: u8::from(facts.attestation.is_some()),
+            mode: if facts.mode == Mode::Remote { VoterMode::Remote } else { VoterMode::Local }.code(),
+            online: if facts.attestation.is_some() { Connection::Online } else { Connection::Offline }.code(),
             device_counter: facts.device_counter,
         };
         let secret = IdentificationSecret {
@@ -173,13 +173,13 @@ impl RecordBuilder {
         rules: u32,
     ) -> Result<Option<Submission>, AuthorError> {
         let Some((scope, old, secret)) = parse_identification(rejected) else { return Ok(None) };
-        if old.online == 0 && refusal != Refusal::SequenceTooOld {
+        if old.online == Connection::Offline && refusal != Refusal::SequenceTooOld {
             return Ok(None);
         }
-        let (online, attestation) = if old.online == 1 && rules >= 5 {
-            (Identification::RESTORED, secret.attestation)
+        let (online, attestation) = if old.online == Connection::Online && rules >= 5 {
+            (Connection::Restored.code(), secret.attestation)
         } else {
-            (0, Vec::new())
+            (Connection::Offline.code(), Vec::new())
         };
         let public = Identification { mode: old.mode, online, device_counter };
         let secret = IdentificationSecret { salt: Digest(self.random()), attestation, ..secret };

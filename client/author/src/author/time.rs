@@ -113,7 +113,7 @@ fn parse_time_of_day(text: &str) -> Option<Time> {
 /// Formats a timestamp in local time, for example `2026-12-18 20:45 (UTC+6)`.
 #[must_use]
 pub fn time_in_words(ms: u64) -> String {
-    tamga_verify::words::time_in_words(ms)
+    tamga_labels::zone::Zone::default().format_time(ms)
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use std::fmt;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::{BallotBatch, Basis};
+use tamga_ledger::kinds::{BallotBatch, Basis, Code};
 use tamga_ledger::record::UnitId;
 use zeroize::{Zeroize as _, ZeroizeOnDrop};
 
@@ -119,7 +119,7 @@ impl BatchBuilder {
             cells.push(cell);
         }
         (self.sums, self.number, self.complete) = (sums, number, last);
-        Ok(BallotBatch { number, cells, last: u8::from(last) })
+        Ok(BallotBatch { number, cells, last: Code::from(last) })
     }
 
     /// Returns the number of the latest batch, or 0 if there is none.

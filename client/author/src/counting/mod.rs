@@ -68,7 +68,7 @@ impl Opening {
     #[must_use]
     pub fn body(&self) -> TotalOpening {
         TotalOpening {
-            basis: self.basis as u8,
+            basis: self.basis.code(),
             constituency: self.constituency,
             counts: self.counts.as_slice().to_vec(),
             blinding: Digest(self.blinding.reveal()),

@@ -4,7 +4,7 @@ use super::DraftError;
 use std::borrow::Cow;
 use tamga_ledger::ids::{Maybe, Nonce, RecordId};
 use tamga_ledger::kinds::{
-    BallotBatch, Body as _, Countersign, IdentificationVoid, Protocol, RecordKind, SummaryTable, TerritorialTable,
+    BallotBatch, Body as _, Code, Countersign, IdentificationVoid, Protocol, RecordKind, SummaryTable, TerritorialTable,
 };
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::record::Record;
@@ -80,7 +80,8 @@ pub fn discloses_counts(opened: &VerifiedSource<'_>, record: &Record) -> Result<
         return Ok(true);
     }
     let definition = definition(opened).map_err(DraftError::from_verify)?.ok_or(DraftError::DefinitionMissing)?;
-    let mut disclosing = definition.forms().values().flat_map(|form| &form.lines).filter(|line| line.discloses == 1);
+    let mut disclosing =
+        definition.forms().values().flat_map(|form| &form.lines).filter(|line| line.discloses.is_true());
     Ok(disclosing.any(|secret| lines.iter().any(|line| line.code == secret.code && line.value > 0)))
 }
 
@@ -109,7 +110,7 @@ pub const fn is_permanent_refusal(refusal: Refusal) -> bool {
 /// Returns a dummy record with the same signers as `record` but none of its content. Such a record is enough to reserve
 /// a sequence number.
 fn placeholder(record: &Record) -> Record {
-    let empty = IdentificationVoid { target: RecordId([0; 32]), ballot: 0 };
+    let empty = IdentificationVoid { target: RecordId([0; 32]), ballot: Code::from_number(0) };
     Record {
         kind: RecordKind::IdentificationVoid as u16,
         kind_version: IdentificationVoid::VERSION,

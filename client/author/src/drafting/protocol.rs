@@ -3,7 +3,7 @@
 use super::DraftError;
 use crate::author::lines_of;
 use crate::counting::CountsByConstituency;
-use tamga_ledger::kinds::{Election, Form, LineValue, MEMBER_ROLES, MemberRole};
+use tamga_ledger::kinds::{CommissionRole, Election, Form, LineValue, MEMBER_ROLES, MemberRole};
 
 /// Sorts a protocol's (line code, value) pairs into the order of the lines on its form.
 ///
@@ -68,8 +68,8 @@ pub fn check_member_roles(members: &[MemberRole]) -> Result<(), DraftError> {
             return Err(DraftError::RepeatedMember { key: member.key });
         }
         // Roles are numbered from 1: chair, secretary, member.
-        if member.role < 3 && earlier.iter().any(|other| other.role == member.role) {
-            let name = usize::from(member.role).checked_sub(1).and_then(|index| MEMBER_ROLES.get(index));
+        if member.role < CommissionRole::Member.code() && earlier.iter().any(|other| other.role == member.role) {
+            let name = usize::from(member.role.number()).checked_sub(1).and_then(|index| MEMBER_ROLES.get(index));
             return Err(DraftError::RepeatedRole { name: name.copied().unwrap_or("?") });
         }
     }

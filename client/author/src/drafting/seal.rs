@@ -3,9 +3,9 @@
 use super::DraftError;
 use super::error::abbreviate;
 use crate::author::{
-    AuthorError, Draft, Lack, RecordBuilder, archive_seal, results_seal, roll_seal, stage_word, time_in_words,
-    voting_seal_of_units,
+    AuthorError, Draft, Lack, RecordBuilder, archive_seal, results_seal, roll_seal, time_in_words, voting_seal_of_units,
 };
+use tamga_labels::records::stage_word;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::record::Scope;

@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use tamga_ledger::definition::RELATIONS_MAX;
 use tamga_ledger::forms::parse_relation;
-use tamga_ledger::kinds::{Form, FormLine, Relation};
+use tamga_ledger::kinds::{Code, Form, FormLine, Relation};
 
 /// Maximum number of lines in a form.
 pub const FORM_LINES_MAX: usize = 200;
@@ -93,7 +93,7 @@ fn lines(file: &Section<'_, '_>) -> Vec<WithSpan<FormLine>> {
             section.problem(&code.span, format!("line {} is listed twice", code.value));
         }
         if let Some(title) = title {
-            let line = FormLine { code: code.value, title, discloses: u8::from(discloses) };
+            let line = FormLine { code: code.value, title, discloses: Code::from(discloses) };
             lines.push(WithSpan { value: line, span: code.span });
         }
     }

@@ -5,12 +5,10 @@
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
+use tamga_ledger::forms::Comparator;
 use tamga_ledger::forms::Operand;
 use tamga_ledger::kinds::{Form, FormLine, Term};
 use tamga_tables::read::same_heading;
-
-/// A relation's comparator for `=`.
-const EQUALS: u8 = 0;
 
 /// Maps each normalised title to the name of its quantity.
 static QUANTITIES: LazyLock<HashMap<String, &str>> = LazyLock::new(|| {
@@ -37,7 +35,7 @@ pub(crate) fn is_titled(line: &FormLine, quantity: &str) -> bool {
 /// Returns whether a relation says that this line alone equals `votes`.
 fn equals_votes(form: &Form, line: &FormLine, votes: Operand<'_>) -> bool {
     let wanted = [Some(Operand::Line(&line.code)), Some(votes)];
-    form.relations.iter().filter(|relation| relation.comparator == EQUALS).any(|relation| {
+    form.relations.iter().filter(|relation| relation.comparator == Comparator::Equal).any(|relation| {
         let left = sole_operand(&relation.left);
         let right = sole_operand(&relation.right);
         [left, right] == wanted || [right, left] == wanted
@@ -73,7 +71,7 @@ pub fn find_valid_line(form: &Form) -> Option<usize> {
 
 /// Returns the indexes of the lines for invalid and for valid ballots, among the lines that disclose votes.
 pub(crate) fn find_ballot_lines(form: &Form) -> Option<(usize, usize)> {
-    let discloses = |index: usize| form.lines[index].discloses == 1;
+    let discloses = |index: usize| form.lines[index].discloses.is_true();
     let invalid = find_invalid_line(form, discloses)?;
     let others = || (0..form.lines.len()).filter(|index| discloses(*index) && *index != invalid);
     let valid = others()

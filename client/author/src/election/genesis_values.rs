@@ -115,7 +115,7 @@ impl GenesisValues {
     /// Collects the settings from a genesis record.
     #[must_use]
     pub fn by_election(election: &Election) -> Self {
-        stated_by!(election, (election.real == 1))
+        stated_by!(election, (election.real.is_true()))
     }
 
     /// Formats a title for [`GenesisField::Title`].

@@ -9,6 +9,7 @@ use tamga_ledger::definition::{
     AgainstAllOption, AgainstAllRule, Base, CANDIDATES_MAX, Choice, ChoiceSource, Confirmation, EmbargoRule,
     LegalChoices, OneSexRule, Round, SOURCE_BYTES_MAX, StruckVotes, TieRule, VisitorCounts, Visitors, WinningRule,
 };
+use tamga_ledger::kinds::Code;
 
 /// The properties of an election that determine which legal choices its definition must specify.
 #[derive(Debug, Clone, Copy)]
@@ -160,7 +161,7 @@ fn line_error(base: &Base, constituencies: usize, forms: &[FormFile]) -> Option<
         let form = &file.form.code;
         match file.form.lines.iter().find(|line| line.code == *code) {
             None => Some(format!("form {form} does not have line {code}")),
-            Some(line) if line.discloses != 0 => {
+            Some(line) if line.discloses != Code::FALSE => {
                 Some(format!("line {code} of form {form} is hidden in small units, so it cannot be a base"))
             }
             Some(_) => None,

@@ -9,7 +9,7 @@ use super::version_6::Version6Settings;
 use crate::document::{FileLocation, Section};
 use std::ops::Range;
 use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
-use tamga_ledger::kinds::{Candidate, Constituency, Station};
+use tamga_ledger::kinds::{Candidate, Code, Constituency, Station};
 
 /// The maximum number of stations in an election.
 pub const STATIONS_MAX: usize = 50_000;
@@ -165,7 +165,7 @@ impl Lists {
         // An invalid candidate keeps their position, so that the next one is not reported as out of order.
         let (name_ky, name_ru) = name.unwrap_or_default();
         let sex = sex.map_or(0, |sex| sex.value);
-        candidates.push(Candidate { position: due as u32, name_ky, name_ru, sex });
+        candidates.push(Candidate { position: due as u32, name_ky, name_ru, sex: Code::from_number(sex) });
     }
 
     /// Reads a group of stations that differ only in number and constituency.
@@ -202,7 +202,7 @@ impl Lists {
             let turn = place.checked_rem(constituencies.len()).unwrap_or(0);
             let value = Station {
                 number,
-                station_kind: kind.value,
+                station_kind: Code::from_number(kind.value),
                 constituency: constituencies.get(turn).copied().unwrap_or(0),
                 title: title.value.replace("{number}", &number.to_string()),
                 opens_ms,

@@ -258,7 +258,7 @@ impl Holder {
         for kind in [ReleaseStep::Sum, ReleaseStep::Approve, ReleaseStep::Propose] {
             let items = steps.iter().filter(|step| step.step == kind).map(|step| self.item(state, step));
             for items in split_to_fit(items.collect::<Result<_, _>>()?) {
-                records.push(self.sign(builder, state, Scope::Election, &Release { step: kind as u8, items })?);
+                records.push(self.sign(builder, state, Scope::Election, &Release { step: kind.code(), items })?);
             }
         }
         Ok(records)
@@ -321,7 +321,7 @@ mod tests {
         let groups = split_to_fit((1..=512).map(item).collect());
         assert!(groups.iter().flatten().map(|item| item.constituency).eq(1..=512));
         for items in groups {
-            assert!(Release { step: ReleaseStep::Sum as u8, items }.to_bytes().len() + 1_000 < RECORD_BYTES_MAX);
+            assert!(Release { step: ReleaseStep::Sum.code(), items }.to_bytes().len() + 1_000 < RECORD_BYTES_MAX);
         }
     }
 }

@@ -39,7 +39,7 @@ impl RegisteredKey {
 pub fn granted_keys(record: &Record) -> Vec<RegisteredKey> {
     let registration = (record.kind == Kind::Key as u16).then(|| KeyRegistration::from_bytes(&record.body).ok());
     let register = |KeyGrant { key, class, scope, valid_from_ms, valid_until_ms, .. }| {
-        Some(RegisteredKey { key, class: HolderClass::from_number(class)?, scope, valid_from_ms, valid_until_ms })
+        Some(RegisteredKey { key, class: class.known()?, scope, valid_from_ms, valid_until_ms })
     };
     registration.flatten().into_iter().flat_map(|registration| registration.grants).filter_map(register).collect()
 }

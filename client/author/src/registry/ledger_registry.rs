@@ -148,7 +148,7 @@ impl LedgerRegistry {
         let compare = |_: LeafIndex, _: Vec<u8>, record: &Record| {
             // Nodes do not list roll chunks, so the ledger is read in order. No chunk can follow the Roll seal.
             if record.kind == Kind::Seal as u16 {
-                let is_roll_seal = Seal::from_bytes(&record.body).is_ok_and(|seal| seal.stage == Stage::Roll as u8);
+                let is_roll_seal = Seal::from_bytes(&record.body).is_ok_and(|seal| seal.stage == Stage::Roll);
                 return Ok(if is_roll_seal { ControlFlow::Break(()) } else { ControlFlow::Continue(()) });
             }
             let voters = RollChunk::from_bytes(&record.body).ok().and_then(|chunk| chunk.roll_leaves());

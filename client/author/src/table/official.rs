@@ -207,7 +207,9 @@ fn find_contradictions(grid: &Grid, row: &GridRow, station: u32, form: &Form, su
         Operand::Candidates => Some(candidates),
         Operand::AgainstAll => read(&Role::AgainstAll),
     };
-    let broken =
-        form.relations.iter().filter(|one| one.hard == 1 && sides(one, value).is_some_and(|sides| !holds(one, sides)));
+    let broken = form
+        .relations
+        .iter()
+        .filter(|one| one.hard.is_true() && sides(one, value).is_some_and(|sides| !holds(one, sides)));
     broken.map(|relation| Problem::BrokenRelation { station, relation: in_words(relation) }).collect()
 }

@@ -2,6 +2,7 @@
 
 use super::Role;
 use tamga_ledger::definition::Definition;
+use tamga_ledger::forms::Comparator;
 use tamga_ledger::kinds::{Candidate, Form, FormLine};
 use tamga_tables::read::{Column, vocabulary};
 use tamga_words::Language;
@@ -25,7 +26,7 @@ pub(super) fn list_accepted_headings(known: &Definition, form: &Form) -> Vec<(Ro
 
 /// Returns the code of the form's line whose value must equal the number of invalid ballots.
 pub(super) fn find_equated_invalid_line(form: &Form) -> Option<&String> {
-    let mut equal = form.relations.iter().filter(|relation| relation.comparator == 0);
+    let mut equal = form.relations.iter().filter(|relation| relation.comparator == Comparator::Equal);
     let code = equal.find_map(|relation| match (&relation.left[..], &relation.right[..]) {
         ([one], [other]) if one.coefficient == other.coefficient && other.line == "@invalid" => Some(&one.line),
         ([one], [other]) if one.coefficient == other.coefficient && one.line == "@invalid" => Some(&other.line),

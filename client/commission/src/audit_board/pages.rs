@@ -7,11 +7,11 @@ use crate::service::fingerprint;
 use axum::response::Response;
 use maud::{Markup, html};
 use tamga_labels::names::unit_name;
-use tamga_ledger::kinds::BallotCondition;
+use tamga_labels::records::TextOptions;
+use tamga_ledger::kinds::{BallotCondition, Code};
 use tamga_ledger::state::RecordedAuditCount;
 use tamga_paper_audit::{Decision, Finding, words};
 use tamga_station::pages::kit::{FormData, FormField, Layout, error_notice, notice, redirect, url};
-use tamga_verify::words::TextOptions;
 use tamga_words::{Language, say};
 
 pub(super) fn render_page(view: &BoardView, path: &str, title: &str, language: Language, main: &Markup) -> Response {
@@ -20,7 +20,7 @@ pub(super) fn render_page(view: &BoardView, path: &str, title: &str, language: L
     let mut layout = Layout::new(language, path, title)
         .place(html! { (name.unwrap_or_default()) })
         .link("", language.say("Paper audit"))
-        .rehearsal(election.is_some_and(|election| election.real != 1))
+        .rehearsal(election.is_some_and(|election| election.real != Code::TRUE))
         .stylesheet("/board.css");
     if view.has_key_folder {
         layout = layout.link(MEMBERS_PATH, language.say("Members of the board"));
@@ -189,7 +189,7 @@ pub(super) fn render_review(
     language: Language,
 ) -> Response {
     let task = sheet.assignment.task;
-    let condition = BallotCondition::from_number(entry.count.condition).unwrap_or(BallotCondition::Intact);
+    let condition = entry.count.condition.known().unwrap_or(BallotCondition::Intact);
     let consequence = if sheet.has_method() {
         language.say("This counts as the largest possible error, so more units may have to be counted.")
     } else {

@@ -107,7 +107,7 @@ impl<'a> CountSheet<'a> {
         let definition = self.state.definition();
         let code = majority_line(definition)?;
         let line = definition.forms().values().flat_map(|form| &form.lines).find(|line| line.code == code)?;
-        let is_secret = line.discloses == 1 && self.piles.iter().all(|pile| pile.commitment.is_some());
+        let is_secret = line.discloses.is_true() && self.piles.iter().all(|pile| pile.commitment.is_some());
         (!is_secret).then(|| language.select(&line.title.ky, &line.title.ru, &line.title.en).to_owned())
     }
 
@@ -130,7 +130,7 @@ impl<'a> CountSheet<'a> {
         };
         let mut count = AuditCount {
             plan: self.audit.id,
-            condition: condition as u8,
+            condition: condition.code(),
             counts: Vec::new(),
             mismatches: Vec::new(),
             line: 0,

@@ -10,7 +10,7 @@ use super::queue::QueueItem;
 use crate::service::{Appointee, MemberTable};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::kinds::{Body as _, HolderClass, KeyRegistration, KeyReplacement, Kind};
+use tamga_ledger::kinds::{Body as _, Code, HolderClass, KeyRegistration, KeyReplacement, Kind};
 use tamga_ledger::record::{Record, Scope};
 use tamga_platform::entropy::random_bytes;
 use tamga_station::enrolment::{EnrolmentRequest, RequestedMember};
@@ -25,7 +25,7 @@ const APPOINTMENTS_FILE: &str = "appointments.json";
 const APPOINTMENTS_BYTES_MAX: u64 = 64 << 20;
 
 /// A member's or a computer's key, with the class and scope for which it is to be registered.
-type StationKey = (PublicKey, u8, Scope);
+type StationKey = (PublicKey, Code<HolderClass>, Scope);
 
 /// One person on a key form.
 pub(super) struct MemberRow<'a> {
@@ -115,7 +115,7 @@ fn list_station_keys(record: &Record) -> Vec<(StationKey, bool)> {
         _ => Vec::new(),
     };
     keys.retain(|((_, class, scope), _)| {
-        scope.station().is_some() && [HolderClass::Member as u8, HolderClass::Device as u8].contains(class)
+        scope.station().is_some() && [HolderClass::Member.code(), HolderClass::Device.code()].contains(class)
     });
     keys
 }

@@ -2,11 +2,12 @@
 //! because a console without a connection has no definition.
 
 use crate::service::{Party, fingerprint};
-use tamga_author::author::place_in_words;
 pub(crate) use tamga_labels::abbreviate_list as abbreviate;
 pub(super) use tamga_labels::names::name_position as candidate;
 use tamga_labels::names::{station_name, unit_name};
 use tamga_labels::places::distinct_title;
+use tamga_labels::records::class_word;
+use tamga_labels::records::place_in_words;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, PublicKey};
@@ -14,7 +15,6 @@ use tamga_ledger::kinds::{HolderClass, Title};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{KeyEntry, RecordedAct, State};
 use tamga_verify::report::effect_word;
-use tamga_verify::words::class_word;
 use tamga_words::{Language, say};
 
 pub(super) fn title(title: &Title, language: Language) -> &str {

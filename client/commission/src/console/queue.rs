@@ -49,7 +49,7 @@ const KINDS: [Kind; 13] = [
 ];
 
 fn is_supported(record: &Record) -> bool {
-    let is_transcribed = |protocol: Protocol| protocol.basis == ProtocolBasis::Transcribed as u8;
+    let is_transcribed = |protocol: Protocol| protocol.basis == ProtocolBasis::Transcribed;
     KINDS.iter().any(|kind| *kind as u16 == record.kind)
         || (record.kind == Kind::Protocol as u16 && Protocol::from_record(record).is_ok_and(is_transcribed))
 }

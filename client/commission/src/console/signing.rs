@@ -190,7 +190,9 @@ impl Console {
 
     fn check_rehearsal(&self) -> Result<(), String> {
         match self.view().state.election() {
-            Some(election) if election.real == 1 => Err("nobody signs automatically in a real election".to_owned()),
+            Some(election) if election.real.is_true() => {
+                Err("nobody signs automatically in a real election".to_owned())
+            }
             Some(_) => Ok(()),
             None => Err("the ledger has not been read yet".to_owned()),
         }

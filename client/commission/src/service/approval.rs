@@ -113,7 +113,7 @@ impl PendingRequest {
     /// Returns whether the request adds a member's key that would hold no seat.
     fn exceeds_seats(&self) -> bool {
         self.seats.is_some_and(|seats| self.request.members.len() > seats as usize)
-            && self.split_new_keys().1.iter().any(|grant| grant.class == HolderClass::Member as u8)
+            && self.split_new_keys().1.iter().any(|grant| grant.class == HolderClass::Member)
     }
 
     /// Splits the new keys into replacements for old keys and plain additions.
@@ -124,7 +124,7 @@ impl PendingRequest {
         let mut added = Vec::new();
         for grant in self.request.grants().into_iter().filter(|grant| !self.registered.contains(&grant.key)) {
             // All members' keys have the same permissions, so it does not matter which replaces which.
-            match if grant.class == HolderClass::Device as u8 { self.old_device } else { old_members.next() } {
+            match if grant.class == HolderClass::Device { self.old_device } else { old_members.next() } {
                 Some(old) => {
                     let KeyGrant { key, class, scope, possession, .. } = grant;
                     replaced.push(ReplacementKey { old, key, class, scope, possession });
@@ -236,7 +236,7 @@ impl Approval {
         } else {
             let (keys, added) = pending.split_new_keys();
             if !keys.is_empty() {
-                let replacement = KeyReplacement { keys, reason: RotationReason::Lost as u8 };
+                let replacement = KeyReplacement { keys, reason: RotationReason::Lost.code() };
                 self.replacements.push((Scope::Station(station), replacement));
             }
             added.into_iter().map(with_version_4_kinds).collect()

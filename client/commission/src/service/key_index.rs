@@ -100,7 +100,7 @@ impl KeyIndex {
             && let Ok(replacement) = KeyReplacement::from_bytes(&record.body)
         {
             for replaced in replacement.keys {
-                if let Some(class) = HolderClass::from_number(replaced.class) {
+                if let Some(class) = replaced.class.known() {
                     self.insert(IndexedKey { key: replaced.key, class, scope: replaced.scope, leaf });
                 }
             }

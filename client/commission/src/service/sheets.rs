@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use tamga_keys::grouped;
 use tamga_labels::names::station_title;
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::Title;
+use tamga_ledger::kinds::{StationKind, Title};
 use tamga_station::pages::kit::language_code;
 use tamga_words::{Language, say};
 
@@ -61,7 +61,7 @@ fn render_sheet(sheet: &Sheet, language: Language) -> Markup {
     html! {
         section.sheet.enrolment-sheet data-station=(station) {
             h2 { (say!(language, "Enrolment sheet of station {station}", station)) }
-            p { (station_title(title, 0, language)) br; (language.select(&election.ky, &election.ru, &election.en)) }
+            p { (station_title(title, StationKind::Ordinary.code(), language)) br; (language.select(&election.ky, &election.ru, &election.en)) }
             dl {
                 dt { (language.say("Service address")) }
                 dd.sheet-address { (address) }

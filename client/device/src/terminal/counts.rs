@@ -82,7 +82,7 @@ impl Terminal {
         let mut protocol = Protocol {
             form: form.code.clone(),
             form_version: form.version,
-            basis: ProtocolBasis::Hand as u8,
+            basis: ProtocolBasis::Hand.code(),
             lines: order_lines(form, &count.lines)?,
             counts: count.counts.get(&own).cloned().unwrap_or_default(),
             cells: Vec::new(),
@@ -99,7 +99,7 @@ impl Terminal {
         let shown = (ballots >= u64::from(opened.trust.election().cell_papers_min.max(1))).then_some(own);
         if shown.is_none() {
             protocol.counts.clear();
-            let disclosing = protocol.lines.iter_mut().zip(&form.lines).filter(|(_, line)| line.discloses == 1);
+            let disclosing = protocol.lines.iter_mut().zip(&form.lines).filter(|(_, line)| line.discloses.is_true());
             disclosing.for_each(|(line, _)| line.value = 0);
         }
         let (cells, openings) =

@@ -24,7 +24,7 @@ use tamga_author::drafting::{DraftError, PreviewRequest, discloses_counts, previ
 use tamga_keys::{Key, KeyFile, Passphrases, Purpose};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, KeyId, Nonce, PublicKey, Signature, Tag};
-use tamga_ledger::kinds::{Attestation, Body};
+use tamga_ledger::kinds::{Attestation, Body, IdentificationMethod};
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::record::{Scope, UnitId};
@@ -39,19 +39,6 @@ use tokio::runtime::{Builder, Runtime};
 
 /// How long to wait for a published checkpoint that covers a record.
 const PUBLISHED_WITHIN: Duration = Duration::from_secs(60);
-
-/// How a voter was recognised. The registry's attestation must be for the same method.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Method {
-    /// By a fingerprint.
-    Fingerprint = 1,
-    /// By their face.
-    Face = 2,
-    /// By the state's mobile application.
-    Application = 3,
-    /// By an identity document.
-    Document = 4,
-}
 
 /// A voter whom the registry has attested for this device. It has no `Debug`, because it holds the voter's tag.
 #[derive(Deserialize)]
@@ -150,7 +137,12 @@ impl Terminal {
     ///
     /// # Errors
     /// Fails if the `device` key is not in a file, or no node gives a verdict.
-    pub fn identify(&mut self, voter: &Voter, method: Method, device: &Key) -> Result<Judgement, TerminalError> {
+    pub fn identify(
+        &mut self,
+        voter: &Voter,
+        method: IdentificationMethod,
+        device: &Key,
+    ) -> Result<Judgement, TerminalError> {
         let Key::Memory(key) = device else { return Err(TerminalError::KeyInHardware) };
         let author = device.signer().public_key().id();
         let used = self.device.used_numbers(&author)?;
@@ -160,7 +152,7 @@ impl Terminal {
             unit: self.unit,
             tag,
             home_station,
-            method: method as u8,
+            method: method.code(),
             mode: if home_station == self.unit.station { Mode::Local } else { Mode::Remote },
             device_counter: used.identifications + 1,
             attestation: Some(Attestation { registry, at_ms, nonce, signature }),

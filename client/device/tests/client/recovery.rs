@@ -39,7 +39,7 @@ async fn removed_node_is_skipped_unless_no_other_is_left() {
     let world = World::newest();
     let [first, second, _] = nodes(&world, [NodeBehaviour::Honest, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let mut registry = world.trust.registry().clone();
-    assert!(registry.apply(&Governance::NodeRemove { node: 1, reason: RemovalReason::Lost as u8 }, 5));
+    assert!(registry.apply(&Governance::NodeRemove { node: 1, reason: RemovalReason::Lost.code() }, 5));
     let endpoint = |node, mock: &MockNode| NodeEndpoint {
         node,
         address: mock.address.to_string(),

@@ -10,7 +10,7 @@ use tamga_author::author::{Lack, is_release_due, lacking};
 use tamga_author::drafting::describe_prerequisite;
 use tamga_author::holder::{HolderKeys, list_short_units};
 use tamga_keys::{Passphrases, SHARE_KEY_FILE, destroy_share_key};
-use tamga_ledger::kinds::{Kind, Stage};
+use tamga_ledger::kinds::{Code, Kind, Stage};
 use tamga_ledger::state::State;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
@@ -104,7 +104,7 @@ impl Worker {
     fn is_unlock_due(&self) -> Result<bool, Failure> {
         let source = open_source_without_waiting(&self.arguments.place.source, &self.disk)?;
         let opened = VerifiedSource::open(&*source, &self.arguments.place.pinned.genesis)?;
-        lock(&self.view).is_rehearsal = opened.trust.election().real != 1;
+        lock(&self.view).is_rehearsal = opened.trust.election().real != Code::TRUE;
         let quiet = self.output.without_progress();
         Ok(match read_accepted_records(&opened, Kind::Seal, &quiet)?.len() {
             0 => !read_accepted_records(&opened, Kind::Holders, &quiet)?.is_empty(),
@@ -122,7 +122,7 @@ impl Worker {
             if audited.replace(opened.size()) != Some(opened.size()) {
                 let state = HolderAudit::new(&self.arguments.folder, keys, &self.disk).run(&opened, &self.output)?;
                 let mut view = lock(&self.view);
-                view.is_rehearsal = opened.trust.election().real != 1;
+                view.is_rehearsal = opened.trust.election().real != Code::TRUE;
                 view.outage = None;
                 if state.holder_number(&keys.signer().public_key().id()).is_some() {
                     return Ok(true);

@@ -15,6 +15,7 @@ mod limit;
 mod service;
 
 pub use clock::ClockCheck;
+use tamga_ledger::kinds::Code;
 
 use crate::protocol::{MESSAGE_BYTES_MAX, PATH, STATUS_PATH, SURNAME_PATH, StatusResponse, VOTER_LIST_PATH};
 use crate::{LocalRegistry, StationCard, TlsIdentity, VoterDirectory};
@@ -98,7 +99,7 @@ impl RegistryServer<LedgerRegistry> {
     ) -> Result<Self, ServerError> {
         let cards = (!cards.is_empty()).then_some(cards);
         let mut server = Self::with_parts(registry.clone(), signer, registry.clock(), cards, own)?;
-        server.service.is_strict = trust.election().real != 0 || server.cards.is_none();
+        server.service.is_strict = trust.election().real != Code::FALSE || server.cards.is_none();
         server.service.ledger = Some(registry);
         Ok(server)
     }
@@ -115,7 +116,7 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
         cards: Vec<StationCard>,
         own: &TlsIdentity,
     ) -> Result<Self, ServerError> {
-        if trust.election().real != 0 {
+        if trust.election().real != Code::FALSE {
             return Err(ServerError::RealElection);
         }
         Self::with_parts(registry.voters, registry.registry.into_signer(), registry.clock, Some(cards), own)

@@ -204,7 +204,7 @@ impl Admission {
         let mut outcome = ReportOutcome::Refused(Refusal::VoidTargetInvalid);
         // Try the newest record first. If the connection failed midway, an earlier one may have admitted the voter.
         while let Some(target) = records.pop() {
-            let left = IdentificationVoid { target, ballot: ballot as u8 };
+            let left = IdentificationVoid { target, ballot: ballot.code() };
             outcome = self.context.sign(members, ReportBody::Left(&left)).await?;
             if outcome != ReportOutcome::Refused(Refusal::VoidTargetInvalid) {
                 break;

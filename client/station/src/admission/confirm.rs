@@ -4,6 +4,7 @@
 use super::Admission;
 use super::online::REGISTRY_WITHIN;
 use tamga_author::registry::PersonalNumber;
+use tamga_ledger::kinds::{Code, IdentificationMethod};
 use tamga_registry::{AttestationRequest, SurnameCheck, SurnameStart};
 use tokio::time::timeout;
 
@@ -50,7 +51,7 @@ impl Admission {
         &self,
         number: &PersonalNumber,
         start: &SurnameStart,
-        method: u8,
+        method: Code<IdentificationMethod>,
     ) -> Option<SurnameCheck> {
         let request = AttestationRequest { unit: self.context.unit(), device: self.context.device_id(), method };
         let check = self.attestor.as_ref()?.check_surname(number, start.as_str(), request);

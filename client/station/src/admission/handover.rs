@@ -53,7 +53,7 @@ impl Admission {
     fn is_carried(&self, submission: &Submission) -> bool {
         let Ok(record) = submission.signed.parse() else { return false };
         let goes_offline = record.kind == Kind::StationPhase as u16
-            && StationPhase::from_bytes(&record.body).is_ok_and(|report| report.phase == Phase::OfflineStart as u8);
+            && StationPhase::from_bytes(&record.body).is_ok_and(|report| report.phase == Phase::OfflineStart);
         record.scope == Scope::Unit(self.context.unit()) && (record.kind == Kind::Identification as u16 || goes_offline)
     }
 

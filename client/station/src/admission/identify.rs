@@ -20,7 +20,7 @@ use tamga_author::author::{IdentificationFacts, Mode, check_writable};
 use tamga_author::registry::{PersonalNumber, RollEntry};
 use tamga_device::{DeliveryError, DeviceError, SubmitOutcome};
 use tamga_ledger::ids::RollLeaf;
-use tamga_ledger::kinds::Attestation;
+use tamga_ledger::kinds::{Attestation, Code, IdentificationMethod};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
@@ -28,7 +28,7 @@ use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 const NUMBERING_ATTEMPTS_MAX: u32 = 3;
 
 impl Admission {
-    pub(crate) async fn identify(&self, number: &PersonalNumber, method: u8) -> DeskAnswer {
+    pub(crate) async fn identify(&self, number: &PersonalNumber, method: Code<IdentificationMethod>) -> DeskAnswer {
         self.identify_subject(number, method, Asker::Library).await.0
     }
 
@@ -36,7 +36,7 @@ impl Admission {
     pub(crate) async fn identify_subject(
         &self,
         number: &PersonalNumber,
-        method: u8,
+        method: Code<IdentificationMethod>,
         asker: Asker<'_>,
     ) -> (DeskAnswer, Option<AnswerSubject>) {
         let mut last_announced = self.last_announced.lock().await;
@@ -52,7 +52,7 @@ impl Admission {
         &self,
         last_announced: &mut Option<AnnouncedBallot>,
         number: &PersonalNumber,
-        method: u8,
+        method: Code<IdentificationMethod>,
         asker: Asker<'_>,
     ) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
         let at_ms = self.context.now_ms();
@@ -62,7 +62,11 @@ impl Admission {
         Ok((self.announce(last_announced, AnswerDraft { answer, voter, at_ms }, asker)?, Some(voter)))
     }
 
-    async fn answer(&self, number: &PersonalNumber, method: u8) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
+    async fn answer(
+        &self,
+        number: &PersonalNumber,
+        method: Code<IdentificationMethod>,
+    ) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
         let day = self.context.day();
         if !day.is_open() {
             return Ok((if day.is_closed() { DeskAnswer::Closed } else { DeskAnswer::NotOpen }, None));
@@ -124,7 +128,7 @@ impl Admission {
         number: &PersonalNumber,
         RollEntry { tag, home_station }: RollEntry,
         attestation: Option<Attestation>,
-        method: u8,
+        method: Code<IdentificationMethod>,
     ) -> Result<Submission, DeskError> {
         check_writable(self.context.election())?;
         let _numbering = self.numbering.lock().unwrap_or_else(PoisonError::into_inner);

@@ -10,6 +10,7 @@ use crate::context::DeskError;
 use crate::storage::{CaseKind, CaseStatement, Visit, VisitState};
 use tamga_author::registry::{PersonalNumber, RollEntry};
 use tamga_ledger::ids::{RollLeaf, Tag};
+use tamga_ledger::kinds::{Code, IdentificationMethod};
 use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::entropy::random_bytes;
@@ -70,7 +71,7 @@ impl Admission {
     pub(super) fn answer_offline(
         &self,
         number: &PersonalNumber,
-        method: u8,
+        method: Code<IdentificationMethod>,
     ) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
         // Verdicts may have arrived since the connection failed.
         self.context.apply_pending_verdicts()?;
@@ -88,7 +89,7 @@ impl Admission {
         &self,
         number: &PersonalNumber,
         tag: Tag,
-        method: u8,
+        method: Code<IdentificationMethod>,
     ) -> Result<Option<DeskAnswer>, DeskError> {
         let voter = tag.roll_leaf();
         let allowance = self.offline_allowance();
@@ -105,7 +106,12 @@ impl Admission {
         }
     }
 
-    async fn submit_unconfirmed(&self, number: &PersonalNumber, tag: Tag, method: u8) -> Result<DeskAnswer, DeskError> {
+    async fn submit_unconfirmed(
+        &self,
+        number: &PersonalNumber,
+        tag: Tag,
+        method: Code<IdentificationMethod>,
+    ) -> Result<DeskAnswer, DeskError> {
         let voter = tag.roll_leaf();
         self.store.note_unconfirmed(voter)?;
         let entry = RollEntry { tag, home_station: self.context.unit().station };
@@ -118,7 +124,12 @@ impl Admission {
         Ok(answer)
     }
 
-    fn admit_without_verdict(&self, number: &PersonalNumber, tag: Tag, method: u8) -> Result<DeskAnswer, DeskError> {
+    fn admit_without_verdict(
+        &self,
+        number: &PersonalNumber,
+        tag: Tag,
+        method: Code<IdentificationMethod>,
+    ) -> Result<DeskAnswer, DeskError> {
         let voter = tag.roll_leaf();
         // If the connection or the power failed after a record was stored but before the journal had its outcome, reuse
         // that record. A second one would count the voter twice. Look for it first, since its verdict may arrive now.

@@ -19,6 +19,7 @@ use tamga_device::Question;
 use tamga_ledger::entry::Payload;
 use tamga_ledger::ids::{RollLeaf, Tag};
 use tamga_ledger::inquiry::VoterPresence;
+use tamga_ledger::kinds::{Code, IdentificationMethod};
 use tamga_ledger::record::Scope;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::Refusal;
@@ -65,7 +66,7 @@ impl Admission {
     pub(super) async fn answer_online(
         &self,
         number: &PersonalNumber,
-        method: u8,
+        method: Code<IdentificationMethod>,
     ) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
         let own_tag = self.voter_list().and_then(|voter_list| voter_list.find(number));
         let mut opinions = Opinions { tried: Vec::new(), answer: DeskAnswer::NoLine, other_tag: None };
@@ -99,7 +100,7 @@ impl Admission {
     async fn ask_next_instance(
         &self,
         number: &PersonalNumber,
-        method: u8,
+        method: Code<IdentificationMethod>,
         opinions: &mut Opinions,
     ) -> Option<AttestationResponse> {
         let request = AttestationRequest { unit: self.context.unit(), device: self.context.device_id(), method };
@@ -127,7 +128,7 @@ impl Admission {
         &self,
         number: &PersonalNumber,
         tag: Tag,
-        method: u8,
+        method: Code<IdentificationMethod>,
         opinions: Opinions,
     ) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
         let voter = tag.roll_leaf();
@@ -153,7 +154,7 @@ impl Admission {
         &self,
         number: &PersonalNumber,
         attested: AttestationResponse,
-        method: u8,
+        method: Code<IdentificationMethod>,
     ) -> Result<DeskAnswer, DeskError> {
         let voter = attested.voter.tag.roll_leaf();
         let answer = match self.answer_known_voter(&voter).await? {
@@ -170,7 +171,7 @@ impl Admission {
         &self,
         number: &PersonalNumber,
         AttestationResponse { voter, attestation }: AttestationResponse,
-        method: u8,
+        method: Code<IdentificationMethod>,
     ) -> Result<DeskAnswer, DeskError> {
         let home = voter.home_station;
         if !self.context.definition().admits(self.context.unit().station, home) {
@@ -188,7 +189,11 @@ impl Admission {
 
     /// Asks a node whether this voter was admitted on the failed machine that this machine replaced. If they were,
     /// there is no local record of whether they got a ballot. Returns `false` if no node answers.
-    async fn was_on_failed_machine(&self, attested: AttestationResponse, method: u8) -> Result<bool, DeskError> {
+    async fn was_on_failed_machine(
+        &self,
+        attested: AttestationResponse,
+        method: Code<IdentificationMethod>,
+    ) -> Result<bool, DeskError> {
         if !self.lacks_earlier_visits() {
             return Ok(false);
         }

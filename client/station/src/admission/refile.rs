@@ -129,7 +129,7 @@ impl Admission {
         members: &[&dyn Signer],
         phase: &StationPhase,
     ) -> Result<ReportOutcome, DeskError> {
-        if [Phase::OfflineEnd as u8, Phase::Close as u8].contains(&phase.phase) && self.context.day().is_offline() {
+        if [Phase::OfflineEnd.code(), Phase::Close.code()].contains(&phase.phase) && self.context.day().is_offline() {
             // Offline identifications after this report are flagged, so try to send them first. If the nodes do not
             // answer, they are sent after it.
             let _ = self.resend_unanswered().await;

@@ -217,7 +217,7 @@ impl Day {
         if parsed.kind == Kind::UnitClosure as u16 {
             // A closure has no counters, and those of an earlier balance report are not the final ones.
             self.counters = self.counters.filter(|_| self.is_closed());
-        } else if phase.phase == Phase::Balance as u8 || phase.phase == Phase::Close as u8 {
+        } else if phase.phase == Phase::Balance || phase.phase == Phase::Close {
             self.counters = Some(phase.counters);
         }
         let elsewhere = Some(true);
@@ -225,7 +225,7 @@ impl Day {
         let named = listed_numbers(&phase);
         self.reports.push(MemberReport {
             record,
-            phase: phase.phase,
+            phase: phase.phase.number(),
             at_ms,
             leaf,
             refusal: 0,
@@ -314,7 +314,7 @@ mod tests {
             let act = LegalAct {
                 number: "4".to_owned(),
                 date: "2025-11-30".to_owned(),
-                issuer: Issuer::Central as u8,
+                issuer: Issuer::Central.code(),
                 issuer_number: 0,
                 effect: ActEffect::Extend { until_ms },
                 effective_ms: 0,

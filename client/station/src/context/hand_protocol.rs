@@ -73,7 +73,7 @@ impl UnitContext {
     }
 
     fn hand_ballots(&self, leaf: u64, record: &Record) -> Option<HandBallots> {
-        let protocol = Protocol::from_record(record).ok().filter(|one| one.basis != ProtocolBasis::Machine as u8)?;
+        let protocol = Protocol::from_record(record).ok().filter(|one| one.basis != ProtocolBasis::Machine)?;
         let home = self.definition().shown_constituency(self.unit().station);
         let hidden = protocol.cells.iter().filter(|cell| cell.constituency == home).map(|cell| u64::from(cell.papers));
         let own = hidden.chain(protocol.counts.iter().copied()).fold(0, u64::saturating_add);

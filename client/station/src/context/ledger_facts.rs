@@ -109,7 +109,7 @@ impl UnitContext {
             let record = record_of(&entry).filter(|_| entry.verdict.is_accepted());
             let body = record.and_then(|record| VotingSeal::of_record(&record).ok());
             let mut facts = self.ledger_facts();
-            facts.are_results_sealed |= body.is_some_and(|body| body.seal.stage == Stage::Results as u8);
+            facts.are_results_sealed |= body.is_some_and(|body| body.seal.stage == Stage::Results);
             facts.seals_from = leaf + 1;
         }
         Ok(())

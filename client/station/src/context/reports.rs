@@ -55,16 +55,16 @@ impl UnitContext {
     ) -> Result<(RecordId, ReportOutcome), DeskError> {
         let keys: Vec<PublicKey> = members.iter().map(|member| member.public_key()).collect();
         let takes_over = match body {
-            ReportBody::Phase(phase) => phase.phase == Phase::Replace as u8 && phase.list_total > 0,
+            ReportBody::Phase(phase) => phase.phase == Phase::Replace && phase.list_total > 0,
             ReportBody::Left(_) | ReportBody::Setup(..) => false,
         };
         self.resume_author(&keys, takes_over)?;
         let scope = Scope::Unit(self.unit);
         let (draft, phase, about) = match body {
-            ReportBody::Phase(phase) => (self.builder.draft(scope, &keys, phase)?, phase.phase, None),
+            ReportBody::Phase(phase) => (self.builder.draft(scope, &keys, phase)?, phase.phase.number(), None),
             ReportBody::Left(left) => (self.builder.draft(scope, &keys, left)?, 0, Some(left.target)),
             ReportBody::Setup(unit, setup) => {
-                let draft = self.builder.draft(Scope::Unit(unit), &keys, &UnitSetup { setup: setup as u8 })?;
+                let draft = self.builder.draft(Scope::Unit(unit), &keys, &UnitSetup { setup: setup.code() })?;
                 (draft, 0, None)
             }
         };

@@ -50,8 +50,7 @@ impl Day {
         if record.kind != Kind::UnitSetup as u16 || unit.station != station || is_known {
             return;
         }
-        let Some(setup) = UnitSetup::from_bytes(&record.body).ok().and_then(|body| Setup::from_number(body.setup))
-        else {
+        let Some(setup) = UnitSetup::from_bytes(&record.body).ok().and_then(|body| body.setup.known()) else {
             return;
         };
         let leaf = Some(leaf.get());

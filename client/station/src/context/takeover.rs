@@ -150,7 +150,7 @@ impl UnitContext {
         }
         let Ok(report) = StationPhase::from_bytes(&record.body) else { return false };
         let signers = self.spare().keys().filter(|key| record.signers.contains(key)).count();
-        match Phase::from_number(report.phase) {
+        match report.phase.known() {
             // The replacement of any other device names no members.
             Some(Phase::Replace) => !report.roles.is_empty() && signers >= self.protocol_quorum(),
             // The ledger takes no replacement before the polls open, so the spare's opening report stands for it.

@@ -94,7 +94,7 @@ impl<'a> UnitRecords<'a> {
         let votes = sheet.divide_votes(figures, self.election.cell_papers_min);
         let shown = votes.shown.as_ref().map(|(constituency, _)| *constituency);
         let (cells, openings) = code.hide_cells(self.definition, &votes.hidden, shown)?;
-        Ok((Protocol { basis: ProtocolBasis::Transcribed as u8, ..sheet.protocol(figures, votes, cells) }, openings))
+        Ok((Protocol { basis: ProtocolBasis::Transcribed.code(), ..sheet.protocol(figures, votes, cells) }, openings))
     }
 
     /// Returns whether a protocol with these figures would hide any ballots.

@@ -90,7 +90,7 @@ impl<'a> Sheet<'a> {
             let sides = sides(relation, value).filter(|sides| !holds(relation, *sides))?;
             let last = relation.left.iter().chain(&relation.right).filter_map(|term| self.line(term)).max();
             let field = last.or_else(|| Some(Field { constituency: self.own?.number, place: 0 }))?;
-            Some(Remark { field, hard: relation.hard == 1, relation, sides })
+            Some(Remark { field, hard: relation.hard.is_true(), relation, sides })
         };
         self.form.relations.iter().filter_map(broken).collect()
     }
@@ -117,13 +117,13 @@ impl<'a> Sheet<'a> {
         let figure = |field: Field| figures.get(&field).copied().map_or(0, u64::from);
         let shown = votes.shown;
         let line = |(line, field): (&FormLine, Field)| {
-            let value = if shown.is_none() && line.discloses == 1 { 0 } else { figure(field) };
+            let value = if shown.is_none() && line.discloses.is_true() { 0 } else { figure(field) };
             LineValue { code: line.code.clone(), value }
         };
         Protocol {
             form: self.form.code.clone(),
             form_version: self.form.version,
-            basis: ProtocolBasis::Hand as u8,
+            basis: ProtocolBasis::Hand.code(),
             lines: self.form.lines.iter().zip(fields_of(0, self.form.lines.len())).map(line).collect(),
             counts: shown.map(|(_, counts)| counts).unwrap_or_default(),
             cells,
@@ -158,7 +158,7 @@ pub fn describe_relation(relation: &Relation, sums: [&dyn Display; 2], language:
     };
     let left = side(&relation.left, sums[0]);
     let right = side(&relation.right, sums[1]);
-    match Comparator::from_number(relation.comparator) {
+    match relation.comparator.known() {
         Some(Comparator::AtLeast) => {
             say!(language, "{left}; {right}. The first must not be less than the second.", left, right)
         }

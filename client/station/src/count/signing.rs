@@ -45,7 +45,7 @@ impl BallotCount {
         // An ordered recount outranks a plain protocol, so its own corrections must be recounts too.
         let order = self.context.recount_order();
         if order.is_some() {
-            protocol.basis = tamga_ledger::kinds::ProtocolBasis::Recount as u8;
+            protocol.basis = tamga_ledger::kinds::ProtocolBasis::Recount.code();
         }
         protocol.dissenting = dissenting.to_vec();
         // Otherwise a member who refuses to sign would be shown as absent.

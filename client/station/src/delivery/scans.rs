@@ -48,7 +48,7 @@ impl Delivery {
         }
         let body = Countersign {
             target: Maybe(Some(protocol)),
-            finding: CountersignFinding::Assent as u8,
+            finding: CountersignFinding::Assent.code(),
             lines: Vec::new(),
             counts: Vec::new(),
             photo: Maybe(Some(scan.digest())),

@@ -65,7 +65,15 @@ impl RequestedMember {
 /// Returns a key grant that never expires and has the default permissions for the role `class`.
 fn standard_grant(class: HolderClass, scope: Scope, key: PublicKey, possession: Signature) -> KeyGrant {
     let kinds = kinds_of(class).iter().map(|kind| *kind as u16).collect();
-    KeyGrant { key, class: class as u8, scope, kinds, valid_from_ms: 0, valid_until_ms: codec::INTEGER_MAX, possession }
+    KeyGrant {
+        key,
+        class: class.code(),
+        scope,
+        kinds,
+        valid_from_ms: 0,
+        valid_until_ms: codec::INTEGER_MAX,
+        possession,
+    }
 }
 
 /// Returns the scope of the members' keys on a unit's computer. For the polling room, the scope is the whole station,

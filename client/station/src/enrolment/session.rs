@@ -12,6 +12,7 @@ use ed25519_dalek::SigningKey;
 use std::sync::Arc;
 use tamga_keys::Passphrase;
 use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
 use tamga_registry::TlsIdentity;
@@ -123,7 +124,7 @@ impl Session {
     }
 
     pub(super) fn is_rehearsal(&self) -> bool {
-        self.election.as_ref().is_some_and(|election| election.trust.election().real != 1)
+        self.election.as_ref().is_some_and(|election| election.trust.election().real != Code::TRUE)
     }
 
     /// Returns the index of the next member who has to choose a passphrase.

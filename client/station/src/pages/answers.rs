@@ -9,6 +9,7 @@ use crate::{DeskAnswer, DeskError};
 use std::collections::VecDeque;
 use std::sync::{MutexGuard, PoisonError};
 use tamga_ledger::ids::RollLeaf;
+use tamga_ledger::kinds::{Code, IdentificationMethod};
 use tamga_platform::entropy::random_bytes;
 
 /// How many recent identification results the desk remembers. A browser page that shows an older result can no longer
@@ -142,7 +143,12 @@ impl PageState {
     }
 
     /// Identifies the voter whose number was typed or whose document was scanned, and logs the desk's answer.
-    pub(super) async fn identify(&self, input: &str, method: u8, origin: RequestOrigin<'_>) -> LoggedAnswer {
+    pub(super) async fn identify(
+        &self,
+        input: &str,
+        method: Code<IdentificationMethod>,
+        origin: RequestOrigin<'_>,
+    ) -> LoggedAnswer {
         let serial = self.answers().next_serial();
         let id = match origin {
             RequestOrigin::Device(Some(name)) => hex::encode(&blake3::hash(name.as_bytes()).as_bytes()[..ID_BYTES]),

@@ -15,10 +15,11 @@ use axum::response::Response;
 use axum::routing::{get, post};
 use maud::{Markup, html};
 use std::sync::Arc;
+use tamga_ledger::kinds::{Code, IdentificationMethod};
 use tamga_words::{Language, say};
 
 /// The identification method for a voter whose document the operator has checked.
-pub(super) const DOCUMENT_SHOWN: u8 = 4;
+pub(super) const DOCUMENT_SHOWN: Code<IdentificationMethod> = IdentificationMethod::Document.code();
 
 pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()

@@ -155,7 +155,7 @@ pub struct MemberReport {
 /// Returns the value of [`MemberReport::named`] for a phase report. For a report of opening the unit or replacing
 /// equipment, this is the equipment's serial numbers. For any other report, it is the numbers of the physical seals.
 pub(crate) fn listed_numbers(phase: &StationPhase) -> Option<Vec<String>> {
-    let has_equipment = [Phase::Open as u8, Phase::Replace as u8].contains(&phase.phase);
+    let has_equipment = [Phase::Open.code(), Phase::Replace.code()].contains(&phase.phase);
     Some(if has_equipment { phase.equipment.clone() } else { phase.seals.clone() })
 }
 

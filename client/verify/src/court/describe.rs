@@ -1,21 +1,21 @@
 //! Describes a court bundle in plain language. It states only facts and leaves the conclusions to the court.
 
-use super::figures::{describe_location, describe_record};
+use super::location::describe_location;
 use crate::evidence::Language;
 use crate::report::sheet::{details, head, list, local_time, rows, signers_table, verify_command, without_ids};
-use crate::words::{TextOptions, class_word, name_place, record_in_wording, rotation_word};
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use tamga_labels::parallel::words as parallel;
 use tamga_labels::publication;
+use tamga_labels::records::{Describer, TextOptions, class_word, name_place, rotation_word};
 use tamga_labels::zone::Zone;
 use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt, VerifiedItem};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{
-    Body as _, Delegation, HolderClass, Holders, KeyRegistration, KeyReplacement, KeyRevocation, Kind, RecordKind,
-    RotationReason,
+    Body as _, Code, Delegation, HolderClass, Holders, KeyRegistration, KeyReplacement, KeyRevocation, Kind,
+    RecordKind, RotationReason,
 };
 use tamga_ledger::nodes::OrganisationEntry;
 use tamga_ledger::record::{Record, Scope};
@@ -79,7 +79,7 @@ pub(super) fn section(
     ];
     let title = subject(&bundle.subject, &verified.definition, language);
     html! {
-        (head(&title, &parallel::title(election), election.real == 0, language))
+        (head(&title, &parallel::title(election), election.real.is_false(), language))
         @if let Some(place) = describe_location(&bundle.subject, &verified.definition, language) { p { (place) } }
         p.yes { (say!(language, "Verified: the entries below ({asked}) are in the published ledger, unchanged.", asked = asked().count())) }
         @if !bundle.order.is_empty() {
@@ -144,8 +144,8 @@ fn voters<'a>(
 pub(super) struct Signers<'a> {
     trust: &'a Trust,
     definition: &'a Definition,
-    /// The role (as a `HolderClass` number) and the scope that each key was registered with.
-    granted: BTreeMap<KeyId, (u8, Scope)>,
+    /// The role and the scope that each key was registered with.
+    granted: BTreeMap<KeyId, (Code<HolderClass>, Scope)>,
     /// The name of the organisation that each delegated key signs for.
     delegated: BTreeMap<KeyId, String>,
 }
@@ -168,12 +168,12 @@ impl<'a> Signers<'a> {
             .flat_map(|body| body.keys)
             .flat_map(|new| [new.old, new.key.id()].map(|id| (id, (new.class, new.scope))));
         let carried = verified.definition.carried_keys().into_iter().flat_map(|carried| &carried.keys);
-        let carried = carried.map(|key| (key.key.id(), (key.class as u8, key.scope)));
+        let carried = carried.map(|key| (key.key.id(), (key.class.code(), key.scope)));
         let appointments = records.filter(|record| record.kind == Kind::Holders as u16);
         let holders = appointments.filter_map(|record| Holders::from_bytes(&record.body).ok());
         let holders = holders.flat_map(|named| named.holders);
         let holders =
-            holders.map(|holder| (holder.signing_key.id(), (HolderClass::ShareHolder as u8, Scope::Election)));
+            holders.map(|holder| (holder.signing_key.id(), (HolderClass::ShareHolder.code(), Scope::Election)));
         let granted = grants.chain(replacements).chain(carried).chain(holders).collect();
         Self { trust: &verified.trust, definition: &verified.definition, granted, delegated }
     }
@@ -215,7 +215,7 @@ impl<'a> Signers<'a> {
             return format!("{}, {}", self.organisation_title(name, language), language.say("delegated key"));
         }
         match self.granted.get(key) {
-            Some(&(class, scope)) => describe_role(HolderClass::from_number(class), scope, self.definition, language),
+            Some(&(class, scope)) => describe_role(class.known(), scope, self.definition, language),
             None => format!("{} {key}", language.say("key")),
         }
     }
@@ -236,7 +236,8 @@ fn describe_role(class: Option<HolderClass>, scope: Scope, definition: &Definiti
 /// Returns one record's row: leaf and time, the record's contents, its signers, and the verdict.
 fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, language: Language) -> Vec<String> {
     let kind = item.record.as_ref().and_then(|record| RecordKind::from_number(record.kind));
-    let words = item.record.as_ref().and_then(|record| describe_record(record, &verified.definition, language));
+    let describer = Describer::new(&verified.definition, language);
+    let words = item.record.as_ref().and_then(|record| describer.describe(record).ok());
     let what = words.map_or_else(
         || {
             let place = item.record.as_ref().map(|record| name_place(&verified.definition, record.scope, language));
@@ -245,7 +246,7 @@ fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, l
                 |place| format!("{place}: {}", record_kind_name(kind, language)),
             )
         },
-        |words| without_ids(&words),
+        |words| without_ids(&words.to_summary()),
     );
     let body = describe_body(item, language).map(|body| format!("; {body}")).unwrap_or_default();
     vec![
@@ -278,8 +279,12 @@ fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> 
         (language.say("Genesis digest"), verified.trust.election_id().to_string()),
         (
             language.say("A real election"),
-            if verified.trust.election().real == 0 { language.say("no, a rehearsal") } else { language.say("yes") }
-                .to_owned(),
+            if verified.trust.election().real.is_false() {
+                language.say("no, a rehearsal")
+            } else {
+                language.say("yes")
+            }
+            .to_owned(),
         ),
     ];
     for checkpoint in &verified.checkpoints {
@@ -339,7 +344,7 @@ fn revocation_rows(verified: &VerifiedCourt, language: Language) -> Vec<Vec<Stri
     let signers = Signers::new(verified);
     let to_row = |(item, revocation): (&VerifiedItem, KeyRevocation)| {
         let keys = revocation.keys.iter().map(|key| format!("{} ({key})", signers.name(key, language)));
-        let why = language.say(rotation_word(RotationReason::from_number(revocation.reason), Language::En));
+        let why = language.say(rotation_word(revocation.reason.known(), Language::En));
         let what = format!("{}: {why}", keys.collect::<Vec<_>>().join("; "));
         vec![format!("№ {}", item.leaf), local_time(Zone::new(&verified.definition), item.entry.time_ms), what]
     };
@@ -351,9 +356,9 @@ fn revocation_rows(verified: &VerifiedCourt, language: Language) -> Vec<Vec<Stri
 fn equipment(verified: &VerifiedCourt, language: Language) -> Vec<Vec<String>> {
     let to_row = |item: &VerifiedItem| {
         let record = item.record.as_ref().filter(|record| !item.asked && record.kind == Kind::Custody as u16)?;
-        let words = record_in_wording(record, TextOptions::for_election(&verified.definition, language)).ok()??;
+        let words = Describer::new(&verified.definition, language).describe(record).ok()?;
         let time = local_time(Zone::new(&verified.definition), item.entry.time_ms);
-        Some(vec![format!("№ {}", item.leaf), time, words.replace("\n  ", "; ")])
+        Some(vec![format!("№ {}", item.leaf), time, words.to_summary()])
     };
     verified.items.iter().filter_map(to_row).collect()
 }
@@ -450,7 +455,7 @@ fn unproven_statements(bundle: &CourtBundle, verified: &VerifiedCourt, language:
         language.say("How anybody voted: the ledger does not contain this, so this file cannot either."),
         language.say("That a full quorum of organisations did not collude."),
     ];
-    if revocations(verified).iter().any(|(_, revoked)| revoked.reason != RotationReason::Routine as u8) {
+    if revocations(verified).iter().any(|(_, revoked)| revoked.reason != RotationReason::Routine) {
         lines.push(
             language
                 .say("That a revoked key was used by its owner: someone else may have had it before it was revoked."),

@@ -1,15 +1,16 @@
 //! The documents of a court bundle: fetches them, matches them with the bundle's records, and shows them in the report.
 
 use super::record_kind_name;
+use crate::codes::{find_code, place_or_code};
 use crate::documents::{FetchedFile, NamingRecord, fetch_file};
 use crate::report::sheet::languages_from;
 use crate::source::{Source, SourceError};
-use crate::words::{TextOptions, find_code, place_or_code};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use maud::{Markup, html};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_labels::records::TextOptions;
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle, VerifiedCourt};
 use tamga_ledger::documents::{ATTACHMENTS_MAX, FILE_BYTES_MAX, MediaType, digest_file, read_attachments, read_pages};
 use tamga_ledger::entry::Entry;

@@ -88,7 +88,7 @@ impl CountEntry {
 
     /// Returns the source of a protocol's figures, or `None` for other records.
     pub(super) fn basis(&self) -> Option<ProtocolBasis> {
-        ProtocolBasis::from_number(self.protocol()?.basis)
+        self.protocol()?.basis.known()
     }
 
     /// Returns the public counts by ballot position. The slice is empty if the counts are hidden.
@@ -246,7 +246,7 @@ fn read_unused(verified: &VerifiedCourt) -> BTreeMap<UnitId, u64> {
         let Scope::Unit(unit) = record.scope else { continue };
         unused.remove(&unit);
         if record.kind == Kind::UnitSetup as u16
-            && UnitSetup::from_bytes(&record.body).is_ok_and(|body| body.setup == Setup::Unused as u8)
+            && UnitSetup::from_bytes(&record.body).is_ok_and(|body| body.setup == Setup::Unused)
         {
             unused.insert(unit, item.leaf.get());
         }

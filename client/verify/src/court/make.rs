@@ -3,6 +3,7 @@
 use crate::source::{Archive, SourceError, Tree};
 use crate::verify::{VerifiedSource, VerifyError, first_covering, over_entries, prove_heads_consistent};
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::court::{
     BundleSelection, COURT_BYTES_MAX, CourtBundle, CourtError, CourtFileError, Link, Subject, TEXT_BYTES_MAX,
@@ -115,7 +116,16 @@ fn as_of<'a>(ledger: &VerifiedSource<'a>, checkpoint: VerifiedCheckpoint) -> Ver
     let trust = trust.clone();
     let history = history.clone();
     let genesis = genesis.clone();
-    VerifiedSource { files: files.with_latest(ledger.size()), trust, history, genesis, checkpoint, scratch: None }
+    VerifiedSource {
+        files: files.with_latest(ledger.size()),
+        trust,
+        history,
+        genesis,
+        checkpoint,
+        scratch: None,
+        schedule: OnceLock::new(),
+        holders: OnceLock::new(),
+    }
 }
 
 /// Collects the entries that the court bundle may need. The caller verifies every entry against the checkpoint, so the
@@ -288,7 +298,7 @@ mod tests {
         let key = ReplacementKey {
             old: PublicKey([old; 32]).id(),
             key: PublicKey([new; 32]),
-            class: HolderClass::Member as u8,
+            class: HolderClass::Member.code(),
             scope: Scope::Station(2),
             possession: NO_SIGNATURE,
         };

@@ -15,22 +15,20 @@
 //! | `summary` | the report's first sheet |
 //! | `report` | [`court_report`]: the summaries and the full report as one page |
 
-mod acts;
 mod describe;
 mod documents;
 mod exhibit;
 mod facts;
-mod figures;
 mod influence;
 mod irregularities;
 mod ledger;
+mod location;
 mod make;
 mod report;
 mod summary;
 
 pub use describe::{describe_court_bundle, kind_name, record_kind_name, verdict_in_words};
 pub use exhibit::{Exhibit, ExhibitFile, ExhibitInputs, PaperProtocol};
-pub(crate) use figures::describe_record;
 pub use ledger::LedgerFindings;
 pub use make::{BundleRequest, MakeError, make};
 pub use report::{court_page, court_report, court_summary};

@@ -2,8 +2,8 @@
 
 use super::describe::{section, subject};
 use super::documents::{self, CourtDocument};
-use super::figures::describe_location;
 use super::ledger::LedgerFindings;
+use super::location::describe_location;
 use super::summary::Summary;
 use crate::evidence::Language;
 use crate::report::sheet::{document, head, languages_from};
@@ -94,7 +94,7 @@ pub fn court_report_with_documents(
         @for (language, code, summary) in &summaries {
             section.summary id=(code) lang=(code) {
                 @let title = subject(&bundle.subject, &verified.definition, *language);
-                (head(&title, &parallel::title(election), election.real == 0, *language))
+                (head(&title, &parallel::title(election), election.real.is_false(), *language))
                 @if let Some(place) = describe_location(&bundle.subject, &verified.definition, *language) {
                     p { (place) }
                 }

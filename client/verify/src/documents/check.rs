@@ -1,9 +1,10 @@
 //! Checks that a source has every public document that the ledger names, unaltered.
 
 use super::{FetchedFile, fetch_file, map_concurrently};
+use crate::codes::{find_code, place_or_code};
 use crate::source::{Source, SourceError};
-use crate::words::{TextOptions, find_code, place_or_code};
 use serde::Serialize;
+use tamga_labels::records::TextOptions;
 use tamga_ledger::documents::{FileStatus, NamedDocument, Withheld, read_pages};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::RecordKind;

@@ -1,7 +1,7 @@
 //! Describes evidence in plain language.
 
-use crate::words::rotation_word;
 use std::fmt::Write as _;
+use tamga_labels::records::rotation_word;
 use tamga_ledger::evidence::{
     Consequence, EvidenceKind, KeyHolder, KeyUse, ReplacedKey, StatementContent, VerifiedEvidence, VerifiedSigner,
 };

@@ -24,7 +24,7 @@ impl Mirror {
             election: self.pinned.to_string(),
             size: head.size.get(),
             sha256: head.roots.sha256.to_base64(),
-            rehearsal: ledger.trust.election().real == 0,
+            rehearsal: ledger.trust.election().real.is_false(),
         };
         let certain = CertainView::new(state);
         let definition = state.definition();

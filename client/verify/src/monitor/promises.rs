@@ -6,6 +6,7 @@ use crate::source::{LedgerFiles, Source};
 use crate::stored::{StoredError, StoredFile};
 use crate::verify::{VerifiedSource, VerifyError, find_record, over_entries, prove};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::evidence::{Claim, Entries, INLINE_BYTES_MAX};
 use tamga_ledger::ids::{ElectionId, RecordId};
@@ -195,6 +196,8 @@ impl Monitor {
             genesis: Vec::new(),
             checkpoint: checkpoint.clone(),
             scratch: None,
+            schedule: OnceLock::new(),
+            holders: OnceLock::new(),
         };
         match status_of(&ledger, &promise, &bytes) {
             Ok(PromiseStatus::Pending) => {}

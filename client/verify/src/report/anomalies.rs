@@ -10,8 +10,7 @@ use std::collections::BTreeMap;
 use tamga_ledger::assessment::{Assessment, ExplainedFlag, assess_under};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{
-    Basis, Body as _, Countersign, CountersignFinding, Custody, CustodyEvent, Phase, Protocol, ProtocolBasis,
-    RecordKind, StationPhase,
+    Basis, Body as _, Countersign, CountersignFinding, Custody, CustodyEvent, Phase, Protocol, RecordKind, StationPhase,
 };
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::{Legal, OnTwoRolls, State, UnitStatus};
@@ -353,21 +352,19 @@ fn record_anomaly(
 ) -> Option<(AnomalyKind, &'static str, u64)> {
     match kind {
         RecordKind::KeyRevocation => Some((AnomalyKind::KeysRevoked, "keys-revoked", 0)),
-        RecordKind::Countersign => {
-            match CountersignFinding::from_number(Countersign::from_bytes(&record.body).ok()?.finding)? {
-                CountersignFinding::CopyRefused => Some((AnomalyKind::CopyWithheld, "copy-refused", 0)),
-                CountersignFinding::NotPosted => Some((AnomalyKind::CopyWithheld, "not-posted", 0)),
-                CountersignFinding::Assent | CountersignFinding::Copy => None,
-            }
-        }
+        RecordKind::Countersign => match Countersign::from_bytes(&record.body).ok()?.finding.known()? {
+            CountersignFinding::CopyRefused => Some((AnomalyKind::CopyWithheld, "copy-refused", 0)),
+            CountersignFinding::NotPosted => Some((AnomalyKind::CopyWithheld, "not-posted", 0)),
+            CountersignFinding::Assent | CountersignFinding::Copy => None,
+        },
         RecordKind::IdentificationVoid => Some((AnomalyKind::VoidIdentification, "no-ballot-given", 0)),
         RecordKind::Custody => {
-            let lost = Custody::from_bytes(&record.body).ok()?.event == CustodyEvent::Lose as u8;
+            let lost = Custody::from_bytes(&record.body).ok()?.event == CustodyEvent::Lose;
             lost.then_some((AnomalyKind::CustodyFlagged, "equipment-lost", 0))
         }
         RecordKind::StationPhase => {
             let phase = StationPhase::from_bytes(&record.body).ok()?.phase;
-            match Phase::from_number(phase)? {
+            match phase.known()? {
                 Phase::Suspend => Some((AnomalyKind::Suspension, "suspended", 0)),
                 Phase::Replace => Some((AnomalyKind::Replacement, "replaced", 0)),
                 _ => None,
@@ -376,7 +373,7 @@ fn record_anomaly(
         // The time at which a commission publishes a protocol says nothing about when the station finished it.
         RecordKind::Protocol if state.definition().has_roll() => {
             let Scope::Unit(unit) = record.scope else { return None };
-            let basis = ProtocolBasis::from_number(Protocol::from_record(record).ok()?.basis)?;
+            let basis = Protocol::from_record(record).ok()?.basis.known()?;
             let closes_ms = state.closing_hour_ms(unit, legal);
             let late_ms = time_ms.saturating_sub(closes_ms);
             // The embargo holds protocols back, so it must not make them count as late.

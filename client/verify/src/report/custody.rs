@@ -2,9 +2,9 @@
 //! serial number.
 
 use crate::evidence::Language;
-use crate::words::place_in_words;
 use serde::Serialize;
 use std::collections::BTreeMap;
+use tamga_labels::records::place_in_words;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{Body as _, CHECKS, Custody, CustodyEvent, EquipmentKind, Kind, Phase, StationPhase};
@@ -118,7 +118,7 @@ pub fn inventory<E: AsRef<[u8]>>(state: &State, entries: impl IntoIterator<Item 
             continue;
         }
         let Ok(body) = StationPhase::from_bytes(&record.body) else { continue };
-        match (Phase::from_number(body.phase), body.equipment.as_slice()) {
+        match (body.phase.known(), body.equipment.as_slice()) {
             (Some(Phase::Open), named) => drop(used.insert(unit, named.to_vec())),
             (Some(Phase::Replace), [old, new]) => {
                 let now = used.entry(unit).or_default();
@@ -185,7 +185,7 @@ pub fn history<E: AsRef<[u8]>>(serial: &str, entries: impl IntoIterator<Item = (
                 let Ok(body) = Custody::from_bytes(&record.body) else { continue };
                 if body.serial == serial {
                     events.push(Event {
-                        event: CustodyEvent::from_number(body.event),
+                        event: body.event.known(),
                         place: body.place,
                         handed: body.from.0.zip(body.to.0),
                         seals: body.seals,
@@ -196,7 +196,7 @@ pub fn history<E: AsRef<[u8]>>(serial: &str, entries: impl IntoIterator<Item = (
             Some(Kind::StationPhase) => {
                 let Ok(body) = StationPhase::from_bytes(&record.body) else { continue };
                 if body.equipment.iter().any(|named| named == serial) {
-                    events.push(Event { phase: Phase::from_number(body.phase), ..event });
+                    events.push(Event { phase: body.phase.known(), ..event });
                 }
             }
             _ => {}

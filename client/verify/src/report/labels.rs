@@ -3,7 +3,7 @@
 
 use crate::evidence::Language;
 use crate::verify::ActSubject;
-use crate::words::{name_place, place_in_words};
+use tamga_labels::records::{name_place, place_in_words};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Issuer;
 use tamga_ledger::tally::{ConstituencyResult, Seats, UnitWithheld};

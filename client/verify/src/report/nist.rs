@@ -19,7 +19,7 @@ use tamga_labels::causes::excludes_recounts;
 use tamga_labels::places::unit_code;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::{Definition, Round};
-use tamga_ledger::kinds::{Constituency, Election, Title};
+use tamga_ledger::kinds::{Constituency, Election, StationKind, Title};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{
     CertainResult, ConstituencyResult, ElectedCandidate, SecondRound, TerritoryResult, UnitResult, UnitWithheld,
@@ -202,7 +202,7 @@ fn is_complete(row: &ConstituencyResult, official: Option<&CertainResult>) -> bo
 fn voting_day(definition: &Definition) -> String {
     let opens = |ordinary: bool| {
         let stations = definition.stations().values();
-        stations.filter(|one| !ordinary || one.station_kind == 0).map(|one| one.opens_ms).min()
+        stations.filter(|one| !ordinary || one.station_kind == StationKind::Ordinary).map(|one| one.opens_ms).min()
     };
     let opens_ms = opens(true).or_else(|| opens(false)).unwrap_or(0);
     Zone::new(definition).local(opens_ms).date().to_owned()

@@ -28,7 +28,7 @@ pub fn programs(state: &State) -> Vec<Program> {
         return Vec::new();
     }
     let of_node = |(node, entry): (u32, &tamga_ledger::nodes::NodeEntry)| {
-        let stated = state.statements().get(&(entry.keys.promise_key.id(), Topic::Program as u8));
+        let stated = state.statements().get(&(entry.keys.promise_key.id(), Topic::Program.code()));
         let digest = stated.and_then(|stated| stated.statement.subject.0);
         let release = digest.and_then(|digest| {
             // Use the newest release that lists the digest.

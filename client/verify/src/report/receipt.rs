@@ -4,11 +4,11 @@ use super::UnitEvidence;
 use super::sheet::{
     details, document, facts, head, languages_from, list, local_time, signers_table, verify_command, without_ids,
 };
-use crate::court::{describe_record, record_kind_name, verdict_in_words};
+use crate::court::{record_kind_name, verdict_in_words};
 use crate::evidence::Language;
-use crate::words::{TextOptions, name_place, record_in_wording};
 use maud::{Markup, html};
 use tamga_labels::parallel::words::title;
+use tamga_labels::records::{Describer, TextOptions, name_place};
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::RecordKind;
@@ -50,7 +50,7 @@ fn section(
     let is_alarming = evidence.is_some_and(UnitEvidence::is_alarming);
     let is_protocol = record_of(receipt.entry()).is_some_and(|record| record.kind == RecordKind::Protocol as u16);
     html! {
-        (head(language.say("Receipt"), &title(election), election.real == 0, language))
+        (head(language.say("Receipt"), &title(election), election.real.is_false(), language))
         p.no[is_alarming].yes[!is_alarming] { (language.say("Verified: the record is in the published ledger.")) }
         @if let Some(evidence) = evidence {
             ul { @for line in evidence.describe(language) { li { (line) } } }
@@ -93,10 +93,11 @@ fn claim_rows(
     let kind = record.as_ref().and_then(|record| RecordKind::from_number(record.kind));
     let mut claimed = vec![(language.say("Description"), record_kind_name(kind, language).to_owned())];
     if let Some(record) = &record {
-        let (place, content) = match definition {
-            Some(names) => (name_place(names, record.scope, language), describe_record(record, names, language)),
-            None => (wording.describe_place(record.scope), record_in_wording(record, wording).ok().flatten()),
+        let (place, describer) = match definition {
+            Some(names) => (name_place(names, record.scope, language), Describer::new(names, language)),
+            None => (wording.describe_place(record.scope), Describer::without_definition(wording)),
         };
+        let content = describer.describe(record).ok().filter(|one| !one.is_partial).map(|one| one.to_summary());
         claimed.push((language.say("Where"), place));
         let join = |text: String| without_ids(&text.lines().map(str::trim).collect::<Vec<_>>().join("; "));
         claimed.extend(content.map(|text| (language.say("Record content"), join(text))));

@@ -11,7 +11,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::{
-    Body as _, Counters, CountersignFinding, HolderClass, Kind, Phase, Protocol, ProtocolBasis, StationPhase,
+    Body as _, Code, CommissionRole, Counters, CountersignFinding, HolderClass, Kind, Phase, Protocol, ProtocolBasis,
+    StationPhase,
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Collision, State, UnitStatus};
@@ -60,7 +61,7 @@ pub struct PresentMember {
     /// The member's key.
     pub key: KeyId,
     /// The member's role: 1 for chair, 2 for secretary, 3 for member.
-    pub role: u8,
+    pub role: Code<CommissionRole>,
 }
 
 /// A unit's recorded report of a phase of election day, such as opening or closing.
@@ -257,7 +258,7 @@ pub fn unit_report<E: AsRef<[u8]>>(
         let flags: Vec<u16> = entry.verdict.flags().iter().map(|flag| flag.code).collect();
         if record.kind == Kind::StationPhase as u16
             && let Ok(body) = StationPhase::from_bytes(&record.body)
-            && let Some(phase) = Phase::from_number(body.phase)
+            && let Some(phase) = body.phase.known()
         {
             let seals = body.seals;
             let equipment = body.equipment;
@@ -274,7 +275,7 @@ pub fn unit_report<E: AsRef<[u8]>>(
                 id: id.to_string(),
                 code: paper_code(&id),
                 qr: paper_qr(&state.election_id(), unit, &id),
-                basis: ProtocolBasis::from_number(protocol.basis),
+                basis: protocol.basis.known(),
                 in_force: in_force.contains(&leaf),
                 explanation: protocol.explanation,
                 signed: record.signers.len(),

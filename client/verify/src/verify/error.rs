@@ -189,7 +189,7 @@ impl VerifyError {
     pub fn other_election(pinned: ElectionId, other: &Trust) -> Self {
         let election = other.election();
         let title = Box::new(election.title.clone());
-        let rehearsal = election.real == 0;
+        let rehearsal = election.real.is_false();
         Self::OtherElection { pinned, found: *other.election_id(), title, rehearsal }
     }
 

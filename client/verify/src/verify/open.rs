@@ -3,9 +3,13 @@
 use super::error::VerifyError;
 use super::{Refutation, Scratch};
 use crate::source::{LedgerFiles, Resource, Source, SourceError, is_zero_filled};
+use std::sync::OnceLock;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
+use tamga_ledger::state::RecordedAct;
 use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::{Trust, TrustError};
 
@@ -24,6 +28,11 @@ pub struct VerifiedSource<'a> {
     pub checkpoint: VerifiedCheckpoint,
     /// A folder for an audit's large temporary data. If `None`, that data stays in memory.
     pub scratch: Option<Scratch>,
+    /// The definition and the legal acts, once a caller has read them. One command may need them for each of thousands
+    /// of records.
+    pub schedule: OnceLock<(Definition, Vec<RecordedAct>)>,
+    /// The bytes of the record that appoints the holders, once a caller has verified its receipt.
+    pub holders: OnceLock<Vec<u8>>,
 }
 
 /// Derives the initial keys and trust policy from entry 0, which must be the pinned genesis record.
@@ -33,7 +42,7 @@ pub struct VerifiedSource<'a> {
 /// [`VerifyError::Trust`] if it is invalid.
 pub fn trust_of(entry: &[u8], pinned: &ElectionId) -> Result<Trust, VerifyError> {
     let error = match Trust::from_entry(entry, pinned) {
-        Ok(trust) if trust.election().real != 0 && tamga_platform::practice::is_clock_shifted() => {
+        Ok(trust) if trust.election().real != Code::FALSE && tamga_platform::practice::is_clock_shifted() => {
             return Err(VerifyError::Practice);
         }
         Ok(trust) => return Ok(trust),
@@ -84,7 +93,16 @@ impl<'a> VerifiedSource<'a> {
         let (trust, history) = follow_history(&founded, history.as_deref(), &place)?;
         let checkpoint = trust.verify_checkpoint(&note)?;
         source.recognise(trust.registry());
-        Ok(Self { files, trust, history, genesis, checkpoint, scratch: None })
+        Ok(Self {
+            files,
+            trust,
+            history,
+            genesis,
+            checkpoint,
+            scratch: None,
+            schedule: OnceLock::new(),
+            holders: OnceLock::new(),
+        })
     }
 
     /// Sets a folder for the audit's temporary files.

@@ -78,7 +78,7 @@ fn apply_entry(rolls: &mut BTreeMap<u32, RecordedRoll>, entry: &[u8]) -> Option<
         }
         Kind::Seal => {
             let seal = Seal::from_bytes(&record.body).ok()?;
-            return (seal.stage == Stage::Roll as u8).then_some(RollChange::Sealed);
+            return (seal.stage == Stage::Roll).then_some(RollChange::Sealed);
         }
         _ => return None,
     }

@@ -14,11 +14,11 @@ use std::sync::Arc;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 use tamga_author::holder::{Concern, Round, TotalStage, TotalStatus};
+use tamga_labels::records::TextOptions;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
-use tamga_verify::words::TextOptions;
 use tamga_words::{Language, say};
 
 /// The maximum number of consecutive retries after the ledger rejects this holder's records. Holders work concurrently,

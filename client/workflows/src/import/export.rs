@@ -7,14 +7,14 @@ use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 use tamga_author::author::Draft;
 use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::{STATEMENT_TEXT_BYTES_MAX, Statement};
+use tamga_ledger::kinds::{Code, STATEMENT_TEXT_BYTES_MAX, Statement, Topic};
 use tamga_ledger::record::Scope;
 
 /// The topic of the name of the station that a spare holds.
-const ADDED_STATION_TOPIC: u8 = 6;
+const ADDED_STATION_TOPIC: Code<Topic> = Code::from_number(6);
 /// The topic of an export of stations' hand counts.
-const HAND_EXPORT_TOPIC: u8 = 7;
-const OTHER_EXPORT_TOPIC: u8 = 8;
+const HAND_EXPORT_TOPIC: Code<Topic> = Code::from_number(7);
+const OTHER_EXPORT_TOPIC: Code<Topic> = Code::from_number(8);
 
 /// Stands for a constituency that the table does not show.
 pub(super) const ANY_CONSTITUENCY: u32 = 0;

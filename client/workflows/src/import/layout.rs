@@ -53,7 +53,7 @@ impl<'a> Layout<'a> {
             grid.ask(Question::Unclear(unmatched.clone()));
             return Err(WorkflowError::UnmatchedColumns { headings: grid.list_labels(&unmatched) });
         }
-        let invalid_line = find_invalid_line(form, |index| form.lines[index].discloses == 1);
+        let invalid_line = find_invalid_line(form, |index| form.lines[index].discloses.is_true());
         if let Some(index) = invalid_line {
             grid.assign(&grid.columns(&Role::Line(form.lines[index].code.clone())), &Role::Invalid);
         }

@@ -33,7 +33,7 @@ impl StandbyCard {
             record_key: self.record_key,
             standby_cosigner_key: self.standby_cosigner_key,
             possession: self.possession,
-            reason: RotationReason::Routine as u8,
+            reason: RotationReason::Routine.code(),
         }
     }
 }
@@ -60,7 +60,7 @@ pub(super) fn renew_standby_key(arguments: &KeyStandbyArgs, disk: &Arc<dyn Disk>
     let record_file = KeyFile::read(&**disk, keys, Purpose::Record).map_err(library_error)?;
     let record = record_file.unlock(&passphrases).map_err(library_error)?;
     let record_key = record_file.public_key();
-    let class = HolderClass::Organisation as u8;
+    let class = HolderClass::Organisation.code();
     let message = KeyGrant::possession_message(&pinned.genesis, &record_key, class, Scope::Election);
     let possession = sign_with(record.signer(), Domain::Possession, &message).map_err(library_error)?;
 

@@ -3,7 +3,7 @@
 //! The act names the protocol only by its id. So `draft` saves the protocol beside the draft, and `show` and `sign`
 //! read it from there. The id is the protocol's hash, so that file needs no trust.
 
-use super::describe::{RecordSummary, describe_record};
+use super::describe::{Names, RecordSummary};
 use crate::support::audit::require_audit;
 use crate::support::error::{Failure, usage_error};
 use crate::support::files::write_file;
@@ -19,7 +19,6 @@ use tamga_ledger::kinds::{ActEffect, Basis, Body as _, Kind, LegalAct};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
-use tamga_verify::words::TextOptions;
 use tamga_words::say;
 
 /// Returns the effect that confirms the `named` protocol, or else the unit's hand protocol in force. Saves that
@@ -64,24 +63,24 @@ pub(super) fn prepare_confirmation(
 
 impl RecordSummary<'_> {
     /// Adds the figures of the protocol that `draft` confirms, if it is a confirmation. `path` is the draft's file.
-    pub(super) fn with_confirmed(mut self, draft: &Draft, path: &Path, disk: &dyn Disk, wording: TextOptions) -> Self {
-        self.confirmed_protocol = describe_confirmed(draft, path, disk, wording);
+    pub(super) fn with_confirmed(mut self, draft: &Draft, path: &Path, disk: &dyn Disk, names: &Names) -> Self {
+        self.confirmed_protocol = describe_confirmed(draft, path, disk, names);
         self
     }
 }
 
 /// Describes the protocol that `draft` confirms, or says which file is missing. `path` is the draft's own file. Returns
 /// `None` if the draft is not a confirmation.
-fn describe_confirmed(draft: &Draft, path: &Path, disk: &dyn Disk, wording: TextOptions) -> Option<String> {
+fn describe_confirmed(draft: &Draft, path: &Path, disk: &dyn Disk, names: &Names) -> Option<String> {
     let record = Some(draft.record()).filter(|record| record.kind == Kind::LegalAct as u16)?;
     let ActEffect::Confirm { protocol } = LegalAct::from_bytes(&record.body).ok()?.effect else { return None };
     let path = protocol_path(path, &protocol);
     let saved = disk.read(&path, RECORD_BYTES_MAX as u64).ok().and_then(|bytes| Draft::from_bytes(&bytes).ok());
     let saved = saved.filter(|saved| saved.id() == protocol && saved.record().kind == Kind::Protocol as u16);
-    let description = saved.and_then(|saved| describe_record(saved.record(), wording).ok());
+    let description = saved.and_then(|saved| names.describe(saved.record()).ok());
     Some(description.unwrap_or_else(|| {
         say!(
-            wording.language,
+            names.wording.language,
             "WARNING: the protocol's figures cannot be shown, because {path} is missing or holds another record. Ask \
              the drafter for that file before you sign",
             path = path.display()

@@ -60,8 +60,7 @@ pub(super) fn check_before_signing(
 /// Prints the seats that a draft would leave undecided, if it is the Results or the Archive seal.
 fn warn_of_open_seats(draft: &Draft, state: &State, output: &Output) {
     let seal = VotingSeal::of_record(draft.record()).ok().filter(|_| draft.record().kind == Kind::Seal as u16);
-    let Some(stage @ (Stage::Results | Stage::Archive)) = seal.and_then(|body| Stage::from_number(body.seal.stage))
-    else {
+    let Some(stage @ (Stage::Results | Stage::Archive)) = seal.and_then(|body| body.seal.stage.known()) else {
         return;
     };
     let legal = state.legal_at(SystemClock.now_ms());

@@ -1,6 +1,6 @@
 //! The last step of every `draft` command: it numbers the draft, writes it, and submits it if all keys were given.
 
-use super::describe::{RecordSummary, read_wording};
+use super::describe::{Names, RecordSummary};
 use super::proposal::{DraftKeys, Proposal};
 use super::signatures::sign_with_keys;
 use super::signing_args::NumberingArgs;
@@ -9,7 +9,6 @@ use crate::support::args::NodeArgs;
 use crate::support::documents::DocumentSender;
 use crate::support::error::{CliResult, usage_error};
 use crate::support::files::write_file;
-use crate::support::ledger::read_labels;
 use crate::support::output::Output;
 use crate::support::preview::{DraftOutlook, number_draft};
 use crate::support::signers::signer_names;
@@ -43,12 +42,9 @@ pub(super) fn propose(
     let Proposal { draft, soft, labels, sequence, key, signers, yes } = proposal;
     let (draft, outlook) = number_draft(opened, draft, (sequence, key), output)?;
     write_file(disk, out, draft.bytes())?;
-    let wording = read_wording(opened, std::slice::from_ref(&draft), language);
-    let mut content = RecordSummary::new(&draft, soft, wording)?.with_confirmed(&draft, out, &**disk, wording);
+    let names = Names::from_ledger(opened, std::slice::from_ref(&draft), language)?;
+    let mut content = RecordSummary::new(&draft, soft, &names)?.with_confirmed(&draft, out, &**disk, &names);
     content.names = signer_names(opened, &draft, labels);
-    if draft.record().scope != tamga_ledger::record::Scope::Election {
-        content.add_labels(draft.record(), &read_labels(opened)?, language);
-    }
     content.outlook = Some(outlook);
     if !signers.is_empty() {
         output.print_early(&content.text(&format!("→ {}", out.display()), language));

@@ -3,7 +3,7 @@
 
 use super::change::read_decision;
 use super::change::submit::{is_change, submit_change};
-use super::describe::{describe_record, read_wording};
+use super::describe::{Names, describe_record};
 use super::proposal::Proposal;
 use super::send_set::send_set;
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
@@ -15,7 +15,6 @@ use crate::support::files::{read_file, write_file, write_json};
 use crate::support::keys::load_record_key;
 use crate::support::ledger::record_builder;
 use crate::support::output::Output;
-use crate::support::pins::pinned_wording;
 use crate::support::preview::{DraftOutlook, first_sequence, number_draft};
 use crate::support::signers::signer_names;
 use crate::support::source::open_source;
@@ -24,11 +23,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::{Draft, DraftSet, SET_BYTES_MAX, Share, SignedSet};
 use tamga_keys::{Key, fingerprint};
+use tamga_labels::records::TextOptions;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{Governance, ProtocolNotice};
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
-use tamga_verify::words::TextOptions;
 use tamga_words::Language;
 
 /// The contents of a file with several records.
@@ -71,16 +70,21 @@ struct RecordDescription {
 }
 
 impl SetSummary {
-    /// Summarises a set of draft records without consulting the ledger.
-    fn from_file(set: &DraftSet, disk: &dyn Disk, language: Language) -> Result<Self, Failure> {
-        let wording = set.drafts().first().map(|draft| pinned_wording(&draft.record().election, disk, language));
-        Self::new(set, wording.unwrap_or(TextOptions::new(language)))
+    /// Summarises a set of drafts, with the names from the ledger at `place` if there is one.
+    fn from_file(
+        set: &DraftSet,
+        place: Option<&str>,
+        disk: &Arc<dyn Disk>,
+        language: Language,
+    ) -> Result<Self, Failure> {
+        Self::new(set, &Names::for_signer(set.drafts(), place, disk, language)?)
     }
 
-    fn new(set: &DraftSet, wording: TextOptions) -> Result<Self, Failure> {
+    fn new(set: &DraftSet, names: &Names) -> Result<Self, Failure> {
+        let wording = names.wording;
         let describe = |draft: &Draft| {
             let says = describe_record(draft.record(), TextOptions::new(wording.language))?;
-            let mut description = describe_record(draft.record(), wording)?;
+            let mut description = names.describe(draft.record())?;
             if let Some(Governance::NodeAdd { keys, .. } | Governance::NodeRotateKeys { keys, .. }) =
                 read_decision(draft.record())
             {
@@ -144,7 +148,7 @@ pub(super) fn propose_set(
     let set = DraftSet::new(drafts).map_err(library_error)?;
     write_file(disk, out, &set.to_bytes())?;
     soft.iter().for_each(|broken| output.print_notice(&format!("! {broken}")));
-    let mut content = SetSummary::new(&set, read_wording(opened, set.drafts(), language))?;
+    let mut content = SetSummary::new(&set, &Names::from_ledger(opened, set.drafts(), language)?)?;
     content.outlook = Some(outlook);
     let path = out.display();
     if signers.is_empty() {
@@ -175,12 +179,14 @@ pub fn sign_and_send(
     send_set(&merge_signatures(set, &signatures)?, &DocumentSender { file, opened, nodes, disk, output })
 }
 
-pub(super) fn show_set(file: &SetFile, disk: &dyn Disk, output: &Output) -> CliResult {
+pub(super) fn show_set(file: &SetFile, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let language = output.language();
     let (content, done) = match file {
-        SetFile::Drafts(set) => (SetSummary::from_file(set, disk, language)?, language.say("a draft, not signed yet")),
+        SetFile::Drafts(set) => {
+            (SetSummary::from_file(set, None, disk, language)?, language.say("a draft, not signed yet"))
+        }
         SetFile::Signed(set) => (
-            SetSummary::from_file(&set.to_drafts().map_err(library_error)?, disk, language)?,
+            SetSummary::from_file(&set.to_drafts().map_err(library_error)?, None, disk, language)?,
             language.say("signed by all"),
         ),
     };
@@ -190,7 +196,7 @@ pub(super) fn show_set(file: &SetFile, disk: &dyn Disk, output: &Output) -> CliR
 
 pub(super) fn sign_set(set: &DraftSet, arguments: &SignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let language = output.language();
-    let content = SetSummary::from_file(set, &**disk, language)?;
+    let content = SetSummary::from_file(set, arguments.ledger.as_deref(), disk, language)?;
     let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
     let id = key.signer().public_key().id();
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &id));
@@ -202,7 +208,7 @@ pub(super) fn sign_set(set: &DraftSet, arguments: &SignArgs, disk: &Arc<dyn Disk
 
 pub(super) fn merge_set(set: DraftSet, arguments: &MergeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let language = output.language();
-    let content = SetSummary::from_file(&set, &**disk, language)?;
+    let content = SetSummary::from_file(&set, None, disk, language)?;
     let paths = if arguments.shares.is_empty() {
         find_signature_files(&arguments.draft, disk)?
     } else {

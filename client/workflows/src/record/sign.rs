@@ -1,6 +1,6 @@
 //! `tamga record show`, `sign` and `merge`. They need no network.
 
-use super::describe::RecordSummary;
+use super::describe::{Names, RecordSummary};
 use super::outcomes::check_before_signing;
 use super::sets::{SetFile, merge_set, read_set, show_set, sign_set};
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
@@ -9,7 +9,6 @@ use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file, read_text, write_file, write_json};
 use crate::support::keys::load_record_key;
 use crate::support::output::Output;
-use crate::support::pins::pinned_wording;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
@@ -32,7 +31,7 @@ pub(super) fn show_record(path: &Path, disk: &Arc<dyn Disk>, output: &Output) ->
         signed: bool,
     }
     if let Some(set) = read_set(path, disk)? {
-        return show_set(&set, &**disk, output);
+        return show_set(&set, disk, output);
     }
     let language = output.language();
     let bytes = read_file(disk, path, LARGE_SUBMISSION_BYTES_MAX as u64)?;
@@ -40,9 +39,9 @@ pub(super) fn show_record(path: &Path, disk: &Arc<dyn Disk>, output: &Output) ->
         Ok(submission) => (to_unsigned_draft(&submission)?, true),
         Err(_) => (Draft::from_bytes(&bytes).map_err(library_error)?, false),
     };
-    let wording = pinned_wording(&draft.record().election, &**disk, language);
-    let summary = RecordSummary::new(&draft, &[], wording)?;
-    let content = ShowOutput { content: summary.with_confirmed(&draft, path, &**disk, wording), signed };
+    let names = Names::for_signer(std::slice::from_ref(&draft), None, disk, language)?;
+    let summary = RecordSummary::new(&draft, &[], &names)?;
+    let content = ShowOutput { content: summary.with_confirmed(&draft, path, &**disk, &names), signed };
     let done = match signed {
         true => language.say("signed by all"),
         false => language.say("a draft, not signed yet"),
@@ -69,8 +68,8 @@ pub(super) fn sign_record(arguments: &SignArgs, disk: &Arc<dyn Disk>, output: &O
     warn_of_hidden_votes(std::slice::from_ref(&draft), output);
     check_before_signing(std::slice::from_ref(&draft), arguments.ledger.as_deref(), disk, output)?;
     let language = output.language();
-    let wording = pinned_wording(&draft.record().election, &**disk, language);
-    let content = RecordSummary::new(&draft, &[], wording)?.with_confirmed(&draft, &arguments.draft, &**disk, wording);
+    let names = Names::for_signer(std::slice::from_ref(&draft), arguments.ledger.as_deref(), disk, language)?;
+    let content = RecordSummary::new(&draft, &[], &names)?.with_confirmed(&draft, &arguments.draft, &**disk, &names);
     let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
     let share = draft.share_with(key.signer()).map_err(library_error)?;
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &share.key.id()));
@@ -87,7 +86,7 @@ fn warn_of_unchecked_keys(drafts: &[Draft], output: &Output) {
         let record = draft.record();
         let is_joint = record.kind == Kind::Key as u16 && record.signers.len() > 1;
         let mut grants = KeyRegistration::from_bytes(&record.body).into_iter().flat_map(|body| body.grants);
-        is_joint && grants.any(|grant| grant.class == HolderClass::Member as u8)
+        is_joint && grants.any(|grant| grant.class == HolderClass::Member)
     };
     if drafts.iter().any(grants_station_key) {
         output.print_notice(output.language().say(
@@ -102,7 +101,7 @@ fn warn_of_hidden_votes(drafts: &[Draft], output: &Output) {
     let records = drafts.iter().map(Draft::record);
     let joint = records.filter(|record| record.kind == Kind::Protocol as u16 && record.signers.len() > 1);
     let protocols = joint.filter_map(|record| Protocol::from_record(record).ok());
-    let transcribed = protocols.filter(|protocol| protocol.basis == ProtocolBasis::Transcribed as u8);
+    let transcribed = protocols.filter(|protocol| protocol.basis == ProtocolBasis::Transcribed);
     if transcribed.flat_map(|protocol| protocol.cells).any(|cell| cell.papers > 0) {
         output.print_notice(output.language().say(
             "Warning: this draft does not show its hidden votes. Unless you typed them, check them with tamga \
@@ -117,8 +116,8 @@ pub(super) fn merge_record(arguments: &MergeArgs, disk: &Arc<dyn Disk>, output: 
     }
     let draft = read_draft(disk, &arguments.draft)?;
     let language = output.language();
-    let wording = pinned_wording(&draft.record().election, &**disk, language);
-    let content = RecordSummary::new(&draft, &[], wording)?;
+    let names = Names::for_signer(std::slice::from_ref(&draft), None, disk, language)?;
+    let content = RecordSummary::new(&draft, &[], &names)?;
     let beside = arguments.shares.is_empty();
     let paths = if beside { find_signature_files(&arguments.draft, disk)? } else { arguments.shares.clone() };
     let mut shares: Vec<Share> = Vec::new();

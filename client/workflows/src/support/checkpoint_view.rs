@@ -64,7 +64,7 @@ impl CheckpointView {
         };
         Self {
             election: *trust.election_id(),
-            rehearsal: trust.election().real == 0,
+            rehearsal: trust.election().real.is_false(),
             unofficial: trust.election().is_unofficial(),
             origin: head.origin.to_string(),
             size: head.size.get(),

@@ -1,27 +1,16 @@
 //! Finds out when a record with counts may leave this machine.
 
-use super::concurrent::lock;
 use super::error::{Failure, draft_error};
 use super::ledger::{has_rules_4, read_recorded_acts, require_definition};
 use super::output::Output;
-use std::sync::Mutex;
 use tamga_author::author;
 use tamga_author::drafting::discloses_counts;
-use tamga_ledger::definition::Definition;
-use tamga_ledger::ids::{ElectionId, RecordId};
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::{Record, Scope, UnitId};
-use tamga_ledger::state::RecordedAct;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
-
-/// An election's definition and legal acts.
-type Schedule = (Definition, Vec<RecordedAct>);
-
-/// The schedule that was read last, with its election and the ledger's size. One command may check thousands of
-/// records, and one office serves two elections.
-static SCHEDULE: Mutex<Option<((ElectionId, u64), Schedule)>> = Mutex::new(None);
 
 /// Returns the current time, allowing for a local clock that is behind. The result is never earlier than the oldest
 /// timestamp among the checkpoint's cosignatures, because that timestamp is assumed to be in the past.
@@ -35,13 +24,13 @@ pub fn embargo_end_ms(opened: &VerifiedSource<'_>, scope: Scope) -> Result<u64, 
     if !has_rules_4(opened) {
         return Ok(opened.trust.election().embargo_ms);
     }
-    let key = (*opened.trust.election_id(), opened.size().get());
-    let mut cached = lock(&SCHEDULE);
-    let schedule = match cached.take() {
-        Some((known, schedule)) if known == key => schedule,
-        _ => (require_definition(opened)?, read_recorded_acts(opened, &Output::silent())?),
+    let (definition, acts) = match opened.schedule.get() {
+        Some(schedule) => schedule,
+        None => {
+            let schedule = (require_definition(opened)?, read_recorded_acts(opened, &Output::silent())?);
+            opened.schedule.get_or_init(|| schedule)
+        }
     };
-    let (_, (definition, acts)) = &*cached.insert((key, schedule));
     Ok(author::embargo_end_ms(opened.trust.election(), definition, acts, scope, now_ms(opened)))
 }
 

@@ -14,10 +14,10 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
+use tamga_labels::records::TextOptions;
 use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
 use tamga_platform::paths::config_folder;
-use tamga_verify::words::TextOptions;
 use tamga_words::Language;
 
 pub const PINS_FILE: &str = "trust.toml";

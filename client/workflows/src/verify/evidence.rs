@@ -42,7 +42,7 @@ pub(super) fn verify_evidence(
     let verified = verify_claim(ledger, &file, &trust, disk).map_err(unless_damaged)?;
     let title = &tamga_labels::parallel::words::title(trust.election());
     if let Some(path) = page {
-        let rehearsal = trust.election().real == 0;
+        let rehearsal = trust.election().real.is_false();
         let description =
             |language: Language| (language.say("Evidence").to_owned(), describe_evidence(&verified, language));
         write_file(disk, path, text_page(title, rehearsal, description).as_bytes())?;

@@ -212,7 +212,7 @@ fn verify_genesis(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, ou
     let title = tamga_labels::parallel::words::title(election);
     let content = GenesisEntryOutput {
         election: *trust.election_id(),
-        rehearsal: election.real == 0,
+        rehearsal: election.real.is_false(),
         title: output.language().select(&title.ky, &title.ru, &title.en).to_owned(),
         organisations: trust.registry().organisations().map(|(name, _)| name.to_owned()).collect(),
         nodes: trust.nodes().len(),

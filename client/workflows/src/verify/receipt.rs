@@ -12,6 +12,7 @@ use crate::support::pins::pinned_wording;
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::sync::Arc;
+use tamga_labels::records::{TextOptions, name_place};
 use tamga_labels::zone::Zone;
 use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::ids::RecordId;
@@ -26,7 +27,6 @@ use tamga_verify::court::{record_kind_name, verdict_in_words};
 use tamga_verify::documents::NamingRecord;
 use tamga_verify::report::{UnitEvidence, is_single_office, render_receipt};
 use tamga_verify::verify::{VerifiedSource, check_extends};
-use tamga_verify::words::{TextOptions, name_place};
 use tamga_words::say;
 
 #[derive(Serialize)]

@@ -186,7 +186,7 @@ fn probe(server: &mut PinnedServer, pin: &mut Pin, disk: &Arc<dyn Disk>) -> Resu
     let election = opened.trust.election();
     let title = &election.title;
     pin.title = Some(PinnedTitle { ky: title.ky.clone(), ru: title.ru.clone(), en: title.en.clone() });
-    pin.rehearsal = Some(election.real == 0);
+    pin.rehearsal = Some(election.real.is_false());
     // Signers read drafts offline, so this is the only chance to learn which wording suits the election.
     if has_rules_4(&opened) && !pin.single_office {
         pin.single_office = definition(&opened).ok().flatten().as_ref().is_some_and(is_single_office);

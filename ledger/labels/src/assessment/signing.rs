@@ -17,7 +17,7 @@ pub const SIGNER_UNITS_MAX: usize = 10;
 pub fn relies_on_counts(record: &Record) -> bool {
     match Kind::from_number(record.kind) {
         Some(Kind::SummaryTable) => true,
-        Some(Kind::Seal) => VotingSeal::of_record(record).is_ok_and(|body| body.seal.stage >= Stage::Results as u8),
+        Some(Kind::Seal) => VotingSeal::of_record(record).is_ok_and(|body| body.seal.stage >= Stage::Results.code()),
         Some(Kind::LegalAct) => LegalAct::from_record(record).is_ok_and(|act| {
             matches!(
                 act.effect,

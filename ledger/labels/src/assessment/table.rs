@@ -75,7 +75,7 @@ impl FigureColumn {
 
     /// Returns the value of a line. A line that would reveal withheld counts is stored as 0, so it has no value.
     fn value(&self, line: &FormLine) -> Option<u64> {
-        let is_withheld = self.counts.is_empty() && line.discloses == 1;
+        let is_withheld = self.counts.is_empty() && line.discloses.is_true();
         self.lines.iter().find(|one| one.code == line.code && !is_withheld).map(|one| one.value)
     }
 

@@ -19,14 +19,14 @@ impl Nodes {
     pub fn apply(&mut self, change: &Governance, leaf: u64) -> bool {
         match change {
             Governance::NodeAdd { organisation, role, keys } => {
-                let Some(role) = NodeRole::from_number(*role).filter(|_| !self.nodes.contains_key(&keys.id)) else {
+                let Some(role) = role.known().filter(|_| !self.nodes.contains_key(&keys.id)) else {
                     return false;
                 };
                 self.nodes.insert(keys.id, NodeEntry::new(organisation.clone(), keys.clone(), role, leaf));
                 true
             }
             Governance::NodeSetRole { node, role } => {
-                let (Some(node), Some(role)) = (self.nodes.get_mut(node), NodeRole::from_number(*role)) else {
+                let (Some(node), Some(role)) = (self.nodes.get_mut(node), role.known()) else {
                     return false;
                 };
                 let newer = leaf > node.role_leaf;

@@ -7,33 +7,9 @@ use super::parallel::ParallelCount;
 use super::territories::Territory;
 use super::{BallotNumbers, CountingRule, Definition, DefinitionPart, Presentation, ProtocolsOnly, StationLabel};
 use crate::codec;
+use crate::kinds::{Code, PartKind};
 use crate::record::{RECORD_BYTES_MAX, UnitId};
 use minicbor::{Decode, Encode};
-
-/// The kind number of the definition part that holds the legal choices. Parts with this or a higher kind number require
-/// rules version 4.
-pub const CHOICES_PART_KIND: u8 = 6;
-/// The kind number of a definition part that lists territories.
-pub const TERRITORIES_PART_KIND: u8 = 7;
-/// The kind number of a definition part that lists units without a scanner.
-pub const NO_SCANNER_PART_KIND: u8 = 8;
-/// The kind number of a definition part that lists keys carried over from a first round.
-pub const CARRIED_KEYS_PART_KIND: u8 = 9;
-/// The kind number of a definition part that lists stations' limits. It requires rules version 5.
-pub const STATION_LIMITS_PART_KIND: u8 = 10;
-/// The kind number of the definition part that makes the ledger a parallel count. It requires rules version 5.
-pub const PARALLEL_PART_KIND: u8 = 11;
-/// The kind number of the definition part that makes this a ledger of protocols. It and all later kinds require
-/// rules version 6.
-pub const PROTOCOLS_ONLY_PART_KIND: u8 = 12;
-/// The kind number of a definition part that lists stations' codes and electorates.
-pub const STATION_LABELS_PART_KIND: u8 = 13;
-/// The kind number of a definition part that lists ballot numbers.
-pub const BALLOT_NUMBERS_PART_KIND: u8 = 14;
-/// The kind number of the definition part with the zone, the features of the ballot and the linked ledgers.
-pub const PRESENTATION_PART_KIND: u8 = 15;
-/// The kind number of a definition part that lists counting rules.
-pub const COUNTING_RULES_PART_KIND: u8 = 16;
 
 /// The maximum size of the list items in one definition part, in bytes. This leaves 2 KiB for the record's header and
 /// the part's other fields.
@@ -71,28 +47,32 @@ impl ExtraParts {
     /// in a record, unless a single item is too large. The parts are not validated here; [`Definition::add`] does that.
     #[must_use]
     pub fn to_parts(&self, first_number: u32) -> Vec<DefinitionPart> {
-        let mut contents: Vec<(u8, Vec<u8>)> = Vec::new();
-        append(&mut contents, CHOICES_PART_KIND, &self.choices);
-        append(&mut contents, TERRITORIES_PART_KIND, split(&self.territories));
-        append(&mut contents, NO_SCANNER_PART_KIND, split(&self.without_scanner));
-        append(&mut contents, CARRIED_KEYS_PART_KIND, self.carried_keys.iter().flat_map(split_carried_keys));
-        append(&mut contents, STATION_LIMITS_PART_KIND, split(&self.station_limits));
-        append(&mut contents, PARALLEL_PART_KIND, &self.parallel);
-        append(&mut contents, PROTOCOLS_ONLY_PART_KIND, &self.protocols_only);
-        append(&mut contents, STATION_LABELS_PART_KIND, split(&self.station_labels));
-        append(&mut contents, BALLOT_NUMBERS_PART_KIND, split(&self.ballot_numbers));
-        append(&mut contents, PRESENTATION_PART_KIND, &self.presentation);
-        append(&mut contents, COUNTING_RULES_PART_KIND, split(&self.counting_rules));
+        let mut contents: Vec<(Code<PartKind>, Vec<u8>)> = Vec::new();
+        append(&mut contents, PartKind::Choices, &self.choices);
+        append(&mut contents, PartKind::Territories, split(&self.territories));
+        append(&mut contents, PartKind::NoScanner, split(&self.without_scanner));
+        append(&mut contents, PartKind::CarriedKeys, self.carried_keys.iter().flat_map(split_carried_keys));
+        append(&mut contents, PartKind::StationLimits, split(&self.station_limits));
+        append(&mut contents, PartKind::Parallel, &self.parallel);
+        append(&mut contents, PartKind::ProtocolsOnly, &self.protocols_only);
+        append(&mut contents, PartKind::StationLabels, split(&self.station_labels));
+        append(&mut contents, PartKind::BallotNumbers, split(&self.ballot_numbers));
+        append(&mut contents, PartKind::Presentation, &self.presentation);
+        append(&mut contents, PartKind::CountingRules, split(&self.counting_rules));
         let part = |((part_kind, content), number)| DefinitionPart { part_kind, number, content };
         contents.into_iter().zip(first_number..).map(part).collect()
     }
 }
 
-fn append<T: Encode<()>>(contents: &mut Vec<(u8, Vec<u8>)>, kind: u8, values: impl IntoIterator<Item = T>) {
-    contents.extend(values.into_iter().map(|value| (kind, codec::encode(&value))));
+fn append<T: Encode<()>>(
+    contents: &mut Vec<(Code<PartKind>, Vec<u8>)>,
+    kind: PartKind,
+    values: impl IntoIterator<Item = T>,
+) {
+    contents.extend(values.into_iter().map(|value| (kind.code(), codec::encode(&value))));
 }
 
-fn set_once<T>(slot: &mut Option<T>, value: T, kind: u8) -> Result<(), String> {
+fn set_once<T>(slot: &mut Option<T>, value: T, kind: Code<PartKind>) -> Result<(), String> {
     if slot.is_some() {
         return Err(format!("part kind {kind} is given twice"));
     }
@@ -133,36 +113,40 @@ impl CarriedKeys {
     /// Returns the carried keys in a definition part, or `None` for a part of another kind. The keys are not validated.
     #[must_use]
     pub(crate) fn from_part(part: &DefinitionPart) -> Option<Self> {
-        (part.part_kind == CARRIED_KEYS_PART_KIND).then(|| decode(part).ok()).flatten()
+        (part.part_kind == PartKind::CarriedKeys).then(|| decode(part).ok()).flatten()
     }
 }
 
 impl Definition {
     /// Adds a definition part of kind 6 to 16. The definition is unchanged on error.
     pub(super) fn add_extra_part(&mut self, part: &DefinitionPart) -> Result<(), String> {
-        match part.part_kind {
-            CHOICES_PART_KIND => self.add_choices(decode(part)?),
-            TERRITORIES_PART_KIND => self.add_territories(decode(part)?),
-            NO_SCANNER_PART_KIND => self.add_units_without_scanner(decode(part)?),
-            CARRIED_KEYS_PART_KIND => self.add_carried_keys(decode(part)?),
-            STATION_LIMITS_PART_KIND => self.add_station_limits(decode(part)?),
-            PARALLEL_PART_KIND => self.add_parallel(decode(part)?),
-            PROTOCOLS_ONLY_PART_KIND => set_once(&mut self.protocols_only, decode(part)?, part.part_kind),
-            STATION_LABELS_PART_KIND => self.add_station_labels(decode(part)?),
-            BALLOT_NUMBERS_PART_KIND => self.add_ballot_numbers(decode(part)?),
-            PRESENTATION_PART_KIND => set_once(&mut self.presentation, decode(part)?, part.part_kind),
-            COUNTING_RULES_PART_KIND => self.add_counting_rules(decode(part)?),
-            other => Err(format!("part kind {other} does not exist")),
+        match part.part_kind.known() {
+            Some(PartKind::Choices) => self.add_choices(decode(part)?),
+            Some(PartKind::Territories) => self.add_territories(decode(part)?),
+            Some(PartKind::NoScanner) => self.add_units_without_scanner(decode(part)?),
+            Some(PartKind::CarriedKeys) => self.add_carried_keys(decode(part)?),
+            Some(PartKind::StationLimits) => self.add_station_limits(decode(part)?),
+            Some(PartKind::Parallel) => self.add_parallel(decode(part)?),
+            Some(PartKind::ProtocolsOnly) => set_once(&mut self.protocols_only, decode(part)?, part.part_kind),
+            Some(PartKind::StationLabels) => self.add_station_labels(decode(part)?),
+            Some(PartKind::BallotNumbers) => self.add_ballot_numbers(decode(part)?),
+            Some(PartKind::Presentation) => set_once(&mut self.presentation, decode(part)?, part.part_kind),
+            Some(PartKind::CountingRules) => self.add_counting_rules(decode(part)?),
+            _ => Err(format!("part kind {} does not exist", part.part_kind)),
         }
     }
 
     /// Checks a part that has an item for each station, or returns `None` for another kind. A large election has many
     /// such parts, and trying each on a copy of the definition would take quadratic time.
     pub(super) fn check_station_list(&self, part: &DefinitionPart) -> Option<Result<(), String>> {
-        match part.part_kind {
-            2 => Some(decode(part).and_then(|list: Vec<_>| self.check_stations(&list))),
-            STATION_LIMITS_PART_KIND => Some(decode(part).and_then(|list: Vec<_>| self.check_station_limits(&list))),
-            STATION_LABELS_PART_KIND => Some(decode(part).and_then(|list: Vec<_>| self.check_station_labels(&list))),
+        match part.part_kind.known() {
+            Some(PartKind::Stations) => Some(decode(part).and_then(|list: Vec<_>| self.check_stations(&list))),
+            Some(PartKind::StationLimits) => {
+                Some(decode(part).and_then(|list: Vec<_>| self.check_station_limits(&list)))
+            }
+            Some(PartKind::StationLabels) => {
+                Some(decode(part).and_then(|list: Vec<_>| self.check_station_labels(&list)))
+            }
             _ => None,
         }
     }

@@ -3,6 +3,7 @@
 //! Records keep naming a station by its number and a candidate by position. Labels are for input and output.
 
 use super::Definition;
+use crate::kinds::Sex;
 use crate::record::Title;
 use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
@@ -133,7 +134,7 @@ impl Presentation {
         }
         let mut candidates = definition.constituencies().iter().flat_map(|one| &one.candidates);
         let has_quota = definition.seat_rule().is_some_and(|rule| rule.same_sex_max > 0);
-        if !self.has_sex && (has_quota || candidates.any(|candidate| candidate.sex != 0)) {
+        if !self.has_sex && (has_quota || candidates.any(|candidate| candidate.sex != Sex::Male)) {
             return Err("the candidates' sex is used, but is declared as not given".to_owned());
         }
         Ok(())

@@ -100,7 +100,7 @@ impl Definition {
 
     /// Returns whether every form has this line, and none lets it disclose votes.
     pub(super) fn has_public_line(&self, code: &str) -> bool {
-        self.forms().values().all(|form| form.lines.iter().any(|line| line.code == code && line.discloses == 0))
+        self.forms().values().all(|form| form.lines.iter().any(|line| line.code == code && line.discloses.is_false()))
     }
 
     /// Returns the latest scheduled closing time of any station, in Unix milliseconds. Extensions are not included.

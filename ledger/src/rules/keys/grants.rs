@@ -94,7 +94,7 @@ pub(super) fn check_signers(
 }
 
 fn check_grant(state: &State, grant: &KeyGrant) -> Result<KeyEntry, Denial> {
-    let class = HolderClass::from_number(grant.class).filter(|class| match class {
+    let class = grant.class.known().filter(|class| match class {
         HolderClass::ShareHolder => false,
         HolderClass::Territorial => state.has_rules_4(),
         _ => true,

@@ -2,6 +2,7 @@
 
 use super::grants::{check_signers, check_unregistered, late_members_flag};
 use super::{GRANTS_MAX, HolderClass, KeyEntry, KeyGrant, KeyRevocation, Majority, SequenceWindow};
+use crate::code::Code;
 use crate::ids::{KeyId, PublicKey, Signature};
 use crate::record::{Record, Scope};
 use crate::rules::denial::{Denial, require};
@@ -28,9 +29,9 @@ pub struct KeyReplacement {
     /// The key replacements, sorted by the id of the old key. There must be between 1 and 64.
     #[n(0)]
     pub keys: Vec<ReplacementKey>,
-    /// Why the keys are replaced: a [`crate::kinds::RotationReason`], as a number.
+    /// Why the keys are replaced.
     #[n(1)]
-    pub reason: u8,
+    pub reason: Code<RotationReason>,
 }
 
 body!(KeyReplacement, KeyReplacement);
@@ -45,10 +46,10 @@ pub struct ReplacementKey {
     /// The new public key.
     #[n(1)]
     pub key: PublicKey,
-    /// The class of both the old and the new key: a [`HolderClass`], as a number. The record repeats the class and the
-    /// scope so that the new key's owner can be identified from this record alone.
+    /// The class of both the old and the new key. The record repeats the class and the scope so that the new key's
+    /// owner can be identified from this record alone.
     #[n(2)]
-    pub class: u8,
+    pub class: Code<HolderClass>,
     /// The scope of the old key, which the new key must share.
     #[n(3)]
     pub scope: Scope,
@@ -111,7 +112,7 @@ pub(in crate::rules) fn decide_replacement(
     let is_ascending = body.keys.is_sorted_by(|a, b| a.old < b.old);
     require((1..=GRANTS_MAX).contains(&body.keys.len()) && is_ascending, "keys")?;
     require(body.keys.iter().map(|new| new.key).all_unique(), "keys")?;
-    RotationReason::from_number(body.reason).ok_or(Denial::field("reason"))?;
+    body.reason.known().ok_or(Denial::field("reason"))?;
     let check = |new: &ReplacementKey| Ok((new.old, check_key(state, record.scope, new)?));
     let entries: Vec<(KeyId, KeyEntry)> = body.keys.iter().map(check).collect::<Result<_, Denial>>()?;
     let flag = late_members_flag(state, entries.iter().map(|(_, entry)| entry)).filter(|_| !is_by_members);
@@ -136,8 +137,7 @@ fn check_members(state: &State, record: &Record, station: u32, body: &KeyReplace
     let majority = state.check_member_majority(record)?;
     // A key that may be stolen must not help to choose its successor. And a scanner's count is a check on the members,
     // so they must not be able to give themselves its key.
-    let is_forbidden =
-        |new: &ReplacementKey| record.signers.contains(&new.old) || new.class == HolderClass::Scanner as u8;
+    let is_forbidden = |new: &ReplacementKey| record.signers.contains(&new.old) || new.class == HolderClass::Scanner;
     if body.keys.iter().any(is_forbidden) {
         return Err(Refusal::KeyNotAuthorised);
     }
@@ -150,7 +150,7 @@ fn check_key(state: &State, scope: Scope, new: &ReplacementKey) -> Result<KeyEnt
     let old = state.keys.get(&new.old).filter(|_| state.replacement_of(&new.old).is_none());
     let old = old.ok_or(Refusal::KeyUnknown)?;
     let is_replaceable = matches!(old.class, HolderClass::Member | HolderClass::Device | HolderClass::Scanner);
-    require(is_replaceable && new.class == old.class as u8, "class")?;
+    require(is_replaceable && new.class == old.class, "class")?;
     require(new.scope == old.scope && scope.covers(&old.scope), "scope")?;
     check_unregistered(state, &new.key)?;
     if !sign::is_acceptable(&new.key) {

@@ -13,7 +13,6 @@ use crate::state::State;
 use crate::trust::Trust;
 use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
-use tamga_proof::governance::RotationReason;
 
 /// A record that copies a key revocation from the first round into the second. It is encoded as a key revocation with
 /// body version 2, and requires rules version 4.
@@ -123,7 +122,7 @@ pub(in crate::rules) fn decide_carried_revocation(
 
 fn check_revocation(state: &State, KeyRevocation { keys, reason }: &KeyRevocation) -> Result<(), Denial> {
     require((1..=GRANTS_MAX).contains(&keys.len()) && keys.is_sorted_by(|a, b| a < b), "keys")?;
-    RotationReason::from_number(*reason).ok_or(Denial::field("reason"))?;
+    reason.known().ok_or(Denial::field("reason"))?;
     for id in keys {
         let key = state.keys.get(id).filter(|key| key.revoked.is_none()).ok_or(Refusal::KeyUnknown)?;
         // Record keys and nodes' keys are changed by Governance records instead.

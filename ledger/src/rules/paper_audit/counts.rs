@@ -1,6 +1,7 @@
 //! An audit board's count of one unit's paper ballots.
 
 use super::RecordedAuditCount;
+use crate::code::Code;
 use crate::codec::CodecError;
 use crate::definition::Base;
 use crate::ids::RecordId;
@@ -22,9 +23,9 @@ pub struct AuditCount {
     /// The record id of the plan.
     #[n(0)]
     pub plan: RecordId,
-    /// A [`BallotCondition`], as a number. Unless the ballots are intact, the remaining fields are empty or zero.
+    /// The condition of the ballots. Unless they are intact, the remaining fields are empty or zero.
     #[n(1)]
-    pub condition: u8,
+    pub condition: Code<BallotCondition>,
     /// The audit board's counts, by ballot position. Empty if the frozen protocol hides its counts.
     #[n(2)]
     pub counts: Vec<u64>,
@@ -148,7 +149,7 @@ fn decide_any_count(state: &State, body: &AuditCount, listed: Option<&[u32]>, re
     if record.signers.len() < 2 || (board.len() < 2 && state.enforces(Guard::MixedBoards)) {
         return Err(Refusal::SecondSignatureMissing.into());
     }
-    let condition = BallotCondition::from_number(body.condition).ok_or(Denial::field("condition"))?;
+    let condition = body.condition.known().ok_or(Denial::field("condition"))?;
     let unit = unit_of(record)?;
     let audit = state.paper_audit(&body.plan).ok_or(Refusal::AuditUnknown)?;
     let frozen = match &audit.protocols {
@@ -173,7 +174,7 @@ fn decide_any_count(state: &State, body: &AuditCount, listed: Option<&[u32]>, re
         (differences > 0).then(|| Flag::with(FlagCode::AuditCountDiffers, differences))
     } else {
         require(body.counts.is_empty() && body.mismatches.is_empty() && body.line == 0, "condition")?;
-        Some(Flag::with(FlagCode::BallotsUnusable, u64::from(body.condition)))
+        Some(Flag::with(FlagCode::BallotsUnusable, u64::from(body.condition.number())))
     };
     let AuditCount { plan, counts, mismatches, line, .. } = body.clone();
     let piles = listed.map(<[u32]>::to_vec);

@@ -83,7 +83,7 @@ impl CopyStatus {
 /// Returns the body with which an organisation withdraws its copy from a parallel count.
 #[must_use]
 pub const fn withdrawn_copy() -> Countersign {
-    let finding = CountersignFinding::Copy as u8;
+    let finding = CountersignFinding::Copy.code();
     Countersign { target: Maybe(None), finding, lines: Vec::new(), counts: Vec::new(), photo: Maybe(None) }
 }
 
@@ -115,7 +115,7 @@ impl State {
             if lines.is_empty() {
                 // A copy without any figures would be a withdrawal. A disclosing line that is 0 says nothing.
                 let mut all = self.definition.forms().values().flat_map(|form| &form.lines);
-                let blank = all.clone().find(|line| line.discloses == 1).or_else(|| all.next());
+                let blank = all.clone().find(|line| line.discloses.is_true()).or_else(|| all.next());
                 lines.extend(blank.map(|line| LineValue { code: line.code.clone(), value: 0 }));
             }
         }

@@ -5,14 +5,14 @@
 
 use crate::definition::Definition;
 use crate::ids::{Digest, Maybe};
-use crate::kinds::Statement;
+use crate::kinds::{Code, Statement, Topic};
 use crate::state::State;
 use sha2::{Digest as _, Sha256};
 
 /// The domain separator of the tickets that decide which stations are drawn.
 pub const SAMPLE_CONTEXT: &str = "tamga 2025 quick count sample v1";
 /// The topic of the statement that reveals the seed.
-const SEED_TOPIC: u8 = 4;
+const SEED_TOPIC: Code<Topic> = Code::from_number(4);
 
 /// Returns the commitment to a sample's seed, for the definition.
 #[must_use]

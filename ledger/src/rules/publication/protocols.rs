@@ -43,7 +43,7 @@ impl State {
         Protocol {
             form: form.code.clone(),
             form_version: form.version,
-            basis: basis as u8,
+            basis: basis.code(),
             lines,
             counts,
             cells,
@@ -59,7 +59,7 @@ impl State {
     /// Returns whether the protocol that `body` would replace already has the same figures.
     #[must_use]
     pub fn has_figures(&self, unit: UnitId, body: &Protocol) -> bool {
-        let in_force = ProtocolBasis::from_number(body.basis).and_then(|basis| self.unit(unit)?.protocol(basis.side()));
+        let in_force = body.basis.known().and_then(|basis| self.unit(unit)?.protocol(basis.side()));
         in_force.is_some_and(|protocol| {
             protocol.lines == body.lines
                 && protocol.counts == body.counts
@@ -79,7 +79,7 @@ fn withheld_cell(constituency: u32, papers: u32) -> Cell {
 
 /// Checks that a protocol either shows its counts or has too few ballots to show them.
 pub(in crate::rules) fn check_counts(state: &State, body: &Protocol, home: u32) -> Result<(), Denial> {
-    require(body.basis != ProtocolBasis::Transcribed as u8, "basis")?;
+    require(body.basis != ProtocolBasis::Transcribed, "basis")?;
     state.check_against_all(&body.counts)?;
     let is_valid = match (&body.counts[..], &body.cells[..]) {
         ([], [cell]) => *cell == withheld_cell(home, cell.papers) && !state.may_show(cell.papers.into()),

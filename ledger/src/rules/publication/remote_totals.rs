@@ -1,6 +1,7 @@
 //! The total of the ballots that were cast for a constituency at other stations. The commission states it, and nothing
 //! proves it.
 
+use crate::code::Code;
 use crate::ids::RecordId;
 use crate::kinds::{Basis, EXPLANATION_MAX, Stage};
 use crate::record::Scope;
@@ -17,9 +18,9 @@ use minicbor::{Decode, Encode};
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RemoteTotal {
-    /// A [`Basis`], as a number.
+    /// Whether scanners or people counted.
     #[n(0)]
-    pub basis: u8,
+    pub basis: Code<Basis>,
     /// The number of ballots.
     #[n(1)]
     pub ballots: u64,
@@ -63,7 +64,7 @@ impl State {
     pub fn build_remote_total(&self, basis: Basis, counts: Vec<u64>) -> RemoteTotal {
         let ballots = count_ballots(&counts);
         let counts = if self.may_show(ballots) { counts } else { Vec::new() };
-        RemoteTotal { basis: basis as u8, ballots, counts, explanation: 0 }
+        RemoteTotal { basis: basis.code(), ballots, counts, explanation: 0 }
     }
 }
 
@@ -78,7 +79,7 @@ pub(in crate::rules) fn decide(
     if ceiling == 0 {
         return Err(Refusal::ScopeInvalid.into());
     }
-    let basis = Basis::from_number(body.basis).ok_or(Denial::field("basis"))?;
+    let basis = body.basis.known().ok_or(Denial::field("basis"))?;
     let replaced = state.remote_total(basis, number);
     // A recount at any station may include this constituency's remote ballots.
     let follows_order = || {

@@ -109,7 +109,7 @@ impl RecordedHolders {
     /// whole election.
     #[must_use]
     pub fn key_test_statement(&self, result: &KeyProof) -> Statement {
-        Statement { topic: Topic::Probe as u8, subject: Maybe(Some(Digest(self.id.0))), text: hex::encode(result.0) }
+        Statement { topic: Topic::Probe.code(), subject: Maybe(Some(Digest(self.id.0))), text: hex::encode(result.0) }
     }
 
     fn to_set(&self, election: ElectionId) -> Result<HolderSet, HiddenError> {
@@ -143,7 +143,7 @@ impl State {
     pub fn untested_holders(&self) -> Vec<u8> {
         let (Some(recorded), Some(set)) = (self.holders(), self.holder_set()) else { return Vec::new() };
         let has_passed = |holder: &Holder, number: u8| {
-            let Some(latest) = self.statements.get(&(holder.signing_key.id(), Topic::Probe as u8)) else {
+            let Some(latest) = self.statements.get(&(holder.signing_key.id(), Topic::Probe.code())) else {
                 return false;
             };
             let mut result = KeyProof([0; 64]);

@@ -5,6 +5,7 @@
 //! then are sums accepted. A record takes one step for any number of constituencies, and is judged as a whole.
 
 use super::sets::ReleaseSet;
+use crate::code::Code;
 use crate::hidden::{ShareCommitments, SummedShare, interpolate};
 use crate::ids::{Digest, Maybe};
 use crate::record::{Scope, UnitId};
@@ -21,9 +22,9 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Release {
-    /// A [`ReleaseStep`], as a number.
+    /// The step of the release.
     #[n(0)]
-    pub step: u8,
+    pub step: Code<ReleaseStep>,
     /// One item for each constituency that this record covers, sorted by constituency number. The list must not be
     /// empty.
     #[n(1)]
@@ -250,7 +251,7 @@ pub(in crate::rules) fn decide(state: &State, body: &Release, context: &Context<
 }
 
 fn check_shape(state: &State, body: &Release) -> Result<ReleaseStep, Denial> {
-    let step = ReleaseStep::from_number(body.step).ok_or(Denial::field("step"))?;
+    let step = body.step.known().ok_or(Denial::field("step"))?;
     let is_ascending = body.items.is_sorted_by(|one, next| one.constituency < next.constituency);
     require(!body.items.is_empty() && is_ascending, "items")?;
     for item in &body.items {

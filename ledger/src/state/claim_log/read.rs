@@ -13,7 +13,7 @@ use crate::state::{CellSum, State};
 use std::collections::BTreeMap;
 
 /// The topic of a statement in which the commission describes its export of the stations' hand counts.
-const EXPORT_TOPIC: u8 = 7;
+const EXPORT_TOPIC: Code<Topic> = Code::from_number(7);
 
 impl State {
     /// Returns what the record at `leaf` claims. Call this before applying the record.
@@ -47,7 +47,7 @@ impl State {
                 explanation: _,
                 scan: _,
                 closing_salt: _,
-            }) => ProtocolBasis::from_number(*basis).map_or(Claim::Nothing, |basis| {
+            }) => basis.known().map_or(Claim::Nothing, |basis| {
                 let read_cell =
                     |&Cell { constituency, papers, commitment }: &Cell| (constituency, (papers, commitment));
                 keep(Document {
@@ -59,7 +59,7 @@ impl State {
                 })
             }),
             Content::RemoteTotal(RemoteTotal { basis, ballots, counts, explanation: _ }) => {
-                let basis = if *basis == Basis::Machine as u8 { ProtocolBasis::Machine } else { ProtocolBasis::Hand };
+                let basis = if *basis == Basis::Machine { ProtocolBasis::Machine } else { ProtocolBasis::Hand };
                 let mut total = blank(DocumentKind::Original(basis), counts);
                 if let (Scope::Constituency(number), []) = (record.scope, &counts[..]) {
                     total
@@ -70,7 +70,7 @@ impl State {
             }
             // A parallel count keeps each organisation's copy itself, because the copies are its figures in force.
             Content::Countersign(Countersign { target, finding, lines, counts, photo: _ }) => {
-                if *finding != CountersignFinding::Copy as u8 || self.definition.is_parallel() {
+                if *finding != CountersignFinding::Copy || self.definition.is_parallel() {
                     return Claim::Nothing;
                 }
                 let basis = if self.is_machine_protocol(record.scope, target.0) { Basis::Machine } else { Basis::Hand };
@@ -98,10 +98,9 @@ impl State {
                 protocol_digest: _,
             }) => Claim::Report {
                 counters: *counters,
-                is_closing: *phase == Phase::Close as u8,
-                resumes: *phase == Phase::Resume as u8,
-                reopens_box: *phase == Phase::Open as u8
-                    && matches!(record.scope, Scope::Unit(unit) if self.is_unused(unit)),
+                is_closing: *phase == Phase::Close,
+                resumes: *phase == Phase::Resume,
+                reopens_box: *phase == Phase::Open && matches!(record.scope, Scope::Unit(unit) if self.is_unused(unit)),
             },
             // The rules keep each admission after the Voting seal, with its leaf.
             Content::Identification(..) if self.is_open_to_late_admissions(record.scope) => Claim::Nothing,

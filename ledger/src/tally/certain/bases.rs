@@ -270,7 +270,7 @@ fn identified_for(unit: &TallyUnit<'_>, constituency: u32) -> u64 {
 mod tests {
     use super::*;
     use crate::codec;
-    use crate::definition::{DefinitionPart, MAJORITY_PART_KIND, MajorityRule};
+    use crate::definition::{DefinitionPart, MajorityRule};
 
     /// Uses the final results of the 2021 presidential election, as published by the Kyrgyz Ministry of Foreign Affairs
     /// (mfa.gov.kg, news 10523). The four counts are the top two candidates, all other valid votes, and the invalid
@@ -284,7 +284,10 @@ mod tests {
         assert_eq!(shares(&definition), Shares::Shown { hundredths: vec![7_983, 684, 1_332] }, "of the valid votes");
 
         let content = codec::encode(&MajorityRule::OF_ALL_WHO_TOOK_PART);
-        assert_eq!(definition.add(&DefinitionPart { part_kind: MAJORITY_PART_KIND, number: 0, content }), Ok(()));
+        assert_eq!(
+            definition.add(&DefinitionPart { part_kind: PartKind::MajorityRule.code(), number: 0, content }),
+            Ok(())
+        );
         assert_eq!(shares(&definition), Shares::Shown { hundredths: vec![7_920, 679, 1_322] });
         assert_eq!(participation.turnout(&definition, valid_votes(&counts, &[])).hundredths, Some(3_916));
     }

@@ -49,7 +49,7 @@ pub(super) use what_if::find_flips;
 
 use super::{BasisResult, Coverage, ElectedCandidate, Revision, Seats, SecondRound, Shares};
 use crate::definition::Definition;
-use crate::kinds::Constituency;
+use crate::kinds::{Code, Constituency, Sex};
 use crate::state::{Legal, State};
 use calculation::Calculation;
 use contest::Conclusion;
@@ -231,7 +231,7 @@ impl CertainResult {
         let quota = definition.seat_rule().map_or(0, |rule| rule.same_sex_max) as usize;
         let candidates = || constituency.candidates.iter().zip(&self.counts);
         let declared = || candidates().filter(|(one, _)| positions.contains(&one.position));
-        let count_sex = |sex: u8| declared().filter(|(one, _)| one.sex == sex).count();
+        let count_sex = |sex: Code<Sex>| declared().filter(|(one, _)| one.sex == sex).count();
         let is_certain = |position: u32| self.elected.iter().any(|one| one.position == position);
         let may_win = |position: u32| is_certain(position) || self.contenders.contains(&position);
         let has_free_seat = positions.len() < constituency.seats as usize;

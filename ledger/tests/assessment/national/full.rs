@@ -156,7 +156,7 @@ impl Night {
         let lines = [1_700, paper.voters(), paper.hand[16], paper.hand[..16].iter().sum()];
         accepted(self.send_by_members(station, &Protocol { cells, ..counted::protocol(lines, &paper.hand) }));
         let opening = TotalOpening {
-            basis: Basis::Machine as u8,
+            basis: Basis::Machine.code(),
             constituency: paper.home,
             counts: paper.scanned.to_vec(),
             blinding: Digest(blinding(station, paper.home).reveal()),
@@ -191,7 +191,7 @@ impl Night {
         for holder in 1..=2 {
             let mut items = approval.items.clone();
             items.iter_mut().zip(&all).for_each(|(item, number)| item.sum = self.shares[&(holder, *number)].reveal().0);
-            accepted(self.world.by_holder(holder, &Release { step: ReleaseStep::Sum as u8, items }));
+            accepted(self.world.by_holder(holder, &Release { step: ReleaseStep::Sum.code(), items }));
         }
     }
 

@@ -65,7 +65,7 @@ fn close(day: &mut Day) {
 
 fn machine_protocol(counts: [u64; 5], salt: u8) -> Protocol {
     let mut body = protocol([30, 12, 0, 12], &counts);
-    (body.basis, body.closing_salt) = (Basis::Machine as u8, Maybe(Some(Nonce([salt; 16]))));
+    (body.basis, body.closing_salt) = (Basis::Machine.code(), Maybe(Some(Nonce([salt; 16]))));
     body
 }
 

@@ -19,7 +19,7 @@ fn piece(item: EquipmentKind, serial: &str, event: CustodyEvent) -> Custody {
 }
 
 fn handed(body: Custody, from: KeyId, to: KeyId) -> Custody {
-    Custody { event: CustodyEvent::HandOver as u8, from: Maybe(Some(from)), to: Maybe(Some(to)), ..body }
+    Custody { event: CustodyEvent::HandOver.code(), from: Maybe(Some(from)), to: Maybe(Some(to)), ..body }
 }
 
 pub fn run(day: &mut Day) {

@@ -128,7 +128,7 @@ pub fn register_all(day: &mut Day) {
 
 fn revoke(day: &mut Day) {
     let commission = record_key(1);
-    let revocation = KeyRevocation { keys: vec![id(&key(53))], reason: RotationReason::Lost as u8 };
+    let revocation = KeyRevocation { keys: vec![id(&key(53))], reason: RotationReason::Lost.code() };
     let none = KeyRevocation { keys: vec![], reason: 1 };
     day.record("nothing revoked", Scope::Election, &[&commission], &none, &refused(107));
     day.record("a device's key revoked", Scope::Election, &[&commission], &revocation, &clean());

@@ -94,7 +94,7 @@ fn nodes(day: &mut Day, all: &[u32]) {
     decide(day, "the role it has", all, &role(4, NodeRole::Learner), &refused(206));
     decide(day, "the role of no node", all, &role(44, NodeRole::Voter), &refused(205));
     decide(day, "a node votes", all, &role(4, NodeRole::Voter), &clean());
-    let remove = |node| Governance::NodeRemove { node, reason: RemovalReason::Replaced as u8 };
+    let remove = |node| Governance::NodeRemove { node, reason: RemovalReason::Replaced.code() };
     decide(day, "a node leaves", all, &remove(3), &clean());
     for node in [2, 1] {
         decide(day, &format!("node {node} becomes a learner"), all, &role(node, NodeRole::Learner), &clean());
@@ -104,7 +104,7 @@ fn nodes(day: &mut Day, all: &[u32]) {
 
 fn rotations(day: &mut Day, all: &[u32]) {
     let own = election_1().organisations[0].nodes[0].clone();
-    let rotate = |keys: NodeKeys| Governance::NodeRotateKeys { keys, reason: RotationReason::Routine as u8 };
+    let rotate = |keys: NodeKeys| Governance::NodeRotateKeys { keys, reason: RotationReason::Routine.code() };
     decide(day, "a node's keys as they are", all, &rotate(own.clone()), &refused(209));
     let mut keys = own;
     (keys.promise_key, keys.log_key) = (public(&key(1_201)), public(&key(1_202)));
@@ -134,7 +134,7 @@ fn epochs(day: &mut Day, all: &[u32]) {
     day.world.time_ms += 1_500;
     decide(day, "another trust policy", all, &epoch(1, next_policy()), &clean());
     day.world.time_ms += 1_500;
-    let remove = |node| Governance::NodeRemove { node, reason: RemovalReason::Lost as u8 };
+    let remove = |node| Governance::NodeRemove { node, reason: RemovalReason::Lost.code() };
     decide(day, "a decision under the new policy", all, &remove(2), &clean());
     start_cluster_epoch(day, all);
 }

@@ -50,7 +50,7 @@ fn govern(day: &mut Day) {
     let rotate = |node: u32, change: u32| {
         let mut keys = election_1_of(5).organisations[node as usize - 1].nodes[0].clone();
         keys.tls_spki_sha256.0[..8].copy_from_slice(&[b't', b'l', b's', 0, 0, 0, node as u8, change as u8]);
-        Governance::NodeRotateKeys { keys, reason: RotationReason::Routine as u8 }
+        Governance::NodeRotateKeys { keys, reason: RotationReason::Routine.code() }
     };
     decide("a node gets other keys, its organisation has not signed", &rotate(5, 1), &refused(202));
     for change in 1..=64 {
@@ -120,7 +120,7 @@ fn act(number: &str, effect: ActEffect) -> LegalAct {
     LegalAct {
         number: number.into(),
         date: "2025-12-01".into(),
-        issuer: Issuer::Central as u8,
+        issuer: Issuer::Central.code(),
         issuer_number: 0,
         effect,
         effective_ms: 0,

@@ -178,7 +178,7 @@ fn count_again(day: &mut Day, plan: RecordId) {
     day.board("a third count", THIRD_BOARD, 1, &shown, &refused(293));
     day.board("a third count among other piles", THIRD_BOARD, 1, &found(plan, &[1, 2], &STATION_1, &[]), &refused(293));
     let mut broken = found(plan, &[2], &[], &[]);
-    broken.count.condition = BallotCondition::SealsBroken as u8;
+    broken.count.condition = BallotCondition::SealsBroken.code();
     day.board("a second count finds broken seals", THIRD_BOARD, 1, &broken, &with_details(&[(76, 3)]));
 }
 
@@ -222,7 +222,7 @@ fn revoke(day: &mut Day, plan: RecordId) {
     let revocation = |seeds: &[u32]| {
         let mut keys: Vec<_> = seeds.iter().map(|seed| id(&key(*seed))).collect();
         keys.sort_unstable();
-        KeyRevocation { keys, reason: RotationReason::Lost as u8 }
+        KeyRevocation { keys, reason: RotationReason::Lost.code() }
     };
     let cases: [(&str, &[u32], &[u32], Due); 5] = [
         ("the commission revokes another organisation's key", &[1], &[921], refused(200)),

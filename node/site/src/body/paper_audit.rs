@@ -1,7 +1,7 @@
 //! Renders the bodies of the paper audit's records.
 
 use serde_json::{Value, json};
-use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, BallotCondition, BettingPlan, PileCount};
+use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, BettingPlan, PileCount};
 
 pub(super) fn plan(body: &AuditPlan) -> Value {
     json!({ "constituencies": body.constituencies, "risk_limit_ppm": body.risk_limit_ppm, "roll_ms": body.roll_ms })
@@ -20,7 +20,7 @@ pub(super) fn seed(body: &AuditSeed) -> Value {
 pub(super) fn count(body: &AuditCount) -> Value {
     json!({
         "plan": body.plan,
-        "condition": BallotCondition::from_number(body.condition),
+        "condition": body.condition.known(),
         "counts": body.counts,
         "mismatches": body.mismatches,
         "line": body.line,

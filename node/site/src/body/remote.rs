@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tamga_ledger::hidden::ProvenCell;
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{CellProof, Holder, Holders, Release, ReleaseItem, ReleaseStep, ShareComplaint};
+use tamga_ledger::kinds::{CellProof, Holder, Holders, Release, ReleaseItem, ShareComplaint};
 
 pub(super) fn holders(body: &Holders) -> Value {
     let holder = |holder: &Holder| {
@@ -37,5 +37,5 @@ pub(super) fn share_complaint(body: &ShareComplaint) -> Value {
 
 pub(super) fn release(body: &Release) -> Value {
     let item = |item: &ReleaseItem| json!({ "constituency": item.constituency, "set": item.set.0 });
-    json!({ "step": ReleaseStep::from_number(body.step), "items": body.items.iter().map(item).collect::<Vec<_>>() })
+    json!({ "step": body.step.known(), "items": body.items.iter().map(item).collect::<Vec<_>>() })
 }

@@ -21,7 +21,7 @@ use tamga_labels::names::join_candidates;
 use tamga_labels::outcome::{OpenReason, SeatLead, Winners, seat_leads};
 use tamga_labels::status::QuotaEffect;
 use tamga_ledger::assessment::Standing;
-use tamga_ledger::kinds::{Candidate, Constituency};
+use tamga_ledger::kinds::{Candidate, Constituency, Sex};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::counting::RuleCalculation;
 use tamga_ledger::tally::{
@@ -226,7 +226,7 @@ impl<'a> Race<'a> {
     }
 
     pub(super) fn is_woman(&self, position: u32) -> bool {
-        self.candidate(position).is_some_and(|candidate| candidate.sex == 1)
+        self.candidate(position).is_some_and(|candidate| candidate.sex == Sex::Female)
     }
 
     /// Returns the votes that annulled units counted for this constituency, by ballot position. Legal acts have removed

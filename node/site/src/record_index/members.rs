@@ -50,7 +50,7 @@ impl MemberKeys {
             _ => return,
         }
         for (key, class, scope) in added {
-            if let Some(station) = scope.station().filter(|_| class == HolderClass::Member as u8) {
+            if let Some(station) = scope.station().filter(|_| class == HolderClass::Member) {
                 self.by_station.entry(station).or_default().push(MemberKey { key, scope, leaf });
             }
         }

@@ -297,10 +297,12 @@ fn serials_of(record: &Record) -> Vec<String> {
 fn detail(record: &Record) -> u8 {
     let body = &record.body;
     match Kind::from_number(record.kind) {
-        Some(Kind::StationPhase) => StationPhase::from_bytes(body).map_or(0, |phase| phase.phase),
-        Some(Kind::Protocol) => Protocol::from_record(record).map_or(0, |protocol| protocol.basis.saturating_add(1)),
-        Some(Kind::Seal) => VotingSeal::of_record(record).map_or(0, |body| body.seal.stage),
-        Some(Kind::Custody) => Custody::from_bytes(body).map_or(0, |custody| custody.event),
+        Some(Kind::StationPhase) => StationPhase::from_bytes(body).map_or(0, |phase| phase.phase.number()),
+        Some(Kind::Protocol) => {
+            Protocol::from_record(record).map_or(0, |protocol| protocol.basis.number().saturating_add(1))
+        }
+        Some(Kind::Seal) => VotingSeal::of_record(record).map_or(0, |body| body.seal.stage.number()),
+        Some(Kind::Custody) => Custody::from_bytes(body).map_or(0, |custody| custody.event.number()),
         Some(Kind::Countersign) if record.kind_version == OfficialFigures::VERSION => OFFICIAL_FIGURES,
         _ => 0,
     }

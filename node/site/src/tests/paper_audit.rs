@@ -30,7 +30,7 @@ pub(super) fn roll_dice(world: &mut World) {
 pub(super) fn recount(world: &mut World, station: u32, counts: &[u64], mismatches: &[u32]) {
     let count = AuditCount {
         plan: world.state.paper_audits()[0].id,
-        condition: BallotCondition::Intact as u8,
+        condition: BallotCondition::Intact.code(),
         counts: counts.to_vec(),
         mismatches: mismatches.to_vec(),
         line: 0,

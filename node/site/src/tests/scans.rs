@@ -78,7 +78,7 @@ fn file_with_scan(world: &mut World, first: u64) -> (String, Document) {
     let scan = Document::from_file(format!("%PDF-1.7\n{first} votes\n%%EOF").as_bytes()).unwrap();
     let assent = Countersign {
         target: Maybe(Some(id)),
-        finding: CountersignFinding::Assent as u8,
+        finding: CountersignFinding::Assent.code(),
         lines: Vec::new(),
         counts: Vec::new(),
         photo: Maybe(Some(scan.digest())),

@@ -315,7 +315,7 @@ async fn kept_station_content_is_only_used_while_its_documents_are_unchanged() {
     for photograph in [1, 2] {
         let statement = Countersign {
             target: Maybe(None),
-            finding: CountersignFinding::NotPosted as u8,
+            finding: CountersignFinding::NotPosted.code(),
             lines: Vec::new(),
             counts: Vec::new(),
             photo: Maybe(Some(Digest([photograph; 32]))),

@@ -24,7 +24,7 @@ pub(crate) fn is_seal_of(entry: &Entry, stage: Stage) -> bool {
     let Payload::Full(signed) = &entry.payload else { return false };
     let seal = signed.parse().ok().filter(|record| entry.verdict.is_accepted() && record.kind == Kind::Seal as u16);
     let seal = seal.and_then(|record| VotingSeal::of_record(&record).ok());
-    seal.is_some_and(|body| body.seal.stage == stage as u8)
+    seal.is_some_and(|body| body.seal.stage == stage)
 }
 
 impl CatchUp {

@@ -16,7 +16,7 @@ fn submission(number: u64) -> (RecordId, Bytes) {
     let key = ed25519_dalek::SigningKey::from_bytes(&[3; 32]);
     let digest = tamga_ledger::ids::Digest([0; 32]);
     let seal = Seal {
-        stage: Stage::Roll as u8,
+        stage: Stage::Roll.code(),
         size: number,
         sha256_root: digest,
         blake3_root: digest,

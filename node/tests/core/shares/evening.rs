@@ -121,7 +121,7 @@ fn open_polls() -> (Submission, World) {
     assert!(world.by_organisations(&[1, 2], Scope::Election, &KeyRegistration { grants }).is_accepted());
     for station in 1..=3 {
         assert!(world.roll(station).is_accepted());
-        let no_scanner = UnitSetup { setup: Setup::NoScanner as u8 };
+        let no_scanner = UnitSetup { setup: Setup::NoScanner.code() };
         assert!(world.by_organisations(&[1], Scope::Unit(unit(station)), &no_scanner).is_accepted());
     }
     world.appoint_holders();

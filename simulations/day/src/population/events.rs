@@ -1,9 +1,10 @@
 //! Generates the events at the stations for each interval, in the order in which they start.
 
 use super::{Population, Voter};
-use crate::definition::{StationKind, constituency_of};
+use crate::definition::constituency_of;
 use crate::random::below;
 use crate::schedule::HOURS;
+use tamga_ledger::kinds::StationKind;
 
 /// The number of attempts to vote a second time, per million voters who turn out.
 const SECOND_PER_MILLION: u64 = 5_000;

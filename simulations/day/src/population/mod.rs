@@ -20,13 +20,13 @@ pub use expected::ExpectedTotals;
 pub(crate) use expected::add;
 pub use hand::hand_count;
 
-use crate::definition::{self, StationKind};
+use crate::definition;
 use crate::random::{Permutation, Randomness, below};
 use crate::scale::{REMOTE_2025, Size, VOTED_2025};
 use crate::schedule::{CURVE, HOURS, INTERVALS, cumulative};
 use popularity::Popularity;
 use tamga_ledger::definition::{Definition, VisitorCounts};
-use tamga_ledger::kinds::Constituency;
+use tamga_ledger::kinds::{Constituency, StationKind};
 
 /// The number of ballots per million that are spoiled and reprinted.
 const SPOILED_PER_MILLION: u64 = 3_000;

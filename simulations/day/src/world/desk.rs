@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use tamga_author::counting::{BatchBuilder, CountingError, CountsByConstituency};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{BallotBatch, Counters, Protocol, Station, TotalOpening};
+use tamga_ledger::kinds::{BallotBatch, Counters, Protocol, Station, StationKind, TotalOpening};
 use tamga_ledger::record::UnitId;
 
 /// A simulated station with a single unit.
@@ -95,7 +95,7 @@ impl Desk {
             unit,
             home: Some(definition.shown_constituency(number)).filter(|home| *home != 0),
             has_scanner: definition.has_scanner(unit),
-            abroad: station.station_kind == crate::definition::StationKind::Abroad as u8,
+            abroad: station.station_kind == StationKind::Abroad,
             device: tokio::sync::Mutex::new(Device { key: keys.device(number), counter: 0 }),
             boxes: Mutex::new(boxes),
         })

@@ -33,7 +33,7 @@ use tamga_author::author::{IdentificationFacts, Mode, RecordBuilder, admitted_ro
 use tamga_author::registry::{PersonalNumber, Registry, TagKeys};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, RollLeaf, Tag};
-use tamga_ledger::kinds::{AttestedVoter, Form};
+use tamga_ledger::kinds::{AttestedVoter, Code, Form};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
@@ -178,7 +178,7 @@ impl World {
             device: sign::public_key(&device.key).id(),
             tag: self.tag(visit.voter),
             home_station: self.population.home_station(visit.voter),
-            method: self.population.method(visit.voter),
+            method: Code::from_number(self.population.method(visit.voter)),
         };
         let attestation = self.registry.attest(&voter, self.now_ms());
         device.counter += 1;

@@ -6,7 +6,7 @@ use ed25519_dalek::SigningKey;
 use std::collections::BTreeSet;
 use tamga_author::author::results_seal;
 use tamga_ledger::documents::Document;
-use tamga_ledger::kinds::{ActEffect, Basis, Holder, HolderClass, Holders, Issuer, KeyGrant, LegalAct};
+use tamga_ledger::kinds::{ActEffect, Basis, Code, Holder, HolderClass, Holders, Issuer, KeyGrant, LegalAct};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
@@ -50,7 +50,7 @@ impl World {
     #[must_use]
     pub fn station_grants(&self, desk: &Desk) -> Vec<KeyGrant> {
         let mut grants = self.keys.station_grants(self.scribe.election(), desk.unit.station);
-        grants.retain(|grant| grant.class != HolderClass::Scanner as u8);
+        grants.retain(|grant| grant.class != HolderClass::Scanner);
         grants
     }
 
@@ -83,11 +83,11 @@ impl World {
             let act = LegalAct {
                 number: format!("{unit}"),
                 date: crate::definition::decree().date.clone(),
-                issuer: Issuer::Central as u8,
+                issuer: Issuer::Central.code(),
                 issuer_number: 0,
                 effect: ActEffect::Confirm { protocol },
                 effective_ms: 0,
-                final_act: 0,
+                final_act: Code::FALSE,
                 document: document.digest(),
             };
             Ok((self.scribe.write(Scope::Unit(unit), &[&self.commission, self.second_signer()?], &act)?, document))

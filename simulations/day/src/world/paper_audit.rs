@@ -140,7 +140,7 @@ impl World {
         }
         let count = AuditCount {
             plan: audit.id,
-            condition: BallotCondition::Intact as u8,
+            condition: BallotCondition::Intact.code(),
             counts: if pending.piles.contains(&frozen.shown) { counts_of(frozen.shown) } else { Vec::new() },
             mismatches,
             line: tamga_paper_audit::majority_line(&self.definition).map_or(0, |_| bag.signatures.into()),

@@ -41,7 +41,7 @@ impl World {
         let document = Document::from_pages(&[NewPage { is_own_sheet: true, ..NewPage::main(&picture) }])?;
         let body = Countersign {
             target: Maybe(Some(id)),
-            finding: CountersignFinding::Assent as u8,
+            finding: CountersignFinding::Assent.code(),
             lines: Vec::new(),
             counts: Vec::new(),
             photo: Maybe(Some(document.digest())),

@@ -48,7 +48,7 @@ impl StationStaff<'_> {
         let mut boxes = self.desk.boxes();
         if self.desk.has_scanner() {
             let (protocol, _) = self.fill_in_protocol(&boxes, &boxes.counted)?;
-            let basis = ProtocolBasis::Machine as u8;
+            let basis = ProtocolBasis::Machine.code();
             let closing_salt = Maybe(Some(salt));
             boxes.machine_protocol = Some(Protocol { basis, cells: Vec::new(), closing_salt, ..protocol });
         }

@@ -6,7 +6,7 @@ use crate::error::RunResult;
 use ed25519_dalek::SigningKey;
 use tamga_author::author::{close_phase, open_phase};
 use tamga_author::counting::{ShareRecipients, UnitSeed};
-use tamga_ledger::kinds::{MemberRole, Setup, UnitSetup};
+use tamga_ledger::kinds::{Code, MemberRole, Setup, UnitSetup};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
@@ -46,7 +46,9 @@ impl World {
         phase.equipment = vec![format!("ID-{:05}", desk.unit.station)];
         phase.equipment.extend(desk.has_scanner().then(|| format!("SC-{:05}", desk.unit.station)));
         let roles = members.iter().zip(1..);
-        phase.roles = roles.map(|(key, role)| MemberRole { key: sign::public_key(key).id(), role }).collect();
+        phase.roles = roles
+            .map(|(key, role)| MemberRole { key: sign::public_key(key).id(), role: Code::from_number(role) })
+            .collect();
         Ok(self.scribe.phase(&members.iter().collect::<Vec<_>>(), desk.unit, &phase)?)
     }
 
@@ -67,7 +69,7 @@ impl World {
         }
         let numbers = self.definition.station(desk.unit.station).map_or(&[][..], |station| &station.units);
         for unit in numbers.iter().map(|number| UnitId { unit: *number, ..desk.unit }).filter(|unit| unit.is_mobile()) {
-            records.push(self.staff(desk).sign(unit, &UnitSetup { setup: Setup::Unused as u8 })?);
+            records.push(self.staff(desk).sign(unit, &UnitSetup { setup: Setup::Unused.code() })?);
         }
         records.push(self.staff(desk).sign(desk.unit, &close_phase(self.list_total(desk), boxes.counters, None))?);
         Ok(records)

@@ -281,7 +281,7 @@ impl World<'_> {
         let cell = constituency as usize - 1;
         let mut count = AuditCount {
             plan: plan.id,
-            condition: BallotCondition::Intact as u8,
+            condition: BallotCondition::Intact.code(),
             counts: Vec::new(),
             mismatches: Vec::new(),
             line: if self.scenario.majority == Some(MajorityOf::Signatures) { found.signatures } else { 0 },
@@ -291,7 +291,7 @@ impl World<'_> {
         } else if size(&found.cells[cell]) >= CELL_MIN {
             count.counts = self.scenario.list_counts(&found.cells[cell]);
         } else {
-            count.condition = BallotCondition::BallotsMissing as u8;
+            count.condition = BallotCondition::BallotsMissing.code();
             count.line = 0;
         }
         let has_counts = !count.counts.is_empty();

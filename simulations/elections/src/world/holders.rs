@@ -95,7 +95,7 @@ impl World<'_> {
 
     pub(super) fn approve(&mut self, holder: u8, constituency: u32, digest: Digest) {
         let items = vec![ReleaseItem { constituency, set: Maybe(Some(digest)), sum: Vec::new() }];
-        self.submit(Scope::Election, &[holder_key(holder)], &Release { step: ReleaseStep::Approve as u8, items });
+        self.submit(Scope::Election, &[holder_key(holder)], &Release { step: ReleaseStep::Approve.code(), items });
     }
 
     /// Sends a holder's sum for the latest release if it is unopened, or complains if a share is bad.
@@ -116,7 +116,7 @@ impl World<'_> {
         }
         let mut item = self.ledger.sum_of(holder, &set);
         item.sum[0] ^= u8::from(is_false);
-        let body = Release { step: ReleaseStep::Sum as u8, items: vec![item] };
+        let body = Release { step: ReleaseStep::Sum.code(), items: vec![item] };
         self.submit(Scope::Election, &[holder_key(holder)], &body);
         if self.state().opened_total(constituency).is_some_and(|(opened, _)| *opened == set) {
             self.publish_total(&set);

@@ -71,7 +71,7 @@ impl World<'_> {
             Misuse::Revoke(station) => {
                 let mut keys: Vec<_> = self.members(*station).iter().map(kit::id).collect();
                 keys.sort_unstable();
-                let revocation = KeyRevocation { keys, reason: RotationReason::Lost as u8 };
+                let revocation = KeyRevocation { keys, reason: RotationReason::Lost.code() };
                 self.submit(Scope::Election, &self.own_organisation(), &revocation);
             }
             Misuse::Act { decision, delay_days } => {
@@ -195,7 +195,7 @@ impl World<'_> {
 
     pub(super) fn void_admission(&mut self, unit: UnitId, keys: &[SigningKey]) {
         let Some(target) = self.units[&unit].identifications.last().copied() else { return };
-        let void = IdentificationVoid { target, ballot: VoidedBallot::NotPrinted as u8 };
+        let void = IdentificationVoid { target, ballot: VoidedBallot::NotPrinted.code() };
         if self.submit(Scope::Unit(unit), keys, &void).is_accepted() {
             let truth = self.units.get_mut(&unit).unwrap();
             truth.served_on_ledger -= 1;

@@ -156,7 +156,7 @@ impl World<'_> {
     }
 
     pub(super) fn close_from_above(&mut self, keys: &[SigningKey], unit: UnitId) {
-        self.submit(Scope::Unit(unit), keys, &UnitClosure { reason: ClosureReason::Connection as u8 });
+        self.submit(Scope::Unit(unit), keys, &UnitClosure { reason: ClosureReason::Connection.code() });
     }
 
     pub(super) fn seal(&mut self, keys: &[SigningKey], stage: Stage) {

@@ -150,7 +150,7 @@ impl World<'_> {
         if author.transcribes() {
             body = transcribed(body);
         } else if order.is_some() {
-            body.basis = ProtocolBasis::Recount as u8;
+            body.basis = ProtocolBasis::Recount.code();
         }
         let submission = self.sign(Scope::Unit(unit), keys, &body, predecessor, Vec::new());
         let commitments = [1, 2].map(|number| {
@@ -300,7 +300,7 @@ impl World<'_> {
     pub(super) fn build_copy(&self, counts: &Counts) -> Countersign {
         Countersign {
             target: Maybe(None),
-            finding: CountersignFinding::Copy as u8,
+            finding: CountersignFinding::Copy.code(),
             lines: Vec::new(),
             counts: self.scenario.list_counts(counts),
             photo: Maybe(None),

@@ -37,7 +37,7 @@ impl World<'_> {
         let ballots = size(&cells[cell]);
         let invalid = *counts.last().unwrap();
         let lines = [signatures, ballots, invalid, ballots - invalid];
-        let body = Protocol { basis: ProtocolBasis::Machine as u8, ..counted::protocol(lines, &counts) };
+        let body = Protocol { basis: ProtocolBasis::Machine.code(), ..counted::protocol(lines, &counts) };
         let earlier = self.state().unit(unit).and_then(|unit| unit.protocol(Basis::Machine)).map(|one| one.id);
         if self.submit_with(Scope::Unit(unit), &organisations(&[1]), &body, earlier, Vec::new()).is_accepted() {
             self.coverage.count("machine protocols", if earlier.is_some() { "corrected" } else { "first" });

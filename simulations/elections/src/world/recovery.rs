@@ -53,7 +53,7 @@ impl World<'_> {
     fn refile(&mut self, unit: UnitId, lost: &NewLeaf) -> bool {
         let secret: IdentificationSecret = codec::decode(&lost.confidential, CONFIDENTIAL_BYTES_MAX).unwrap();
         let mode = Identification::from_bytes(&kit::signed(lost).parse().unwrap().body).unwrap().mode;
-        let is_restored = self.report_admission(unit, mode, Identification::RESTORED, &secret).is_accepted();
+        let is_restored = self.report_admission(unit, mode, Connection::Restored.code(), &secret).is_accepted();
         if !is_restored {
             let offline = IdentificationSecret { attestation: Vec::new(), ..secret };
             assert!(self.report_admission(unit, mode, 0, &offline).is_accepted());

@@ -14,7 +14,7 @@ impl World<'_> {
     pub(super) fn file_routine_records(&mut self) {
         let amendment = RollAmendment {
             list_version: 1,
-            basis: AmendmentBasis::LeftOut as u8,
+            basis: AmendmentBasis::LeftOut.code(),
             document: Maybe(Some(Digest([7; 32]))),
             removed: Vec::new(),
             added: kit::tag(kit::voter(1, ROLL)).roll_leaf().0.to_vec(),
@@ -33,9 +33,9 @@ impl World<'_> {
         let registration = KeyRegistration { grants: custodians.iter().map(grant).collect() };
         self.submit(Scope::Election, &organisations(&[1, 2]), &registration);
         let custody = Custody {
-            item: EquipmentKind::Printer as u8,
+            item: EquipmentKind::Printer.code(),
             serial: "P-1".to_owned(),
-            event: CustodyEvent::Enter as u8,
+            event: CustodyEvent::Enter.code(),
             from: Maybe(None),
             to: Maybe(None),
             seals: Vec::new(),

@@ -27,7 +27,7 @@ impl World<'_> {
         }
         let body = Countersign {
             target: Maybe(Some(pictured.id)),
-            finding: CountersignFinding::Assent as u8,
+            finding: CountersignFinding::Assent.code(),
             lines: Vec::new(),
             counts: Vec::new(),
             photo: Maybe(Some(Digest(pictured.id.0))),

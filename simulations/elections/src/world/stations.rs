@@ -48,12 +48,12 @@ impl World<'_> {
     pub(super) fn declare_unused(&mut self, unit: UnitId) {
         if self.units[&unit].voters == [0; 2] {
             self.units.get_mut(&unit).unwrap().is_unused = true;
-            self.submit(Scope::Unit(unit), &self.members(unit.station), &UnitSetup { setup: Setup::Unused as u8 });
+            self.submit(Scope::Unit(unit), &self.members(unit.station), &UnitSetup { setup: Setup::Unused.code() });
         }
     }
 
     pub(super) fn report_scanner_failure(&mut self, unit: UnitId) {
-        let failure = UnitSetup { setup: Setup::ScannerFailed as u8 };
+        let failure = UnitSetup { setup: Setup::ScannerFailed.code() };
         let verdict = self.submit(Scope::Unit(unit), &self.members(unit.station), &failure);
         self.units.get_mut(&unit).unwrap().has_failed_scanner |= verdict.is_accepted();
     }
@@ -236,7 +236,7 @@ impl World<'_> {
         let pairs = old.iter().zip(&new);
         let mut keys: Vec<_> = pairs.flat_map(|(old, new)| replacement(&self.ledger, old, new).keys).collect();
         keys.sort_by_key(|key| key.old);
-        let body = KeyReplacement { keys, reason: RotationReason::Lost as u8 };
+        let body = KeyReplacement { keys, reason: RotationReason::Lost.code() };
         if !self.submit(Scope::Station(station), signers, &body).is_accepted() {
             return Vec::new();
         }

@@ -18,7 +18,7 @@ fn box_that_its_station_declared_unused_settles_nothing() {
     let seize = |rules| {
         let mut world = World::open_4(&plan(rules), &[1, 2]);
         (1..=2).for_each(|station| world.admit(station, station, 0..12));
-        assert_accepted(world.by_members_of(BOX, &UnitSetup { setup: Setup::Unused as u8 }));
+        assert_accepted(world.by_members_of(BOX, &UnitSetup { setup: Setup::Unused.code() }));
         world.enrol_box();
         world.record(Scope::Unit(BOX), &strangers.each_ref(), &opening_report()).is_accepted().then_some(world)
     };

@@ -21,7 +21,7 @@ fn transcribe_true_counts(world: &mut World) -> Verdict {
 }
 
 fn file_false_recount(world: &mut World) -> Verdict {
-    world.file_protocol(1, &Protocol { basis: ProtocolBasis::Recount as u8, ..build_protocol(SWAPPED) })
+    world.file_protocol(1, &Protocol { basis: ProtocolBasis::Recount.code(), ..build_protocol(SWAPPED) })
 }
 
 #[track_caller]

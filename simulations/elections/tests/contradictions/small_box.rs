@@ -31,7 +31,7 @@ fn scanner_and_copy_are_withheld_only_if_they_include_the_box() {
     for (rules, counts) in itertools::iproduct!([5, 6], [ROOM, WHOLE_STATION]) {
         let opening = counted::opening(1, counts, &[(1, 1)], Basis::Machine);
         assert_eq!(is_published(rules, counts, &members(1).each_ref(), &opening), counts == ROOM);
-        let finding = CountersignFinding::Copy as u8;
+        let finding = CountersignFinding::Copy.code();
         let copy = Countersign {
             target: Maybe(None),
             finding,

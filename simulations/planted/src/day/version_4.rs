@@ -210,7 +210,12 @@ impl Day {
         self.accept(Scope::Election, &[&holder_key(1)], &approval);
         if self.forges(Forgery::EarlySum) {
             let items = vec![self.world.sum_of(1, &self.world.state.proposals(1)[0].set)];
-            self.force(Scope::Election, &[holder_key(1)], &Release { step: ReleaseStep::Sum as u8, items }, Vec::new());
+            self.force(
+                Scope::Election,
+                &[holder_key(1)],
+                &Release { step: ReleaseStep::Sum.code(), items },
+                Vec::new(),
+            );
         }
         self.accept(Scope::Election, &[&holder_key(2)], &approval);
         if self.forges(Forgery::WrongSum) {
@@ -251,7 +256,7 @@ impl Day {
         if self.forges(Forgery::DiceRolledTwice) {
             self.force(Scope::Election, &quorum, &AuditSeed { plan, dice: "7".repeat(20) }, Vec::new());
         }
-        let condition = BallotCondition::Intact as u8;
+        let condition = BallotCondition::Intact.code();
         let mut count = AuditCount { plan, condition, counts: counts.to_vec(), mismatches: Vec::new(), line: 0 };
         if self.forges(Forgery::AuditDifferenceHidden) {
             count.counts.swap(0, 2);

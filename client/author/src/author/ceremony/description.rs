@@ -4,7 +4,7 @@ use super::{REAL_ORGANISATIONS_MIN, describe_weaknesses};
 use crate::author::time_in_words;
 use crate::election::{describe_choices, describe_extras, is_rehearsal_form};
 use tamga_ledger::definition::{Definition, EmbargoRule};
-use tamga_ledger::kinds::{Candidate, Election};
+use tamga_ledger::kinds::{Candidate, Code, Election};
 use tamga_platform::calendar::iso_utc;
 use tamga_verify::evidence::Language;
 use tamga_words::say;
@@ -20,7 +20,7 @@ pub(super) fn describe_draft(
     let title = &election.title;
     let decree = &election.decree;
     let mut lines = vec![
-        if election.real == 0 {
+        if election.real.is_false() {
             language.say("A REHEARSAL: votes do not count")
         } else if definition.is_parallel() {
             language.say("AN UNOFFICIAL COUNT: it decides no election")
@@ -134,7 +134,7 @@ pub(super) fn describe_draft(
 
 /// Describes the known weaknesses of the election's rules version. Returns no lines for a rehearsal.
 pub(super) fn weaknesses(election: &Election, language: Language) -> Vec<String> {
-    if election.real == 0 { Vec::new() } else { describe_weaknesses(election.rules_version, language) }
+    if election.real.is_false() { Vec::new() } else { describe_weaknesses(election.rules_version, language) }
 }
 
 /// Describes the constituencies and names every candidate, in ballot order.
@@ -176,7 +176,7 @@ fn describe_ballots(definition: &Definition, language: Language) -> Vec<String> 
 /// Returns the warnings and advice that an organisation must read before signing.
 fn warnings(election: &Election, definition: &Definition, quorum: usize, language: Language) -> Vec<String> {
     let mut lines = Vec::new();
-    for form in definition.forms().values().filter(|form| election.real != 0 && is_rehearsal_form(form)) {
+    for form in definition.forms().values().filter(|form| election.real != Code::FALSE && is_rehearsal_form(form)) {
         lines.push(say!(
             language,
             "WARNING: form {code} was invented for rehearsals. A real election needs the official protocol form",
@@ -195,7 +195,7 @@ fn warnings(election: &Election, definition: &Definition, quorum: usize, languag
     }
     let organisations = election.organisations.len();
     let is_official = !definition.is_parallel();
-    if is_official && election.real != 0 && organisations < REAL_ORGANISATIONS_MIN {
+    if is_official && election.real != Code::FALSE && organisations < REAL_ORGANISATIONS_MIN {
         lines.push(say!(
             language,
             "WARNING: a real election should have at least 4 organisations, and this one has {organisations}",

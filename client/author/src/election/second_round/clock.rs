@@ -6,7 +6,7 @@
 
 use crate::election::instant::instant_ms;
 use std::collections::BTreeMap;
-use tamga_ledger::kinds::Station;
+use tamga_ledger::kinds::{Station, StationKind};
 use tamga_platform::calendar::iso_utc;
 use toml::value::{Date, Time};
 
@@ -56,7 +56,7 @@ impl Clock {
         let greenwich = (i64::try_from(opens).ok()? - self.first_ms).div_euclid(MINUTE_MS);
         let own = self.hours_at_offset(self.home.opens - greenwich, opens, closes);
         let home = self.hours_at_offset(self.home.offset, opens, closes);
-        if station.station_kind == 2 { own.or(home) } else { home.or(own) }
+        if station.station_kind == StationKind::Abroad { own.or(home) } else { home.or(own) }
     }
 
     fn hours_at_offset(&self, offset: i64, opens_ms: u64, closes_ms: u64) -> Option<LocalHours> {

@@ -4,7 +4,8 @@ use super::write::{quoted, title};
 use crate::election::law_values::{choice_key, format_base, format_duration, format_fraction, value_name};
 use std::fmt::Write as _;
 use tamga_ledger::definition::{AgainstAllOption, Choice, Confirmation, Definition, LegalChoices, Territory};
-use tamga_ledger::kinds::{Form, Relation, Station, Term};
+use tamga_ledger::forms::Comparator;
+use tamga_ledger::kinds::{Code, Form, Relation, Station, Term};
 
 /// Writes `[law]` and `[law.sources]`.
 pub(super) fn write_law(text: &mut String, choices: &LegalChoices) {
@@ -66,7 +67,12 @@ pub(super) fn forms(definition: &Definition) -> Vec<Form> {
     let mut forms: Vec<Form> = definition.forms().values().cloned().collect();
     if definition.choices().second_round.against_all == AgainstAllOption::NotOnBallot {
         let against_all = Term { coefficient: 1, line: "@against_all".to_owned() };
-        let relation = Relation { left: vec![against_all], comparator: 0, right: Vec::new(), hard: 1 };
+        let relation = Relation {
+            left: vec![against_all],
+            comparator: Comparator::Equal.code(),
+            right: Vec::new(),
+            hard: Code::TRUE,
+        };
         forms.iter_mut().for_each(|form| form.relations.push(relation.clone()));
     }
     forms

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use tamga_ledger::definition::{Definition, StationLimits, Territory};
 use tamga_ledger::forms::in_words;
-use tamga_ledger::kinds::{Candidate, Constituency, Election, Form, Station, Title};
+use tamga_ledger::kinds::{Candidate, Code, Constituency, Election, Form, Sex, Station, StationKind, Title};
 use tamga_ledger::record::UnitId;
 use tamga_words::Language;
 
@@ -42,7 +42,7 @@ pub(super) fn head(
     decree: &SecondRoundDecree,
     clock: &Clock,
 ) -> Result<String, SecondRoundError> {
-    let named = second_round_title(&election.title, election.real == 0);
+    let named = second_round_title(&election.title, election.real.is_false());
     let time = |ms: u64| clock.time(ms).map(|time| quoted(&time));
     let hours: Option<Vec<String>> = election.official_hours.iter().map(|hour| time(hour.at_ms)).collect();
     let hours = hours.ok_or(SecondRoundError::Unwritable("an official hour is no time of the day of voting"))?;
@@ -53,7 +53,7 @@ pub(super) fn head(
          the first round?\n\nforms = [{}]\n\n",
         forms.join(", ")
     );
-    let _ = writeln!(text, "rehearsal = {}", election.real == 0);
+    let _ = writeln!(text, "rehearsal = {}", election.real.is_false());
     // The site reads the first round's ballot positions from the origin, so that both candidates keep their colours.
     let runoff = match (definition.constituencies(), advancing.first().map(|(_, candidates)| &candidates[..])) {
         ([_], Some([first, second])) => format!("/runoff-{}-{}", first.position, second.position),
@@ -136,7 +136,7 @@ pub(super) fn constituency(
     for (candidate, position) in advancing.iter().zip(1..) {
         let ky = quoted(&candidate.name_ky);
         let ru = quoted(&candidate.name_ru);
-        let sex = if candidate.sex == 1 { "woman" } else { "man" };
+        let sex = if candidate.sex == Sex::Female { "woman" } else { "man" };
         let mut labels = if definition.has_sex() { format!(", sex = \"{sex}\"") } else { String::new() };
         if keeps_numbers {
             let _ = write!(labels, ", ballot_number = {}", ballot_number(candidate));
@@ -152,7 +152,7 @@ pub(super) fn constituency(
 /// The settings that the stations of one group share.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct StationGroup {
-    kind: u8,
+    kind: Code<StationKind>,
     constituency: u32,
     territory: Option<u32>,
     units: StationUnits,
@@ -240,7 +240,7 @@ pub(super) fn stations(
             let _ = writeln!(
                 text,
                 "kind = \"{}\"",
-                ["ordinary", "remote", "abroad"].get(usize::from(kind)).unwrap_or(&"?")
+                ["ordinary", "remote", "abroad"].get(usize::from(kind.number())).unwrap_or(&"?")
             );
             if constituency != 0 {
                 let _ = writeln!(text, "constituency = {constituency}");
@@ -302,13 +302,13 @@ fn form_file(form: &Form) -> String {
     let mut text = format!("code = {}\nversion = {version}\nsource = \"as in the first round\"\n", quoted(code));
     for line in lines {
         let _ = write!(text, "\n[[line]]\ncode = {}\ntitle = {}\n", quoted(&line.code), title(&line.title));
-        if line.discloses == 1 {
+        if line.discloses.is_true() {
             text += "discloses = true\n";
         }
     }
     for relation in relations {
         let expression = quoted(&in_words(relation));
-        let hard = relation.hard == 1;
+        let hard = relation.hard.is_true();
         let _ = write!(text, "\n[[relation]]\nexpression = {expression}\nhard = {hard}\n");
     }
     text

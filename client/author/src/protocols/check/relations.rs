@@ -26,7 +26,7 @@ impl Checker<'_> {
         for (number, relation) in self.form.form.relations.iter().enumerate() {
             let Some(figures) = self.sides(number, relation, &self.figures) else { continue };
             let broken = !holds(relation, figures);
-            let is_equation = Comparator::from_number(relation.comparator) == Some(Comparator::Equal);
+            let is_equation = relation.comparator.known() == Some(Comparator::Equal);
             breaks_equation |= broken && is_equation;
             if let Some(report) = self.report.relations.get_mut(number) {
                 report.tested += 1;
@@ -42,7 +42,7 @@ impl Checker<'_> {
                     left: figures.left,
                     right: figures.right,
                 }))?;
-            } else if !is_equation && relation.hard == 0 && are_far_apart(figures) {
+            } else if !is_equation && relation.hard.is_false() && are_far_apart(figures) {
                 self.note(Unlikely::Apart { relation: self.form.relations[number].expression.clone() }, row);
             }
         }

@@ -4,16 +4,16 @@ use super::super::names;
 use super::fields::{self, Cosigners, read_choice, read_time, time_field, with_blank};
 use super::page::Page;
 use super::{Routes, accounts, act_groups, documents, paper_audit};
-use crate::warnings::{confirmation_notice, late_admissions_notice};
 use axum::extract::{Path, Query};
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use tamga_author::author::{Draft, iso_date};
 use tamga_author::drafting::{act_effective_ms, acts_to_record, extension_end_ms, parse_act_number};
+use tamga_labels::records::{confirmation_notice, late_admissions_notice};
 use tamga_labels::zone::Zone;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct};
+use tamga_ledger::kinds::{ActEffect, Basis, Code, Issuer, LegalAct};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::pages::kit::{FormData, FormField};
 use tamga_verify::report::issuer_word;
@@ -183,7 +183,7 @@ async fn list(page: Page) -> Response {
                                 }
                             }
                             td {
-                                @if let Some(issuer) = Issuer::from_number(recorded.act.issuer) {
+                                @if let Some(issuer) = recorded.act.issuer.known() {
                                     (issuer_word(issuer, language))
                                 }
                             }
@@ -234,7 +234,7 @@ fn render_form(page: &Page, slug: &str, form: &FormData) -> Response {
                     }
                     div.pair {
                         (FormField::select("issuer", language.say("Issued by"), issuers.into())
-                            .value(Issuer::Central as u8).state(form))
+                            .value(Issuer::Central.code()).state(form))
                         (FormField::number("issuer_number", language.say("Issuer's number, if any")).state(form))
                     }
                     @if !kind.is_confirmation() {
@@ -433,11 +433,11 @@ fn read(page: &Page, kind: ActKind, form: &mut FormData) -> Option<Vec<Draft>> {
         let act = LegalAct {
             number: number.clone(),
             date: date.clone(),
-            issuer: issuer?,
+            issuer: Code::from_number(issuer?),
             issuer_number: issuer_number?,
             effect,
             effective_ms: effective_ms?,
-            final_act: u8::from(form.has("final")),
+            final_act: Code::from(form.has("final")),
             document,
         };
         // Places that already have this act are left out, so that an interrupted order can be completed.

@@ -11,11 +11,11 @@ use super::queue::unlock;
 use super::{documents, key_forms};
 use maud::{Markup, html};
 use std::time::Duration;
+use tamga_labels::records::case_state_word;
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::kinds::CaseState;
 use tamga_ledger::record::Scope;
 use tamga_station::pages::kit::{FormData, FormField};
-use tamga_verify::words::case_state_word;
 use tamga_words::say;
 use tokio::time::timeout;
 

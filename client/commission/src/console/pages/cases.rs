@@ -9,12 +9,12 @@ use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use tamga_author::author::Draft;
+use tamga_labels::records::case_state_word;
 use tamga_ledger::ids::{KeyId, Maybe, RecordId};
 use tamga_ledger::kinds::{Case, CaseState};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::RecordedCase;
 use tamga_station::pages::kit::{FormData, FormField};
-use tamga_verify::words::{case_category_word, case_state_word};
 use tamga_words::say;
 
 const CATEGORIES: [u8; 3] = [1, 2, 3];
@@ -61,7 +61,7 @@ async fn list(page: Page) -> Response {
 
 /// Names a case by its category and the entry that opened it.
 pub(super) fn case_name(page: &Page, case: &RecordedCase) -> String {
-    let category = case_category_word(case.category, page.language);
+    let category = tamga_labels::case_category(case.category, page.language);
     say!(page.language, "Entry {leaf}: {category}", leaf = case.leaf, category)
 }
 
@@ -94,7 +94,7 @@ async fn submit_filing(page: Page, form: FormData) -> Response {
 
 fn render_filing(page: &Page, form: &FormData) -> Response {
     let language = page.language;
-    let categories = CATEGORIES.map(|one| (one.to_string(), case_category_word(one, language).to_owned()));
+    let categories = CATEGORIES.map(|one| (one.to_string(), tamga_labels::case_category(one, language).to_owned()));
     let main = html! {
         form method="post" action=(page.url("/cases/new")) enctype="multipart/form-data" {
             (form.render_errors(language))

@@ -6,21 +6,23 @@ use super::super::steps::seal_title;
 use super::page::Page;
 use super::{cases, delegation, documents, key_forms, paper_audit};
 use crate::service::fingerprint;
-use crate::warnings::{confirmation_notice, late_recount_warning, registration_warnings};
+use crate::warnings::{late_recount_warning, registration_warnings};
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_author::author::{Draft, rotation_word};
+use tamga_author::author::Draft;
 use tamga_labels::acts::{describe_effect, name_issuer};
+use tamga_labels::records::confirmation_notice;
+use tamga_labels::records::rotation_word;
+use tamga_labels::records::{Describer, case_state_word, class_word};
 use tamga_labels::zone::Zone;
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{
-    ActEffect, Basis, Body, Case, Delegation, Form, HolderClass, Issuer, KeyRegistration, KeyReplacement,
-    KeyRevocation, Kind, LegalAct, LineValue, RotationReason, Stage, TerritorialTable, VotingSeal,
+    ActEffect, Basis, Body, Case, Code, Delegation, Form, HolderClass, KeyRegistration, KeyReplacement, KeyRevocation,
+    Kind, LegalAct, LineValue, RotationReason, Stage, TerritorialTable, VotingSeal,
 };
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::summary::check_territorial_table;
 use tamga_verify::report::effect_word;
-use tamga_verify::words::{TextOptions, case_category_word, case_state_word, class_word, record_in_wording};
 use tamga_words::{Language, say};
 
 /// Decodes a record's body if it has the kind and the version of `B`.
@@ -35,7 +37,7 @@ pub(super) fn read_act(record: &Record) -> Option<LegalAct> {
 
 pub(super) fn seal_stage(record: &Record) -> Option<Stage> {
     let seal = (record.kind == Kind::Seal as u16).then(|| VotingSeal::of_record(record).ok())??;
-    Stage::from_number(seal.seal.stage)
+    seal.seal.stage.known()
 }
 
 /// Returns a short title for an item of the queue.
@@ -54,7 +56,11 @@ pub(super) fn title(page: &Page, drafts: &[Draft]) -> String {
     } else if let Some(act) = read_act(record) {
         format!("{} {}: {}", language.say("Act"), act.number, effect_word(act.effect.slug(), language))
     } else if let Some(case) = body::<Case>(record) {
-        format!("{place}: {}, {}", case_category_word(case.category, language), case_state_word(case.state, language))
+        format!(
+            "{place}: {}, {}",
+            tamga_labels::case_category(case.category, language),
+            case_state_word(case.state, language)
+        )
     } else if let Some(table) = body::<TerritorialTable>(record) {
         format!("{}: {}", language.say("Summary table"), names::territory(definition, table.territory, language))
     } else {
@@ -63,13 +69,7 @@ pub(super) fn title(page: &Page, drafts: &[Draft]) -> String {
             Some(Kind::Key) => language.say("Register keys").to_owned(),
             Some(Kind::KeyReplacement) => format!("{}: {place}", language.say("Replace keys")),
             Some(Kind::KeyRevocation) => language.say("Revoke keys").to_owned(),
-            _ => record_in_wording(record, TextOptions::for_election(definition, language))
-                .ok()
-                .flatten()
-                .unwrap_or_default()
-                .lines()
-                .take(1)
-                .collect(),
+            _ => Describer::new(definition, language).describe(record).map(|one| one.title).unwrap_or_default(),
         }
     }
 }
@@ -96,7 +96,7 @@ pub(super) fn render_records(page: &Page, drafts: &[Draft], omitted: &BTreeSet<P
     let warnings = registration_warnings(page.state(), &registered, page.language);
     let mut groups: BTreeMap<(Scope, HolderClass), Vec<PublicKey>> = BTreeMap::new();
     for grant in registered.into_iter().filter(|grant| !omitted.contains(&grant.key)) {
-        groups.entry((grant.scope, HolderClass::from_number(grant.class)?)).or_default().push(grant.key);
+        groups.entry((grant.scope, grant.class.known()?)).or_default().push(grant.key);
     }
     Some(html! {
         @if !warnings.is_empty() {
@@ -136,17 +136,18 @@ fn render_record(page: &Page, record: &Record, is_alone: bool) -> Option<Markup>
             ul { @for key in &revocation.keys { li { (key_forms::describe_key(page, key)) } } }
         });
     }
-    let text = record_in_wording(record, TextOptions::for_election(page.definition(), page.language)).ok()??;
+    let description = Describer::new(page.definition(), page.language).describe(record).ok()?;
+    let text = (!description.is_partial).then(|| description.to_text())?;
     // The page's title and its warnings already say what a seal's first line says.
     let is_explained = seal_stage(record).is_some() && page.view.trust.is_some() && is_alone;
     let text = text.lines().skip(usize::from(is_explained)).map(str::trim_start).collect::<Vec<_>>().join("\n");
     Some(html! { p.lines { (text) } })
 }
 
-fn render_reason(reason: u8, language: Language) -> Markup {
+fn render_reason(reason: Code<RotationReason>, language: Language) -> Markup {
     html! {
         (language.say("Reason"))
-        ": " (language.say(rotation_word(RotationReason::from_number(reason), Language::En)))
+        ": " (language.say(rotation_word(reason.known(), Language::En)))
     }
 }
 
@@ -205,11 +206,11 @@ pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
             dt { (language.say("Act")) }
             dd {
                 (act.number) ", " (act.date) ", "
-                @if act.final_act == 1 { (language.say_as("act", "final")) }
+                @if act.final_act.is_true() { (language.say_as("act", "final")) }
                 @else { (language.say("open to appeal")) }
             }
             dt { (language.say("Issued by")) }
-            dd { (name_issuer(Issuer::from_number(act.issuer), act.issuer_number, language)) }
+            dd { (name_issuer(act.issuer.known(), act.issuer_number, language)) }
             dt { (language.say("Effect")) }
             dd { strong { (describe_effect(page.definition(), scope, &act.effect, name_act, language)) } }
             @if scope != Scope::Election {
@@ -292,7 +293,7 @@ fn render_case(page: &Page, scope: Scope, case: &Case) -> Markup {
                 Some(id) => {
                     (state.cases().get(&id).map_or_else(|| id.to_string(), |opened| cases::case_name(page, opened)))
                 }
-                None => { (case_category_word(case.category, language)) }
+                None => { (tamga_labels::case_category(case.category, language)) }
             } }
             dt { (language.say("Place")) } dd { (names::place(page.definition(), scope, language)) }
             dt { (language.say("New status")) } dd { strong { (case_state_word(case.state, language)) } }

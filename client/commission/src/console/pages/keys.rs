@@ -9,14 +9,15 @@ use crate::service::fingerprint;
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
-use tamga_author::author::{Draft, rotation_word, with_version_4_kinds};
+use tamga_author::author::{Draft, with_version_4_kinds};
 use tamga_author::drafting::check_key_requests;
+use tamga_labels::records::class_word;
+use tamga_labels::records::rotation_word;
 use tamga_ledger::codec;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, RotationReason};
 use tamga_ledger::record::Scope;
 use tamga_station::pages::kit::{FormData, FormField};
-use tamga_verify::words::class_word;
 use tamga_words::{Language, say};
 
 /// The maximum size of a file with a key registration request.

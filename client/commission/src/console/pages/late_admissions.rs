@@ -3,9 +3,9 @@
 use super::super::names;
 use super::page::Page;
 use super::places;
-use crate::warnings::late_admissions_notice;
 use maud::{Markup, html};
 use std::collections::BTreeMap;
+use tamga_labels::records::late_admissions_notice;
 use tamga_ledger::irregularities::{LateAdmission, late_admission_notes};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_verify::report::notes::describe_note;

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use tamga_author::author::{Draft, RecordBuilder};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::kinds::{Body, Stage};
+use tamga_ledger::kinds::{Body, Code, Stage};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_platform::blocking::BlockingExt as _;
@@ -174,7 +174,7 @@ impl Page {
         };
         let layout = Layout::new(language, path, title)
             .place(place)
-            .rehearsal(election.is_some_and(|election| election.real != 1))
+            .rehearsal(election.is_some_and(|election| election.real != Code::TRUE))
             .stylesheet("/console.css")
             .stylesheet("/form.css")
             .stylesheet("/signing.css")

@@ -336,7 +336,7 @@ fn find_transcription(drafts: &[Draft]) -> Option<(UnitId, Protocol)> {
     let (first, proofs) = drafts.split_first()?;
     let scope @ Scope::Unit(unit) = first.record().scope else { return None };
     let protocol = Protocol::from_record(first.record()).ok().filter(|_| first.record().kind == Kind::Protocol as u16);
-    let protocol = protocol.filter(|one| one.basis == ProtocolBasis::Transcribed as u8)?;
+    let protocol = protocol.filter(|one| one.basis == ProtocolBasis::Transcribed)?;
     let is_proof = |draft: &Draft| draft.record().kind == Kind::CellProof as u16 && draft.record().scope == scope;
     proofs.iter().all(is_proof).then_some((unit, protocol))
 }
@@ -419,7 +419,7 @@ fn check_shown_figures(page: &Page, home: u32, form: &Form, protocol: &Protocol)
     let definition = page.definition();
     let sheet = tamga_station::Sheet { form, own: definition.constituency(home), others: Vec::new() };
     let lines = form.lines.iter().map(|line| {
-        let is_withheld = line.discloses == 1 && protocol.counts.is_empty();
+        let is_withheld = line.discloses.is_true() && protocol.counts.is_empty();
         protocol.lines.iter().find(|stated| stated.code == line.code && !is_withheld).map(|stated| stated.value)
     });
     let shown = sheet.fields().into_iter().zip(lines.chain(protocol.counts.iter().copied().map(Some)));

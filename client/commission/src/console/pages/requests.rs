@@ -15,6 +15,7 @@ use std::collections::BTreeSet;
 use tamga_author::author::{Draft, with_version_4_kinds};
 use tamga_author::drafting::check_key_requests;
 use tamga_keys::grouped;
+use tamga_labels::records::class_word;
 use tamga_ledger::codec;
 use tamga_ledger::hidden::{HOLDERS_MAX, THRESHOLD_MAX};
 use tamga_ledger::ids::PublicKey;
@@ -22,7 +23,6 @@ use tamga_ledger::kinds::{GRANTS_MAX, Holder, HolderClass, Holders, KeyGrant, Ke
 use tamga_ledger::record::Scope;
 use tamga_station::pages::kit::{FormData, FormField};
 use tamga_verify::stored::{StoredError, StoredFile, list_folder};
-use tamga_verify::words::class_word;
 use tamga_words::say;
 
 const REQUEST_BYTES_MAX: usize = 4_096;
@@ -84,7 +84,7 @@ fn decode_grant(page: &Page, bytes: &[u8]) -> Option<KeyGrant> {
 /// Returns the valid requests for keys that are not registered yet.
 fn list_grants(page: &Page) -> Vec<KeyGrant> {
     let is_waiting = |grant: &KeyGrant| {
-        matches!(HolderClass::from_number(grant.class), Some(HolderClass::Registry | HolderClass::Territorial))
+        matches!(grant.class.known(), Some(HolderClass::Registry | HolderClass::Territorial))
             && page.state().key(&grant.key.id()).is_none()
     };
     read_files(page, ".request", decode_grant).into_iter().flatten().filter(is_waiting).collect()
@@ -192,7 +192,7 @@ fn render(page: &Page, form: &FormData) -> Response {
 }
 
 fn describe_grant(page: &Page, grant: &KeyGrant) -> String {
-    let class = HolderClass::from_number(grant.class);
+    let class = grant.class.known();
     let mut words = vec![fingerprint(&grant.key), class_word(class, page.language).to_owned()];
     let place = class.filter(|_| grant.scope != Scope::Election);
     words.extend(place.map(|class| names::key_place(page.definition(), class, grant.scope, page.language)));

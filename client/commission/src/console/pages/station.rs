@@ -13,7 +13,7 @@ use axum::routing::get;
 use maud::{Markup, html};
 use tamga_author::author::Draft;
 use tamga_labels::assessment::terms;
-use tamga_ledger::kinds::{Basis, ClosureReason, Setup, UnitClosure, UnitSetup};
+use tamga_ledger::kinds::{Basis, ClosureReason, Code, Setup, UnitClosure, UnitSetup};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{BlockReason, UnitStatus};
 use tamga_ledger::verdict::Flag;
@@ -46,11 +46,11 @@ fn read(page: &Page, station: u32, form: &mut FormData) -> Option<Draft> {
     let signers = read_signers(page, form, Cosigners::OnlyForQuorum)?;
     if form.has("scanner") {
         let setup = if form.text("scanner") == "yes" { Setup::Scanner } else { Setup::NoScanner };
-        return page.draft(form, Scope::Unit(unit), &signers, &UnitSetup { setup: setup as u8 });
+        return page.draft(form, Scope::Unit(unit), &signers, &UnitSetup { setup: setup.code() });
     }
     let reasons = ClosureReason::ALL.map(|reason| ((reason as u8).to_string(), reason as u8));
     let reason = read_choice(form, "closure", reasons, language)?;
-    page.draft(form, Scope::Unit(unit), &signers, &UnitClosure { reason })
+    page.draft(form, Scope::Unit(unit), &signers, &UnitClosure { reason: Code::from_number(reason) })
 }
 
 async fn respond(page: Page, station: u32, form: FormData) -> Response {

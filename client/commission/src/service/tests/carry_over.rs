@@ -65,7 +65,7 @@ async fn create_first_round_keys(folder: &Path) -> (PublicKey, Vec<PublicKey>) {
 }
 
 fn revoke(country: &mut Country, key: &PublicKey) {
-    let revocation = KeyRevocation { keys: vec![key.id()], reason: RotationReason::Compromised as u8 };
+    let revocation = KeyRevocation { keys: vec![key.id()], reason: RotationReason::Compromised.code() };
     assert_eq!(country.world.by_organisations(&[1], Scope::Election, &revocation), Verdict::Accepted(vec![]));
     country.publish();
 }

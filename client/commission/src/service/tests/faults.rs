@@ -179,7 +179,7 @@ async fn stations_are_not_sent_to_a_registry_whose_key_is_revoked() {
     country.enrol(&computer).await.unwrap();
     country.register(&computer).await;
     let revoke = |country: &mut Country, signer: &SigningKey| {
-        let revocation = KeyRevocation { keys: vec![id(signer)], reason: RotationReason::Compromised as u8 };
+        let revocation = KeyRevocation { keys: vec![id(signer)], reason: RotationReason::Compromised.code() };
         assert!(country.world.by_organisations(&[1], Scope::Election, &revocation).is_accepted());
     };
     revoke(&mut country, &signers[0]);

@@ -9,6 +9,7 @@ use maud::{Markup, html};
 use std::path::PathBuf;
 use tamga_keys::{KeyFile, Purpose, grouped};
 use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::OsDisk;
@@ -123,7 +124,7 @@ fn save_pin(round: &Round<'_>, id: ElectionId, genesis: &[u8]) -> CliResult {
         genesis: id,
         source: servers.first().map(|server| server.address.clone()),
         title: Some(PinnedTitle { ky: title.ky, ru: title.ru, en: title.en }),
-        rehearsal: Some(trust.election().real != 1),
+        rehearsal: Some(trust.election().real != Code::TRUE),
         single_office: false,
         servers,
     };

@@ -10,6 +10,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+use tamga_ledger::kinds::Code;
 use tamga_words::Language;
 use zeroize::Zeroize as _;
 
@@ -59,7 +60,7 @@ struct Texts {
 
 pub(super) async fn identify(State(site): State<Arc<PageState>>, Json(mut request): Json<Identify>) -> Response {
     let origin = RequestOrigin::Device(request.request_id.as_deref());
-    let logged = site.identify(&request.personal_number, request.method as u8, origin).await;
+    let logged = site.identify(&request.personal_number, Code::from_number(request.method as u8), origin).await;
     request.personal_number.zeroize();
     let identification = RecordProgress::from_visit(site.desk(), |voter, _| logged.voter() == Some(*voter));
     let LoggedAnswer { id, answer, .. } = logged;

@@ -110,7 +110,7 @@ fn render_lines(sheet: &Sheet<'_>, protocol: Option<&Protocol>, language: Langua
                     td.number { (line.code) }
                     td { (in_paper_languages(language, |language| line_title(line, language))) }
                     td.n.figure {
-                        @if is_hidden && line.discloses == 1 { "—" } @else if let Some(value) = value { (value.value) }
+                        @if is_hidden && line.discloses.is_true() { "—" } @else if let Some(value) = value { (value.value) }
                     }
                 }
             }

@@ -13,7 +13,7 @@ use crate::pages::{PageState, desks};
 use crate::{Day, ReportOutcome};
 use tamga_author::author::{balance_phase, box_phase, close_phase, open_phase, phase, replace_phase};
 use tamga_keys::Key;
-use tamga_ledger::kinds::{self, Counters, Phase, StationPhase};
+use tamga_ledger::kinds::{self, CommissionRole, Counters, Phase, StationPhase};
 use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::Refusal;
 use tamga_words::{Language, say};
@@ -181,9 +181,9 @@ pub(in crate::pages) fn roles(keys: &[(MemberRole, Key)]) -> Vec<kinds::MemberRo
     let role = |(role, key): &(MemberRole, Key)| kinds::MemberRole {
         key: key.signer().public_key().id(),
         role: match role {
-            MemberRole::Chair => 1,
-            MemberRole::Secretary => 2,
-            MemberRole::DeputyChair | MemberRole::Member => 3,
+            MemberRole::Chair => CommissionRole::Chair.code(),
+            MemberRole::Secretary => CommissionRole::Secretary.code(),
+            MemberRole::DeputyChair | MemberRole::Member => CommissionRole::Member.code(),
         },
     };
     keys.iter().map(role).collect()

@@ -126,7 +126,7 @@ impl Exhibit<'_> {
             let find = |lines: &[LineValue]| lines.iter().find(|one| one.code == line.code).map(|one| one.value);
             // A protocol with hidden counts has zeros on the lines that would disclose them.
             let read = |(version, _): &(CountEntry, &Record)| {
-                find(&version.protocol().filter(|one| line.discloses == 0 || !one.counts.is_empty())?.lines)
+                find(&version.protocol().filter(|one| line.discloses.is_false() || !one.counts.is_empty())?.lines)
             };
             let label = language.select(&line.title.ky, &line.title.ru, &line.title.en).to_owned();
             rows.push(FigureRow {

@@ -128,7 +128,7 @@ impl ExaminedPaper {
         let ballots = add_up(filled.iter().copied());
         let is_hidden = (in_force.is_some() && published.is_empty()) || (has_votes && !state.may_show(ballots));
 
-        let discloses = |code: &str| form.lines.iter().any(|line| line.code == code && line.discloses == 1);
+        let discloses = |code: &str| form.lines.iter().any(|line| line.code == code && line.discloses.is_true());
         let mut lines = paper.lines.clone();
         lines.retain(|line| !(is_hidden && discloses(&line.code)));
         let mut hidden_ballots = paper.remote_ballots.clone();

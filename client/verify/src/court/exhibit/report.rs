@@ -96,7 +96,12 @@ impl Exhibit<'_> {
 impl Report<'_> {
     fn render_head(&self, language: Language) -> Markup {
         let election = self.exhibit.ledger.trust.election();
-        head(language.say("Paper protocols compared with the ledger"), &title(election), election.real == 0, language)
+        head(
+            language.say("Paper protocols compared with the ledger"),
+            &title(election),
+            election.real.is_false(),
+            language,
+        )
     }
 
     fn render_first_sheet(&self, language: Language) -> Markup {

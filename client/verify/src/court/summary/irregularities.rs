@@ -5,7 +5,6 @@ use crate::court::facts::Facts;
 use crate::court::irregularities::{Finding, Irregularity};
 use crate::court::record_kind_name;
 use crate::evidence::Language;
-use crate::words::case_category_word;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_labels::abbreviate;
@@ -68,7 +67,7 @@ fn describe(facts: &Facts<'_>, one: &Irregularity, language: Language) -> (Rank,
     let kind = record_kind_name(one.kind, language);
     match one.finding {
         Finding::Case { category, state, .. } => {
-            let category = case_category_word(category, language);
+            let category = tamga_labels::case_category(category, language);
             let step = tamga_labels::case_state(state, language);
             match state.is_closed() {
                 true => (Rank::ClosedCase, say!(language, "Closed case: {category}, {step}", category, step)),

@@ -1,7 +1,6 @@
 //! The summary's headline, and its list of legal acts.
 
 use super::{Headline, Section, absence, from_entries, from_ledger};
-use crate::court::acts::describe_act;
 use crate::court::facts::Facts;
 use crate::court::ledger::LedgerFindings;
 use crate::evidence::Language;
@@ -9,6 +8,7 @@ use crate::report::is_single_office;
 use std::cmp::Reverse;
 use tamga_labels::abbreviate;
 use tamga_labels::places::unit_code;
+use tamga_labels::records::Describer;
 use tamga_ledger::court::Subject;
 use tamga_ledger::kinds::ActEffect;
 use tamga_ledger::record::{Scope, UnitId};
@@ -75,7 +75,8 @@ pub(super) fn acts(facts: &Facts<'_>, language: Language) -> Section {
         (is_set_aside || !is_annulment, is_general, Reverse(act.leaf))
     });
     let describe = |act: &RecordedAct| {
-        let what = describe_act(&act.act, act.scope, &facts.acts, facts.definition, language);
+        let what =
+            Describer::new(facts.definition, language).with_acts(&facts.acts).describe_act(&act.act, act.scope).title;
         let entry = say!(language, "Entry {leaf}.", leaf = act.leaf);
         let text = from_entries(facts, format!("{what} {entry}"), [act.leaf]);
         match facts.ledger {

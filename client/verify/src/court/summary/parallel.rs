@@ -127,7 +127,7 @@ fn read_stations(verified: &VerifiedCourt, language: Language) -> BTreeMap<u32, 
             let version = OfficialReport::new(leaf, &organisation, figures.as_of_ms, &figures.counts, has_own_kind);
             records.official.insert((figures.as_of_ms, organisation), version);
         } else if let Ok(Countersign { finding, lines, counts, photo, .. }) = Countersign::from_bytes(&record.body)
-            && finding == CountersignFinding::Copy as u8
+            && finding == CountersignFinding::Copy
             && records.authors.get(&organisation).is_none_or(|(own, last)| *own != key || *last <= record.sequence)
         {
             records.authors.insert(organisation.clone(), (key, record.sequence));

@@ -217,7 +217,7 @@ fn build_carried_revocation(
     let (receipt, verified) = prove(first, LeafIndex::new(leaf).map_err(library_error)?)?;
     let revocation = record_of(verified.entry()).as_ref().and_then(KeyRevocation::from_record);
     // The audit found a revocation at this leaf. If there were none, the rules would reject the reason 0.
-    let reason = revocation.map_or(0, |revocation| revocation.reason);
+    let reason = revocation.map(|revocation| revocation.reason).unwrap_or_default();
     Ok(CarriedRevocation {
         revocation: KeyRevocation { keys, reason },
         genesis: first.genesis.clone(),

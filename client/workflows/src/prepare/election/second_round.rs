@@ -44,7 +44,7 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
     let (_, state) = require_audit(NAME, &opened, output.language(), output)?;
     let election = opened.trust.election();
     let act = arguments.decree.as_ref().map(|path| read_file(disk, path, DECREE_BYTES_MAX)).transpose()?;
-    if act.is_none() && election.real == 1 {
+    if act.is_none() && election.real.is_true() {
         return Err(usage_error!(
             "cli.decree_missing",
             "the second round of a real election needs the act that calls it: --decree"
@@ -134,7 +134,7 @@ fn format_second_round(
     }
     text += language.say("\n\nNext:");
     // A real election keeps its tag keys in the encrypted files that `tamga registry tag-key` writes.
-    let extension = if election.real == 1 { "tag" } else { "hex" };
+    let extension = if election.real.is_true() { "tag" } else { "hex" };
     text += &format!("\n  tamga election check {out}\n  tamga ceremony draft draft.cbor --election {out} --card …");
     if has_roll {
         text += &format!(

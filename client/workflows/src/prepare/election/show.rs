@@ -11,7 +11,7 @@ use tamga_author::election::{
 };
 use tamga_ledger::definition::{Definition, LegalChoices, StationLimits, Territory};
 use tamga_ledger::forms::in_words;
-use tamga_ledger::kinds::{Candidate, Decree, OfficialHour, Station, Title};
+use tamga_ledger::kinds::{Candidate, Code, Decree, OfficialHour, Sex, Station, StationKind, Title};
 use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, iso_utc};
 use tamga_verify::report::is_single_office;
 use tamga_words::{Language, say};
@@ -87,7 +87,8 @@ impl<'a> DefinitionSummary<'a> {
     pub(super) fn new(plan: &'a ElectionPlan) -> Self {
         let election = plan.file();
         let definition = &election.definition;
-        let of_kind = |kind: u8| definition.stations.iter().filter(|station| station.station_kind == kind).count();
+        let of_kind =
+            |kind: Code<StationKind>| definition.stations.iter().filter(|station| station.station_kind == kind).count();
         let candidates = || definition.constituencies.iter().flat_map(|one| &one.candidates);
         let whole = plan.definition();
         let regions = whole.territories().iter().filter(|territory| territory.is_region()).count();
@@ -106,11 +107,11 @@ impl<'a> DefinitionSummary<'a> {
             constituencies: definition.constituencies.len(),
             seats: definition.constituencies.iter().map(|one| u64::from(one.seats)).sum(),
             candidates: candidates().count(),
-            women: candidates().filter(|candidate| candidate.sex == 1).count(),
+            women: candidates().filter(|candidate| candidate.sex == Sex::Female).count(),
             stations: definition.stations.len(),
-            stations_ordinary: of_kind(0),
-            stations_remote: of_kind(1),
-            stations_abroad: of_kind(2),
+            stations_ordinary: of_kind(StationKind::Ordinary.code()),
+            stations_remote: of_kind(StationKind::Remote.code()),
+            stations_abroad: of_kind(StationKind::Abroad.code()),
             units: definition.stations.iter().map(|station| station.units.len()).sum(),
             mobile_units: election.mobile_units,
             forms: definition.forms.len(),
@@ -334,9 +335,9 @@ impl<'a> DefinitionDetails<'a> {
             };
             for candidate in &one.candidates {
                 let definition = self.summary.definition;
-                let sex = match candidate.sex {
+                let sex = match candidate.sex.known() {
                     _ if !definition.has_sex() => "",
-                    1 => language.say("f"),
+                    Some(Sex::Female) => language.say("f"),
                     _ => language.say("m"),
                 };
                 let number = definition.ballot_number(one.number, candidate.position);

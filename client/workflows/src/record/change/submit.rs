@@ -15,12 +15,12 @@ use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::time::{Duration, Instant};
 use tamga_author::author::{Draft, DraftSet, SignedSet};
+use tamga_labels::records::TextOptions;
 use tamga_ledger::kinds::{Governance, NodeKeys, NodeRole};
 use tamga_ledger::nodes::NodeEntry;
 use tamga_ledger::record::Record;
 use tamga_ledger::tree::LeafIndex;
 use tamga_verify::verify::VerifiedSource;
-use tamga_verify::words::TextOptions;
 use tamga_words::say;
 
 /// How long one run waits for a node to catch up or to be restarted.
@@ -145,8 +145,8 @@ fn find_remaining_nodes(
 
 fn find_new_voter(record: &Record) -> Option<u32> {
     match read_decision(record)? {
-        Governance::NodeAdd { role, keys, .. } if role == NodeRole::Voter as u8 => Some(keys.id),
-        Governance::NodeSetRole { node, role } if role == NodeRole::Voter as u8 => Some(node),
+        Governance::NodeAdd { role, keys, .. } if role == NodeRole::Voter => Some(keys.id),
+        Governance::NodeSetRole { node, role } if role == NodeRole::Voter => Some(node),
         _ => None,
     }
 }

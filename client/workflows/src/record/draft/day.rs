@@ -35,8 +35,8 @@ use tamga_keys::Key;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, Maybe, PublicKey};
 use tamga_ledger::kinds::{
-    Body, CHECKS, CHECKS_ALL, ClosureReason, Counters, Countersign, CountersignFinding, Custody, IdentificationVoid,
-    LineValue, MemberRole, Phase, Setup, Stage, StationPhase, UnitClosure, UnitSetup, VoidedBallot,
+    Body, CHECKS, CHECKS_ALL, ClosureReason, Code, Counters, Countersign, CountersignFinding, Custody,
+    IdentificationVoid, LineValue, MemberRole, Phase, Setup, Stage, StationPhase, UnitClosure, UnitSetup, VoidedBallot,
 };
 use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -150,11 +150,11 @@ impl DayDrafter<'_> {
             DayRecord::Seal { stage, yes } => draft_seal((*stage).into(), keys, key, *yes, opened, output),
             DayRecord::Void { target, printed } => {
                 let ballot = if *printed { VoidedBallot::Spoiled } else { VoidedBallot::NotPrinted };
-                self.encode(&IdentificationVoid { target: *target, ballot: ballot as u8 })
+                self.encode(&IdentificationVoid { target: *target, ballot: ballot.code() })
             }
             DayRecord::CloseUnit { reason } => {
                 warn_of_early_close(scope, opened, output)?;
-                self.encode(&UnitClosure { reason: ClosureReason::from(*reason) as u8 })
+                self.encode(&UnitClosure { reason: ClosureReason::from(*reason).code() })
             }
             DayRecord::Batch { number, last, counts, reading, seed, part } => {
                 let definition = require_definition(opened)?;
@@ -168,13 +168,13 @@ impl DayDrafter<'_> {
                 Ok(extras.proofs.remove(0))
             }
             DayRecord::Notice { protocol } => self.encode(&tamga_ledger::kinds::ProtocolNotice { protocol: *protocol }),
-            DayRecord::Setup { setup } => self.encode(&UnitSetup { setup: Setup::from(*setup) as u8 }),
+            DayRecord::Setup { setup } => self.encode(&UnitSetup { setup: Setup::from(*setup).code() }),
             DayRecord::TerritoryTable { territory, form } => {
                 draft_territory_table((*territory, form.as_deref()), (scope, keys), opened, output)
             }
             DayRecord::Countersign { finding, target, lines, counts, photo } => self.encode(&Countersign {
                 target: Maybe(*target),
-                finding: countersign_finding(*finding) as u8,
+                finding: countersign_finding(*finding).code(),
                 lines: copied_lines(lines, &require_definition(opened)?)?,
                 counts: counts.clone(),
                 photo: Maybe(photo.as_deref().map(|path| DocumentFile::read_digest(disk, path)).transpose()?),
@@ -281,7 +281,9 @@ fn resolve_roles(
     opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<Vec<MemberRole>, Failure> {
-    let member = |(role, who): &(u8, String)| Ok(MemberRole { key: resolve_key_id(opened, who, disk)?, role: *role });
+    let member = |(role, who): &(u8, String)| {
+        Ok(MemberRole { key: resolve_key_id(opened, who, disk)?, role: Code::from_number(*role) })
+    };
     let roles = named.iter().map(member).collect::<Result<Vec<_>, Failure>>()?;
     check_member_roles(&roles).map_err(draft_error)?;
     Ok(roles)
@@ -319,9 +321,9 @@ fn build_custody(
         };
     }
     Ok(Custody {
-        item: arguments.item as u8,
+        item: arguments.item.code(),
         serial: arguments.serial.clone(),
-        event: arguments.event as u8,
+        event: arguments.event.code(),
         from: Maybe(id(&arguments.from)?),
         to: Maybe(id(&arguments.to)?),
         seals: arguments.seals.clone(),

@@ -11,8 +11,9 @@ use crate::support::signers::{require_second_signer, signers_or_commission};
 use crate::support::source::open_source;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_author::author::{RecordBuilder, place_in_words, with_version_4_kinds};
+use tamga_author::author::{RecordBuilder, with_version_4_kinds};
 use tamga_author::drafting::{KeyRequestProblem, check_key_requests};
+use tamga_labels::records::place_in_words;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{HolderClass, KeyGrant, KeyRegistration};
 use tamga_ledger::record::Scope;
@@ -105,7 +106,7 @@ fn find_invalid_requests(
     let known = definition(opened)?;
     let error = |one: &RequestFile<'_>, why| InvalidRequest {
         file: one.file.to_owned(),
-        class: HolderClass::from_number(one.grant.class),
+        class: one.grant.class.known(),
         scope: one.grant.scope,
         key: one.grant.key.id(),
         why,

@@ -28,7 +28,7 @@ use tamga_author::drafting::{act_effective_ms, acts_to_record};
 use tamga_ledger::documents::Secrecy;
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::irregularities::takes_late_admissions;
-use tamga_ledger::kinds::{ActEffect, Case, CaseState, Issuer, Kind, LegalAct, Stage, VotingSeal};
+use tamga_ledger::kinds::{ActEffect, Case, CaseState, Code, Issuer, Kind, LegalAct, Stage, VotingSeal};
 use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
@@ -94,7 +94,7 @@ fn warn_of_late_recount(opened: &VerifiedSource<'_>, output: &Output) -> CliResu
     }
     let seals = read_accepted_records(opened, Kind::Seal, output)?;
     let mut seals = seals.iter().filter_map(|one| VotingSeal::of_record(&one.record).ok());
-    if seals.any(|one| one.seal.stage == Stage::Results as u8) {
+    if seals.any(|one| one.seal.stage == Stage::Results) {
         print_warning(late_recount_warning(output.language()), output);
     }
     Ok(())
@@ -145,14 +145,14 @@ pub(crate) fn draft_act(
     let act = LegalAct {
         number: arguments.number.clone(),
         date: arguments.date.clone(),
-        issuer: Issuer::from(arguments.issuer) as u8,
+        issuer: Issuer::from(arguments.issuer).code(),
         issuer_number: arguments.issuer_number,
         effect: build_effect(effect, arguments, &opened, disk, output)?,
         effective_ms: match arguments.effective {
             Some(time) => act_effective_ms(opened.trust.election(), time, SystemClock.now_ms()).map_err(draft_error)?,
             None => 0,
         },
-        final_act: u8::from(arguments.final_act),
+        final_act: Code::from(arguments.final_act),
         document: document.digest,
     };
     if let Ok(TypedTime::At(date_ms)) = format!("{} 00:00", act.date).parse() {

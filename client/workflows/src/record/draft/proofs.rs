@@ -5,7 +5,7 @@ use crate::record::day_args::ProofArgs;
 use crate::support::error::{Failure, draft_error, library_error, usage_error};
 use crate::support::ledger::{read_accepted_records, read_published_record, record_builder, require_definition};
 use crate::support::output::Output;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use tamga_author::author::Draft;
 use tamga_author::counting::{Opening, ShareRecipients, hide_cells};
 use tamga_author::drafting::collect_hidden_counts;
@@ -20,20 +20,20 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::{VerifiedSource, prove};
 
-/// The holders' keys. They are cached because one command may draft proofs for hundreds of units.
-static RECIPIENTS: OnceLock<ShareRecipients> = OnceLock::new();
-
 /// Reads the holders' keys from the last Holders record before the Roll seal. Verifies the record's receipt, because a
 /// dishonest source could otherwise substitute its own keys and decrypt the shares.
 fn read_share_recipients(opened: &VerifiedSource<'_>, output: &Output) -> Result<ShareRecipients, Failure> {
     let unnamed = || usage_error!("cli.no_holders", "the ledger has not named any holders yet");
+    if let Some(record) = opened.holders.get() {
+        return ShareRecipients::from_record(record).ok_or_else(unnamed);
+    }
     let roll_seal = read_accepted_records(opened, Kind::Seal, output)?.first().map_or(u64::MAX, |seal| seal.leaf);
     let mut leaves = read_accepted_records(opened, Kind::Holders, output)?.into_iter().map(|holders| holders.leaf);
     let leaf = leaves.rfind(|leaf| *leaf < roll_seal).ok_or_else(unnamed)?;
     let (_, receipt) = prove(opened, LeafIndex::new(leaf).map_err(library_error)?)?;
     match &receipt.entry().payload {
         Payload::Full(signed) if receipt.entry().verdict.is_accepted() => {
-            ShareRecipients::from_record(&signed.record).ok_or_else(unnamed)
+            ShareRecipients::from_record(opened.holders.get_or_init(|| signed.record.clone())).ok_or_else(unnamed)
         }
         _ => Err(unnamed()),
     }
@@ -99,12 +99,6 @@ fn draft_proofs(
     if openings.is_empty() {
         return Ok(Vec::new());
     }
-    let recipients = match RECIPIENTS.get() {
-        Some(recipients) => recipients,
-        None => {
-            let recipients = read_share_recipients(opened, output)?;
-            RECIPIENTS.get_or_init(|| recipients)
-        }
-    };
-    record_builder(opened).draft_cell_proofs(signers, unit, recipients, openings).map_err(library_error)
+    let recipients = read_share_recipients(opened, output)?;
+    record_builder(opened).draft_cell_proofs(signers, unit, &recipients, openings).map_err(library_error)
 }

@@ -137,7 +137,7 @@ pub fn build_protocol(
     let body = Protocol {
         form: form.code.clone(),
         form_version: form.version,
-        basis: basis as u8,
+        basis: basis.code(),
         lines: lines_from_args(figures, form)?,
         counts: own_counts,
         cells,

@@ -20,9 +20,10 @@ use crate::support::signers::{commission_names, organisation_record_keys, requir
 use crate::warnings::{admission_refusal, describe_admission_refusal, seal_warnings};
 use std::thread::sleep;
 use std::time::Duration;
-use tamga_author::author::{Draft, Lack, lacking, sealed_in_words, stage_word};
+use tamga_author::author::{Draft, Lack, lacking};
 use tamga_author::drafting::{check_seal_allowed, describe_prerequisite, draft_stage_seal};
 use tamga_keys::Key;
+use tamga_labels::records::{sealed_in_words, stage_word};
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::Stage;
 use tamga_platform::clock::{Clock as _, SystemClock};

@@ -28,7 +28,7 @@ pub use threshold::{Fraction, Status, Threshold, ThresholdTest};
 
 use super::contest::{BoundedContest, Conclusion, Interval, Majority, MajorityBase, TieBreak};
 use super::{BaseKind, Outcome};
-use crate::kinds::Constituency;
+use crate::kinds::{Constituency, Sex};
 use crate::tally::ElectedCandidate;
 use serde::{Deserialize, Serialize};
 use threshold::Bases;
@@ -166,7 +166,7 @@ fn apply_reservation(
     women: Reservation,
     stay_vacant: bool,
 ) -> (Conclusion, RuleCalculation) {
-    let standing = || contest.runners().filter(|(candidate, _)| candidate.sex == 1);
+    let standing = || contest.runners().filter(|(candidate, _)| candidate.sex == Sex::Female);
     let due = women.seats(contest.seats);
     let reserved = if stay_vacant { due } else { due.min(standing().count() as u32) };
     let conclusion = BoundedContest { reserved_for_women: reserved, ..contest }.conclude();

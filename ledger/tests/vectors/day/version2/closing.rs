@@ -65,7 +65,7 @@ fn goes_on(day: &mut Day) {
     );
     identify(day, "the same voter", 1, 1, voter(1, 7), &clean());
     let mut machine = hand_protocol(1, [30, 5, 0, 0], &[], &[]);
-    machine.basis = Basis::Machine as u8;
+    machine.basis = Basis::Machine.code();
     day.members("a protocol that no closing record speaks of any more", 1, &machine, &clean());
     batch(day, "the last batch was not the last", 1, 2, [[1, 0, 0, 0, 0], [0; 5]], true, &clean());
     batch(day, "and this one was", 1, 3, [[0; 5]; 2], true, &refused(161));

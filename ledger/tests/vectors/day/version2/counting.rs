@@ -156,7 +156,7 @@ fn kept(day: &mut Day) {
     let scanner = custody_event(EquipmentKind::Scanner, "S-1", CustodyEvent::Enter);
     day.record("equipment after the archive", all, &keys, &scanner, &refused(105));
     let again = Seal {
-        stage: Stage::Archive as u8,
+        stage: Stage::Archive.code(),
         size: 1,
         sha256_root: Digest([1; 32]),
         blake3_root: Digest([1; 32]),

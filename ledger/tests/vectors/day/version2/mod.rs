@@ -120,7 +120,7 @@ fn act(number: &str, effect: ActEffect) -> LegalAct {
     LegalAct {
         number: number.to_owned(),
         date: "2025-11-30".to_owned(),
-        issuer: Issuer::Central as u8,
+        issuer: Issuer::Central.code(),
         issuer_number: 0,
         effect,
         effective_ms: 0,

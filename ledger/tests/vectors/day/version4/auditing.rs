@@ -44,7 +44,7 @@ fn counts(day: &mut Day, count: &AuditCount) {
         mismatches: mismatches.to_vec(),
         ..count.clone()
     };
-    let broken = AuditCount { condition: BallotCondition::SealsBroken as u8, ..figures(&[], &[]) };
+    let broken = AuditCount { condition: BallotCondition::SealsBroken.code(), ..figures(&[], &[]) };
     day.organisations("one organisation counts alone", &[2], Scope::Unit(unit(1)), count, &refused(280));
     day.members("the station's members audit themselves", 1, count, &refused(100));
     for (what, station, body, due) in [

@@ -40,7 +40,7 @@ fn first_release(day: &mut Day) {
     day.holder("an approval", 1, &approval, &clean());
     day.holder("the same approval again", 1, &approval, &refused(253));
     let items = vec![day.world.sum_of(1, &day.world.state.proposals(1)[0].set)];
-    day.holder("a sum before the second approval", 1, &Release { step: ReleaseStep::Sum as u8, items }, &refused(252));
+    day.holder("a sum before the second approval", 1, &Release { step: ReleaseStep::Sum.code(), items }, &refused(252));
     day.holder("the second approval fixes the set", 2, &approval, &clean());
     day.holder("a late approval", 3, &approval, &clean());
 

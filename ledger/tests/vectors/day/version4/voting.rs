@@ -61,7 +61,7 @@ fn scanners(day: &mut Day) {
     );
     let copied = BallotBatch { cells: counted::cells(3, 1, [[0; 5]; 2]), ..batch };
     day.members("members sign a batch although their scanner has a key", 3, &copied, &refused(100));
-    let revocation = KeyRevocation { keys: vec![id(&scanner_key(3))], reason: RotationReason::Lost as u8 };
+    let revocation = KeyRevocation { keys: vec![id(&scanner_key(3))], reason: RotationReason::Lost.code() };
     day.organisations("the scanner's key is revoked", &[1], Scope::Election, &revocation, &clean());
     day.members("members copy the report of a scanner without a key", 3, &copied, &clean());
     day.members("a scanner fails", 3, &setup(Setup::ScannerFailed), &flagged(&[62]));

@@ -67,7 +67,7 @@ fn prepare() -> Day {
     day.organisations("a revocation from the first round", &[4], ALL, &revocation, &clean());
     let scanner = custody_event(EquipmentKind::Scanner, "АСУ-8", CustodyEvent::Enter);
     day.record("a scanner enters the inventory", ALL, &[&key(710), &key(711)], &scanner, &clean());
-    let no_scanner = UnitSetup { setup: Setup::NoScanner as u8 };
+    let no_scanner = UnitSetup { setup: Setup::NoScanner.code() };
     day.organisations("a unit without a scanner", &[1], Scope::Unit(unit(8)), &no_scanner, &clean());
     let amendment = RollAmendment {
         list_version: 1,
@@ -86,9 +86,9 @@ fn govern(day: &mut Day) {
     let rotated = NodeKeys { log_key: public(&key(1_202)), ..node_keys(5) };
     for (what, decision) in [
         ("a node joins", node_add(3, NodeRole::Learner, node_keys(5))),
-        ("it becomes a voter", Governance::NodeSetRole { node: 5, role: NodeRole::Voter as u8 }),
-        ("it gets another key", Governance::NodeRotateKeys { keys: rotated, reason: RotationReason::Routine as u8 }),
-        ("it leaves", Governance::NodeRemove { node: 5, reason: RemovalReason::Replaced as u8 }),
+        ("it becomes a voter", Governance::NodeSetRole { node: 5, role: NodeRole::Voter.code() }),
+        ("it gets another key", Governance::NodeRotateKeys { keys: rotated, reason: RotationReason::Routine.code() }),
+        ("it leaves", Governance::NodeRemove { node: 5, reason: RemovalReason::Replaced.code() }),
         ("a policy epoch", Governance::PolicyEpoch { number: 1, policy: day.founded.trust_policy.clone() }),
         ("a software release", Governance::Release { version: "1.0.0".to_owned(), digests: vec![Digest([1; 32])] }),
     ] {
@@ -117,7 +117,7 @@ fn vote(day: &mut Day) {
         REMOTE_STATIONS.for_each(|station| world.admit(station, 2, 4 * station - 4..4 * station));
         world.admit(2, 2, 0..1);
     });
-    let void = IdentificationVoid { target: day.last_id(), ballot: VoidedBallot::NotPrinted as u8 };
+    let void = IdentificationVoid { target: day.last_id(), ballot: VoidedBallot::NotPrinted.code() };
     day.members("an identification is voided", 2, &void, &clean());
     recover(day);
     let device = replacement(&day.world, &device_key(3), &key(810));
@@ -144,14 +144,14 @@ fn recover(day: &mut Day) {
         AttestedVoter { unit: unit(1), device: id(&device_key(1)), tag: tag(lost), home_station: 1, method: 1 };
     let election = day.world.state.election_id();
     let attestation = attest(&registry_key(), &election, &attested, day.world.time_ms, Nonce([9; 16]));
-    let early = day.world.identification_with(1, 1, lost, Identification::RESTORED, vec![attestation.clone()]);
+    let early = day.world.identification_with(1, 1, lost, Connection::Restored.code(), vec![attestation.clone()]);
     day.expect("a restored admission without a recovery", early, &refused(107));
 
     let head = day.world.state.head();
     let epoch = cluster_epoch(day.world.state.nodes().cluster_epoch() + 1, &head, &[1, 2, 3], &[]);
     day.world.time_ms += 600_001;
     day.organisations("the cluster restarts", &QUORUM, ALL, &epoch, &clean());
-    let restored = day.world.identification_with(1, 1, lost, Identification::RESTORED, vec![attestation]);
+    let restored = day.world.identification_with(1, 1, lost, Connection::Restored.code(), vec![attestation]);
     day.expect("a restored admission", restored, &clean());
 }
 

@@ -16,7 +16,7 @@ impl Day {
         day.identify_late("an online identification", (1, 1, 5), 1, &refused(150));
         day.identify_late("another station's voter", (1, 3, 0), 0, &refused(155));
         day.identify_late("a station that its members closed", (3, 3, 0), 0, &refused(105));
-        let resumption = StationPhase { phase: Phase::Resume as u8, ..closing_report(0) };
+        let resumption = StationPhase { phase: Phase::Resume.code(), ..closing_report(0) };
         day.members("the members resume voting", 1, &resumption, &refused(140));
         day.members("a closing report by two of five seats", 1, &closing_report(6), &flagged(&[81]));
         day.confirm_late("a confirmation without the majority", &[1, 2], 1, &refused(107));
@@ -44,7 +44,7 @@ impl Day {
             (4..VOTERS_A_STATION).for_each(|number| assert!(world.identify_offline(1, 1, number).is_accepted()));
         });
         day.identify_late("one more", (1, 1, 0), 0, &refused(221));
-        let opening = StationPhase { phase: Phase::Open as u8, ..closing_report(0) };
+        let opening = StationPhase { phase: Phase::Open.code(), ..closing_report(0) };
         day.members("a second opening report", 1, &opening, &refused(140));
         day.members("the opening report of a station that was offline all day", 2, &opening, &flagged(&[81]));
         day.identify_late("its voter", (2, 2, 0), 0, &flagged(&[81]));

@@ -14,7 +14,7 @@ impl Day {
         let mut day = Self::founded(plan.election());
         day.routine("both rooms open, and the box is declared unused", |world| {
             *world = World::open_4(&plan, &[1, 2]);
-            assert!(world.by_members_of(BOX, &UnitSetup { setup: Setup::Unused as u8 }).is_accepted());
+            assert!(world.by_members_of(BOX, &UnitSetup { setup: Setup::Unused.code() }).is_accepted());
             world.enrol_box();
         });
         open_box(&mut day);

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use tamga_keys::{NodeCard, OrganisationCard, grouped};
 use tamga_ledger::codec;
 use tamga_ledger::ids::{ElectionId, PublicKey, Signature};
-use tamga_ledger::kinds::{Body as _, Election};
+use tamga_ledger::kinds::{Body as _, Code, Election};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record, SignedRecord};
 use tamga_ledger::sign::{Domain, verify};
 use tamga_ledger::submission::Submission;
@@ -52,7 +52,7 @@ pub(crate) fn run(arguments: &JoinArguments<'_>, passphrases: &Passphrases) -> R
         let identity = LoadedIdentity::load(&OsDisk, &config.keys_dir, passphrases);
         let identity = identity.map_err(|error| failure(FAILED)(&error))?;
         identity.check(&registered.keys, &config.keys_dir).map_err(|error| failure(FAILED)(&error))?;
-        identity.check_clear(trust.election().real != 0).map_err(|error| failure(FAILED)(&error))?;
+        identity.check_clear(trust.election().real != Code::FALSE).map_err(|error| failure(FAILED)(&error))?;
     }
 
     let mut known: BTreeMap<u32, String> = BTreeMap::new();

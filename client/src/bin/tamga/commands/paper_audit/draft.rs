@@ -11,12 +11,12 @@ use crate::support::signers::organisation_record_keys;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tamga_client::verify::VerifiedSource;
+use tamga_labels::records::TextOptions;
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{AuditPlan, AuditSeed};
 use tamga_ledger::state::State;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
-use tamga_verify::words::TextOptions;
 use tamga_workflows::record::outcomes::claim_outcome;
 use tamga_workflows::record::propose::write_draft;
 

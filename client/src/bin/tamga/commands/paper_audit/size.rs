@@ -10,12 +10,12 @@ use tamga_client::drafting::paper_audit::{
     can_be_audited, find_audit_obstacle, freeze_for_plan, unaudited_constituencies,
 };
 use tamga_client::report::is_single_office;
+use tamga_labels::records::TextOptions;
 use tamga_ledger::kinds::AuditMethod;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::certain_results;
 use tamga_paper_audit::{Workload, default_method, estimate_plan, words};
 use tamga_platform::disk::Disk;
-use tamga_verify::words::TextOptions;
 use tamga_words::say;
 use tamga_workflows::record::outcomes::outcome_error;
 

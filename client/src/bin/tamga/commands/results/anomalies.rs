@@ -16,6 +16,7 @@ use std::sync::Arc;
 use tamga_client::report::{Anomalies, AnomalyFinding, AnomalyKind, anomalies};
 use tamga_client::verify::{VerifiedSource, VerifyError};
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
+use tamga_labels::records::name_place;
 use tamga_labels::zone::Zone;
 use tamga_labels::{places, publication};
 use tamga_ledger::assessment::assess;
@@ -25,7 +26,6 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::FlagCode;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
-use tamga_verify::words::name_place;
 use tamga_words::Language;
 
 #[derive(Serialize)]

@@ -10,9 +10,9 @@ use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
-use tamga_client::author::{custody_word, item_word, phase_word, place_in_words};
 use tamga_client::report::{Event, Inventory, PieceLine, history, inventory};
 use tamga_client::verify::{FailureKind, VerifiedSource};
+use tamga_labels::records::place_in_words;
 use tamga_ledger::state::CustodyStatus;
 use tamga_ledger::verdict::FlagCode;
 use tamga_platform::disk::Disk;
@@ -61,7 +61,7 @@ fn format_item(piece: &PieceLine, language: Language) -> String {
         }
         _ => String::new(),
     };
-    let item = item_word(piece.item, language);
+    let item = tamga_labels::equipment(piece.item, language);
     let stand = tamga_labels::custody_status(piece.stand, language);
     let store = if piece.place.is_empty() { String::new() } else { format!(" ({})", piece.place) };
     format!("  {:<20} {item}: {stand}, {place}{store}{sealed}, {}{missing}", piece.serial, piece.holder)
@@ -91,8 +91,8 @@ fn format_history(checkpoint: &CheckpointView, content: &EquipmentHistory, langu
     let head = (headline(true, language), checkpoint.describe(language));
     let mut text = format!("{}\n  {}\n\n{}\n", head.0, head.1, content.serial);
     for event in &content.events {
-        let what = event.event.map(|event| custody_word(event, language));
-        let what = what.or_else(|| event.phase.map(|phase| phase_word(phase, language))).unwrap_or("?");
+        let what = event.event.map(|event| tamga_labels::custody_event(event, language));
+        let what = what.or_else(|| event.phase.map(|phase| tamga_labels::phase(phase, language))).unwrap_or("?");
         let _ = write!(text, "  {:>9}  {what}, {}", event.leaf, place_in_words(event.scope, language));
         if let Some((from, to)) = event.handed {
             let _ = write!(text, ", {from} → {to}");

@@ -13,12 +13,12 @@ use std::sync::Arc;
 use tamga_client::report::is_single_office;
 use tamga_client::report::{TableReport, table_reports};
 use tamga_client::verify::VerifiedSource;
+use tamga_labels::records::TextOptions;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_ledger::summary::TableChecker;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
-use tamga_verify::words::TextOptions;
 use tamga_words::{Language, say};
 
 /// The result of checking a territory's summary table against the records that it adds up.

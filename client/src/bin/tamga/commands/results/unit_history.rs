@@ -1,9 +1,9 @@
 //! The part of `tamga unit` that lists the unit's entries, with their times.
 
 use serde::Serialize;
-use tamga_client::author::{phase_word, role_word};
 use tamga_client::court::{record_kind_name, verdict_in_words};
 use tamga_client::report::{CountersignLine, PhaseLine, UnitReport, Version, correction_reason_word, local_time};
+use tamga_labels::records::role_word;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
@@ -101,7 +101,7 @@ impl UnitHistory<'_> {
         let language = self.language;
         let lists = [(language.say_as("unit", "seals"), &phase.seals), (language.say("equipment"), &phase.equipment)];
         let lists = lists.into_iter().filter(|(_, names)| !names.is_empty());
-        let mut lines = vec![phase_word(phase.phase, language).to_owned()];
+        let mut lines = vec![tamga_labels::phase(phase.phase, language).to_owned()];
         lines.extend(lists.map(|(what, names)| format!("{what}: {}", names.join(", "))));
         let members = phase.roles.iter().filter(|_| self.is_verbose);
         lines.extend(members.map(|member| format!("{}: {}", role_word(member.role, language), member.key)));

@@ -4,6 +4,7 @@ use std::net::{TcpStream, ToSocketAddrs as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
+use tamga_ledger::kinds::Code;
 
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -164,7 +165,7 @@ fn trust(config: &Config) -> Option<Trust> {
 }
 
 fn is_real(config: &Config) -> bool {
-    trust(config).is_some_and(|trust| trust.election().real != 0)
+    trust(config).is_some_and(|trust| trust.election().real != Code::FALSE)
 }
 
 fn genesis(config: &Config) -> CheckResult {

@@ -238,7 +238,7 @@ fn differing_figures(
     (home, papers): (u32, impl Fn(u32) -> u64),
 ) -> Vec<FigureDifference> {
     let hidden = counts.is_empty();
-    let discloses = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses == 1);
+    let discloses = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses.is_true());
     let mut figures = Vec::new();
     for (code, value) in copy.lines.iter().filter(|(code, _)| !(hidden && discloses(code))) {
         let line = lines.iter().find(|line| line.code == *code);
@@ -280,7 +280,7 @@ fn find_matching_protocol(
     let record = record_of(&entry).filter(|_| entry.verdict.is_accepted());
     let Some(record) = record.filter(|record| record.kind == Kind::Protocol as u16) else { return };
     let Ok(protocol) = Protocol::from_record(&record) else { return };
-    let Some(basis) = ProtocolBasis::from_number(protocol.basis) else { return };
+    let Some(basis) = protocol.basis.known() else { return };
     for one in differing.iter_mut().filter(|one| record.scope == Scope::Unit(one.id)) {
         let home = home_constituency(one.id, state);
         let papers = |number: u32| {

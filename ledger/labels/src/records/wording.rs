@@ -1,10 +1,9 @@
 //! Chooses between the wording for an election with constituencies and the wording for a presidential election.
 
-use super::place_in_words;
-use crate::evidence::Language;
-use tamga_labels::ballot::is_single_contest;
+use crate::ballot::is_single_contest;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::Scope;
+use tamga_words::Language;
 
 /// The language in which records are described, and whether the descriptions name constituencies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,7 +44,7 @@ impl TextOptions {
     }
 
     /// Returns the whole election in place of its only constituency, and any other scope unchanged.
-    pub(crate) const fn simplify_scope(self, scope: Scope) -> Scope {
+    pub const fn simplify_scope(self, scope: Scope) -> Scope {
         match scope {
             Scope::Constituency(number) if self.omits(number) => Scope::Election,
             scope => scope,
@@ -60,4 +59,22 @@ impl TextOptions {
             format!("{} {constituency}", self.language.say("hidden, constituency"))
         }
     }
+}
+
+/// Describes the place that a record is about, such as a constituency, a station or a unit.
+#[must_use]
+pub fn place_in_words(scope: Scope, language: Language) -> String {
+    match scope {
+        Scope::Election => language.say("the election").to_owned(),
+        Scope::Constituency(number) => format!("{} {number}", language.say("constituency")),
+        Scope::Station(number) => format!("{} {number}", language.say("station")),
+        Scope::Unit(unit) => format!("{} {unit}", language.say("unit")),
+    }
+}
+
+/// Names a place as this election's readers know it: a station by its code, if it has one.
+#[must_use]
+pub fn name_place(definition: &Definition, scope: Scope, language: Language) -> String {
+    crate::places::coded_place(definition, scope, language)
+        .unwrap_or_else(|| TextOptions::for_election(definition, language).describe_place(scope))
 }
