@@ -237,9 +237,8 @@ fn reporting_units(results: &ResultsView, territories: &[TerritoryResult], defin
     for one in &results.units {
         station_units.entry(one.unit.station).or_default().push(unit(one));
     }
-    let mut parts: Vec<String> = numbers.chain(stations_of(0)).collect();
-    let regions = territories.iter().filter_map(|result| definition.territory(result.territory));
-    parts.extend(regions.filter(|known| known.is_region()).map(|region| territory(region.number)));
+    // The regions hold the same stations, so listing them too would count every vote twice.
+    let parts: Vec<String> = numbers.chain(stations_of(0)).collect();
     let name = in_each_language(|language| language.say("The whole country"));
     let mut nation = part("country", nation(), name, parts);
     nation["VotersRegistered"] = json!(results.roll);
