@@ -1,4 +1,4 @@
-//! Writes CSV in two dialects: one for opening in a spreadsheet, and one for programs.
+//! Writes CSV for opening in a spreadsheet, or for programs.
 //!
 //! Excel takes the separator from the system locale, which gives `;` where the decimal mark is a comma. It only
 //! recognises UTF-8 by the byte order mark. A `sep=;` first line would make it ignore the mark and garble all Cyrillic
@@ -14,7 +14,8 @@ pub(super) const BEGINNINGS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－
 /// Writes the rows of `table`, followed by those of `more`.
 pub(super) fn write(table: &Table, form: Form, more: impl Iterator<Item = Vec<Cell>>) -> Vec<u8> {
     let is_plain = form == Form::Plain;
-    let (start, separator, end) = if is_plain { ("", b',', "\n") } else { ("\u{feff}", b';', "\r\n") };
+    let (start, end) = if is_plain { ("", "\n") } else { ("\u{feff}", "\r\n") };
+    let separator = if form == Form::Csv { b';' } else { b',' };
     let columns = if is_plain {
         table.columns.iter().enumerate().filter(|(_, column)| column.programs).collect()
     } else {
@@ -22,7 +23,11 @@ pub(super) fn write(table: &Table, form: Form, more: impl Iterator<Item = Vec<Ce
     };
     let mut columns: Vec<_> = columns.into_iter().map(|(place, _)| (place, LastCell::default())).collect();
     let encode = |out: &mut String, cell: &Cell| {
-        let text = if is_plain { format_for_programs(cell) } else { format_for_people(cell, table.language) };
+        let text = match form {
+            Form::Plain => format_for_programs(cell),
+            Form::EnglishCsv => format_in_english(cell, table.language),
+            _ => format_for_people(cell, table.language),
+        };
         if text.bytes().any(|byte| byte == separator || matches!(byte, b'"' | b'\r' | b'\n')) {
             out.extend(["\"", &text.replace('"', "\"\""), "\""]);
         } else {
@@ -82,6 +87,25 @@ fn format_for_people(cell: &Cell, language: Language) -> Cow<'_, str> {
         Cell::Flag(holds) => yes_or_no(*holds, language).into(),
         Cell::Time(ms) => local_time(*ms).into(),
     }
+}
+
+/// Formats a cell of [`Form::EnglishCsv`]. Russian or Kyrgyz Windows ignores this dialect's quotes, and starts a cell
+/// after each `;` and line break. So a formula is guarded there too.
+fn format_in_english(cell: &Cell, language: Language) -> Cow<'_, str> {
+    const BREAKS: [char; 3] = [';', '\r', '\n'];
+    if let Cell::Share(share) = cell {
+        return format!("{}.{:02}%", share / 100, share % 100).into();
+    }
+    let text = format_for_people(cell, language);
+    if !text.contains(BREAKS) {
+        return text;
+    }
+    let is_formula = |part: &str| part.trim_start_matches(|c| c == '"' || super::is_blank(c)).starts_with(BEGINNINGS);
+    let parts = text.split_inclusive(BREAKS).enumerate();
+    parts
+        .flat_map(|(index, part)| [if index > 0 && is_formula(part) { "'" } else { "" }, part])
+        .collect::<String>()
+        .into()
 }
 
 fn format_for_programs(cell: &Cell) -> Cow<'_, str> {

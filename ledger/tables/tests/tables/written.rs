@@ -138,3 +138,13 @@ fn workbook_has_one_sheet_per_table_and_is_reproducible() {
     let cell = book.worksheet_range_at(0).unwrap().unwrap().get_value((1, 0)).unwrap().to_string();
     assert_eq!((cell.chars().count(), cell.ends_with("ы…")), (CELL_MAX, true));
 }
+
+#[test]
+fn english_csv_has_commas_and_decimal_points_and_is_safe_where_semicolons_separate() {
+    let mut table = Table::new("", Language::En, ["Name", "Share"]);
+    table.push([Cell::from("Asanov, Bakyt; junior"), Cell::Share(3_690)]);
+    table.push([Cell::from("=1;=2; \"@3\n-4"), Cell::Empty]);
+    let file = String::from_utf8(table.write(Form::Csv.for_language(Language::En)).unwrap()).unwrap();
+    assert_eq!(file, "\u{feff}Name,Share\r\n\"Asanov, Bakyt; junior\",36.90%\r\n\"'=1;'=2;' \"\"@3\n'-4\",\r\n");
+    assert_eq!(Form::Csv.for_language(Language::Ky), Form::Csv);
+}
