@@ -20,7 +20,7 @@ async fn api_serves_a_whole_election_day_with_pagination() {
     irregularities_name_what_was_refused(address, day.second_attempt).await;
     ranges_are_bounded(address).await;
     answers_are_conditional(address).await;
-    texts_are_compressed_and_tiles_are_not(address).await;
+    texts_and_bundles_are_compressed_and_hashes_are_not(address).await;
     other_sites_may_read(address).await;
     the_document_is_true_of_the_answers(address, day.voting_seal).await;
     the_quick_way_answers_like_the_long_one(address).await;
@@ -381,13 +381,17 @@ async fn answers_are_conditional(address: SocketAddr) {
     }
 }
 
-async fn texts_are_compressed_and_tiles_are_not(address: SocketAddr) {
+async fn texts_and_bundles_are_compressed_and_hashes_are_not(address: SocketAddr) {
     let zip = [("Accept-Encoding", "gzip")];
     let plain = found(address, "/api/openapi.json").await;
     let packed = http::ask(address, "GET", "/api/openapi.json", &zip).await.unwrap();
     assert_eq!(packed.header("content-encoding"), Some("gzip"), "{:?}", packed.headers);
     assert!(packed.body.len() * 4 < plain.body.len(), "{} of {}", packed.body.len(), plain.body.len());
-    let tile = http::ask(address, "GET", "/tile/entries/000.p/60", &zip).await.unwrap();
+    let plain = found(address, "/tile/entries/000.p/60").await;
+    let packed = http::ask(address, "GET", "/tile/entries/000.p/60", &zip).await.unwrap();
+    assert_eq!((plain.header("content-encoding"), packed.header("content-encoding")), (None, Some("gzip")));
+    assert!(packed.body.len() < plain.body.len(), "{} of {}", packed.body.len(), plain.body.len());
+    let tile = http::ask(address, "GET", "/tile/0/000.p/60", &zip).await.unwrap();
     assert_eq!((tile.status, tile.header("content-encoding")), (200, None));
 }
 

@@ -2,8 +2,9 @@
 //!
 //! A bundle of the voter roll has about 7 MB, too much to hold for each slow reader. It is read once to verify it and
 //! to measure it before the response begins. The response therefore has a `Content-Length`, and no cache can mistake an
-//! interrupted download for the whole bundle.
+//! interrupted download for the whole bundle. Only small bundles are compressed, because the roll's tags are random.
 
+use std::io::Write as _;
 use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::sync::Arc;
@@ -11,8 +12,10 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use futures::{StreamExt as _, stream};
-use http::header;
+use http::{HeaderMap, HeaderValue, header};
 use lru::LruCache;
 use parking_lot::Mutex;
 use tamga_ledger::store::{Store, StoreError};
@@ -21,7 +24,7 @@ use tamga_ledger::tree::{LeafIndex, TILE_WIDTH, TilePath, TileWidth, TreeSize};
 use super::metering::{REQUEST_BYTES, StreamLease};
 use super::problem::Problem;
 use super::sized_cache::SizedCache;
-use super::{Site, tiles};
+use super::{Site, middleware, tiles};
 use crate::server::Caller;
 
 /// The size, in bytes, up to which an entry bundle is sent in one piece instead of being streamed. Bundles of
@@ -61,7 +64,8 @@ impl BundleLayout {
 /// A cache of recently read bundles of ledger entries. A published bundle never changes.
 #[derive(Debug)]
 pub(super) struct BundleCache {
-    whole: Mutex<SizedCache<u64, Bytes>>,
+    /// Full bundles, by their index and by whether they are compressed.
+    whole: Mutex<SizedCache<(u64, bool), Bytes>>,
     layouts: Mutex<LruCache<TilePath, Arc<BundleLayout>>>,
 }
 
@@ -74,26 +78,29 @@ impl Default for BundleCache {
 impl BundleCache {
     /// Returns the cached bytes of a full entry bundle (256 entries). Returns `None` if the bundle is partial or not
     /// cached.
-    pub(super) fn whole(&self, path: &TilePath) -> Option<Bytes> {
+    pub(super) fn whole(&self, path: &TilePath, is_gzip: bool) -> Option<Bytes> {
         let is_full = path.width() == TileWidth::Full;
-        is_full.then(|| self.whole.lock().get(&path.index()).cloned()).flatten()
+        is_full.then(|| self.whole.lock().get(&(path.index(), is_gzip)).cloned()).flatten()
     }
 
-    fn get(&self, path: &TilePath) -> Option<CachedBundle> {
-        self.whole(path)
+    fn get(&self, path: &TilePath, is_gzip: bool) -> Option<CachedBundle> {
+        self.whole(path, is_gzip)
             .map(CachedBundle::Whole)
             .or_else(|| self.layouts.lock().get(path).cloned().map(CachedBundle::Streamed))
     }
 
     /// Returns a bundle from the cache, or reads and caches it. Blocks.
-    fn load(&self, store: &Store, path: &TilePath) -> Result<CachedBundle, StoreError> {
-        if let Some(cached) = self.get(path) {
+    fn load(&self, store: &Store, path: &TilePath, is_gzip: bool) -> Result<CachedBundle, StoreError> {
+        if let Some(cached) = self.get(path, is_gzip) {
             return Ok(cached);
         }
-        let bundle = scan(store, path)?;
+        let bundle = match scan(store, path)? {
+            CachedBundle::Whole(bytes) if is_gzip => CachedBundle::Whole(compress(&bytes)),
+            bundle => bundle,
+        };
         match &bundle {
             CachedBundle::Whole(bytes) if path.width() == TileWidth::Full => {
-                self.whole.lock().insert(path.index(), bytes.clone(), bytes.len());
+                self.whole.lock().insert((path.index(), is_gzip), bytes.clone(), bytes.len());
             }
             CachedBundle::Whole(_) => {}
             CachedBundle::Streamed(layout) => drop(self.layouts.lock().put(*path, Arc::clone(layout))),
@@ -108,19 +115,22 @@ pub(super) async fn respond(
     caller: Option<Caller>,
     path: TilePath,
     published: TreeSize,
+    is_gzip: bool,
 ) -> Result<Response, Problem> {
-    let bundle = match site.bundles.get(&path) {
+    let bundle = match site.bundles.get(&path, is_gzip) {
         Some(cached) => cached,
         None => {
             let shared = Arc::clone(&site);
-            let loaded = site.read(move |core| shared.bundles.load(core.store(), &path)).await;
+            let loaded = site.read(move |core| shared.bundles.load(core.store(), &path, is_gzip)).await;
             loaded.map_err(|error| tiles::store_problem(&path, error, published))?
         }
     };
     let layout = match bundle {
         CachedBundle::Whole(bytes) => {
             site.budgets.charge_bytes(caller, bytes.len())?;
-            return Ok((tiles::headers(&path), bytes).into_response());
+            let mut response = (tiles::headers(&path), bytes).into_response();
+            state_encoding(response.headers_mut(), is_gzip);
+            return Ok(response);
         }
         CachedBundle::Streamed(layout) => layout,
     };
@@ -135,6 +145,21 @@ pub(super) async fn respond(
     let mut response = (tiles::headers(&path), length, Body::from_stream(pieces)).into_response();
     response.extensions_mut().insert(StreamLease(Arc::new(buffers)));
     Ok(response)
+}
+
+/// Compresses a bundle at the fastest level, because every auditor reads every bundle.
+fn compress(bundle: &[u8]) -> Bytes {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+    // Writing to memory cannot fail.
+    encoder.write_all(bundle).and_then(|()| encoder.finish()).unwrap_or_default().into_boxed_slice().into()
+}
+
+/// Adds the headers of a bundle that is sent in one piece.
+pub(super) fn state_encoding(headers: &mut HeaderMap, is_gzip: bool) {
+    middleware::vary_by_encoding(headers);
+    if is_gzip {
+        headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+    }
 }
 
 /// Reads and verifies a whole entry bundle for the cache. Only a small bundle's bytes are cached. May block on I/O.

@@ -59,10 +59,11 @@ impl FastPath {
         }
         let started = Instant::now();
         let path = request.uri().path();
+        let is_gzip = middleware::accepts_gzip(request.headers());
         let (counted, mut found) = if let Some(tile) = path.strip_prefix("/tile/") {
-            (&self.sha256, self.tile::<Sha256Tree>(tile)?)
+            (&self.sha256, self.tile::<Sha256Tree>(tile, is_gzip)?)
         } else if let Some(tile) = path.strip_prefix("/blake3/tile/") {
-            (&self.blake3, self.tile::<Blake3Tree>(tile)?)
+            (&self.blake3, self.tile::<Blake3Tree>(tile, is_gzip)?)
         } else if path == INCLUSION {
             let (json, cache) = proofs::inclusion_from_memory(&self.site, request.uri())?;
             (&self.inclusion, TreeData { content_type: JSON, cache, body: json.into() })
@@ -75,7 +76,11 @@ impl FastPath {
         let price = middleware::cost(counted.route) + self.site.budgets.price_of_bytes(found.body.len());
         found.body = self.charge(request, price, found.body)?;
         counted.answered(started);
-        Some(self.with_request_id(found.into_response()))
+        let mut response = found.into_response();
+        if path.starts_with("/tile/entries/") {
+            super::bundles::state_encoding(response.headers_mut(), is_gzip);
+        }
+        Some(self.with_request_id(response))
     }
 
     fn page<B>(&self, request: &Request<B>, started: Instant) -> Option<Response> {
@@ -108,12 +113,12 @@ impl FastPath {
         Some(Arc::new(lease).attach(body))
     }
 
-    fn tile<H: StoredTree>(&self, path: &str) -> Option<TreeData> {
+    fn tile<H: StoredTree>(&self, path: &str, is_gzip: bool) -> Option<TreeData> {
         let published = self.site.published_size().ok()?;
         let tile = tiles::parse(path, published).ok()?;
         let body = match tile.kind() {
             TileKind::Hashes(_) => self.site.tile_cache.kept::<H>(&tile)?.bytes.clone(),
-            TileKind::Entries if H::NAME == Sha256Tree::NAME => self.site.bundles.whole(&tile)?,
+            TileKind::Entries if H::NAME == Sha256Tree::NAME => self.site.bundles.whole(&tile, is_gzip)?,
             TileKind::Entries => return None,
         };
         Some(TreeData { content_type: "application/octet-stream", cache: tiles::cache_of(&tile), body })
