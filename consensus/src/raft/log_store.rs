@@ -88,7 +88,8 @@ impl RaftLogReader<TypeConfig> for LogStore {
     }
 
     /// Reads entries beginning at index `start`. Returns an empty list if that entry has been purged, because openraft
-    /// would mistake the first remaining entry for entry `start`.
+    /// would mistake the first remaining entry for entry `start`. The trait forbids an empty list, but an error would
+    /// stop the node, and the pinned version only logs a warning and tries again.
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         let entries = self.read(start..end, READ_BYTES_MAX).await?;
         Ok(if entries.first().is_some_and(|first| first.log_id.index == start) { entries } else { Vec::new() })

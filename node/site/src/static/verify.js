@@ -31,6 +31,7 @@ var Tamga = (() => {
   const utf8 = (text) => new TextEncoder().encode(text);
   const text = (bytes) => new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
   const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  const uint64 = (bytes, at) => BigInt(`0x${hex(bytes.subarray(at, at + 8))}`);
   const unhex = (string) => Uint8Array.from(string.match(/../g) ?? [], (pair) => parseInt(pair, 16));
   function unbase64(string) {
     try {
@@ -309,7 +310,7 @@ var Tamga = (() => {
   async function signedBy({ type, public: key }, bytes, text) {
     if (type === 1) return bytes.length === 68 && ed25519(key, bytes.subarray(4), utf8(text));
     if (type !== 4 || bytes.length !== 76) return false;
-    const time = new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(4);
+    const time = uint64(bytes, 4);
     return ed25519(key, bytes.subarray(12), utf8(`cosignature/v1\ntime ${time}\n${text}`));
   }
 
@@ -509,7 +510,7 @@ var Tamga = (() => {
     const leaves = await Promise.all(near.map(async ([i, leaf]) => [i, await ADMITTED.leaf(leaf)]));
     const computed = count > 0 ? await rootWith(node, ADMITTED, count, leaves) : Blake3.keyed(NODE_KEY, NOTHING);
     if (!ordered || !complete || !same(computed, root)) await node.blameTiles("admitted");
-    return found ? Number(new DataView(rows[place].buffer, rows[place].byteOffset).getBigUint64(16)) : null;
+    return found ? Number(uint64(rows[place], 16)) : null;
   }
 
   return {
