@@ -1,5 +1,7 @@
 //! `tamga registry serve` in a real election: its keys, what it takes from the ledger, failover and shutdown.
 
+#![allow(clippy::disallowed_methods, reason = "tests dial their own servers")]
+
 #[path = "common/registry.rs"]
 mod installation;
 #[path = "registry_service/library.rs"]
@@ -189,7 +191,9 @@ fn a_real_registry_does_not_start_with_unsafe_keys_or_the_wrong_roll() {
         ("roll.tamga", "other.tamga", "file: 1. Voters whom the ledger does not list at their station: 2."),
         ("--admin 127.0.0.1:0", "--admin 0.0.0.0:0", "must be on loopback"),
     ] {
-        let refused = installation.start(&serve.replace(right, wrong));
+        let mut refused = installation.start(&serve.replace(right, wrong));
+        // Supervisors restart the registry after every exit code but 4.
+        assert_eq!(refused.wait().code, if expected.ends_with("wrong passphrase") { 4 } else { 2 }, "{expected}");
         assert!(refused.printed["error"].as_str().is_some_and(|error| error.contains(expected)), "{}", refused.printed);
     }
     let overwrite = installation.start("registry tag-key --out registry.tag --passphrase-file passphrase");

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that fails here has found something")]
 
 mod doctor;
+mod supervision;
 mod support;
 
 use std::path::Path;

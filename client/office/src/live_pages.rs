@@ -63,6 +63,7 @@ pub(crate) async fn serve_pages(command: &str, browser: &BrowserArgs, pages: Rou
     let stop = stop_requested().map_err(library_error)?;
     let address = &server.handle().address();
     output.print(command, "serving", &json!({ "address": address }), || describe_private_address(address, output));
+    tamga_platform::process::notify_started();
     if !browser.no_browser {
         // The address has been printed, so a missing browser is not an error.
         let _ = open_browser(address);

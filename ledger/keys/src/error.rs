@@ -101,6 +101,23 @@ pub enum KeyFileError {
         /// A description of the failure.
         what: String,
     },
+    /// The hardware device rejects the PIN, or could lock itself if it were tried.
+    #[error("{path}: check the PIN before you try again, because a few wrong ones lock the device: {what}")]
+    Pin {
+        /// The key file that refers to the device.
+        path: PathBuf,
+        /// The device's answer.
+        what: String,
+    },
+}
+
+impl KeyFileError {
+    /// Returns whether the PIN or passphrase was rejected. A supervisor must not restart the program then: the same
+    /// secret would fail again, and could lock a device.
+    #[must_use]
+    pub const fn is_rejected_secret(&self) -> bool {
+        matches!(self, Self::Pin { .. } | Self::Encryption { source: EncryptError::Passphrase, .. })
+    }
 }
 
 /// Returns a closure for `map_err` that adds the action and path to an I/O error.

@@ -19,7 +19,7 @@ use crate::purpose::Purpose;
 /// a hardware device.
 ///
 /// # Errors
-/// [`KeyFileError::Device`] if the device does not accept the PIN; the file is then unchanged.
+/// [`KeyFileError::Pin`] if the device does not accept the PIN; the file is then unchanged.
 pub fn store_device_pin(
     disk: &dyn Disk,
     folder: &Path,

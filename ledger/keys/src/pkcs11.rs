@@ -6,6 +6,7 @@
 //! faulty device cannot invalidate this node's signatures or leak its key through a bad one.
 
 use std::fmt;
+use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
@@ -130,14 +131,35 @@ fn module(path: &Path) -> Result<Pkcs11, SignerError> {
     }
 }
 
-fn log_in(uri: &TokenUri, pin: &Passphrase) -> Result<Session, SignerError> {
+/// Why a login failed.
+pub(crate) enum LoginError {
+    /// The PIN is wrong, or the token is locked or nearly so. Only a person may try again.
+    Pin(SignerError),
+    /// The token is absent or failing, which may pass.
+    Device(SignerError),
+}
+
+impl From<SignerError> for LoginError {
+    fn from(error: SignerError) -> Self {
+        Self::Device(error)
+    }
+}
+
+impl From<LoginError> for SignerError {
+    fn from((LoginError::Pin(error) | LoginError::Device(error)): LoginError) -> Self {
+        error
+    }
+}
+
+pub(crate) fn log_in(uri: &TokenUri, pin: &Passphrase) -> Result<Session, LoginError> {
     // The lock is held during the login, so that two keys cannot try the same wrong PIN at once.
     let mut rejected = REJECTED_PINS.lock().unwrap_or_else(PoisonError::into_inner);
     if rejected
         .iter()
         .any(|(module, token, wrong)| *module == uri.module && *token == uri.token && wrong.as_str() == pin.as_str())
     {
-        return Err(signer_error("the device has rejected this PIN; restart the program with the right one"));
+        let error = signer_error("the device has rejected this PIN; restart the program with the right one");
+        return Err(LoginError::Pin(error));
     }
     let module = module(&uri.module)?;
     let slots = module.get_slots_with_token().map_err(signer_error)?;
@@ -147,17 +169,27 @@ fn log_in(uri: &TokenUri, pin: &Passphrase) -> Result<Session, SignerError> {
     let mut slots = slots.into_iter().filter(labelled);
     let slot = slots.next().ok_or_else(|| signer_error(format!("there is no token {:?}", uri.token)))?;
     if slots.next().is_some() {
-        return Err(signer_error(format!("several tokens are called {:?}", uri.token)));
+        return Err(signer_error(format!("several tokens are called {:?}", uri.token)).into());
+    }
+    if module.get_token_info(slot).map_err(signer_error)?.user_pin_final_try() && !std::io::stdin().is_terminal() {
+        return Err(LoginError::Pin(signer_error(
+            "one more wrong PIN would lock the device, so none is tried unattended; log in to it once at a terminal",
+        )));
     }
     let session = module.open_rw_session(slot).map_err(signer_error)?;
     // A login applies to all of this process's sessions with the token.
     match session.login(UserType::User, Some(&AuthPin::new(pin.as_str().into()))) {
         Ok(()) | Err(Error::Pkcs11(RvError::UserAlreadyLoggedIn, Function::Login)) => Ok(session),
         Err(error) => {
-            if matches!(error, Error::Pkcs11(RvError::PinIncorrect | RvError::PinInvalid | RvError::PinLenRange, _)) {
-                rejected.push((uri.module.clone(), uri.token.clone(), pin.clone()));
+            let failure = signer_error(format!("the login (the passphrase is the PIN): {error}"));
+            match error {
+                Error::Pkcs11(RvError::PinIncorrect | RvError::PinInvalid | RvError::PinLenRange, _) => {
+                    rejected.push((uri.module.clone(), uri.token.clone(), pin.clone()));
+                    Err(LoginError::Pin(failure))
+                }
+                Error::Pkcs11(RvError::PinLocked | RvError::PinExpired, _) => Err(LoginError::Pin(failure)),
+                _ => Err(LoginError::Device(failure)),
             }
-            Err(signer_error(format!("the login (the passphrase is the PIN): {error}")))
         }
     }
 }

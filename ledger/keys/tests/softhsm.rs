@@ -91,5 +91,8 @@ fn in_the_device(module: &Path) {
     assert!(wrong.contains("another key") && public != other, "{wrong}");
     let nobody = write(Purpose::Batch, &public.to_string(), "nobody").unlock(&Passphrases::fixed(PIN)).unwrap_err();
     assert!(nobody.to_string().contains("has no Ed25519 key"), "{nobody}");
+    // A supervisor may wait for a key or a device that is missing, but must not repeat a wrong PIN.
+    assert!(!nobody.is_rejected_secret());
+    assert!(file.unlock(&Passphrases::fixed("an old pin")).unwrap_err().is_rejected_secret());
     println!("signed by the device");
 }

@@ -55,6 +55,16 @@ pub fn open_browser(url: &str) -> io::Result<()> {
     Ok(())
 }
 
+/// Tells systemd that the service has started, if the unit has `Type=notify`. See sd_notify(3).
+///
+/// An error is ignored: the service works anyway, and `systemctl` shows it as still starting.
+pub fn notify_started() {
+    #[cfg(unix)]
+    if let Some(path) = std::env::var_os("NOTIFY_SOCKET") {
+        let _ = std::os::unix::net::UnixDatagram::unbound().and_then(|socket| socket.send_to(b"READY=1", path));
+    }
+}
+
 /// Returns a future that completes on SIGTERM or Ctrl-C. The handlers are installed at once, so a signal that arrives
 /// before the first poll is not lost. Must be called inside a tokio runtime.
 ///

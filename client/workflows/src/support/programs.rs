@@ -68,7 +68,16 @@ pub struct Program {
     pub passphrases: Vec<Passphrase>,
 }
 
+/// The exit code of a registry whose PIN or passphrase was rejected. Its usual code, 2, also covers failures that pass.
+pub const SECRET_REJECTED: u8 = 4;
+
 impl Program {
+    /// Returns whether the program must not be restarted after it has exited with `code`. The systemd units list the
+    /// same codes in `RestartPreventExitStatus`.
+    pub fn must_stay_down(&self, code: i32) -> bool {
+        if self.is_node { matches!(code, 2 | 3) } else { code == i32::from(SECRET_REJECTED) }
+    }
+
     /// Starts a command line. `name` is looked for beside this program first, and then on the search path.
     pub fn new(name: &str, words: &str, language: Language) -> Self {
         let arguments = ["--lang", language.select("ky", "ru", "en")].into_iter().chain(words.split_whitespace());
@@ -197,6 +206,7 @@ impl Process {
         }
         let is_ready = match self.readiness {
             Readiness::Announces => self.announcement["outcome"] == "serving",
+            #[allow(clippy::disallowed_methods, reason = "the program runs on this machine")]
             Readiness::Listens(address) => TcpStream::connect_timeout(&address, Duration::from_secs(1)).is_ok(),
             Readiness::Assumed => true,
         };

@@ -41,8 +41,8 @@ impl Keeper {
 
     /// Starts the service if that is due, and returns its state. Call this regularly.
     pub(super) fn advance(&mut self) -> ProcessState {
-        let is_lost = matches!(self.state, ProcessState::Ended { code: Some(NODE_LOST), .. });
-        if self.process.is_none() && (is_lost || Instant::now() < self.start_at) {
+        let stays_down = matches!(self.state, ProcessState::Ended { code: Some(code), .. } if self.order.program.must_stay_down(code));
+        if self.process.is_none() && (stays_down || Instant::now() < self.start_at) {
             return self.state.clone();
         }
         self.rotate_log();
@@ -75,30 +75,35 @@ mod tests {
     use tamga_workflows::support::programs::wait_until_ended;
 
     #[test]
-    fn a_service_gets_its_passphrase_again_after_a_crash_but_a_lost_node_stays_down() {
+    fn service_is_restarted_after_a_crash_but_not_with_a_rejected_passphrase_or_a_lost_id() {
         let folder = tempfile::tempdir().unwrap();
-        let script = folder.path().join("tamga");
-        let lines =
-            "#!/bin/sh\nread -r line; echo $line $@ >&2; env | grep 'six words' >&2; mkdir ran 2>&- && exit 1; exit 3";
-        fs::write(&script, lines).unwrap();
-        fs::set_permissions(&script, fs::Permissions::from_mode(0o700)).unwrap();
-        let mut program = Program::new("tamga", "serve", Language::En).passphrase("six words");
-        program.tamga = Some(script);
-        program.folder = Some(folder.path().to_owned());
-        let log = folder.path().join("log");
-        let order = Order {
-            id: String::new(),
-            program,
-            needs_passphrases: true,
-            readiness: Readiness::Assumed,
-            log: log.clone(),
-            inputs: String::new(),
-        };
-        let mut keeper = Keeper::new(order);
-        for code in [1, NODE_LOST, NODE_LOST] {
-            keeper.start_at = Instant::now();
-            assert_eq!(wait_until_ended(|| keeper.advance()).0, Some(code));
+        for (name, passing, last) in [("tamga", 2, 4), ("tamga-node", 1, 2), ("tamga-node", 1, NODE_LOST)] {
+            let folder = folder.path().join(last.to_string());
+            fs::create_dir(&folder).unwrap();
+            let lines = format!(
+                "#!/bin/sh\nread -r line; echo $line $1 $2 $3 >&2; env | grep 'six words' >&2\n\
+                 mkdir ran 2>&- && exit {passing}; exit {last}"
+            );
+            fs::write(folder.join(name), lines).unwrap();
+            fs::set_permissions(folder.join(name), fs::Permissions::from_mode(0o700)).unwrap();
+            let mut program = Program::new(name, "serve", Language::En).passphrase("six words");
+            program.tamga = Some(folder.join("tamga"));
+            program.folder = Some(folder.clone());
+            let log = folder.join("log");
+            let order = Order {
+                id: String::new(),
+                program,
+                needs_passphrases: true,
+                readiness: Readiness::Assumed,
+                log: log.clone(),
+                inputs: String::new(),
+            };
+            let mut keeper = Keeper::new(order);
+            for code in [passing, last, last] {
+                keeper.start_at = Instant::now();
+                assert_eq!(wait_until_ended(|| keeper.advance()).0, Some(code));
+            }
+            assert_eq!(fs::read_to_string(log).unwrap(), "six words --lang en serve\n".repeat(2));
         }
-        assert_eq!(fs::read_to_string(log).unwrap(), "six words --lang en serve\n".repeat(2));
     }
 }

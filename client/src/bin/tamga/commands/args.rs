@@ -146,6 +146,11 @@ pub(crate) enum Command {
 }
 
 impl Command {
+    /// Returns whether this is `registry serve`, the only service here that unlocks keys when a supervisor starts it.
+    pub(crate) const fn is_registry_service(&self) -> bool {
+        matches!(self, Self::Registry(RegistryCommand::Serve(_)))
+    }
+
     pub(crate) const fn name(&self) -> &'static str {
         match self {
             Self::Checkpoint(_) => "checkpoint",

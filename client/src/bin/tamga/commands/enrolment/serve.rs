@@ -93,6 +93,7 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: 
                 file = access.display()
             ) + &describe_admin_port(admin.as_deref())
         });
+        tamga_platform::process::notify_started();
         let served = tokio::select! {
             served = Arc::clone(&service).serve_until(listener, stop) => served,
             never = keep_printing(&mut warn) => match never {},

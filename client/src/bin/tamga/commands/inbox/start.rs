@@ -74,6 +74,7 @@ pub(super) fn run(arguments: &InboxStartArgs, disk: &Arc<dyn Disk>, output: &Out
             let created = created.as_ref().map(|created| created.text(language)).unwrap_or_default();
             created + &say!(language, "The inbox is running at {url}, and listens on {address}.", url, address)
         });
+        tamga_platform::process::notify_started();
         server.serve(inbox, filing, stop).await.map_err(library_error)
     })
 }
