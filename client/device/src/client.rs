@@ -126,6 +126,9 @@ impl DeviceClient {
         if endpoints.is_empty() {
             return Err(skipped.first().map_or(DeviceError::NoNodes, |node| DeviceError::UnknownNode(*node)));
         }
+        // Any attempt may have to connect first. Other nodes are tried meanwhile, and the deadline still holds.
+        let allowance = endpoints.iter().map(|endpoint| dial.allowance(&endpoint.address)).max().unwrap_or_default();
+        let options = DeviceOptions { attempt: options.attempt.saturating_add(allowance), ..options };
         let channel = |endpoint| NodeChannel::new(endpoint, nodes, &dial, options.attempt);
         let nodes = endpoints.into_iter().map(channel).collect::<Result<Vec<_>, _>>()?;
         let preferred = AtomicUsize::new(0);

@@ -1,11 +1,9 @@
 //! An injectable way to open connections, so that tests can use a simulated network.
 
-#[cfg(feature = "blocking")]
-mod proxy;
-
 use std::fmt::Debug;
 use std::io;
 use std::pin::Pin;
+use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 /// A byte stream to a node.
@@ -20,22 +18,23 @@ pub type Dialing = Pin<Box<dyn Future<Output = io::Result<Box<dyn Connection>>> 
 pub trait Dial: Debug + Send + Sync + 'static {
     /// Connects to `address` (`host:port`).
     fn dial(&self, address: String) -> Dialing;
+
+    /// Returns how much longer than usual a connection to `address` may take, for example through a tunnel.
+    fn allowance(&self, _address: &str) -> Duration {
+        Duration::ZERO
+    }
 }
 
-/// Connects to nodes over TCP. With the feature `blocking`, it goes through the proxy that the environment names, as
-/// readers do.
+/// Connects to nodes over TCP, through the proxy that the environment names.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct TcpDial;
 
 impl Dial for TcpDial {
     fn dial(&self, address: String) -> Dialing {
-        Box::pin(async move {
-            #[cfg(feature = "blocking")]
-            let stream = proxy::connect(&address).await?;
-            #[cfg(not(feature = "blocking"))]
-            let stream = tokio::net::TcpStream::connect(address).await?;
-            stream.set_nodelay(true)?;
-            Ok(Box::new(stream) as Box<dyn Connection>)
-        })
+        Box::pin(async move { Ok(Box::new(tamga_net::connect(&address).await?) as Box<dyn Connection>) })
+    }
+
+    fn allowance(&self, address: &str) -> Duration {
+        tamga_net::tunnel_allowance(address)
     }
 }

@@ -15,6 +15,7 @@ struct Targets {
 }
 
 impl Targets {
+    #[allow(clippy::disallowed_methods, reason = "the nodes run on this machine")]
     async fn connect(&self) -> io::Result<TcpStream> {
         let candidates = self.addresses.iter().enumerate().cycle();
         for (index, address) in candidates.skip(self.current.load(Ordering::Relaxed)).take(self.addresses.len()) {

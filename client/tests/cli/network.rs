@@ -1,8 +1,10 @@
 //! Reads a ledger through proxies, and from servers that refuse or redirect requests.
 
+#![allow(clippy::disallowed_methods, reason = "tests dial their own servers")]
+
 use super::{World, ledger, respond_with_file, serve};
 use crate::common::copy::{CheckpointArchive, MemoryCopy};
-use std::io::{Read as _, Write as _};
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::process::{Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
@@ -101,6 +103,56 @@ fn reading_and_webhooks_go_through_a_socks_proxy_or_not_at_all() {
         assert!(code == 2 && text.contains(cause), "{text}");
     }
     assert!(direct.accept().is_err(), "the proxy was bypassed");
+}
+
+#[test]
+fn http_proxy_forwards_plain_requests_and_its_ban_on_tunnels_is_explained() {
+    let (direct, address) = open_forbidden_port();
+    let url = format!("http://{address}");
+    let prefix = format!("{url}/");
+    // Like Squid as installed, it needs the whole URL, and opens no tunnel to this port.
+    let proxy = serve(move |target, _| match target.strip_prefix(&prefix) {
+        Some(path) => Some(respond_with_file(&ledger().folder.path().join(path))),
+        None => Some((403, Vec::new())),
+    });
+    let (code, text) = run_with(&[("http_proxy", &proxy)], &["audit", &url]);
+    assert_eq!(code, 0, "{text}");
+    let (code, text) = run_with(&[("http_proxy", &proxy)], &["checkpoint", &format!("https://{address}")]);
+    let rule = format!("acl SSL_ports port {}", direct.local_addr().unwrap().port());
+    assert!(code == 2 && text.contains(&rule), "{text}");
+    assert!(direct.accept().is_err(), "the proxy was bypassed");
+}
+
+#[test]
+fn every_request_on_a_connection_to_a_proxy_has_the_whole_url_and_the_login() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let proxy = format!("http://Aladdin:open%20sesame@{}", listener.local_addr().unwrap());
+    let (sender, heads) = channel();
+    std::thread::spawn(move || {
+        for (connection, stream) in listener.incoming().enumerate() {
+            let sender = sender.clone();
+            let mut stream = stream.unwrap();
+            let mut lines = BufReader::new(stream.try_clone().unwrap()).lines().map_while(Result::ok);
+            std::thread::spawn(move || {
+                while let Some(first) = lines.next() {
+                    let headers: Vec<String> = lines.by_ref().take_while(|line| !line.is_empty()).collect();
+                    let path = first.split(' ').nth(1).unwrap().trim_start_matches("http://127.1:1/");
+                    let (status, body) = respond_with_file(&ledger().folder.path().join(path.trim_start_matches('/')));
+                    let _ = sender.send((connection, first, headers));
+                    let head = format!("HTTP/1.1 {status} -\r\nContent-Length: {}\r\n\r\n", body.len());
+                    let _ = stream.write_all(&[head.as_bytes(), &body].concat());
+                }
+            });
+        }
+    });
+    let (code, text) = run_with(&[("ALL_PROXY", &proxy)], &["checkpoint", "http://127.1:1"]);
+    assert_eq!(code, 0, "{text}");
+    let heads: Vec<_> = heads.try_iter().collect();
+    assert!(heads.iter().filter(|(connection, ..)| *connection == 0).count() > 1, "no connection was reused");
+    for (_, first, headers) in heads {
+        assert!(first.contains(" http://127.1:1/"), "{first}");
+        assert_eq!(headers[0], "Proxy-Authorization: Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==");
+    }
 }
 
 #[test]

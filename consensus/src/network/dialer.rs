@@ -27,6 +27,7 @@ pub struct TcpDialer;
 #[async_trait]
 impl Dialer for TcpDialer {
     async fn dial(&self, _node: NodeId, address: &str) -> io::Result<Box<dyn Stream>> {
+        #[allow(clippy::disallowed_methods, reason = "a node reaches its peers without a proxy")]
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
         Ok(Box::new(stream))

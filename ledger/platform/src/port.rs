@@ -4,6 +4,8 @@
 //! would then fail with "address already in use". Rehearsals and tests choose their nodes' addresses long before the
 //! nodes listen.
 
+#![allow(clippy::disallowed_methods, reason = "it only dials its own port")]
+
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 

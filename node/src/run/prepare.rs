@@ -52,8 +52,7 @@ impl NodeInputs {
             None => check_joining(config, &trust, &identity)?,
         }
         let pins = LivePins::new(Pins::from_trust(&trust));
-        let dialer = || Arc::clone(&deps.dialer);
-        let witnesses = config.witnesses.as_ref().map(|witnesses| Witnesses::open(disk, witnesses, dialer()));
+        let witnesses = config.witnesses.as_ref().map(|witnesses| Witnesses::open(disk, witnesses));
         let witnesses = witnesses.transpose()?;
         let certificates = Certificates::open(config, deps, &identity.tls)?;
         Ok(Self { genesis, trust, identity, pins, witnesses, certificates })

@@ -270,8 +270,7 @@ pub struct Witnesses {
     /// How long one request may take, in milliseconds.
     #[serde(default = "witness_timeout_ms")]
     pub timeout_ms: u64,
-    /// The certificate authorities (PEM) for witnesses that use HTTPS, for example
-    /// `/etc/ssl/certs/ca-certificates.crt`.
+    /// The certificate authorities (PEM) for witnesses that use HTTPS. They replace the system's root certificates.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca_file: Option<PathBuf>,
 }

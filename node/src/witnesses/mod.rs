@@ -23,9 +23,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use parking_lot::RwLock;
 use serde::Serialize;
-use tamga_consensus::Dialer;
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::note::{SignedNote, VerifierKey};
 use tamga_ledger::policy::Policy;
@@ -37,8 +37,8 @@ use tamga_platform::disk::Disk;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 
-use self::http::{Caller, SubmissionPrefix};
-use self::protocol::WitnessReply;
+use self::http::{Caller, parse_endpoint};
+use self::protocol::{Refusal, WitnessReply, with_reason};
 use crate::config;
 use crate::core::{Core, PublishedState};
 use crate::server::Stop;
@@ -78,6 +78,8 @@ pub struct WitnessStanding {
     pub cosigned_size: u64,
     /// When the witness last cosigned, in ms since the Unix epoch.
     pub cosigned_ms: u64,
+    /// The outcome of the latest request: `cosigned`, `ahead`, `refused` or `unreachable`.
+    pub answer: Option<&'static str>,
     /// Why the witness did not cosign when it was last asked, or `None` if it did.
     pub hindrance: Option<String>,
     /// Whether the witness has reported a conflicting history of this log.
@@ -98,7 +100,7 @@ pub struct WitnessesStanding {
 struct Witness {
     name: String,
     key: VerifierKey,
-    place: SubmissionPrefix,
+    url: ::http::Uri,
 }
 
 /// The configured witnesses, loaded and validated. All clones share the same status.
@@ -146,7 +148,7 @@ impl Witnesses {
     ///
     /// # Errors
     /// Returns a [`WitnessesError`] with the path if the policy or the certificate file is unreadable or invalid.
-    pub fn open(disk: &dyn Disk, config: &config::Witnesses, dialer: Arc<dyn Dialer>) -> Result<Self, WitnessesError> {
+    pub fn open(disk: &dyn Disk, config: &config::Witnesses) -> Result<Self, WitnessesError> {
         let fault = |path: &PathBuf, what: String| WitnessesError { path: path.clone(), what };
         let in_policy = |what: String| fault(&config.policy, what);
         let text = disk.read(&config.policy, POLICY_BYTES_MAX).map_err(|error| in_policy(error.to_string()))?;
@@ -161,17 +163,17 @@ impl Witnesses {
         }
         let list = policy.witnesses().iter().map(|one| {
             let url = one.url.as_ref().ok_or_else(|| in_policy(format!("witness {} has no URL", one.name)))?;
-            let place = SubmissionPrefix::new(url).map_err(in_policy)?;
-            Ok(Witness { name: one.name.to_string(), key: one.key.clone(), place })
+            let url = parse_endpoint(url).map_err(in_policy)?;
+            Ok(Witness { name: one.name.to_string(), key: one.key.clone(), url })
         });
         let list = list.collect::<Result<Vec<_>, WitnessesError>>()?;
-        let authorities = match &config.ca_file {
-            Some(path) => disk.read(path, AUTHORITIES_BYTES_MAX).map_err(|error| fault(path, error.to_string()))?,
-            None => Vec::new(),
+        let read_authorities = |path: &PathBuf| {
+            let bytes = disk.read(path, AUTHORITIES_BYTES_MAX).map_err(|error| fault(path, error.to_string()))?;
+            Ok(tamga_keys::decode_text(&bytes).map_or(bytes, |text| text.as_bytes().to_vec()))
         };
-        let authorities = tamga_keys::decode_text(&authorities).map_or(authorities, |text| text.as_bytes().to_vec());
+        let authorities = config.ca_file.as_ref().map(read_authorities).transpose()?;
         let timeout = Duration::from_millis(config.timeout_ms);
-        let caller = Caller::new(dialer, &authorities, timeout).map_err(in_policy)?;
+        let caller = Caller::new(authorities.as_deref(), timeout).map_err(in_policy)?;
         let witnesses = list.iter().map(|one| WitnessStanding { name: one.name.clone(), ..WitnessStanding::default() });
         let standing = WitnessesStanding { witnesses: witnesses.collect(), ..WitnessesStanding::default() };
         let interval = Duration::from_secs(config.interval_s);
@@ -182,6 +184,18 @@ impl Witnesses {
     #[must_use]
     pub fn standing(&self) -> WitnessesStanding {
         self.inner.standing.read().clone()
+    }
+
+    /// Checks that the witness `name` can be reached, by sending it an empty request, which it must call malformed.
+    ///
+    /// # Errors
+    /// Returns the reason if there is no answer, or another one.
+    pub async fn probe(&self, name: &str) -> Result<(), String> {
+        let witness = self.inner.list.iter().find(|one| one.name == name).ok_or(name)?;
+        match self.inner.caller.post(&witness.url, String::new()).await? {
+            (400, ..) => Ok(()),
+            (status, _, body) => Err(with_reason(&Refusal::Status(status), &body)),
+        }
     }
 
     /// Keeps requesting cosignatures until `stop` is signalled. Each witness is contacted independently of the others.
@@ -253,7 +267,8 @@ impl WitnessSet {
     async fn cosigned_by(&self, core: &Arc<Core>, place: usize, latest: &PublishedState, known: &mut TreeSize) -> bool {
         let Some(witness) = self.list.get(place) else { return false };
         let size = latest.checkpoint.size;
-        let answer = self.exchange(core, witness, latest, known).await;
+        let mut response = Bytes::new();
+        let answer = self.exchange(core, witness, latest, known, &mut response).await;
         let (outcome, contradiction, hindrance) = match answer {
             Ok(WitnessReply::Cosigned(lines)) => {
                 *known = size;
@@ -273,7 +288,9 @@ impl WitnessSet {
             Ok(WitnessReply::Knows(other)) => {
                 ("refused", false, Some(format!("it keeps answering that it knows size {other}")))
             }
-            Ok(WitnessReply::Refused(refusal)) => ("refused", refusal.is_contradiction(), Some(refusal.to_string())),
+            Ok(WitnessReply::Refused(refusal)) => {
+                ("refused", refusal.is_contradiction(), Some(with_reason(&refusal, &response)))
+            }
             Err(what) => ("unreachable", false, Some(what)),
         };
         metrics::counter!("tamga_witness_answers_total", "witness" => witness.name.clone(), "answer" => outcome)
@@ -286,6 +303,7 @@ impl WitnessSet {
         let cosigned = hindrance.is_none();
         self.change(|standing| {
             if let Some(one) = standing.witnesses.get_mut(place) {
+                one.answer = Some(outcome);
                 one.hindrance = hindrance;
                 one.contradiction |= contradiction;
             }
@@ -316,13 +334,14 @@ impl WitnessSet {
     }
 
     /// Submits the checkpoint, retrying after HTTP 409 with a consistency proof from the tree size that the witness
-    /// knows.
+    /// knows. Leaves the body of the last response in `response`.
     async fn exchange(
         &self,
         core: &Arc<Core>,
         witness: &Witness,
         latest: &PublishedState,
         known: &mut TreeSize,
+        response: &mut Bytes,
     ) -> Result<WitnessReply, String> {
         let size = latest.checkpoint.size;
         let note = SignedNote::from_bytes(latest.note.as_bytes()).map_err(|error| error.to_string())?;
@@ -336,9 +355,10 @@ impl WitnessSet {
             let store = Arc::clone(core.store());
             let proof = core.blocking().run(move || consistency(&store, old, size)).await?;
             let body = protocol::request(old, &proof, &latest.note).ok_or("no such proof can be sent")?;
-            let (status, content_type, body) = self.caller.post(&witness.place, body).await?;
+            let (status, content_type, body) = self.caller.post(&witness.url, body).await?;
             let keys = std::slice::from_ref(&witness.key);
             answer = protocol::read(status, &content_type, &body, &note, (old, size), keys);
+            *response = body;
         }
         Ok(answer)
     }

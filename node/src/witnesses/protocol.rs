@@ -12,6 +12,8 @@ const PROOF_LINES_MAX: usize = 63;
 pub(super) const ANSWER_BYTES_MAX: usize = 16 * 1024;
 /// Maximum number of signature lines in a response.
 const ANSWER_LINES_MAX: usize = 16;
+/// How many characters of a witness's own reason are shown.
+const REASON_CHARACTERS_MAX: usize = 200;
 
 /// Builds the body of `POST <prefix>/add-checkpoint`. Returns `None` if the consistency proof has an impossible length.
 pub(super) fn request(old: TreeSize, proof: &[[u8; 32]], note: &str) -> Option<String> {
@@ -42,7 +44,7 @@ pub(super) enum WitnessReply {
 /// The reason a witness did not cosign.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Refusal {
-    #[error("the witness says that the request is malformed (400); please report this")]
+    #[error("the witness does not accept the request (400)")]
     BadRequest,
     #[error("the witness knows none of the log keys that signed (403): give it this log's keys")]
     UnknownKey,
@@ -58,7 +60,7 @@ pub(super) enum Refusal {
          another history; keep its answer and compare"
     )]
     NotConsistent,
-    #[error("the witness is busy or broken (status {0})")]
+    #[error("the witness answers with status {0}")]
     Status(u16),
     #[error("the witness answers 200 without a cosignature by its key over this checkpoint")]
     NoCosignature,
@@ -71,6 +73,13 @@ impl Refusal {
     pub(super) const fn is_contradiction(&self) -> bool {
         matches!(self, Self::OtherRoot | Self::NotConsistent)
     }
+}
+
+/// Describes a refusal, and quotes the start of the response's `body`. The text comes from a stranger and goes to logs
+/// and terminals, so control characters are escaped.
+pub(super) fn with_reason(refusal: &Refusal, body: &[u8]) -> String {
+    let reason: String = String::from_utf8_lossy(body).trim().chars().take(REASON_CHARACTERS_MAX).collect();
+    if reason.is_empty() { refusal.to_string() } else { format!("{refusal}: {reason:?}") }
 }
 
 /// Decodes a witness's response. `size` is the size of the submitted checkpoint, and `old` is the size of the previous
@@ -195,6 +204,14 @@ mod tests {
             );
         }
         assert!(Refusal::OtherRoot.is_contradiction() && !Refusal::UnknownLog.is_contradiction());
+    }
+
+    #[test]
+    fn reason_of_a_witness_is_quoted_escaped_and_shortened() {
+        let describe = |body: &[u8]| with_reason(&Refusal::BadRequest, body);
+        assert_eq!(describe(b"\n"), Refusal::BadRequest.to_string());
+        assert!(describe(b"no\x1b[2J\nextensions\n").ends_with(r#"(400): "no\u{1b}[2J\nextensions""#));
+        assert!(describe(&[b'x'; ANSWER_BYTES_MAX]).len() < 2 * REASON_CHARACTERS_MAX);
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Cores and whole nodes in one process: what they promise, and that it holds across restarts and lost quorums.
 
+#![allow(clippy::disallowed_methods, reason = "tests dial their own servers")]
 // The futures of whole nodes are nested deeply.
 #![recursion_limit = "256"]
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]

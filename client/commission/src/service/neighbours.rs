@@ -21,7 +21,6 @@ use tamga_ledger::record::Scope;
 use tamga_platform::disk::Disk;
 use tamga_station::enrolment::{EnrolmentCode, EnrolmentError, NEXT_ROUND_PATH, Poll, Rejection, SignedMessage};
 use tamga_verify::stored::StoredFile;
-use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -99,7 +98,8 @@ async fn handle_registries(State(service): State<Arc<EnrolmentService>>, headers
     for registry in &service.addresses.registries {
         let address = registry.address.clone();
         probes.spawn(async move {
-            let is_up = matches!(timeout(CONNECT_WITHIN, TcpStream::connect(&address)).await, Ok(Ok(_)));
+            let within = CONNECT_WITHIN + tamga_net::tunnel_allowance(&address);
+            let is_up = matches!(timeout(within, tamga_net::connect(&address)).await, Ok(Ok(_)));
             (address, is_up)
         });
     }

@@ -229,3 +229,36 @@ async fn inquiry_survives_a_leader_change_whichever_nodes_are_faulty() {
         assert!(cluster.began.elapsed() < WITHIN, "{letters}: {:?}", cluster.began.elapsed());
     }
 }
+
+/// A tunnel that takes longer to open than an attempt may last without one.
+#[derive(Debug)]
+struct SlowTunnel(MemoryDial);
+
+impl Dial for SlowTunnel {
+    fn dial(&self, address: String) -> Dialing {
+        let dialing = self.0.dial(address);
+        Box::pin(async move {
+            tokio::time::sleep(Duration::from_secs(7)).await;
+            dialing.await
+        })
+    }
+
+    fn allowance(&self, _address: &str) -> Duration {
+        Duration::from_secs(30)
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn record_is_submitted_through_a_tunnel_that_opens_slowly() {
+    let world = World::newest();
+    let record = records(&world, 1).remove(0);
+    for options in [PATIENCE, DeviceOptions::default()] {
+        let behaviour = NodeBehaviour::DecidesAt(Instant::now());
+        let (_node, connector) = MockNode::start_in_memory(1, *world.trust.election_id(), behaviour);
+        let endpoint = NodeEndpoint { node: 1, address: "node:0".to_owned(), transport: Transport::Plaintext };
+        let dial = Arc::new(SlowTunnel(MemoryDial(vec![Some(connector)])));
+        let entropy = Arc::new(SeededEntropy::new(3));
+        let client = DeviceClient::new(Arc::new(world.trust.clone()), &[endpoint], options, dial, entropy).unwrap();
+        assert!(client.submit_for_verdict(&record).await.unwrap().outcome.is_accepted());
+    }
+}

@@ -98,7 +98,8 @@ impl ServiceConnection {
         token: Option<&str>,
         json: String,
     ) -> Result<R, EnrolmentError> {
-        let stream = timeout(CONNECT_WITHIN, self.connect()).await.map_err(|_| timed_out())??;
+        let within = CONNECT_WITHIN + tamga_net::tunnel_allowance(&self.address);
+        let stream = timeout(within, self.connect()).await.map_err(|_| timed_out())??;
         let body = timeout(EXCHANGE_WITHIN, self.post(stream, path, token, json)).await.map_err(|_| timed_out())??;
         Ok(serde_json::from_slice::<Result<R, Rejection>>(&body).map_err(unreachable)??)
     }

@@ -2,12 +2,13 @@
 //! certificates and redirects.
 
 use super::concurrent::CONCURRENT_REQUESTS;
+use super::proxy::{HttpProxyConnector, convert_proxy};
 use super::tls::{TlsConnector, TrustedKeys, split_pin};
 use super::{SourceError, find_proxy};
 use std::sync::Arc;
 use std::time::Duration;
 use ureq::unversioned::resolver::DefaultResolver;
-use ureq::unversioned::transport::{ConnectProxyConnector, Connector as _, SocksConnector, TcpConnector};
+use ureq::unversioned::transport::{Connector as _, SocksConnector, TcpConnector};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -25,7 +26,7 @@ pub(super) fn build_agent(
     let config = ureq::Agent::config_builder()
         // Tor can take much longer than this to build a circuit.
         .timeout_connect(proxy.is_none().then_some(CONNECT_TIMEOUT))
-        .proxy(proxy)
+        .proxy(proxy.as_ref().map(convert_proxy).transpose()?)
         .http_status_as_error(status_as_error)
         .timeout_global(Some(timeout))
         .max_redirects(0)
@@ -35,7 +36,7 @@ pub(super) fn build_agent(
         .build();
     let connector =
         ().chain(SocksConnector::default())
-            .chain(ConnectProxyConnector::default())
+            .chain(HttpProxyConnector(proxy.and_then(|proxy| proxy.authorization())))
             .chain(TcpConnector::default())
             .chain(TlsConnector::new(known, strict));
     Ok(ureq::Agent::with_parts(config, connector, DefaultResolver::default()))

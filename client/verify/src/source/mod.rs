@@ -67,7 +67,9 @@ pub(crate) use intact::{bodies_are_erased, bodies_belong, merge_signatures};
 pub(crate) use narrow::{remove_partial_tiles, write_partial_tiles};
 pub use page::is_page;
 #[cfg(feature = "http")]
-pub use proxy::{Proxy, ProxyProtocol, describe_proxy, find_proxy};
+use proxy::describe_proxy;
+#[cfg(feature = "http")]
+pub use proxy::find_proxy;
 pub(crate) use zeros::{is_zero_filled, looks_zero_filled};
 
 use std::fmt;

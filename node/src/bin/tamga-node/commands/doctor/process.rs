@@ -1,19 +1,20 @@
 //! Inspects a running node: queries its admin listener and finds its log file.
 
-use std::io::{Read as _, Write as _};
-use std::net::{SocketAddr, TcpStream};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde_json::Value;
 use tamga_node::config::Config;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
+use tokio::net::TcpStream;
+use tower::BoxError;
 
 /// The timeout for a response from the node's admin listener. A node normally responds in milliseconds, even while
 /// replaying its ledger.
 const WITHIN: Duration = Duration::from_secs(10);
 /// Maximum response size. Even metrics with many routes are far smaller.
-const ANSWER_BYTES_MAX: u64 = 16 << 20;
+const ANSWER_BYTES_MAX: usize = 16 << 20;
 
 /// A running node's responses to queries on its admin listener.
 pub(super) struct RunningNode {
@@ -62,19 +63,22 @@ impl RunningNode {
 }
 
 /// Sends a GET request and returns whether the status was 200, and the body. A 503 response explains the problem in
-/// its body. Uses HTTP/1.0 so that the body ends when the connection closes.
-fn get(address: SocketAddr, path: &str) -> std::io::Result<(bool, String)> {
-    let mut stream = TcpStream::connect_timeout(&address, WITHIN)?;
-    stream.set_read_timeout(Some(WITHIN))?;
-    stream.set_write_timeout(Some(WITHIN))?;
-    write!(stream, "GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n")?;
-    let mut answer = Vec::new();
-    stream.take(ANSWER_BYTES_MAX).read_to_end(&mut answer)?;
-    let answer = String::from_utf8_lossy(&answer);
-    match answer.split_once("\r\n\r\n") {
-        Some((head, body)) if head.starts_with("HTTP/") => Ok((head.split(' ').nth(1) == Some("200"), body.to_owned())),
-        _ => Err(std::io::Error::other("no HTTP answer")),
-    }
+/// its body.
+#[allow(clippy::disallowed_methods, reason = "the node runs on this machine")]
+fn get(address: SocketAddr, path: &str) -> Result<(bool, String), BoxError> {
+    let request = http::Request::get(path).header(http::header::HOST, address.to_string()).body(String::new())?;
+    let asking = async { tamga_net::exchange(TcpStream::connect(address).await?, request, ANSWER_BYTES_MAX).await };
+    let response = block_on(async { tokio::time::timeout(WITHIN, asking).await })???;
+    Ok((response.status() == http::StatusCode::OK, String::from_utf8_lossy(response.body()).into_owned()))
+}
+
+/// Runs `future` on a runtime of its own.
+pub(super) fn block_on<T>(future: impl Future<Output = T>) -> std::io::Result<T> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let output = runtime.block_on(future);
+    // Do not wait for a name lookup that has timed out.
+    runtime.shutdown_background();
+    Ok(output)
 }
 
 /// Finds the process that has files open in the data folder, and returns its path under `/proc`. This only works when

@@ -1,0 +1,62 @@
+//! Sends one HTTP/1.1 request on a connection of its own. The caller sets the timeout.
+
+use crate::dial::{connect_through, connect_tls, connect_to_proxy};
+use crate::proxy::{ProxyKind, find_proxy, split_server};
+use bytes::Bytes;
+use http::header::{HOST, PROXY_AUTHORIZATION};
+use http::{Request, Response, Uri};
+use http_body_util::{BodyExt as _, Limited};
+use hyper::body::Body;
+use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio_rustls::TlsConnector;
+use tower::BoxError;
+
+/// Sends a request to its `http://` or `https://` URL, and reads the response. Redirects are not followed.
+///
+/// # Errors
+/// Fails like [`connect_tls`] and [`exchange`], or if the URL needs `tls` and there is none.
+pub async fn send(
+    mut request: Request<String>,
+    tls: Option<&TlsConnector>,
+    bytes_max: usize,
+) -> Result<Response<Bytes>, BoxError> {
+    let url = request.uri().clone();
+    let (name, port) = split_server(&url);
+    let address = format!("{}:{port}", url.host().unwrap_or_default());
+    request.headers_mut().insert(HOST, address.parse()?);
+    *request.uri_mut() = url.path_and_query().cloned().map(Uri::from).unwrap_or_default();
+    if url.scheme_str() != Some("http") {
+        let tls = tls.ok_or("TLS is not configured")?;
+        return exchange(connect_tls(&address, name, tls).await?, request, bytes_max).await;
+    }
+    let stream = match find_proxy(&url.to_string())? {
+        // Proxies usually allow CONNECT only to port 443, but forward a plain request that has the whole URL.
+        Some(proxy) if proxy.kind == ProxyKind::Http => {
+            *request.uri_mut() = url;
+            if let Some(authorization) = proxy.authorization() {
+                request.headers_mut().insert(PROXY_AUTHORIZATION, authorization.parse()?);
+            }
+            connect_to_proxy(&proxy).await?
+        }
+        proxy => connect_through(proxy.as_ref(), &address).await?,
+    };
+    exchange(stream, request, bytes_max).await
+}
+
+/// Sends one request on `stream`, reads the response, and closes the connection.
+///
+/// # Errors
+/// Fails if the connection breaks, or if the response's body has more than `bytes_max` bytes.
+pub async fn exchange(
+    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    request: Request<impl Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static>,
+    bytes_max: usize,
+) -> Result<Response<Bytes>, BoxError> {
+    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
+    // The task ends when the sender is dropped.
+    tokio::spawn(connection);
+    let (head, body) = sender.send_request(request).await?.into_parts();
+    let body = Limited::new(body, bytes_max).collect().await?;
+    Ok(Response::from_parts(head, body.to_bytes()))
+}
