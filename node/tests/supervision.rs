@@ -1,4 +1,4 @@
-//! What a node tells the supervisor that runs it.
+//! Tests a node's report to the supervisor that runs it.
 
 use std::os::unix::net::UnixDatagram;
 use std::time::Duration;
