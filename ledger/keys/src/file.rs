@@ -208,9 +208,13 @@ pub(crate) fn device(
     pin: &Passphrase,
     path: &Path,
 ) -> Result<Arc<dyn Signer>, KeyFileError> {
-    match crate::pkcs11::DeviceKey::open(uri.clone(), public, pin.clone()) {
+    use crate::pkcs11::{DeviceKey, LoginError, log_in};
+    // The token stays logged in while this session is open.
+    let opened = log_in(uri, pin).and_then(|_session| Ok(DeviceKey::open(uri.clone(), public, pin.clone())?));
+    match opened {
         Ok(key) => Ok(Arc::new(key)),
-        Err(error) => Err(KeyFileError::Device { path: path.to_owned(), what: error.to_string() }),
+        Err(LoginError::Pin(error)) => Err(KeyFileError::Pin { path: path.to_owned(), what: error.to_string() }),
+        Err(LoginError::Device(error)) => Err(KeyFileError::Device { path: path.to_owned(), what: error.to_string() }),
     }
 }
 

@@ -415,8 +415,8 @@ pub fn router(site: &Arc<Site>) -> Router {
         .layer(from_fn_with_state(Arc::clone(site), admit))
 }
 
-/// Returns a predicate that compresses only text responses. Hashes and signed binary data compress poorly, and tiles
-/// must be sent in the format that C2SP specifies.
+/// Returns a predicate that compresses only text responses. Hashes and signed binary data compress poorly, and entry
+/// bundles are compressed before they are cached.
 fn worth_compressing() -> impl Predicate {
     DefaultPredicate::new()
         .and(NotForContentType::const_new("application/octet-stream"))

@@ -9,13 +9,13 @@ use axum::Extension;
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
-use http::{HeaderName, header};
+use http::{HeaderMap, HeaderName, header};
 use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::store::{Confidential, Store, StoreError, StoredTree};
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
 
 use super::problem::Problem;
-use super::{Site, SiteState, bundles};
+use super::{Site, SiteState, bundles, middleware};
 use crate::server::Caller;
 
 /// The `Cache-Control` value for responses that never change.
@@ -28,6 +28,7 @@ pub(crate) async fn sha256(
     State(site): SiteState,
     Path(path): Path<String>,
     caller: Option<Extension<Caller>>,
+    asked: HeaderMap,
 ) -> Result<Response, Problem> {
     let caller = caller.map(|Extension(caller)| caller);
     let published = site.published_size()?;
@@ -43,7 +44,7 @@ pub(crate) async fn sha256(
     let tile = parse(&path, published)?;
     match tile.kind() {
         TileKind::Hashes(_) => hashes::<Sha256Tree>(&site, &tile, published).await,
-        TileKind::Entries => bundles::respond(site, caller, tile, published).await,
+        TileKind::Entries => bundles::respond(site, caller, tile, published, middleware::accepts_gzip(&asked)).await,
     }
 }
 

@@ -213,6 +213,8 @@ pub async fn run_with_address(
             node = config.node, election = %inputs.trust.election_id(), peer = %addresses.peer,
             public = %addresses.public, admin = %addresses.admin, size = %core.store().size(), "node started"
         );
+        // Do not wait for a quorum: the nodes that it needs may be started only after this one.
+        tamga_platform::process::notify_started();
         tokio::select! {
             biased;
             reason = fatal(core.watch_fatal()) => tracing::error!(reason, "stopping"),

@@ -49,6 +49,10 @@ fn run() -> ExitCode {
     report_unknown_certificates(&output);
     match result {
         Ok(()) => ExitCode::SUCCESS,
+        Err(failure) if failure.is_rejected_secret() && command.is_registry_service() => {
+            output.report_failure(command.name(), failure);
+            ExitCode::from(tamga_workflows::support::programs::SECRET_REJECTED)
+        }
         Err(failure) => output.report_failure(command.name(), failure),
     }
 }

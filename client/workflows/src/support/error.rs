@@ -48,6 +48,11 @@ impl LocalizedMessage {
 }
 
 impl Failure {
+    /// Returns whether a PIN or passphrase was rejected.
+    pub fn is_rejected_secret(&self) -> bool {
+        matches!(self, Self::Usage(LocalizedMessage { code: "key_file.pin" | "encrypt.passphrase", .. }))
+    }
+
     /// Extends an error about an unreadable file with `known`, a list of built-in names that the user could pass
     /// instead.
     pub fn with_builtin_names(self, known: &str) -> Self {

@@ -19,6 +19,7 @@
 //! |---|---|---|
 //! | [`Form::Workbook`] | opening on any system | unchanged, in a cell marked as text |
 //! | [`Form::Csv`] | opening on Russian or Kyrgyz Windows | prefixed with an apostrophe |
+//! | [`Form::EnglishCsv`] | opening with English regional settings | prefixed with an apostrophe |
 //! | [`Form::Plain`] | programs | prefixed with an apostrophe if it starts like a formula |
 //!
 //! To recover the original text, remove one leading apostrophe. Text that already starts with one gets a second.
@@ -90,6 +91,8 @@ pub enum Form {
     /// A `.csv` file that opens correctly on Russian or Kyrgyz Windows. It has a byte order mark, `;` between columns
     /// and a decimal comma.
     Csv,
+    /// Like [`Csv`](Self::Csv), but with `,` between columns and a decimal point.
+    EnglishCsv,
     /// A machine-readable RFC 4180 `.csv` file. The heading has the columns' keys, the columns are in their declared
     /// order, and percentages and times are integers.
     Plain,
@@ -157,7 +160,7 @@ impl Table {
     pub fn write(&self, form: Form) -> Result<Vec<u8>, WriteError> {
         match form {
             Form::Workbook => workbook([self]),
-            Form::Csv | Form::Plain => Ok(csv::write(self, form, std::iter::empty())),
+            Form::Csv | Form::EnglishCsv | Form::Plain => Ok(csv::write(self, form, std::iter::empty())),
         }
     }
 
@@ -169,7 +172,7 @@ impl Table {
     pub fn write_streaming(self, form: Form, rows: impl Iterator<Item = Vec<Cell>>) -> Result<Vec<u8>, WriteError> {
         match form {
             Form::Workbook => stream_workbook(vec![(self, rows)]),
-            Form::Csv | Form::Plain => Ok(csv::write(&self, form, rows)),
+            Form::Csv | Form::EnglishCsv | Form::Plain => Ok(csv::write(&self, form, rows)),
         }
     }
 
@@ -234,12 +237,18 @@ impl Form {
         if is("xlsx") { Some(Self::Workbook) } else { is("csv").then_some(Self::Csv) }
     }
 
+    /// Returns the variant of this format that readers of `language` can open.
+    #[must_use]
+    pub fn for_language(self, language: Language) -> Self {
+        if self == Self::Csv && language == Language::En { Self::EnglishCsv } else { self }
+    }
+
     /// Returns the file extension of this format.
     #[must_use]
     pub const fn ending(self) -> &'static str {
         match self {
             Self::Workbook => "xlsx",
-            Self::Csv | Self::Plain => "csv",
+            Self::Csv | Self::EnglishCsv | Self::Plain => "csv",
         }
     }
 
@@ -248,7 +257,7 @@ impl Form {
     pub const fn media_type(self) -> &'static str {
         match self {
             Self::Workbook => "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
-            Self::Csv | Self::Plain => "text/csv; charset=utf-8",
+            Self::Csv | Self::EnglishCsv | Self::Plain => "text/csv; charset=utf-8",
         }
     }
 }

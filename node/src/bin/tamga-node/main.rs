@@ -46,7 +46,7 @@ use tamga_ledger::store::repair::RepairStep;
 use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
 use tamga_node::config::{Config, Log, LogFormat, Settings};
 use tamga_node::erase::{erase, erase_shares, holds_shares, not_erased};
-use tamga_node::keys::{Passphrases, PublicNode, Purpose, check_modes, read_key};
+use tamga_node::keys::{KeyError, Passphrases, PublicNode, Purpose, check_modes, read_key};
 use tamga_node::provision::{GeneratedOrganisation, generate_node_for, generate_organisation};
 use tamga_node::recovery::{StoppedNode, recover, standing};
 use tamga_node::repair::{Outcome, RepairOptions, repair};
@@ -63,7 +63,7 @@ use tracing_subscriber::EnvFilter;
 
 /// Exit code: an operation or a check failed.
 const FAILED: u8 = 1;
-/// Exit code: the arguments or the configuration must be changed.
+/// Exit code: the arguments, the configuration or the passphrase must be changed. No supervisor restarts the node.
 const MISUSED: u8 = 2;
 /// Exit code: the node must be set up again under a new id.
 const NEW_ID: u8 = 3;
@@ -275,7 +275,11 @@ fn own_sha256() -> std::io::Result<Digest> {
 }
 
 const fn code_of(error: &RunError) -> u8 {
-    if error.needs_new_id() { NEW_ID } else { FAILED }
+    match error {
+        RunError::Keys(KeyError::File(error)) if error.is_rejected_secret() => MISUSED,
+        error if error.needs_new_id() => NEW_ID,
+        _ => FAILED,
+    }
 }
 
 /// Returns the production implementations of the node's dependencies, such as the real disk, clock and network.

@@ -262,6 +262,7 @@ async fn listen(
         admin,
     };
     output.print(NAME, "serving", &info, || info.describe(is_real, output));
+    tamga_platform::process::notify_started();
     server.serve_until(listener, admin_listener, stop).await;
     Ok(())
 }

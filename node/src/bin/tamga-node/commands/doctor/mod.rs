@@ -8,6 +8,7 @@ mod checks;
 mod process;
 mod publication;
 mod start;
+mod witnesses;
 
 use std::path::Path;
 
@@ -124,6 +125,7 @@ pub(crate) fn run(
     };
     checks.extend(start::check_remarks(&remarks));
     checks.extend(checks::all(&config, running.as_ref(), public_name, passphrases));
+    checks.extend(witnesses::all(&config, running.as_ref()));
     let report = DoctorReport::new(config.node, running.is_some(), healthy, checks);
     if json {
         println!("{}", serde_json::to_string_pretty(&report).unwrap_or_default());
