@@ -72,6 +72,8 @@ mod ceilings;
 mod names;
 #[path = "manual/options.rs"]
 mod options;
+#[path = "manual/outputs.rs"]
+mod outputs;
 #[path = "manual/sources.rs"]
 mod sources;
 #[path = "manual/stated_limits.rs"]

@@ -8,8 +8,10 @@ use crate::commands::args::{Arguments, Command};
 use crate::help::WithGroupedHelp;
 use crate::support::error::{Failure, usage_error};
 use crate::support::output::Output;
+use crate::support::outputs::check_output_arguments;
 use crate::support::pins::Pins;
 use crate::support::terminal::open_terminal;
+use clap::CommandFactory as _;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use std::ffi::OsString;
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
@@ -29,6 +31,12 @@ pub(crate) fn parse_command_line() -> Arguments {
     if tamga_platform::process::STARTS_BY_DOUBLE_CLICK && args.len() == 1 {
         args.push("start".into());
     }
+    // Errors in the command line are reported below.
+    if let Ok(matches) = Arguments::command().ignore_errors(true).try_get_matches_from(&args)
+        && let Err(failure) = check_output_arguments(&OsDisk, &matches)
+    {
+        exit_with_failure(failure, &args);
+    }
     let error = match parse_args(&args) {
         Ok(arguments) => return arguments,
         Err(error) => error,
@@ -41,12 +49,14 @@ pub(crate) fn parse_command_line() -> Arguments {
             let args = add_genesis(&args, &election);
             parse_args(&args).unwrap_or_else(|error| exit_with_error(&error, &args))
         }
-        Err(failure) => {
-            let (output, command) = output_and_command(&args);
-            output.report_failure(&command, failure);
-            std::process::exit(2)
-        }
+        Err(failure) => exit_with_failure(failure, &args),
     }
+}
+
+fn exit_with_failure(failure: Failure, args: &[OsString]) -> ! {
+    let (output, command) = output_and_command(args);
+    output.report_failure(&command, failure);
+    std::process::exit(2)
 }
 
 /// Extracts the output options and the command name from an incomplete command line, in order to report an error.

@@ -37,7 +37,7 @@ pub use act_copies::{SurvivingCopy, copies_left_by, earlier_copy, surviving_copi
 pub use anomalies::{Anomalies, AnomalyFinding, AnomalyGroup, AnomalyKind, anomalies};
 pub use custody::{Event, Inventory, PieceLine, history, inventory};
 pub(crate) use export::TableBuilder;
-pub use export::assessment::remove_resolved_tables;
+pub use export::assessment::{OCCASIONAL_TABLES, remove_resolved_tables};
 pub use export::{CsvExport, Stamp, WORKBOOK_FILE, all_result_tables, result_tables, tables};
 pub use labels::explain_withheld;
 pub use labels::{about_word, describe_act_subject, effect_word, issuer_word, withheld_word, withheld_word_v4};

@@ -1,6 +1,7 @@
 //! Reads and writes files with errors that name the path.
 
 use super::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
+use super::outputs::check_replaceable;
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -16,7 +17,14 @@ pub fn read_file(disk: &Arc<dyn Disk>, path: &Path, max: u64) -> Result<Vec<u8>,
     disk.read(path, max).map_err(|error| read_error(path, error))
 }
 
+/// Writes a command's output. Fails if that would replace a secret, or a file of another kind.
 pub fn write_file(disk: &Arc<dyn Disk>, path: &Path, bytes: &[u8]) -> CliResult {
+    check_replaceable(&**disk, path, bytes)?;
+    replace_file(disk, path, bytes)
+}
+
+/// Replaces a file whatever it holds. Use it only for a file that the command maintains, and the user did not name.
+pub fn replace_file(disk: &Arc<dyn Disk>, path: &Path, bytes: &[u8]) -> CliResult {
     disk.replace(path, bytes).map_err(|error| write_error(path, error))
 }
 

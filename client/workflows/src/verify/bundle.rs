@@ -5,7 +5,7 @@ use super::document::{ProvenRecords, compare_with_proof};
 use crate::support::audit::require_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
-use crate::support::files::{companion_path, write_file};
+use crate::support::files::{companion_path, replace_file, write_file};
 use crate::support::ledger::{find_station, read_labels};
 use crate::support::output::{Output, headline};
 use crate::support::source::{open_source, scratch_space};
@@ -104,7 +104,7 @@ fn write_separate_documents(bundle: &Path, documents: &[u8], disk: &Arc<dyn Disk
             _ => Ok(()),
         };
     }
-    write_file(disk, &path, documents)?;
+    replace_file(disk, &path, documents)?;
     let file = path.display();
     output.print_notice(&say!(output.language(), "The documents are in {file}. Keep it next to the bundle.", file));
     Ok(())

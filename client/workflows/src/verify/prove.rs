@@ -4,7 +4,7 @@ use super::args::ProveArgs;
 use super::lookup::prove_named;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::CliResult;
-use crate::support::files::companion_path;
+use crate::support::files::{companion_path, write_file};
 use crate::support::output::{Output, headline};
 use crate::support::source::open_source;
 use serde::Serialize;
@@ -14,7 +14,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::Disk;
 use tamga_verify::court::verdict_in_words;
-use tamga_verify::source::{DownloadError, SourceError};
+use tamga_verify::source::SourceError;
 use tamga_verify::verify::{ProofBundle, VerifiedSource, prove};
 use tamga_words::{Language, say};
 
@@ -43,17 +43,17 @@ pub fn run(arguments: &ProveArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
         }
     };
     if let Some(path) = &arguments.tlog_proof {
-        write_proof_file(&**disk, path, receipt.to_tlog_proof().as_bytes())?;
-        write_proof_file(&**disk, &companion_path(path, "entry"), &receipt.entry)?;
+        write_file(disk, path, receipt.to_tlog_proof().as_bytes())?;
+        write_file(disk, &companion_path(path, "entry"), &receipt.entry)?;
         // These files let `tamga verify` check such a proof offline too.
-        write_proof_file(&**disk, &companion_path(path, "genesis"), &opened.genesis)?;
+        write_file(disk, &companion_path(path, "genesis"), &opened.genesis)?;
         if !opened.history.is_empty() {
-            write_proof_file(&**disk, &companion_path(path, "history"), &opened.history.to_bytes())?;
+            write_file(disk, &companion_path(path, "history"), &opened.history.to_bytes())?;
         }
     }
     let bytes = ProofBundle { genesis: opened.genesis.clone(), receipt, history: opened.history.clone() }.to_bytes();
     let path = &arguments.out;
-    write_proof_file(&**disk, path, &bytes)?;
+    write_file(disk, path, &bytes)?;
     let content = ProveOutput {
         record: verified.record_id(),
         leaf: verified.leaf().get(),
@@ -83,8 +83,4 @@ fn format_receipt(content: &ProveOutput<'_>, language: Language) -> String {
         content.verdict_text,
         content.checkpoint.describe(language),
     )
-}
-
-fn write_proof_file(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> Result<(), DownloadError> {
-    disk.replace(path, bytes).map_err(|error| DownloadError::Disk { path: path.to_owned(), error })
 }

@@ -27,6 +27,8 @@ mod csv;
 mod workbook;
 
 pub use csv::no_formula;
+#[cfg(feature = "read")]
+pub use workbook::is_own_workbook;
 pub use workbook::stream_workbook;
 pub use workbook::{CELL_MAX, COLUMNS_MAX, ROWS_MAX, workbook};
 

@@ -48,6 +48,21 @@ pub fn stream_workbook(sheets: Vec<(Table, impl Iterator<Item = Vec<Cell>>)>) ->
     writer.finish()
 }
 
+/// Returns whether this is a workbook that this crate wrote, and that no other program has saved since.
+///
+/// Our workbooks all state one time of modification, which any other program replaces with the current time.
+#[cfg(feature = "read")]
+#[must_use]
+pub fn is_own_workbook(bytes: &[u8]) -> bool {
+    use std::io::Read as _;
+    let read_properties = || {
+        let mut archive = zip::ZipArchive::new(io::Cursor::new(bytes)).ok()?;
+        io::read_to_string(archive.by_name("docProps/core.xml").ok()?.take(4_096)).ok()
+    };
+    bytes.starts_with(b"PK")
+        && read_properties().is_some_and(|text| text.contains(">2025-01-01T00:00:00Z</dcterms:modified>"))
+}
+
 #[derive(Default)]
 struct WorkbookWriter {
     workbook: Workbook,

@@ -8,13 +8,16 @@ use tamga_labels::places;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table as Sheet};
 
+/// The tables that an export has only while there is something to report in them.
+pub const OCCASIONAL_TABLES: [&str; 3] = ["doubts.csv", "assessment.csv", "accounts.csv"];
+
 /// Removes an earlier export's tables about a dispute from `folder`, unless they are among the current `tables`. They
 /// would otherwise keep accusing a station that has been cleared.
 ///
 /// # Errors
 /// Fails if one of them cannot be removed.
 pub fn remove_resolved_tables(disk: &dyn Disk, folder: &Path, tables: &[(&str, Sheet)]) -> io::Result<()> {
-    let names = ["doubts.csv", "assessment.csv", "accounts.csv"].into_iter();
+    let names = OCCASIONAL_TABLES.into_iter();
     let mut resolved = names.filter(|name| tables.iter().all(|(current, _)| current != name));
     resolved.try_for_each(|name| match disk.remove(&folder.join(name)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),

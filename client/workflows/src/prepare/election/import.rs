@@ -4,7 +4,7 @@ use super::NAME;
 use super::args::ElectionImportArgs;
 use crate::support::definition::{MAIN_FILE, read_plan_file};
 use crate::support::error::{CliResult, Failure, invalid_file, join_errors, usage_error};
-use crate::support::files::{read_text, write_file};
+use crate::support::files::{read_text, replace_file};
 use crate::support::import_report::report_import_error;
 use crate::support::output::Output;
 use crate::support::table_file::TableFile;
@@ -174,7 +174,7 @@ pub(crate) fn import_lists(
     }
     for (name, text) in files.iter().filter(|(name, text)| before.get(*name) != Some(*text)) {
         let path = folder.join(name);
-        write_file(disk, &path, text.as_bytes())?;
+        replace_file(disk, &path, text.as_bytes())?;
         imported.files.push(path.display().to_string());
     }
     tables.iter().chain([&members]).flatten().try_for_each(|table| table.save(&**disk, output))?;

@@ -7,11 +7,12 @@ use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, library_error, write_error};
 use crate::support::files::write_file;
 use crate::support::output::{Output, headline};
+use crate::support::outputs::check_replaceable;
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::sync::Arc;
 use tamga_client::report::{
-    NIST_FILE, Stamp, WORKBOOK_FILE, all_result_tables, nist_report_with, remove_resolved_tables,
+    NIST_FILE, OCCASIONAL_TABLES, Stamp, WORKBOOK_FILE, all_result_tables, nist_report_with, remove_resolved_tables,
 };
 use tamga_client::verify::{CertainView, VerifiedSource, cited_checkpoint, results};
 use tamga_labels::assessment::terms;
@@ -42,9 +43,15 @@ pub(crate) fn run(arguments: &ExportArgs, disk: &Arc<dyn Disk>, output: &Output)
     let certain = CertainView::new(&state);
     let tables = all_result_tables(&view, &certain, state.definition(), &stamp, language);
     disk.create_dir_all(&arguments.out).map_err(|error| write_error(&arguments.out, error))?;
+    // Check every table first, so that a refusal leaves no mixture of two exports behind.
+    let form = if arguments.spreadsheet { Form::Csv } else { Form::Plain };
+    let names = tables.iter().map(|(name, table)| (*name, table));
+    let resolved = OCCASIONAL_TABLES.into_iter().filter_map(|name| Some((name, &tables.first()?.1)));
+    for (name, table) in names.chain(resolved).filter(|(name, _)| arguments.out.join(name).exists()) {
+        check_replaceable(&**disk, &arguments.out.join(name), &table.write(form).map_err(library_error)?)?;
+    }
     remove_resolved_tables(&**disk, &arguments.out, &tables).map_err(|error| write_error(&arguments.out, error))?;
     let mut files = Vec::new();
-    let form = if arguments.spreadsheet { Form::Csv } else { Form::Plain };
     for (name, table) in &tables {
         let path = arguments.out.join(name);
         write_file(disk, &path, &table.write(form).map_err(library_error)?)?;

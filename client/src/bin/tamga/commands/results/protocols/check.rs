@@ -7,6 +7,7 @@ use super::args::{ProtocolsCheckArgs, ProtocolsDraftArgs};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error};
 use crate::support::files::write_file;
 use crate::support::output::{Output, advance};
+use crate::support::outputs::check_replaceable;
 use crate::support::protocol_tables::{read_form, read_form_text, read_mapping};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -262,6 +263,9 @@ pub(super) fn check_table(arguments: &ProtocolsCheckArgs, disk: &Arc<dyn Disk>, 
     let bytes = FileReader::open(&**disk, &arguments.file).and_then(|file| file.len_bytes()).map_err(unread)?;
     let mut table = arguments.reading.prepare(&arguments.file, None, &**disk)?;
     let path = arguments.out.as_deref();
+    if let Some(path) = path.filter(|path| path.extension().is_none_or(|ending| !ending.eq_ignore_ascii_case("xlsx"))) {
+        check_replaceable(&**disk, path, CSV_HEADER.join(",").as_bytes())?;
+    }
     let out = FindingsFile::create(path, &**disk, output.language());
     let out =
         out.map_err(|error| usage_error!("cli.findings_not_written", "findings cannot be written: {error}", error))?;
