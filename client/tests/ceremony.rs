@@ -19,7 +19,7 @@ origin_prefix = "rehearsal.small-v6.example"
 embargo_ms = 1779040800000
 official_hours = [{ label = "12:00", at_ms = 1778997600000 }, { label = "20:00", at_ms = 1779026400000 }]
 checkpoint_interval_ms = 1000
-cell_papers_min = 2
+cell_papers_min = 10
 attestation_validity_ms = 600000
 member_quorum = 2
 offline_identifications_max = 100

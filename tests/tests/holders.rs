@@ -49,6 +49,7 @@ fn adjust_definition(reader: &Reader) {
     let path = reader.desk().join("founding/election/election.toml");
     let text = std::fs::read_to_string(&path).unwrap();
     let text = text.replace("closing_grace = \"2 hours\"", "closing_grace = \"1 second\"");
+    let text = text.replace("cell_papers_min = 10", "cell_papers_min = 2");
     let text = text.replace("territory = 4\n", "territory = 4\nmobile_units = 1\n");
     let text = text + "\n[[stations]]\nnumber = 5\nkind = \"abroad\"\nterritory = 3\ntitle = \"Сеул\"\n";
     std::fs::write(&path, text.replace("result = \"20 days\"", "result = \"none\"")).unwrap();

@@ -13,30 +13,27 @@
 
 mod description;
 mod error;
+mod real;
 mod weaknesses;
 
 pub use error::CeremonyError;
+pub use real::{check_real_election, choose_threshold};
 pub use weaknesses::describe_weaknesses;
 
 use super::definition;
 use super::error::AuthorError;
 use super::genesis::{GenesisDraft, GenesisPlan, policy_text};
 use super::versions::can_be_founded;
-use crate::election::{GenesisValues, UNSTATED_RULES, is_whole_country};
+use crate::election::{GenesisValues, UNSTATED_RULES};
 use serde::Serialize;
 use tamga_keys::{OrganisationCard, grouped};
 use tamga_ledger::definition::{
-    CHOICES_PART_KIND, Definition, DefinitionError, PARALLEL_PART_KIND, PROTOCOLS_ONLY_PART_KIND,
-    STATION_LIMITS_PART_KIND,
+    CHOICES_PART_KIND, Definition, DefinitionError, PROTOCOLS_ONLY_PART_KIND, STATION_LIMITS_PART_KIND,
 };
 use tamga_ledger::kinds::{DefinitionPart, Election, Organisation};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::entropy::Entropy;
 use tamga_verify::evidence::Language;
-
-/// The minimum number of founding organisations for a real election. With only three, a quorum would need all of them,
-/// so any one of them could block checkpoints and therefore the result.
-const REAL_ORGANISATIONS_MIN: usize = 4;
 
 /// Returns the rules version of the definition that these parts encode.
 #[must_use]
@@ -67,8 +64,8 @@ pub fn organisations(cards: &[OrganisationCard]) -> Result<Vec<Organisation>, Ce
 /// # Errors
 /// Returns [`CeremonyError::OlderRules`] if the definition has a rules version that can no longer be founded,
 /// [`CeremonyError::Card`] for an invalid card, and [`CeremonyError::Author`] for an invalid definition or genesis
-/// record. Also fails if the embargo ends before the last station closes, or if `rules_version` is below the
-/// definition's.
+/// record. Also fails if the embargo ends before the last station closes, if `rules_version` is below the
+/// definition's, or if a real election fails [`check_real_election`].
 pub fn assemble_under(
     rules_version: u32,
     plan: GenesisPlan,
@@ -84,8 +81,10 @@ pub fn assemble_under(
         return Err(CeremonyError::OlderRules(stated));
     }
     check_embargo(plan.embargo_ms, &definition)?;
-    check_rules(rules_version, plan.real, plan.organisations.len(), parts)?;
-    check_titles(plan.real, &definition)?;
+    check_rules(rules_version, plan.real, parts)?;
+    if plan.real {
+        check_real_election(&definition, plan.cell_papers_min, Some(plan.organisations.len()))?;
+    }
     Ok(GenesisDraft::under(rules_version, plan, parts, entropy)?)
 }
 
@@ -111,23 +110,9 @@ fn check_embargo(embargo_ms: u64, definition: &Definition) -> Result<(), Ceremon
     }
 }
 
-/// Rejects a real election in which one of several constituencies is called after the whole country. An unofficial
-/// count, a ledger of protocols and a second round take their titles from elsewhere, and are not checked.
-fn check_titles(is_real: bool, definition: &Definition) -> Result<(), CeremonyError> {
-    let constituencies = definition.constituencies();
-    let is_checked = is_real && constituencies.len() > 1 && definition.has_roll() && !definition.is_second_round();
-    let inherited = constituencies.iter().find(|one| is_checked && is_whole_country(&one.title));
-    inherited.map_or(Ok(()), |one| Err(CeremonyError::PlaceholderTitle(one.number)))
-}
-
 /// Rejects a definition that uses features of a later rules version than the draft has. Also checks that a real
-/// (non-rehearsal) election is not founded in practice mode, and that from version 4 on it has enough organisations.
-fn check_rules(
-    rules_version: u32,
-    is_real: bool,
-    organisations: usize,
-    parts: &[DefinitionPart],
-) -> Result<(), CeremonyError> {
+/// (non-rehearsal) election is not founded in practice mode.
+fn check_rules(rules_version: u32, is_real: bool, parts: &[DefinitionPart]) -> Result<(), CeremonyError> {
     if is_real && tamga_platform::practice::is_clock_shifted() {
         return Err(CeremonyError::Practice);
     }
@@ -139,11 +124,6 @@ fn check_rules(
     }
     if rules_version < 4 && rules_of_parts(parts) >= 4 {
         return Err(CeremonyError::NeedsRules4(rules_version));
-    }
-    // A parallel count decides nothing, so one organisation may run it alone.
-    let is_parallel = parts.iter().any(|part| part.part_kind == PARALLEL_PART_KIND);
-    if rules_version >= 4 && is_real && !is_parallel && organisations < REAL_ORGANISATIONS_MIN {
-        return Err(CeremonyError::TooFewOrganisations(organisations));
     }
     Ok(())
 }
@@ -169,19 +149,31 @@ pub struct Review {
     /// The description of the genesis draft in each language, in the order of [`Language::ALL`].
     #[serde(skip)]
     translated: [Vec<String>; 3],
-    /// The definition's rules version, if it can no longer be founded.
+    /// The lower of the draft's and the definition's rules versions.
     #[serde(skip)]
-    older_rules: Option<u32>,
+    rules_version: u32,
+    #[serde(skip)]
+    cell_papers_min: u32,
+    #[serde(skip)]
+    definition: Definition,
 }
 
 impl Review {
-    /// Checks that signing the draft would not found an election under older rules. An earlier release may have drafted
-    /// it. Such a draft can still be reviewed, because the folder of a founded election keeps its draft.
+    /// Checks that signing the draft would not found an election that [`assemble_under`] refuses. An earlier release
+    /// may have drafted it.
+    ///
+    /// Such a draft can still be reviewed, because the folder of a founded election keeps its draft.
     ///
     /// # Errors
-    /// Returns [`CeremonyError::OlderRules`] if the draft must not be signed.
+    /// Returns the reason why the draft must not be signed.
     pub fn check_signable(&self) -> Result<(), CeremonyError> {
-        self.older_rules.map_or(Ok(()), |version| Err(CeremonyError::OlderRules(version)))
+        if !can_be_founded(self.rules_version, &self.definition) {
+            return Err(CeremonyError::OlderRules(self.rules_version));
+        }
+        if self.real {
+            check_real_election(&self.definition, self.cell_papers_min, Some(self.organisations.len()))?;
+        }
+        Ok(())
     }
 
     /// Returns the lines of the plain-language description in `language`.
@@ -221,8 +213,7 @@ pub fn review(
     }
     let definition = definition_of(parts)?;
     check_embargo(election.embargo_ms, &definition)?;
-    check_rules(election.rules_version, election.real != 0, election.organisations.len(), parts)?;
-    check_titles(election.real != 0, &definition)?;
+    check_rules(election.rules_version, election.real != 0, parts)?;
     let quorum = quorum_of(election).ok_or(CeremonyError::OtherPolicy)?;
     let id = draft.election_id().to_string();
     let fingerprint = |organisation: &Organisation| {
@@ -238,8 +229,9 @@ pub fn review(
         lines: description::describe_draft(election, &definition, quorum, Language::En),
         weaknesses: description::weaknesses(election, Language::En),
         translated: Language::ALL.map(|language| description::describe_draft(election, &definition, quorum, language)),
-        older_rules: Some(election.rules_version.min(rules_of_parts(parts)))
-            .filter(|version| !can_be_founded(*version, &definition)),
+        rules_version: election.rules_version.min(rules_of_parts(parts)),
+        cell_papers_min: election.cell_papers_min,
+        definition,
     })
 }
 

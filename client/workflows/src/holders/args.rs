@@ -156,9 +156,9 @@ pub struct HoldersDraftArgs {
     /// The holders' requests, from different organisations.
     #[arg(required = true, value_name = "HOLDER")]
     pub requests: Vec<PathBuf>,
-    /// How many holders are needed to open a total.
-    #[arg(long, value_name = "N", default_value_t = 2)]
-    pub threshold: u8,
+    /// How many holders are needed to open a total. Default: a majority, which is the least in a real election.
+    #[arg(long, value_name = "N")]
+    pub threshold: Option<u8>,
     /// An additional signing organisation, if the holders' organisations do not form a quorum.
     #[arg(long, value_name = "ORGANISATION")]
     pub by: Vec<String>,

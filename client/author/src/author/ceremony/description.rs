@@ -1,6 +1,6 @@
 //! Describes a genesis draft in plain language.
 
-use super::{REAL_ORGANISATIONS_MIN, describe_weaknesses};
+use super::describe_weaknesses;
 use crate::author::time_in_words;
 use crate::election::{describe_choices, describe_extras, is_rehearsal_form};
 use tamga_ledger::definition::{Definition, EmbargoRule};
@@ -195,13 +195,6 @@ fn warnings(election: &Election, definition: &Definition, quorum: usize, languag
     }
     let organisations = election.organisations.len();
     let is_official = !definition.is_parallel();
-    if is_official && election.real != 0 && organisations < REAL_ORGANISATIONS_MIN {
-        lines.push(say!(
-            language,
-            "WARNING: a real election should have at least 4 organisations, and this one has {organisations}",
-            organisations
-        ));
-    }
     if definition.has_roll() && organisations < 3 && election.rules_version >= 4 {
         let warning = language.say("WARNING: voting cannot start without holders of shares from 3 organisations");
         lines.push(warning.to_owned());

@@ -86,6 +86,31 @@ pub enum CeremonyError {
          own title in the definition"
     )]
     PlaceholderTitle(u32),
+    /// A real election would publish the counts of very few ballots.
+    #[error(
+        "cell_papers_min is {stated}, so published counts could show how single voters voted: a real election needs at \
+         least {least} in its [rules]"
+    )]
+    SmallCounts {
+        /// The definition's `cell_papers_min`.
+        stated: u32,
+        /// The lowest value that a real election may have.
+        least: u32,
+    },
+    /// A station of a real election has no ceiling.
+    #[error(
+        "station {0} has no ceiling, so nothing would limit invented voters: a real election states voters_max in its \
+         [rules]"
+    )]
+    NoCeiling(u32),
+    /// A minority of a real election's holders could open a total.
+    #[error("in a real election, only a majority of the holders may open a total: at least {majority} of {holders}")]
+    MinorityOfHolders {
+        /// The smallest majority.
+        majority: u8,
+        /// The number of holders.
+        holders: usize,
+    },
 }
 
 impl CeremonyError {

@@ -12,6 +12,7 @@ use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use std::collections::BTreeSet;
+use tamga_author::author::ceremony::choose_threshold;
 use tamga_author::author::{Draft, with_version_4_kinds};
 use tamga_author::drafting::check_key_requests;
 use tamga_keys::grouped;
@@ -36,7 +37,7 @@ async fn show(page: Page) -> Response {
 }
 
 async fn submit(page: Page, form: FormData) -> Response {
-    let read = |page: &Page, form: &mut FormData| match form.has("threshold") {
+    let read = |page: &Page, form: &mut FormData| match form.get("threshold").is_some() {
         true => read_holders(page, form).map(|draft| vec![draft]),
         false => read_registration(page, form),
     };
@@ -133,7 +134,12 @@ fn read_holders(page: &Page, form: &mut FormData) -> Option<Draft> {
         return None;
     };
     holders.extend(uploaded);
-    let threshold = u8::try_from(form.number("threshold", language)?).unwrap_or(u8::MAX);
+    let stated = match form.text("threshold").is_empty() {
+        true => None,
+        false => Some(u8::try_from(form.number("threshold", language)?).unwrap_or(u8::MAX)),
+    };
+    let threshold = choose_threshold(page.state().election()?, holders.len(), stated);
+    let threshold = threshold.map_err(|error| form.reject("threshold", error.in_words(language))).ok()?;
     let mut organisations: Vec<&str> = holders.iter().map(|holder| holder.organisation.as_str()).collect();
     organisations.sort_unstable();
     organisations.dedup();
@@ -164,7 +170,7 @@ fn read_holders(page: &Page, form: &mut FormData) -> Option<Draft> {
 fn render(page: &Page, form: &FormData) -> Response {
     let language = page.language;
     let blank = FormData::default();
-    let (for_holders, for_keys) = if form.has("threshold") { (form, &blank) } else { (&blank, form) };
+    let (for_holders, for_keys) = if form.get("threshold").is_some() { (form, &blank) } else { (&blank, form) };
     let grants = list_grants(page);
     let main = html! {
         (form.render_errors(language))
@@ -236,7 +242,8 @@ fn render_holders(page: &Page, form: &FormData) -> Markup {
                                 false))
                         }
                         (FormField::file("files", language.say("Request files")).multiple().state(form))
-                        (FormField::number("threshold", language.say("Holders needed to open a total")).value(2)
+                        (FormField::number("threshold", language.say("Holders needed to open a total"))
+                            .hint(language.say("Leave it empty for a majority of the holders."))
                             .state(form))
                         button id="appoint" { (language.say("Review before signing")) }
                     }

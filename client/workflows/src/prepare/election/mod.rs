@@ -8,6 +8,7 @@ mod rounds;
 mod second_round;
 mod show;
 
+use super::ceremony::ceremony_error;
 use super::ceremony::plan::SettingsFile;
 use crate::support::definition::read_plan;
 use crate::support::error::{CliResult, library_error, localized_error, usage_error};
@@ -22,6 +23,7 @@ use show::{DefinitionDetails, DefinitionSummary};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::RecordBuilder;
+use tamga_author::author::ceremony::check_real_election;
 use tamga_author::election::{ElectionPlan, shipped_election, shipped_elections};
 use tamga_ledger::definition::part_digest;
 use tamga_ledger::ids::{Digest, PublicKey};
@@ -37,6 +39,10 @@ pub fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Output) -
     match arguments {
         ElectionCommand::Check(place) => {
             let election = read_plan(NAME, &place.definition, &**disk, output)?;
+            if !election.file().rehearsal {
+                check_real_election(election.definition(), election.file().rules.cell_papers_min, None)
+                    .map_err(|error| ceremony_error(&error))?;
+            }
             let content = DefinitionSummary::new(&election);
             output.print(NAME, "clean", &content, || content.text(output.language()));
             Ok(())

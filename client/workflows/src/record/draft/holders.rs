@@ -1,6 +1,7 @@
 //! Drafts the record that names the holders (rules version 4).
 
 use crate::holders::args::HoldersDraftArgs;
+use crate::prepare::ceremony::ceremony_error;
 use crate::record::propose::write_draft;
 use crate::support::error::{CliResult, Failure, library_error, unknown_organisation, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file};
@@ -10,6 +11,7 @@ use crate::support::signers::organisation_record_keys;
 use crate::support::source::open_source;
 use std::path::Path;
 use std::sync::Arc;
+use tamga_author::author::ceremony::choose_threshold;
 use tamga_ledger::codec;
 use tamga_ledger::hidden::{HOLDERS_MAX, THRESHOLD_MAX};
 use tamga_ledger::kinds::Holder as HolderEntry;
@@ -41,7 +43,8 @@ pub(crate) fn draft_holders(arguments: &HoldersDraftArgs, disk: &Arc<dyn Disk>, 
     require_writable(&opened)?;
     let holders = arguments.requests.iter().map(|path| read_holder_request(path, &opened, disk));
     let holders = holders.collect::<Result<Vec<_>, _>>()?;
-    let threshold = arguments.threshold;
+    let threshold = choose_threshold(opened.trust.election(), holders.len(), arguments.threshold)
+        .map_err(|error| ceremony_error(&error))?;
     if !(2..=THRESHOLD_MAX).contains(&threshold) || !(usize::from(threshold) + 1..=HOLDERS_MAX).contains(&holders.len())
     {
         return Err(usage_error!(
