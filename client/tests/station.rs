@@ -2,6 +2,7 @@
 
 use crate::prelude::*;
 use crate::registry_service::revoke;
+use tamga_client::station::VoterListFile;
 use tamga_test_support::wait::block_on;
 
 /// Returns a command from docs/guides/station.md without its first word, with these values substituted.
@@ -41,12 +42,12 @@ fn prepare_station() -> (World, Desk, String) {
     for (folder, name) in [("device", "device 1"), ("chair", "chair 1"), ("registry", "registry")] {
         desk.write_key(folder, &key(name));
     }
-    for (name, text) in [("voters.csv", ROLL), ("registry.hex", &"03".repeat(32)), ("commission.hex", &"04".repeat(32))]
+    for (name, text) in [("voters.csv", ROLL), ("registry.tag", &"03".repeat(32)), ("commission.tag", &"04".repeat(32))]
     {
         desk.write(name, text);
     }
     let genesis = world.scribe.election().to_string();
-    let keys = format!("--genesis {genesis} --registry-key registry.hex --commission-key commission.hex");
+    let keys = format!("--genesis {genesis} --registry-key registry.tag --commission-key commission.tag");
     run(&desk, &format!("roll import voters.csv {keys} --out roll.tamga"));
     run(&desk, &documented_command("tamga station card", &[]));
     run(&desk, &documented_command("tamga registry pack", &[("DIGEST", &genesis)]));
@@ -94,12 +95,14 @@ fn offline_voter_list_must_be_signed_by_the_registry_and_cannot_be_downgraded() 
     let (mut world, desk, keys) = prepare_station();
     desk.write_key("stranger", &key("stranger"));
     let make_pack = format!("registry pack voters.csv --card device.card {keys}");
-    run(&desk, &format!("{make_pack} --out unsigned.pack"));
+    assert_prints(&desk.run(&format!("{make_pack} --out unsigned.pack")), 2, &["--key"]);
     for signer in ["stranger", "chair", "registry"] {
         run(&desk, &format!("{make_pack} --key {signer}/record.key --out {signer}.pack"));
     }
     // A genuine signature in front of another list.
-    let unsigned = desk.read("unsigned.pack");
+    let election = world.scribe.election();
+    let unsigned = VoterListFile::from_bytes(&desk.read("chair.pack"), &election).unwrap().encrypted().to_vec();
+    std::fs::write(desk.path("unsigned.pack"), &unsigned).unwrap();
     let mut spliced = desk.read("registry.pack");
     spliced.truncate(spliced.len() - unsigned.len());
     std::fs::write(desk.path("spliced.pack"), [spliced, unsigned].concat()).unwrap();
@@ -107,7 +110,10 @@ fn offline_voter_list_must_be_signed_by_the_registry_and_cannot_be_downgraded() 
     let with = |pack: &str| format!("{start} --pack {pack}");
 
     assert_refused(&desk, &with("unsigned.pack --require-signed-pack"), "only signed offline voter lists");
-    assert_eq!(serve(&desk, &with("unsigned.pack")).printed["pack_signed"], false);
+    assert_refused(&desk, &with("unsigned.pack"), "only signed offline voter lists");
+    // A start without a list does not make the next one an installed list.
+    drop(serve(&desk, &start));
+    assert_refused(&desk, &with("unsigned.pack"), "only signed offline voter lists");
     for pack in ["stranger.pack", "chair.pack"] {
         assert_refused(&desk, &with(pack), "not a valid registry key");
     }
@@ -133,7 +139,12 @@ fn a_station_is_prepared_and_started_as_the_manual_says() {
     let voters = ROLL.lines().skip(1).map(|line| format!("{line},Мисалова\n")).collect::<String>();
     desk.write("register.csv", &format!("ПИН,Участок,ФИО\n{voters}"));
     let columns = "--pin-column ПИН --station-column Участок";
-    run(&desk, &format!("registry pack register.csv {columns} --card device.card {keys} --out own.pack"));
+    run(
+        &desk,
+        &format!(
+            "registry pack register.csv {columns} --card device.card {keys} --key registry/record.key --out own.pack"
+        ),
+    );
     let copy = ("kg-2025", "copy");
     let registry =
         serve(&desk, &documented_command("tamga registry serve", &[copy, digest, ("127.0.0.1:7443", "127.0.0.1:0")]));

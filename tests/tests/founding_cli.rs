@@ -52,7 +52,7 @@ fn number(one: u32) -> String {
     format!("201011990{one:05}")
 }
 
-const TAG_KEYS: &str = "--registry-key registry.hex --commission-key commission.hex";
+const TAG_KEYS: &str = "--registry-key registry.tag --commission-key commission.tag";
 
 /// Returns a table of voters and their stations.
 fn table(voters: &[(u32, u32)]) -> String {
@@ -70,8 +70,8 @@ async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
     const PAGE: &str = "docs/guides/voter-roll.md";
     let registry = desk.person("registry").await;
     desk.register(&[(&registry, "registry")]).await;
-    desk.write("registry.hex", "5a".repeat(32));
-    desk.write("commission.hex", "c3".repeat(32));
+    desk.write("registry.tag", "5a".repeat(32));
+    desk.write("commission.tag", "c3".repeat(32));
     let submit = async |roll: &str, records: &str| {
         desk.run(&format!(
             "roll submit {roll} {} {} --key {} --records {records}",
@@ -86,7 +86,7 @@ async fn roll(desk: &Desk<'_>, reader: &mut Reader) {
     std::fs::write(file("corrected.csv"), table(&voters[1..])).unwrap();
     std::fs::write(file("order.pdf"), "an order").unwrap();
     std::fs::write(file("number"), number(3)).unwrap();
-    for name in ["registry.hex", "commission.hex"] {
+    for name in ["registry.tag", "commission.tag"] {
         std::fs::copy(desk.path(name), file(name)).unwrap();
     }
     std::fs::create_dir(file("registry")).unwrap();

@@ -46,7 +46,13 @@ impl Commission {
         self.desk.tamga(&line.split_whitespace().collect::<Vec<_>>())
     }
 
+    /// Enters a table, and keeps any new seeds unless `options` say where they come from.
     fn enter(&self, table: &str, options: &str) -> Ran {
+        let has_source = options.contains("--secrets") || options.contains("--audit-codes");
+        self.enter_with_only(table, &format!("{options} {}", if has_source { "" } else { "--secrets seeds" }))
+    }
+
+    fn enter_with_only(&self, table: &str, options: &str) -> Ran {
         self.desk.write("table.csv", table);
         let files = "copy table.csv --scans scans --out drafts --by org1 --by org2 --sequence 100";
         self.run(&format!("protocols enter {files} --genesis {} {options}", self.genesis))
@@ -233,6 +239,7 @@ fn second_organisation_finds_other_hidden_votes_by_typing_them_with_the_audit_co
         |own: &str, remote: &str| format!("{heading}\n1;;90;31;1;30;{own};4;1;1\n1;2;90;31;1;30;{remote};0;0;0\n");
     let paper = table("15;10", "2;1");
     commission.desk.write("codes/1-1.txt", &format!("\u{feff}{}\r\n", code.to_text().to_uppercase()));
+    assert_prints(&commission.enter_with_only(&paper, "--json"), 2, &["cli.seeds_would_be_lost"]);
     assert_prints(&commission.enter(&paper, "--audit-codes codes"), 0, &["1 draft"]);
     let drafted = protocols_in(&read_drafts(&commission, "drafts/protocols.drafts"));
     assert_eq!(drafted[0].cells[0].commitment, code.commit(2, &[2, 1, 0, 0, 0]).unwrap(), "the station's commitment");

@@ -18,6 +18,7 @@ mod network;
 mod pinned;
 mod protocols;
 mod roll;
+mod safe_defaults;
 mod sums;
 
 struct Ledger {

@@ -35,7 +35,7 @@ fn an_offline_list_checks_both_tables_and_accepts_the_options_that_its_errors_na
     desk.run(&card).ended_with(0);
     let pack = format!(
         "registry pack voters.csv --pin-column ПИН --station-column УИК --card device.card --out list --genesis {} \
-         --registry-key registry.hex --commission-key commission.hex",
+         --registry-key registry.hex --commission-key commission.hex --key device-keys/record.key",
         "ab".repeat(32)
     );
     assert_prints(&desk.run(&pack), 2, &["--ignore-column"]);

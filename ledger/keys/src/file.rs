@@ -173,6 +173,15 @@ impl KeyFile {
         matches!(self.form, KeyStorage::Clear(_))
     }
 
+    /// Like [`check_mode`](crate::check_mode), but accepts an encrypted key with any mode. Its passphrase protects it,
+    /// and a FAT stick has no private files.
+    ///
+    /// # Errors
+    /// Returns [`KeyFileError::Mode`] if other users can read a key that is not encrypted.
+    pub fn check_mode(&self) -> Result<(), KeyFileError> {
+        if matches!(self.form, KeyStorage::Encrypted(_)) { Ok(()) } else { crate::check_mode(&self.path) }
+    }
+
     /// Decrypts the key, or opens the device that holds it.
     ///
     /// # Errors

@@ -63,6 +63,6 @@ pub use pin::store_device_pin;
 #[cfg(feature = "pkcs11")]
 pub use pkcs11::{DeviceKey, existing_device_key, make_device_key};
 pub use purpose::Purpose;
-pub use share_key::{SHARE_KEY_FILE, destroy_share_key, read_share_key, write_share_key};
+pub use share_key::{SHARE_KEY_FILE, destroy_share_key, protect_share_key, read_share_key, write_share_key};
 pub use text::decode_text;
 pub use uri::{TokenUri, UriError};

@@ -5,6 +5,7 @@
 //! needs it, and reused for the rest of the run. This module calls the operating system directly, so it is meant for a
 //! program's `main`.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::fs::File;
 use std::io::{IsTerminal as _, Read as _};
@@ -46,6 +47,9 @@ pub enum PassphraseError {
          well"
     )]
     Short,
+    /// The new passphrase would be among an attacker's first guesses.
+    #[error("the new passphrase is easy to guess: use four unrelated words")]
+    Guessable,
     /// The two passphrases typed at the terminal do not match.
     #[error("the passphrases do not match")]
     Different,
@@ -66,6 +70,17 @@ impl Passphrase {
     #[must_use]
     pub fn as_str(&self) -> &str {
         self.0.trim_start_matches('\u{feff}')
+    }
+
+    /// Checks that the passphrase is fit to protect a new key. Commands and pages alike call this.
+    ///
+    /// # Errors
+    /// Returns [`PassphraseError::Short`] or [`PassphraseError::Guessable`].
+    pub fn check_strength(&self) -> Result<(), PassphraseError> {
+        if self.as_str().chars().count() < PASSPHRASE_CHARACTERS_MIN {
+            return Err(PassphraseError::Short);
+        }
+        if is_guessable(self.as_str()) { Err(PassphraseError::Guessable) } else { Ok(()) }
     }
 
     /// Returns the passphrase including its leading byte order mark, or `None` if it has no such mark.
@@ -171,7 +186,7 @@ impl Passphrases {
     /// Returns the passphrase for encrypting new key files. At a terminal it has to be typed twice.
     ///
     /// # Errors
-    /// Returns a [`PassphraseError`] if the passphrase cannot be read, is too short or was not repeated correctly.
+    /// Returns a [`PassphraseError`] if the passphrase cannot be read, is weak or was not repeated correctly.
     pub fn get_new(&self) -> Result<Passphrase, PassphraseError> {
         let found = if matches!(self.source, PassphraseSource::Terminal) {
             let first = self.ask("New passphrase: ")?;
@@ -184,10 +199,11 @@ impl Passphrases {
         } else {
             self.get()?
         };
-        if found.as_str().chars().count() < PASSPHRASE_CHARACTERS_MIN {
-            return Err(PassphraseError::Short);
+        match found.check_strength() {
+            // A practice election's keys share one published passphrase, and open nowhere else.
+            Err(PassphraseError::Guessable) if tamga_platform::practice::is_active() => Ok(found),
+            checked => checked.map(|()| found),
         }
-        Ok(found)
     }
 
     fn ask(&self, prompt: &str) -> Result<Passphrase, PassphraseError> {
@@ -228,5 +244,30 @@ fn read(path: &Path, from: String) -> Result<Passphrase, PassphraseError> {
     match Passphrase::new(std::str::from_utf8(&bytes).unwrap_or(&decoded)) {
         passphrase if passphrase.as_str().is_empty() => Err(unreadable("its first line is empty".to_owned())),
         passphrase => Ok(passphrase),
+    }
+}
+
+/// Whether a passphrase has hardly any different characters, has no letter, or runs along the keyboard or the alphabet.
+fn is_guessable(passphrase: &str) -> bool {
+    const RUNS: [&str; 4] = [
+        "qwertyuiopasdfghjklzxcvbnm",
+        "йцукенгшщзхъфывапролджэячсмитьбю",
+        "abcdefghijklmnopqrstuvwxyz",
+        "абвгдеёжзийклмнопрст",
+    ];
+    let letters: String = passphrase.to_lowercase().chars().filter(|key| key.is_alphabetic()).collect();
+    passphrase.chars().collect::<BTreeSet<_>>().len() < 6 || RUNS.iter().any(|run| run.contains(&letters))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn repeats_digits_and_keyboard_runs_are_not_passphrases() {
+        for weak in ["111111111111", "abababababab", "199012310001", "qwertyuiop12", "Йцукенгшщзхъ"] {
+            assert!(matches!(Passphrases::fixed(weak).get_new(), Err(PassphraseError::Guessable)), "{weak}");
+        }
+        assert!(Passphrases::fixed("тоо суу талаа бир").get_new().is_ok());
     }
 }

@@ -31,15 +31,41 @@ pub fn write_share_key(
     protection: Option<(&Passphrase, &dyn Entropy)>,
 ) -> Result<(), KeyFileError> {
     let path = folder.join(SHARE_KEY_FILE);
-    let text = Zeroizing::new(match protection {
+    write_new(disk, &path, format_share_key(&path, seed, protection)?.as_bytes())
+}
+
+/// Atomically encrypts the share key in `folder` with a new passphrase.
+///
+/// # Errors
+/// Returns a [`KeyFileError`] with the path if the file cannot be read, decrypted or replaced.
+pub fn protect_share_key(
+    disk: &dyn Disk,
+    folder: &Path,
+    old: &Passphrases,
+    protection: (&Passphrase, &dyn Entropy),
+) -> Result<(), KeyFileError> {
+    let path = folder.join(SHARE_KEY_FILE);
+    // An interrupted run may have encrypted it already.
+    let renewed = Passphrases::fixed(protection.0.as_str());
+    let seed =
+        read_share_key(disk, folder, old).or_else(|error| read_share_key(disk, folder, &renewed).or(Err(error)))?;
+    let text = format_share_key(&path, &seed, Some(protection))?;
+    disk.replace(&path, text.as_bytes()).map_err(io_error("replace", &path))
+}
+
+fn format_share_key(
+    path: &Path,
+    seed: &[u8; 32],
+    protection: Option<(&Passphrase, &dyn Entropy)>,
+) -> Result<Zeroizing<String>, KeyFileError> {
+    Ok(Zeroizing::new(match protection {
         Some((passphrase, entropy)) => {
             let pem = pbes2::encrypt_seed(seed, passphrase, entropy)
-                .map_err(|source| KeyFileError::Encryption { path: path.clone(), source })?;
+                .map_err(|source| KeyFileError::Encryption { path: path.to_owned(), source })?;
             format!("{ENCRYPTED}{pem}")
         }
         None => format!("{CLEAR}{}\n", *Zeroizing::new(hex::encode(seed))),
-    });
-    write_new(disk, &path, text.as_bytes())
+    }))
 }
 
 /// Reads and decrypts the share key in `folder`.

@@ -346,6 +346,10 @@ pub fn protect_folder(
             done.push(purpose.file());
         }
     }
+    if names.iter().any(|name| name == tamga_keys::SHARE_KEY_FILE) {
+        tamga_keys::protect_share_key(disk, folder, old, (passphrase, entropy))?;
+        done.push(tamga_keys::SHARE_KEY_FILE.to_owned());
+    }
     if names.iter().any(|name| name == "tls.key") {
         let (tls, _) =
             load_tls(disk, folder, old).or_else(|error| load_tls(disk, folder, &renewed).map_err(|_| error))?;

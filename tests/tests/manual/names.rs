@@ -32,6 +32,9 @@ const REMOVED: [&str; 9] = [
     "record draft total",
 ];
 
+/// The options that became required on purpose, each after its command. `CHANGELOG.md` must mention each one.
+const NOW_REQUIRED: [(&str, &str); 1] = [("registry pack", "--key")];
+
 /// Starts the name of an argument or a parameter that must be given.
 const REQUIRED: &str = "required:";
 
@@ -184,11 +187,14 @@ fn find_breaks(promised: &Interface, current: &Interface) -> Vec<String> {
     breaks
 }
 
-/// Returns whether a break is the removal of a name in [`REMOVED`] that the changelog mentions.
+/// Returns whether a break is listed in [`REMOVED`] or [`NOW_REQUIRED`], and the changelog mentions it.
 fn is_announced(change: &str, changelog: &str) -> bool {
     let changelog = changelog.split_whitespace().collect::<Vec<_>>().join(" ");
     REMOVED.iter().any(|name| {
         change.ends_with(&format!(" {name} is gone")) && changelog.contains(&format!("{}`", name.trim_end_matches('=')))
+    }) || NOW_REQUIRED.iter().any(|(command, option)| {
+        change.ends_with(&format!(" {command} requires {option}"))
+            && changelog.contains(&format!("{command} {option}`"))
     })
 }
 

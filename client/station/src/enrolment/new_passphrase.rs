@@ -2,8 +2,7 @@
 
 use crate::pages::kit::{FormData, FormField};
 use maud::{Markup, html};
-use std::collections::BTreeSet;
-use tamga_keys::{PASSPHRASE_CHARACTERS_MIN, Passphrase};
+use tamga_keys::{PASSPHRASE_CHARACTERS_MIN, Passphrase, PassphraseError};
 use tamga_words::{Language, say};
 
 /// Renders both fields.
@@ -31,36 +30,12 @@ pub fn read(form: &mut FormData, language: Language) -> Option<Passphrase> {
 pub fn check(form: &mut FormData, name: &str, language: Language) {
     let passphrase = Passphrase::new(form.get(name).unwrap_or_default());
     let length = PASSPHRASE_CHARACTERS_MIN;
-    if passphrase.as_str().chars().count() < length {
+    let strength = passphrase.check_strength();
+    if matches!(strength, Err(PassphraseError::Short)) {
         form.reject(name, say!(language, "The passphrase needs at least {length} characters.", length));
-    } else if is_guessable(passphrase.as_str()) {
+    } else if strength.is_err() {
         form.reject(name, language.say("This passphrase is easy to guess. Use four unrelated words."));
     } else if form.get(name) != form.get(&format!("{name}-again")) {
         form.reject(name, language.say("The two passphrases differ. Type both again."));
-    }
-}
-
-/// Whether a passphrase has hardly any different characters, has no letter, or runs along the keyboard or the alphabet.
-fn is_guessable(passphrase: &str) -> bool {
-    const RUNS: [&str; 4] = [
-        "qwertyuiopasdfghjklzxcvbnm",
-        "йцукенгшщзхъфывапролджэячсмитьбю",
-        "abcdefghijklmnopqrstuvwxyz",
-        "абвгдеёжзийклмнопрст",
-    ];
-    let letters: String = passphrase.to_lowercase().chars().filter(|key| key.is_alphabetic()).collect();
-    passphrase.chars().collect::<BTreeSet<_>>().len() < 6 || RUNS.iter().any(|run| run.contains(&letters))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn repeats_digits_and_keyboard_runs_are_not_passphrases() {
-        for weak in ["111111111111", "abababababab", "199012310001", "qwertyuiop12", "Йцукенгшщзхъ"] {
-            assert!(is_guessable(weak), "{weak}");
-        }
-        assert!(!is_guessable("тоо суу талаа бир"));
     }
 }

@@ -5,7 +5,7 @@ use super::NAME;
 use super::args::HolderKeyArgs;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, localized_error, usage_error};
 use crate::support::files::{read_file, read_text, write_file};
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::output::Output;
 use ed25519_dalek::SigningKey;
 use serde::Serialize;
@@ -34,7 +34,7 @@ fn load_signing_key(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<Box<SigningKey>, Failure> {
-    match load_record_key(disk, &arguments.key, &arguments.passphrase, output)? {
+    match load_record_key(disk, &arguments.key, ElectionMode::Unknown, &arguments.passphrase, output)? {
         Key::Memory(key) => Ok(key),
         Key::Device(_) => {
             let path = arguments.key.display();

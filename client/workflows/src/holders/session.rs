@@ -3,6 +3,7 @@
 use super::args::HolderArgs;
 use super::audit::HolderAudit;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
+use crate::support::keys::check_keys;
 use crate::support::ledger::require_writable;
 use crate::support::output::{Output, advance};
 use crate::support::sender::NodeClient;
@@ -13,6 +14,7 @@ use std::time::Duration;
 use tamga_author::author::RecordBuilder;
 use tamga_author::holder::{Holder, HolderKeys, read_proofs};
 use tamga_device::WantedShare;
+use tamga_keys::Purpose;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::Disk;
@@ -57,6 +59,9 @@ impl<'a> HolderSession<'a> {
         let opened = VerifiedSource::open(&*source, &election)?.with_scratch(scratch_space(disk));
         require_writable(&opened)?;
         let keys = unlock()?;
+        if opened.trust.election().real != 0 {
+            check_keys(&[arguments.folder.join(Purpose::Record.file())], &opened.trust, &**disk)?;
+        }
         let mut audit = HolderAudit::new(&arguments.folder, &keys, disk);
         let state = audit.run(&opened, output)?;
         let holder = Holder::open(keys, &state, Arc::clone(disk), &arguments.folder).map_err(library_error)?;

@@ -5,7 +5,7 @@ use super::organisation_keys::renew_standby_key;
 use crate::support::args::ScopeArgs;
 use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error};
 use crate::support::files::write_file;
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::ledger::scope_from_args;
 use crate::support::output::Output;
 use crate::support::signers::REQUEST_EXTENSION;
@@ -102,7 +102,7 @@ fn new_key(arguments: &KeyNewArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
 fn request(arguments: &KeyRequestArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let KeyRequestArgs { key, passphrase, pinned, class, about, territory, from, until, out } = arguments;
     let grant = RequestedGrant::new(*class, (about, *territory), (*from, *until))?;
-    let signer = load_record_key(disk, key, passphrase, output)?;
+    let signer = load_record_key(disk, key, ElectionMode::from_pins(&pinned.genesis, &**disk), passphrase, output)?;
     let public = grant.write_request(&pinned.genesis, signer.signer(), out, disk)?;
     KeyOutput::show(&[KeyOutput::new(public, out)], output);
     Ok(())

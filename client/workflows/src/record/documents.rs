@@ -6,7 +6,7 @@ use super::sets::{SetFile, read_set};
 use crate::support::documents::{DocumentSender, SentDocument};
 use crate::support::error::{CliResult, Failure, library_error, usage_error, write_error};
 use crate::support::files::{read_file, write_file};
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::ledger::record_builder;
 use crate::support::output::Output;
 use crate::support::sender::NodeClient;
@@ -119,7 +119,9 @@ fn fetch_encrypted(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<Document, Failure> {
-    let Key::Memory(key) = load_record_key(disk, key, &arguments.passphrase, output)? else {
+    let Key::Memory(key) =
+        load_record_key(disk, key, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, output)?
+    else {
         return Err(usage_error!("cli.device_cannot_decrypt", "a key in a device cannot decrypt: use a delegated key"));
     };
     let token = AccessToken::sign(&key, opened.trust.election_id(), &arguments.digest);

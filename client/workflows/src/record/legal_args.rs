@@ -197,10 +197,13 @@ pub struct CaseDraftArgs {
     /// Id of the act that decides the case.
     #[arg(long, value_name = "RECORD")]
     pub act: Option<RecordId>,
-    /// A PDF file, an image or a text. A decision is published; anything else is encrypted to the parties.
+    /// A PDF file, an image or a text. It is encrypted to the parties, unless you give --publish.
     #[arg(long, value_name = "FILE")]
     pub document: PathBuf,
-    /// Encrypt a decision too, because it contains personal data.
+    /// Publish the document of a decision, because it has no personal data.
+    #[arg(long, conflicts_with = "encrypt")]
+    pub publish: bool,
+    /// Encrypt the document, which is the default.
     #[arg(long)]
     pub encrypt: bool,
     /// Output file for the draft.

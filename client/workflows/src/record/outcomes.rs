@@ -4,7 +4,8 @@ use crate::record::warning::print_warning;
 use crate::support::audit::require_audit;
 use crate::support::error::{CliResult, Failure, library_error, localized_error};
 use crate::support::output::Output;
-use crate::support::source::open_source;
+use crate::support::pins::pinned_name;
+use crate::support::source::{open_source, open_source_without_waiting};
 use crate::warnings::describe_open_seats;
 use std::sync::Arc;
 use tamga_author::author::Draft;
@@ -25,7 +26,9 @@ pub fn claim_outcome(draft: Draft, state: &State, output: &Output) -> Result<Dra
     Ok(draft)
 }
 
-/// Checks the drafts that state an outcome against the ledger at `place`. An offline signer only gets a warning.
+/// Checks the drafts that state an outcome against the ledger at `place`, or else against the pinned election.
+///
+/// A signer who can reach neither only gets a warning.
 pub(super) fn check_before_signing(
     drafts: &[Draft],
     place: Option<&str>,
@@ -39,7 +42,11 @@ pub(super) fn check_before_signing(
         return Ok(());
     };
     let language = output.language();
-    let Some(place) = place else {
+    let election = &first.record().election;
+    let is_reachable = |name: &String| {
+        open_source_without_waiting(name, disk).is_ok_and(|source| VerifiedSource::open(&*source, election).is_ok())
+    };
+    let Some(place) = place.map(str::to_owned).or_else(|| pinned_name(election, &**disk).filter(is_reachable)) else {
         let warning = language.say(
             "WARNING: this record states an outcome that has not been checked here. Check it with --ledger before you \
              hand over the signature",
@@ -47,8 +54,8 @@ pub(super) fn check_before_signing(
         output.print_notice(&format!("tamga: {warning}"));
         return Ok(());
     };
-    let source = open_source(place, disk)?;
-    let opened = VerifiedSource::open(&*source, &first.record().election)?;
+    let source = open_source(&place, disk)?;
+    let opened = VerifiedSource::open(&*source, election)?;
     let (_, state) = require_audit("record", &opened, language, output)?;
     for draft in drafts {
         check_outcome(draft, &state, output)?;

@@ -2,7 +2,7 @@
 
 use super::signing_args::NumberingArgs;
 use crate::support::error::Failure;
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::output::Output;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -10,6 +10,7 @@ use tamga_author::author::{BrokenRelation, Draft};
 use tamga_keys::Key;
 use tamga_ledger::ids::KeyId;
 use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
 
 /// The unlocked keys that were given with `--submit-with` and `--reserve-with`.
 pub(super) struct DraftKeys<'a> {
@@ -19,8 +20,14 @@ pub(super) struct DraftKeys<'a> {
 }
 
 impl<'a> DraftKeys<'a> {
-    pub(super) fn load(numbering: &'a NumberingArgs, disk: &Arc<dyn Disk>, output: &Output) -> Result<Self, Failure> {
-        let load = |path: &PathBuf| load_record_key(disk, path, &numbering.passphrase, output);
+    pub(super) fn load(
+        numbering: &'a NumberingArgs,
+        opened: &VerifiedSource<'_>,
+        disk: &Arc<dyn Disk>,
+        output: &Output,
+    ) -> Result<Self, Failure> {
+        let mode = ElectionMode::from_trust(&opened.trust);
+        let load = |path: &PathBuf| load_record_key(disk, path, mode, &numbering.passphrase, output);
         let signers = numbering.submit_with.iter().map(load).collect::<Result<_, _>>()?;
         Ok(Self { numbering, signers, reserving: numbering.reserve_with.as_ref().map(load).transpose()? })
     }

@@ -6,7 +6,7 @@ use super::signatures::sign_with_keys;
 use super::signing_args::NumberingArgs;
 use super::submit::{confirm_if_irreversible, submit_to_source};
 use crate::support::args::NodeArgs;
-use crate::support::documents::DocumentSender;
+use crate::support::documents::{DocumentSender, announce_public_documents};
 use crate::support::error::{CliResult, usage_error};
 use crate::support::files::write_file;
 use crate::support::ledger::read_labels;
@@ -27,7 +27,7 @@ pub fn write_draft(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
-    let keys = DraftKeys::load(numbering, disk, output)?;
+    let keys = DraftKeys::load(numbering, opened, disk, output)?;
     propose(opened, keys.propose(draft), out, disk, output)
 }
 
@@ -43,6 +43,7 @@ pub(super) fn propose(
     let Proposal { draft, soft, labels, sequence, key, signers, yes } = proposal;
     let (draft, outlook) = number_draft(opened, draft, (sequence, key), output)?;
     write_file(disk, out, draft.bytes())?;
+    announce_public_documents(std::slice::from_ref(&draft), out, disk, output);
     let wording = read_wording(opened, std::slice::from_ref(&draft), language);
     let mut content = RecordSummary::new(&draft, soft, wording)?.with_confirmed(&draft, out, &**disk, wording);
     content.names = signer_names(opened, &draft, labels);

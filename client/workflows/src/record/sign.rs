@@ -5,9 +5,10 @@ use super::outcomes::check_before_signing;
 use super::sets::{SetFile, merge_set, read_set, show_set, sign_set};
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
 use super::signing_args::{MergeArgs, SignArgs};
+use crate::support::documents::announce_public_documents;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file, read_text, write_file, write_json};
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::output::Output;
 use crate::support::pins::pinned_wording;
 use serde::Serialize;
@@ -32,6 +33,9 @@ pub(super) fn show_record(path: &Path, disk: &Arc<dyn Disk>, output: &Output) ->
         signed: bool,
     }
     if let Some(set) = read_set(path, disk)? {
+        if let SetFile::Drafts(set) = &set {
+            announce_public_documents(set.drafts(), path, disk, output);
+        }
         return show_set(&set, &**disk, output);
     }
     let language = output.language();
@@ -40,6 +44,9 @@ pub(super) fn show_record(path: &Path, disk: &Arc<dyn Disk>, output: &Output) ->
         Ok(submission) => (to_unsigned_draft(&submission)?, true),
         Err(_) => (Draft::from_bytes(&bytes).map_err(library_error)?, false),
     };
+    if !signed {
+        announce_public_documents(std::slice::from_ref(&draft), path, disk, output);
+    }
     let wording = pinned_wording(&draft.record().election, &**disk, language);
     let summary = RecordSummary::new(&draft, &[], wording)?;
     let content = ShowOutput { content: summary.with_confirmed(&draft, path, &**disk, wording), signed };
@@ -59,19 +66,15 @@ fn to_unsigned_draft(submission: &Submission) -> Result<Draft, Failure> {
 
 pub(super) fn sign_record(arguments: &SignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, disk)? {
-        warn_of_unchecked_keys(set.drafts(), output);
-        warn_of_hidden_votes(set.drafts(), output);
-        check_before_signing(set.drafts(), arguments.ledger.as_deref(), disk, output)?;
-        return sign_set(&set, arguments, disk, output);
+        let mode = review_drafts(set.drafts(), arguments, disk, output)?;
+        return sign_set(&set, mode, arguments, disk, output);
     }
     let draft = read_draft(disk, &arguments.draft)?;
-    warn_of_unchecked_keys(std::slice::from_ref(&draft), output);
-    warn_of_hidden_votes(std::slice::from_ref(&draft), output);
-    check_before_signing(std::slice::from_ref(&draft), arguments.ledger.as_deref(), disk, output)?;
+    let mode = review_drafts(std::slice::from_ref(&draft), arguments, disk, output)?;
     let language = output.language();
     let wording = pinned_wording(&draft.record().election, &**disk, language);
     let content = RecordSummary::new(&draft, &[], wording)?.with_confirmed(&draft, &arguments.draft, &**disk, wording);
-    let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
+    let key = load_record_key(disk, &arguments.key, mode, &arguments.passphrase, output)?;
     let share = draft.share_with(key.signer()).map_err(library_error)?;
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &share.key.id()));
     write_json(disk, &out, &share)?;
@@ -79,6 +82,20 @@ pub(super) fn sign_record(arguments: &SignArgs, disk: &Arc<dyn Disk>, output: &O
     let done = format!("{signed} {}\n→ {}", share.key.id(), out.display());
     output.print_verified("record", &content, || content.text(&done, language));
     Ok(())
+}
+
+/// Checks drafts, and prints what their signer must know. Returns whether their election is real.
+fn review_drafts(
+    drafts: &[Draft],
+    arguments: &SignArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<ElectionMode, Failure> {
+    warn_of_unchecked_keys(drafts, output);
+    warn_of_hidden_votes(drafts, output);
+    announce_public_documents(drafts, &arguments.draft, disk, output);
+    check_before_signing(drafts, arguments.ledger.as_deref(), disk, output)?;
+    Ok(drafts.first().map_or(ElectionMode::Unknown, |draft| ElectionMode::from_pins(&draft.record().election, &**disk)))
 }
 
 /// Warns the organisations that sign for stations' keys together. A draft has neither the names nor the key forms.

@@ -43,6 +43,7 @@ pub struct SignArgs {
     #[command(flatten)]
     pub passphrase: PassphraseArgs,
     /// A node, a copy or a pinned election. If the record states an outcome, audit this ledger and refuse a false one.
+    /// Default: the pinned election, if it can be reached.
     #[arg(long, value_name = "LEDGER")]
     pub ledger: Option<String>,
     /// Output file for the signature. Default: next to the draft, where `merge` finds it.

@@ -7,11 +7,11 @@ use super::signatures::sign_with_keys;
 use super::signing_args::SubmitArgs;
 use crate::support::args::NodeArgs;
 use crate::support::confirm::confirm;
-use crate::support::documents::DocumentSender;
+use crate::support::documents::{DocumentSender, announce_public_documents};
 use crate::support::embargo::{embargo_end_ms, is_held_by_embargo, suggest_notice};
 use crate::support::error::{CliResult, Failure, draft_error, embargo_error, library_error, usage_error};
 use crate::support::files::read_file;
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, check_keys, load_record_key};
 use crate::support::output::Output;
 use crate::support::preview::{preview_or_warn, print_invalid_field};
 use crate::support::sender::{NodeClient, NodeVerdict, Publication};
@@ -48,20 +48,24 @@ struct SubmitOutput {
 
 /// Submits one record and prints its verdict. The file is either fully signed, or a draft to sign with the given keys.
 pub(super) fn submit_record(arguments: &SubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let mode = ElectionMode::from_pins(&arguments.place.pinned.genesis, &**disk);
     if let Some(set) = read_set(&arguments.record, disk)? {
-        return submit_set(set, arguments, disk, output);
+        return submit_set(set, mode, arguments, disk, output);
     }
     let bytes = read_file(disk, &arguments.record, LARGE_SUBMISSION_BYTES_MAX as u64)?;
     let submission = if arguments.keys.is_empty() {
         Submission::from_bytes(&bytes).map_err(|error| not_signed_error(&bytes, error))?
     } else {
-        let open = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase, output);
+        let open = |path: &PathBuf| load_record_key(disk, path, mode, &arguments.passphrase, output);
         let keys = arguments.keys.iter().map(open).collect::<Result<Vec<_>, _>>()?;
-        sign_with_keys(Draft::from_bytes(&bytes).map_err(library_error)?, &keys)?
+        let draft = Draft::from_bytes(&bytes).map_err(library_error)?;
+        announce_public_documents(std::slice::from_ref(&draft), &arguments.record, disk, output);
+        sign_with_keys(draft, &keys)?
     };
     confirm_if_irreversible(&submission, arguments.yes, output)?;
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    check_keys(&arguments.keys, &opened.trust, &**disk)?;
     let record = submission.signed.parse().map_err(library_error)?;
     if !arguments.duplicates.allow_duplicate {
         ensure_new(&opened, &record, output)?;

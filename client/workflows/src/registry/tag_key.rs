@@ -4,6 +4,7 @@ use super::NAME;
 use super::args::{RegistryTagKeyArgs, TagKeyArgs};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error, write_error};
 use crate::support::files::{companion_path, read_text};
+use crate::support::keys::ElectionMode;
 use crate::support::output::Output;
 use crate::support::programs::{SECOND_PASSPHRASE_VARIABLE, received_passphrases};
 use serde::Serialize;
@@ -95,6 +96,9 @@ fn read_key_half(
 
 /// Reads both halves of the key from which voter tags are derived: the registry's and the commission's.
 pub fn load_tag_keys(disk: &dyn Disk, keys: &TagKeyArgs, output: &Output) -> Result<TagKeys, Failure> {
+    if ElectionMode::from_pins(&keys.pinned.genesis, disk) == ElectionMode::Real {
+        require_encrypted(disk, keys)?;
+    }
     let typed = if keys.typed.is_empty() { received_passphrases() } else { &keys.typed };
     let read =
         |path, file: &Option<PathBuf>, option, typed| read_key_half(disk, path, file.as_deref(), option, typed, output);
@@ -109,7 +113,9 @@ pub fn load_tag_keys(disk: &dyn Disk, keys: &TagKeyArgs, output: &Output) -> Res
         ));
     }
     // A file created by shell redirection (`>`) is usually readable by every user of the machine.
-    for error in [&keys.registry_key, &keys.commission_key].into_iter().filter_map(|path| check_mode(path).err()) {
+    let is_clear = |path: &&PathBuf| read_key_text(disk, path).is_ok_and(|text| !is_encrypted(&text));
+    let clear = [&keys.registry_key, &keys.commission_key].into_iter().filter(is_clear);
+    for error in clear.filter_map(|path| check_mode(path).err()) {
         output.print_notice(&format!("tamga: {}", output.language().translate_error(&error)));
     }
     Ok(TagKeys::new(keys.pinned.genesis, RegistryKey::new(*registry), CommissionKey::new(*commission)))

@@ -8,7 +8,7 @@ use super::audit_cache::audit_quietly;
 use super::concurrent::map_in_rounds;
 use super::confirm::confirm;
 use super::error::{Failure, describe_failure, invalid_file, library_error, usage_error, write_error};
-use super::files::{read_document_file, write_file};
+use super::files::{read_document_file, replace_file};
 use super::ledger::{read_published_record_if_accepted, require_definition};
 use super::output::Output;
 use super::sender::NodeClient;
@@ -17,6 +17,7 @@ use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
+use tamga_author::author::Draft;
 use tamga_device::documents::{DocumentQueue, QueueLayout};
 use tamga_ledger::documents::{Document, NewPage, Secrecy, UnitSecrecy, digest_file, named_digest};
 use tamga_ledger::ids::{Digest, PublicKey, RecordId};
@@ -86,7 +87,7 @@ impl DocumentFile {
                 .map_err(|error| invalid_file(&self.path, error))?,
         };
         disk.create_dir_all(&folder).map_err(|error| write_error(&folder, error))?;
-        write_file(disk, &note, &encrypted.digest().0)?;
+        replace_file(disk, &note, &encrypted.digest().0)?;
         Ok(Self { digest: encrypted.digest(), document: Ok(encrypted), ..self })
     }
 
@@ -123,6 +124,34 @@ impl DocumentFile {
 
 fn queue_beside(draft: &Path, disk: &Arc<dyn Disk>) -> DocumentQueue {
     DocumentQueue::with_layout(Arc::clone(disk), folder_beside(draft), QueueLayout::Plain)
+}
+
+/// Tells the signers of the drafts in `file` which documents anyone will be able to read.
+pub fn announce_public_documents(drafts: &[Draft], file: &Path, disk: &Arc<dyn Disk>, output: &Output) {
+    let language = output.language();
+    let queue = queue_beside(file, disk);
+    let mut scans = 0;
+    for record in drafts.iter().map(Draft::record) {
+        let Some(digest) = named_digest(record) else { continue };
+        let is_encrypted = || queue.find(&digest).ok().flatten().map(|document| document.is_encrypted());
+        match Secrecy::from_accepted(record) {
+            Some(Secrecy::PartiesOnly) => {}
+            Some(Secrecy::Public) => match is_encrypted() {
+                Some(true) => {}
+                Some(false) => output.print_notice(&say!(language, "Document {digest} will be published.", digest)),
+                None => output.print_notice(&say!(
+                    language,
+                    "Document {digest} is not in {folder}. If it is sent without encryption, it will be published.",
+                    digest,
+                    folder = folder_beside(file).display()
+                )),
+            },
+            _ => scans += 1,
+        }
+    }
+    if scans > 0 {
+        output.print_notice(language.say("Scans will be published, except for pages that may show hidden counts."));
+    }
 }
 
 /// Returns the ledger's state, or `None` if it cannot be audited.

@@ -2,7 +2,7 @@
 
 use super::args::SubmitAllArgs;
 use super::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error, write_error};
-use super::keys::load_record_key;
+use super::keys::{ElectionMode, load_record_key};
 use super::ledger::require_writable;
 use super::output::{Output, advance};
 use super::preview::{builder_for_list, print_invalid_field};
@@ -63,7 +63,8 @@ pub fn submit_all(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
-    let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
+    let key =
+        load_record_key(disk, &arguments.key, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, output)?;
     let signer = key.signer();
     let public = key.signer().public_key();
     let expected =

@@ -12,8 +12,10 @@ use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use maud::{Markup, html};
+use std::collections::BTreeSet;
+use tamga_author::author::Draft;
 use tamga_author::parties::encrypt;
-use tamga_ledger::documents::{Document, MediaType};
+use tamga_ledger::documents::{Document, MediaType, Secrecy, named_digest};
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_pictures::{PictureError, prepare_file, rewrite_pdf};
 use tamga_station::pages::kit::{FormData, FormField, notice};
@@ -102,6 +104,21 @@ pub(super) fn render_link(page: &Page, digest: &Digest) -> Markup {
             a href=(page.url(&format!("/documents/{digest}"))) { (page.language.say("Fetch it, or check a copy")) }
         }
         code.digest { (digest) }
+    }
+}
+
+/// Tells the signers of acts and decisions that a document is not encrypted.
+pub(super) fn render_publication_notice(page: &Page, drafts: &[Draft]) -> Markup {
+    let records = drafts.iter().map(Draft::record);
+    let public = records.filter(|record| Secrecy::from_accepted(record) == Some(Secrecy::Public));
+    let digests: BTreeSet<Digest> = public.filter_map(named_digest).collect();
+    let is_readable =
+        |digest: &&Digest| !is_encrypted(&page.console, digest) && !read_pages(&page.console, digest).is_empty();
+    html! {
+        @for digest in digests.iter().filter(is_readable) {
+            @let digest = format!("{:.16}…", digest.to_string());
+            p.notice { (say!(page.language, "Document {digest} will be published.", digest)) }
+        }
     }
 }
 

@@ -405,6 +405,7 @@ fn render_item(page: &Page, item: &QueueItem, form: &FormData) -> Response {
                     (super::accounts::render_for_signers(page, &pending))
                     @if let Some(description) = &description { (description) }
                     @else { p.notice.bad { (language.say("The console cannot read this record. Do not sign it.")) } }
+                    (super::documents::render_publication_notice(page, drafts))
                     @if let Some(stage) = stage.filter(|_| page.view.trust.is_some()) {
                         (next::render_seal_warnings(page, stage))
                     }

@@ -14,7 +14,7 @@ use super::organisation_keys::create_missing_keys;
 use crate::support::args::PassphraseArgs;
 use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error, write_error};
 use crate::support::files::{read_file, write_file, write_json};
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::output::{Output, Question};
 use args::{
     CeremonyArgs, CeremonyCardArgs, CeremonyDraftArgs, CeremonyFilesArgs, CeremonyMergeArgs, CeremonySignArgs,
@@ -28,7 +28,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::ceremony::{CeremonyError, Review, assemble_under, rules_of_parts};
 use tamga_author::author::{GenesisDraft, Share};
-use tamga_keys::{NodeCard, OrganisationCard, Purpose, check_mode, grouped, read_key};
+use tamga_keys::{KeyFile, NodeCard, OrganisationCard, Purpose, grouped};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::record::RECORD_BYTES_MAX;
@@ -82,8 +82,8 @@ fn write_card(arguments: &CeremonyCardArgs, disk: &Arc<dyn Disk>, output: &Outpu
         create_missing_keys(&**disk, &arguments.keys, &passphrases.get_new().map_err(library_error)?)?;
     }
     let key = |purpose: Purpose| {
-        check_mode(&arguments.keys.join(purpose.file())).map_err(library_error)?;
-        read_key(&**disk, &arguments.keys, purpose, &passphrases).map_err(library_error)
+        let file = KeyFile::read(&**disk, &arguments.keys, purpose).map_err(library_error)?;
+        file.check_mode().and_then(|()| file.unlock(&passphrases)).map_err(library_error)
     };
     let record = key(Purpose::Record)?;
     let standby = key(Purpose::Standby)?;
@@ -169,7 +169,7 @@ pub(crate) fn write_draft(
     Ok((draft.election_id(), review, files.draft))
 }
 
-fn ceremony_error(error: &CeremonyError) -> Failure {
+pub(crate) fn ceremony_error(error: &CeremonyError) -> Failure {
     localized_error(tamga_words::error_code(error), |language| error.in_words(language))
 }
 
@@ -254,7 +254,7 @@ fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
     }
     let mut out = PathBuf::new();
     for path in &arguments.keys {
-        let key = load_record_key(disk, path, &arguments.passphrase, output)?;
+        let key = load_record_key(disk, path, ElectionMode::from_flag(review.real), &arguments.passphrase, output)?;
         out = match (&arguments.out, &folder) {
             (Some(out), _) => out.clone(),
             (None, Some(folder)) => folder.signature_path(&key.signer().public_key())?,

@@ -61,7 +61,7 @@ pub(crate) fn draft_day_record(
         require_writable(&opened)?;
     }
     let keys = resolve_signers(arguments, kind, &opened, disk)?;
-    let own_keys = DraftKeys::load(&arguments.numbering, disk, output)?;
+    let own_keys = DraftKeys::load(&arguments.numbering, &opened, disk, output)?;
     let drafter = DayDrafter {
         opened: &opened,
         scope: scope_from_args(&arguments.about, Some(&opened))?,
@@ -201,6 +201,13 @@ impl DayDrafter<'_> {
             require_second_signer(self.opened, self.signers)?;
         }
         let (body, openings) = build_protocol(arguments, self.scope, self.opened, &definition, self.disk)?;
+        if !openings.is_empty() && arguments.seed.is_none() && self.opened.trust.election().real != 0 {
+            return Err(usage_error!(
+                "cli.seed_would_be_lost",
+                "the protocol has hidden votes, which a paper audit must be able to open: create a seed with tamga \
+                 record seed, and give it with --seed"
+            ));
+        }
         extras.openings = openings;
         match (arguments.basis, self.scope) {
             (BasisName::Hand | BasisName::Recount, Scope::Unit(unit)) => {

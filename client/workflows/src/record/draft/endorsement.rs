@@ -56,7 +56,7 @@ pub(super) fn draft_endorsements(
     let scope = scope_from_args(&arguments.about, Some(opened))?;
     let text = format!("{} {}", arguments.number, arguments.date);
     let statement = Statement { topic: ENDORSEMENT_TOPIC, subject: Maybe(Some(Digest(record.0))), text };
-    let keys = DraftKeys::load(&arguments.numbering, disk, output)?;
+    let keys = DraftKeys::load(&arguments.numbering, opened, disk, output)?;
     for (number, organisation) in (1..).zip(organisations) {
         let draft = record_builder(opened).draft(scope, &[*organisation], &statement).map_err(library_error)?;
         let own = keys.signers.iter().find(|key| key.signer().public_key() == *organisation);

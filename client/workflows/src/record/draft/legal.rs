@@ -210,7 +210,7 @@ fn propose_all(
         count
     );
     output.print_notice(&format!("tamga: {warning}"));
-    let keys = DraftKeys::load(&arguments.numbering, disk, output)?;
+    let keys = DraftKeys::load(&arguments.numbering, opened, disk, output)?;
     let numbered = number_drafts(opened, drafts, (arguments.numbering.sequence, keys.key()), output)?;
     for (number, (draft, outlook)) in (1..).zip(numbered) {
         let proposal = Proposal { sequence: Some(outlook.sequence()), ..keys.propose(draft) };
@@ -253,7 +253,10 @@ pub(crate) fn draft_case(arguments: &CaseDraftArgs, disk: &Arc<dyn Disk>, output
         }
         (scope, _) => scope,
     };
-    if arguments.encrypt || Secrecy::from_case(&case) != Secrecy::Public {
+    if arguments.publish && Secrecy::from_case(&case) != Secrecy::Public {
+        return Err(usage_error!("cli.only_decisions_published", "only a decision can be published: omit --publish"));
+    }
+    if !arguments.publish {
         let parties = || find_parties(&opened, &[author], scope, arguments.opened_by, output);
         document = document.encrypt(&author, parties, &arguments.out, disk)?;
     }

@@ -127,7 +127,7 @@ pub fn build_protocol(
     let (cells, openings) = if basis == ProtocolBasis::Machine {
         (Vec::new(), Vec::new())
     } else {
-        // Without a seed, nothing on this machine can open the cells afterwards. A new proof then needs a correction.
+        // Callers require a seed wherever cells with ballots must be opened later.
         let seed = arguments.seed.as_deref().map(|path| read_seed(path, disk)).transpose()?;
         let seed = seed.unwrap_or_else(|| UnitSeed::new(random_bytes(&OsEntropy)));
         let counts = collect_hidden_counts(&arguments.remote, shown).map_err(draft_error)?;

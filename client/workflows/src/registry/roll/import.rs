@@ -3,10 +3,11 @@
 use super::unread_columns::{collect_unread_columns, write_unread_columns};
 use super::{BUFFER_BYTES, NAME, RollSummary, read_roll_for_election, stations_with_ballot};
 use crate::registry::args::RollImportArgs;
-use crate::registry::tag_key::{check_fingerprint, load_tag_keys, write_fingerprint};
+use crate::registry::tag_key::{check_fingerprint, load_tag_keys, require_encrypted, write_fingerprint};
 use crate::support::definition::MAIN_FILE;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
 use crate::support::output::{Output, advance};
+use crate::support::outputs::check_replaceable;
 use crate::support::table_file::TableFile;
 use serde::Serialize;
 use std::io::{self, BufWriter};
@@ -145,9 +146,13 @@ pub(crate) fn import_roll(
     disk: &dyn Disk,
     output: &Output,
 ) -> CliResult {
+    check_replaceable(disk, &arguments.out, b"tamga roll v1\n")?;
     let election = arguments.definition.as_deref().map(|definition| read_definition(disk, definition)).transpose()?;
     if arguments.new_keys {
         create_missing_keys(arguments, election.as_ref().map(ElectionPlan::file), disk)?;
+    }
+    if election.as_ref().is_some_and(|plan| !plan.file().rehearsal) {
+        require_encrypted(disk, &arguments.keys)?;
     }
     let keys = load_tag_keys(disk, &arguments.keys, output)?;
     let known = election.as_ref().map(|plan| stations_with_ballot(plan.definition()));

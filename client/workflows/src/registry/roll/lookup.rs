@@ -4,7 +4,7 @@ use super::{NAME, read_roll};
 use crate::registry::args::{RollFindArgs, RollListedArgs};
 use crate::registry::tag_key::{check_fingerprint, load_tag_keys};
 use crate::support::error::{CliResult, Failure, library_error};
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::output::{Output, Question as UserQuestion};
 use crate::support::sender::NodeClient;
 use crate::support::source::open_source;
@@ -95,9 +95,15 @@ pub(super) fn ask_nodes(arguments: &RollListedArgs, disk: &Arc<dyn Disk>, output
     let mut content =
         InquiryOutput { listed: false, station, admitted: None, identified: None, node: None, size: None };
     if let Some(home_station) = station {
-        let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
         let source = open_source(&arguments.source, disk)?;
         let opened = VerifiedSource::open(&*source, &arguments.keys.pinned.genesis)?;
+        let key = load_record_key(
+            disk,
+            &arguments.key,
+            ElectionMode::from_trust(&opened.trust),
+            &arguments.passphrase,
+            output,
+        )?;
         let question = Question { home_station, tag, standing: None };
         let sender = NodeClient::new(opened.trust.clone(), &arguments.nodes, &*source)?;
         let answer = sender.inquire(&question, key.signer())?.answer;

@@ -11,11 +11,11 @@ use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
-use tamga_keys::{OrganisationCard, check_mode, fingerprint};
+use tamga_keys::{OrganisationCard, fingerprint};
 use tamga_ledger::kinds::Title;
 use tamga_ledger::policy::Name;
 use tamga_node::config::Config;
-use tamga_node::keys::{Passphrases, PublicNode, Purpose, check_modes, read_key};
+use tamga_node::keys::{Passphrases, PublicNode, Purpose, check_modes};
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::port::ReservedPort;
 use tamga_words::Language;
@@ -292,8 +292,8 @@ address = {address}
             return Ok(Card { path, fingerprint: fingerprint(&node.check().map_err(|error| failed(&error))?) });
         };
         let key = |purpose: Purpose| {
-            check_mode(&folder.join(purpose.file())).map_err(|error| failed(&error))?;
-            read_key(&OsDisk, folder, purpose, passphrases).map_err(|error| failed(&error))
+            let file = tamga_keys::KeyFile::read(&OsDisk, folder, purpose).map_err(|error| failed(&error))?;
+            file.check_mode().and_then(|()| file.unlock(passphrases)).map_err(|error| failed(&error))
         };
         let record = key(Purpose::Record)?;
         let standby = key(Purpose::Standby)?;

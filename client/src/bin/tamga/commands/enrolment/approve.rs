@@ -4,7 +4,7 @@ use super::args::EnrolmentApproveArgs;
 use super::{NAME, wait_for};
 use crate::support::error::{CliResult, Failure, invalid_file, join_errors, library_error, usage_error};
 use crate::support::files::read_text;
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::ledger::{record_builder, require_writable};
 use crate::support::output::{Output, advance};
 use crate::support::preview::number_draft;
@@ -33,8 +33,10 @@ pub(super) fn run(arguments: &EnrolmentApproveArgs, disk: &Arc<dyn Disk>, output
     if !approval.problems.is_empty() {
         return Err(join_errors(approval.problems.into_iter().map(|problem| invalid_file(forms, problem))));
     }
-    let keys =
-        keys.iter().map(|path| load_record_key(disk, path, passphrase, output)).collect::<Result<Vec<_>, _>>()?;
+    let keys = keys
+        .iter()
+        .map(|path| load_record_key(disk, path, ElectionMode::from_trust(&opened.trust), passphrase, output))
+        .collect::<Result<Vec<_>, _>>()?;
     let signers: Vec<PublicKey> = keys.iter().map(|key| key.signer().public_key()).collect();
     let builder = record_builder(&opened);
     let replacements = approval.replacements.iter().map(|(scope, body)| builder.draft(*scope, &signers, body));

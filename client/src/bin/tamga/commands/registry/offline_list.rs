@@ -4,7 +4,7 @@ use super::service_args::RegistryPackArgs;
 use super::{NAME, read_station_card};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error};
 use crate::support::files::write_file;
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::output::Output;
 use crate::support::table_file::TableFile;
 use serde::Serialize;
@@ -52,8 +52,13 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
     let RegistryPackArgs { table, keys, out, .. } = arguments;
     let card = read_station_card(&arguments.card, disk)?;
     let tags = load_tag_keys(&**disk, keys, output)?;
-    let key =
-        arguments.key.as_ref().map(|path| load_record_key(disk, path, &arguments.passphrase, output)).transpose()?;
+    let key = load_record_key(
+        disk,
+        &arguments.key,
+        ElectionMode::from_pins(&keys.pinned.genesis, &**disk),
+        &arguments.passphrase,
+        output,
+    )?;
     let mut voters = arguments.input.prepare(table, None, &**disk)?;
     let (mut list, omitted) = voters.stream(&**disk, output, |reader, input| {
         let rows = RollFile::with_input(BufReader::new(reader), input);
@@ -80,21 +85,8 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
         names = named;
     }
     let encrypted = list.seal(&card, &keys.pinned.genesis, &OsEntropy).map_err(library_error)?;
-    match &key {
-        Some(key) => write_file(
-            disk,
-            out,
-            &VoterListFile::sign(&encrypted, &keys.pinned.genesis, key.signer()).map_err(library_error)?,
-        )?,
-        None => {
-            write_file(disk, out, &encrypted)?;
-            output.print_notice(
-                output
-                    .language()
-                    .say("Warning: the offline voter list is not signed. Add --key with the registry's record.key."),
-            );
-        }
-    }
+    let signed = VoterListFile::sign(&encrypted, &keys.pinned.genesis, key.signer()).map_err(library_error)?;
+    write_file(disk, out, &signed)?;
     let nameless = list.voters().saturating_sub(names);
     if arguments.names.is_some() && nameless > 0 {
         output.print_notice(&say!(
@@ -103,8 +95,7 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
             nameless
         ));
     }
-    let content =
-        OfflineListOutput { station: card.station, voters: list.voters(), names, signed: key.is_some(), file: out };
+    let content = OfflineListOutput { station: card.station, voters: list.voters(), names, signed: true, file: out };
     output.print(NAME, "packed", &content, || {
         let voters = content.voters;
         let station = content.station;

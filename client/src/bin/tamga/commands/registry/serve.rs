@@ -5,6 +5,7 @@ use super::service_args::RegistryServeArgs;
 use super::{NAME, read_station_card};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::follow::{follow_sources, open_sources, verify_any_source};
+use crate::support::keys::{ElectionMode, read_record_key};
 use crate::support::output::{Output, advance};
 use crate::support::source::{open_each_source, open_source};
 use crate::support::table_args::TableArgs;
@@ -19,7 +20,6 @@ use tamga_client::registry::{AttestationSigner, LedgerRegistry};
 use tamga_client::source::{HttpSource, Source};
 use tamga_client::verify::VerifiedSource;
 use tamga_commission::service::RegistryPin;
-use tamga_keys::{KeyFile, Purpose, check_mode};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
@@ -65,7 +65,7 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
     let opened = verify_any_source(&*first, &others, &election)?;
     let is_real = opened.trust.election().real != 0;
     let cards = arguments.cards.iter().map(|path| read_station_card(path, disk)).collect::<Result<Vec<_>, _>>()?;
-    let (signer, identity) = unlock_keys(arguments, is_real, &**disk, output)?;
+    let (signer, identity) = unlock_keys(arguments, is_real, &**disk)?;
     let registry = load_registry(arguments, &opened, is_real, disk, output)?;
     if (is_real || cards.is_empty()) && !registry.has_registry_key(&signer.key_id()) {
         return Err(usage_error!(
@@ -116,21 +116,8 @@ fn unlock_keys(
     arguments: &RegistryServeArgs,
     is_real: bool,
     disk: &dyn Disk,
-    output: &Output,
 ) -> Result<(AttestationSigner, TlsIdentity), Failure> {
-    let path = arguments.key.display();
-    let file = KeyFile::read_path(disk, &arguments.key, Purpose::Record).map_err(library_error)?;
-    check_mode(&arguments.key).map_err(library_error)?;
-    if file.is_clear() && is_real {
-        return Err(usage_error!(
-            "cli.registry_key_unencrypted",
-            "{path} is not encrypted. A real election needs an encrypted key, or one in a device",
-            path
-        ));
-    }
-    if file.is_clear() {
-        output.print_notice(&format!("tamga: WARNING: {path} is in the clear; for tests and rehearsals only"));
-    }
+    let file = read_record_key(disk, &arguments.key, ElectionMode::from_flag(is_real))?;
     let passphrases = arguments.passphrase.source();
     let key = file.unlock(&passphrases).map_err(library_error)?.into_signer();
     let identity = if is_real {

@@ -41,10 +41,9 @@ pub(crate) struct RegistryPackArgs {
     /// Say what a column of the table of names holds, such as name=Voter or ignore=Parent. May be repeated.
     #[arg(long, value_name = "ROLE=COLUMN", requires = "names")]
     pub(crate) names_column: Vec<ColumnChoice>,
-    /// The registry's record.key, which signs the offline voter list. Omit it for older stations, which need an
-    /// unsigned list.
+    /// The registry's record.key, which signs the offline voter list.
     #[arg(long, value_name = "FILE")]
-    pub(crate) key: Option<PathBuf>,
+    pub(crate) key: PathBuf,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
     /// Output file for the offline voter list.

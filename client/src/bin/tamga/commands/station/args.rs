@@ -73,7 +73,7 @@ pub(crate) struct StationRunArgs {
     /// The station's offline voter list (tamga registry pack).
     #[arg(long, value_name = "FILE")]
     pub(crate) pack: Option<PathBuf>,
-    /// Reject an offline voter list that the registry has not signed.
+    /// Also reject an unsigned offline voter list that this station used under an earlier release.
     #[arg(long)]
     pub(crate) require_signed_pack: bool,
     /// The number of this desk, if the polling room has several. Only desk 1 needs --member.

@@ -6,8 +6,8 @@ mod saved;
 mod startup;
 
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
-use crate::support::files::write_file;
-use crate::support::keys::load_record_key;
+use crate::support::files::{replace_file, write_file};
+use crate::support::keys::{ElectionMode, check_keys, load_record_key};
 use crate::support::nodes::connect;
 use crate::support::output::Output;
 use crate::support::pins::resolve_site;
@@ -54,7 +54,7 @@ impl StationDeviceArgs {
     }
 
     fn open(&self, disk: &Arc<dyn Disk>, output: &Output) -> Result<SigningKey, Failure> {
-        match load_record_key(disk, &self.key, &self.passphrase, output)? {
+        match load_record_key(disk, &self.key, ElectionMode::Unknown, &self.passphrase, output)? {
             Key::Memory(key) => Ok(*key),
             Key::Device(_) => Err(usage_error!(
                 "cli.device_key_not_a_file",
@@ -130,6 +130,12 @@ fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
     let election = place.pinned.genesis;
     let key = device.open(disk, output)?;
     let Startup { trust, mut nodes, pack, saved, from_folder } = prepare_startup(arguments, &key, disk, output)?;
+    check_keys(&[&device.key], &trust, &**disk)?;
+    // A member's key may be on a stick that is inserted only to sign.
+    let present: Vec<_> = arguments.members.iter().map(|(_, key)| key).filter(|key| key.exists()).collect();
+    if trust.election().real != 0 {
+        check_keys(&present, &trust, &**disk)?;
+    }
     let pack_signed = pack.as_ref().map(|pack| pack.signer.is_some());
     let attestor = connect_registry(arguments, &key, disk)?;
     let site = arguments.site.clone().or_else(|| resolve_site(&place.source, &**disk));
@@ -163,7 +169,7 @@ fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
         let desk = Desk::open(&device.folder, plan).and_then(|desk| desk.with_number(arguments.desk));
         let desk = Arc::new(desk.map_err(library_error)?);
         saved.write(disk, &device.folder, &key, &election)?;
-        write_file(disk, &device.folder.join(DEVICE_TOKEN), device_token.as_bytes())?;
+        replace_file(disk, &device.folder.join(DEVICE_TOKEN), device_token.as_bytes())?;
         // If the station is offline or no node answers, it catches up later.
         let _ = timeout(READ_WITHIN, desk.catch_up()).await;
         let plan = SitePlan {

@@ -4,7 +4,7 @@
 //! the disk cannot change the definition or mark a forged voter list as verified.
 
 use crate::support::error::{CliResult, library_error};
-use crate::support::files::write_file;
+use crate::support::files::replace_file;
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 use std::io;
@@ -38,8 +38,8 @@ pub(super) struct SavedElection {
     /// The id and address of the node that the ledger was read from.
     #[n(3)]
     pub(super) node: Option<(u32, String)>,
-    /// The BLAKE3 digest of the last offline voter list whose signing key was verified against the ledger. Once this is
-    /// set, the station rejects unsigned lists.
+    /// The BLAKE3 digest of the last offline voter list that was accepted, or zeros if there was none. It is `None`
+    /// only in a folder of an earlier release, which did not record its unsigned list.
     #[n(4)]
     pub(super) verified_pack: Option<Digest>,
 }
@@ -64,7 +64,7 @@ impl SavedElection {
         election: &ElectionId,
     ) -> CliResult {
         let body = minicbor::to_vec(self).map_err(|error| library_error(error.to_string()))?;
-        write_file(
+        replace_file(
             disk,
             &folder.join(SAVED_ELECTION_FILE),
             &[HEADER, authenticate(key, election, &body).as_bytes(), &body].concat(),

@@ -67,7 +67,8 @@ pub(super) fn prepare_startup(
     let election = arguments.place.pinned.genesis;
     let previous = read_saved(arguments, key, &**disk, output);
     let verified_pack = previous.as_ref().and_then(|saved| saved.verified_pack);
-    let load = |path| load_pack(path, arguments, key, verified_pack.is_some(), disk, output);
+    let is_installed = |digest| previous.is_some() && verified_pack.is_none_or(|known| known == digest);
+    let load = |path| load_pack(path, arguments, key, is_installed, disk);
     let pack = arguments.pack.as_deref().map(load).transpose()?;
     let new_pack = pack.as_ref().filter(|pack| pack.signer.is_some() && Some(pack.digest) != verified_pack);
     let new_signer = new_pack.and_then(|pack| pack.signer);
@@ -99,13 +100,13 @@ pub(super) fn prepare_startup(
             history: Vec::new(),
             definition,
             node: None,
-            verified_pack,
+            verified_pack: Some(Digest([0; 32])),
         })
     };
     let mut saved = previous.or_else(first).ok_or_else(|| {
         usage_error!("cli.definition_not_published", "the election's definition is not in the ledger yet")
     })?;
-    saved.verified_pack = new_pack.map(|pack| pack.digest).or(verified_pack);
+    saved.verified_pack = pack.as_ref().map(|pack| pack.digest).or(saved.verified_pack);
     if let Some(read) = &snapshot {
         saved.update_history(&read.history);
         if let Ok(node) = read.node {
@@ -131,38 +132,30 @@ fn read_saved(arguments: &StationRunArgs, key: &SigningKey, disk: &dyn Disk, out
     saved.ok()
 }
 
-/// Decrypts the offline voter list. Rejects an unsigned list if signatures are required, or if the station has used a
-/// signed list before.
+/// Decrypts the offline voter list. Rejects an unsigned list unless `is_installed` accepts its digest, because
+/// anyone who has the device's card could have made it.
 fn load_pack(
     path: &Path,
     arguments: &StationRunArgs,
     key: &SigningKey,
-    has_used_signed: bool,
+    is_installed: impl Fn(Digest) -> bool,
     disk: &Arc<dyn Disk>,
-    output: &Output,
 ) -> Result<LoadedPack, Failure> {
     let election = &arguments.place.pinned.genesis;
     let bytes = read_file(disk, path, VOTER_LIST_BYTES_MAX)?;
     let file = VoterListFile::from_bytes(&bytes, election).map_err(|error| invalid_file(path, error))?;
     let voters = OfflineVoterList::open(file.encrypted(), key, election, arguments.device.station);
     let voters = voters.map_err(|error| invalid_file(path, error))?;
-    if file.signer().is_none() {
-        let path = path.display();
-        if arguments.require_signed_pack || has_used_signed {
-            return Err(usage_error!(
-                "cli.voter_list_unsigned",
-                "{path} is not signed, and this station accepts only signed offline voter lists. Ask the registry for \
-                 a signed one",
-                path
-            ));
-        }
-        output.print_notice(&say!(
-            output.language(),
-            "Warning: {path} is not signed. Anyone who has this device's card could have made it.",
-            path
+    let digest = Digest(*blake3::hash(&bytes).as_bytes());
+    if file.signer().is_none() && (arguments.require_signed_pack || !is_installed(digest)) {
+        return Err(usage_error!(
+            "cli.voter_list_unsigned",
+            "{path} is not signed, and this station accepts only signed offline voter lists. Ask the registry for a \
+             signed one",
+            path = path.display()
         ));
     }
-    Ok(LoadedPack { voters, signer: file.signer(), digest: Digest(*blake3::hash(&bytes).as_bytes()) })
+    Ok(LoadedPack { voters, signer: file.signer(), digest })
 }
 
 /// Reads the ledger on another thread. The read has a timeout only if the station can fall back on data already saved

@@ -9,10 +9,10 @@
 use super::args::ProtocolsEnterArgs;
 use super::second_typing::{compare_with_drafts, read_audit_code};
 use crate::support::audit::require_audit;
-use crate::support::documents::DocumentFile;
+use crate::support::documents::{DocumentFile, announce_public_documents};
 use crate::support::error::{CliResult, Failure, draft_error, library_error, read_error, usage_error, write_error};
 use crate::support::files::write_file;
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{
     read_acts_for_recounts, record_builder, require_definition, require_writable, select_form,
@@ -124,7 +124,9 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     }
     // The command line requires this folder unless it compares.
     let out = &arguments.out.clone().unwrap_or_default();
-    let load = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase, output);
+    let load = |path: &PathBuf| {
+        load_record_key(disk, path, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, output)
+    };
     let keys = arguments.submit_with.iter().map(load).collect::<Result<Vec<_>, _>>()?;
     let reserving_key = arguments.reserve_with.as_ref().map(load).transpose()?;
     for folder in std::iter::once(out).chain(&arguments.secrets) {
@@ -153,7 +155,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
         advance(&bar, done, rows as u64);
     }
     bar.finish_and_clear();
-    if !without_code.is_empty() && (arguments.replace || arguments.secrets.is_none()) {
+    if !without_code.is_empty() && arguments.replace {
         output.print_notice(&say!(
             output.language(),
             "Warning: without --audit-codes, these units' hidden votes will match neither their secret sheets nor \
@@ -173,6 +175,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
             output,
         )?;
     }
+    announce_public_documents(set.drafts(), &file, disk, output);
     if !keys.is_empty() {
         // Submitting asks for each expected verdict anyway. The file lets the user resume after an interruption.
         write_file(disk, &file, &set.to_bytes())?;
@@ -323,6 +326,12 @@ fn find_audit_code(
         None if arguments.compare.is_some() => Err(usage_error!(
             "cli.audit_codes_missing",
             "unit {unit} has hidden votes, which can only be compared with --audit-codes",
+            unit = unit.to_string()
+        )),
+        None if arguments.secrets.is_none() => Err(usage_error!(
+            "cli.seeds_would_be_lost",
+            "unit {unit} has hidden votes, which a paper audit must be able to open: give --audit-codes, or a folder \
+             for new seeds with --secrets",
             unit = unit.to_string()
         )),
         None => Ok(None),
