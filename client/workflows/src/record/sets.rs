@@ -9,10 +9,10 @@ use super::send_set::send_set;
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
 use super::signing_args::{MergeArgs, SignArgs, SubmitArgs};
 use crate::support::args::NodeArgs;
-use crate::support::documents::DocumentSender;
+use crate::support::documents::{DocumentSender, announce_public_documents};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::files::{read_file, write_file, write_json};
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, check_keys, load_record_key};
 use crate::support::ledger::record_builder;
 use crate::support::output::Output;
 use crate::support::pins::pinned_wording;
@@ -188,10 +188,16 @@ pub(super) fn show_set(file: &SetFile, disk: &dyn Disk, output: &Output) -> CliR
     Ok(())
 }
 
-pub(super) fn sign_set(set: &DraftSet, arguments: &SignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn sign_set(
+    set: &DraftSet,
+    mode: ElectionMode,
+    arguments: &SignArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
     let language = output.language();
     let content = SetSummary::from_file(set, &**disk, language)?;
-    let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
+    let key = load_record_key(disk, &arguments.key, mode, &arguments.passphrase, output)?;
     let id = key.signer().public_key().id();
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &id));
     write_json(disk, &out, &set.sign_with(key.signer()).map_err(library_error)?)?;
@@ -218,12 +224,19 @@ pub(super) fn merge_set(set: DraftSet, arguments: &MergeArgs, disk: &Arc<dyn Dis
 
 /// Submits a file that contains several records. If they are drafts, they are first signed with the given keys. Any
 /// remaining signatures are read from signature files in the same folder.
-pub(super) fn submit_set(file: SetFile, arguments: &SubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn submit_set(
+    file: SetFile,
+    mode: ElectionMode,
+    arguments: &SubmitArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
     let signed = match file {
         SetFile::Signed(set) => set,
         SetFile::Drafts(set) => {
-            let open = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase, output);
+            let open = |path: &PathBuf| load_record_key(disk, path, mode, &arguments.passphrase, output);
             let keys = arguments.keys.iter().map(open).collect::<Result<Vec<_>, _>>()?;
+            announce_public_documents(set.drafts(), &arguments.record, disk, output);
             let mut signatures = sign_locally(&set, &keys)?;
             if keys.len() < set.signers().len() {
                 signatures.extend(read_signatures(&find_signature_files(&arguments.record, disk)?, disk)?);
@@ -233,6 +246,7 @@ pub(super) fn submit_set(file: SetFile, arguments: &SubmitArgs, disk: &Arc<dyn D
     };
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    check_keys(&arguments.keys, &opened.trust, &**disk)?;
     let nodes = &arguments.nodes;
     if is_change(&signed.to_drafts().map_err(library_error)?) {
         return submit_change((&signed, arguments.yes), &opened, nodes, output);

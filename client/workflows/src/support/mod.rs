@@ -20,6 +20,7 @@ pub mod ledger;
 pub mod nodes;
 pub mod outcome;
 pub mod output;
+pub mod outputs;
 pub mod pins;
 pub mod preview;
 pub mod programs;

@@ -245,11 +245,11 @@ impl<'a> Tasks<'a> {
         }
     }
 
-    /// Appoints holders of whom any two can open a total. All signers' `keys` must be on this machine.
+    /// Appoints holders of whom a majority can open a total. All signers' `keys` must be on this machine.
     pub fn appoint_holders(&self, requests: Vec<PathBuf>, keys: Vec<PathBuf>, out: PathBuf) -> CliResult {
         let numbering = self.signers(keys);
         let arguments =
-            HoldersDraftArgs { place: self.place()?, requests, threshold: 2, by: Vec::new(), numbering, out };
+            HoldersDraftArgs { place: self.place()?, requests, threshold: None, by: Vec::new(), numbering, out };
         draft_holders(&arguments, &self.disk, self.output)
     }
 

@@ -4,7 +4,7 @@ use super::{SOURCE_NODES, Tasks};
 use crate::record::change::submit::submit_change;
 use crate::record::change::{NodeChange, check_in_order, read_decision};
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::ledger::record_builder;
 use crate::support::preview::assign_sequences;
 use crate::support::signers::organisation_record_keys;
@@ -63,7 +63,13 @@ impl Tasks<'_> {
             let drafts = decisions.iter().map(|decision| builder.governance(&signers, decision));
             let drafts: Vec<Draft> = drafts.collect::<Result<_, _>>().map_err(library_error)?;
             check_in_order(&opened.trust, &drafts, self.output)?;
-            let key = load_record_key(&self.disk, key, &self.passphrase(), self.output)?;
+            let key = load_record_key(
+                &self.disk,
+                key,
+                ElectionMode::from_trust(&opened.trust),
+                &self.passphrase(),
+                self.output,
+            )?;
             let drafts = assign_sequences(opened, drafts, (None, Some(&key)), self.output)?;
             DraftSet::new(drafts).map(Some).map_err(library_error)
         })
@@ -85,7 +91,13 @@ impl Tasks<'_> {
                 "this draft is not the next step of the replacement, so it was not signed"
             ));
         }
-        let key = load_record_key(&self.disk, key, &self.passphrase(), self.output)?;
+        let key = load_record_key(
+            &self.disk,
+            key,
+            ElectionMode::from_pins(&election, &*self.disk),
+            &self.passphrase(),
+            self.output,
+        )?;
         set.sign_with(key.signer()).map_err(library_error)
     }
 

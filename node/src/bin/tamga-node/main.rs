@@ -128,7 +128,12 @@ fn arguments() -> Arguments {
 }
 
 fn main() -> ExitCode {
-    let done = match arguments().command {
+    let command = arguments().command;
+    if let Err(refusal) = commands::outputs::check_output(&command) {
+        eprintln!("tamga-node: {refusal}");
+        return ExitCode::from(MISUSED);
+    }
+    let done = match command {
         Command::Init(arguments) if arguments.rehearsal => commands::init::rehearse(&arguments),
         Command::Init(arguments) => commands::init::run(&arguments),
         Command::Join { genesis, config, id, cards, peers, passphrase } => {

@@ -15,7 +15,7 @@ use crate::record::propose::write_draft;
 use crate::record::sets::{FollowUpRecords, propose_set};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, unknown_organisation, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file, read_text, write_file};
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::ledger::record_builder;
 use crate::support::output::Output;
 use crate::support::signers::organisation_record_keys;
@@ -131,7 +131,7 @@ fn build_decisions(
             let own = trust.registry().organisation(organisation);
             let own = own.ok_or_else(|| unknown_organisation(organisation))?;
             let standby = standby.unwrap_or(own.standby_cosigner_key);
-            let key = load_record_key(disk, path, passphrase, output)?;
+            let key = load_record_key(disk, path, ElectionMode::from_trust(trust), passphrase, output)?;
             organisation_keys(trust.election_id(), organisation, key.signer(), standby, (*reason).into())
                 .map_err(library_error)?
         }
@@ -220,7 +220,7 @@ pub(crate) fn draft_decision(
         usage_error!("cli.nothing_to_change", "the ledger already has this node with these keys: nothing to change")
     })?;
     if matches!(decision, DecisionKind::Node(_)) {
-        let keys = DraftKeys::load(&arguments.numbering, disk, output)?;
+        let keys = DraftKeys::load(&arguments.numbering, &opened, disk, output)?;
         let rest = FollowUpRecords { drafts: drafts.collect(), notice_by: None };
         return propose_set(&opened, (keys.propose(draft), rest), &arguments.out, disk, output);
     }

@@ -3,6 +3,7 @@
 pub(crate) mod doctor;
 pub(crate) mod init;
 pub(crate) mod join;
+pub(crate) mod outputs;
 pub(crate) mod pages;
 pub(crate) mod protection;
 pub(crate) mod rotate;

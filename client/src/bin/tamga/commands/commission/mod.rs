@@ -5,6 +5,7 @@ pub(super) mod args;
 use crate::support::admin::{describe_admin_port, keep_printing, open_admin_port, print_warnings};
 use crate::support::error::{CliResult, Failure, describe_failure, invalid_file, library_error, usage_error};
 use crate::support::files::read_file;
+use crate::support::keys::{ElectionMode, read_record_key};
 use crate::support::nodes::connect;
 use crate::support::output::Output;
 use crate::support::sender::find_nodes;
@@ -17,7 +18,6 @@ use std::time::Duration;
 use tamga_client::device::DeviceOptions;
 use tamga_commission::console::{ConnectToNodes, Console, ConsolePlan};
 use tamga_commission::service::{ACCESS_BYTES_MAX, ServiceClient};
-use tamga_keys::{KeyFile, Purpose, check_mode};
 use tamga_ledger::ids::ElectionId;
 use tamga_office::live_pages::{bind_pages, describe_private_address};
 use tamga_platform::blocking::ThreadPool;
@@ -41,12 +41,13 @@ struct ConsoleInfo {
 
 pub(crate) fn run(arguments: &CommissionArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let election = arguments.place.pinned.genesis;
+    let mode = ElectionMode::from_pins(&election, &**disk);
     let plan = ConsolePlan {
         election,
         source: open_source_without_waiting(&arguments.place.source, disk)?,
         connect: node_connector(arguments, disk)?,
         service: arguments.enrolment.as_deref().map(|path| read_access(path, &election, disk)).transpose()?,
-        keys: arguments.keys.iter().map(|path| read_key(path, disk)).collect::<Result<_, _>>()?,
+        keys: arguments.keys.iter().map(|path| read_record_key(&**disk, path, mode)).collect::<Result<_, _>>()?,
         folder: arguments.folder.clone(),
         disk: Arc::clone(disk),
         clock: Arc::new(SystemClock),
@@ -104,12 +105,6 @@ fn node_connector(arguments: &CommissionArgs, disk: &Arc<dyn Disk>) -> Result<Co
         let client = nodes.and_then(|nodes| connect(trust.clone(), &nodes, DeviceOptions::default()));
         client.map_err(|failure| Message::Text(describe_failure(&failure, Language::En)))
     }))
-}
-
-fn read_key(path: &Path, disk: &Arc<dyn Disk>) -> Result<KeyFile, Failure> {
-    let file = KeyFile::read_path(&**disk, path, Purpose::Record).map_err(library_error)?;
-    check_mode(path).map_err(library_error)?;
-    Ok(file)
 }
 
 fn read_access(path: &Path, election: &ElectionId, disk: &Arc<dyn Disk>) -> Result<ServiceClient, Failure> {

@@ -7,8 +7,8 @@ use super::ledger_args::{
 use super::{NAME, open_inbox};
 use crate::support::definition::read_plan;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error, write_error};
-use crate::support::files::{read_file, write_file, write_json};
-use crate::support::keys::load_record_key;
+use crate::support::files::{read_file, replace_file, write_json};
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::labels::abbreviate_list;
 use crate::support::output::Output;
 use crate::support::pins::resolve_addresses;
@@ -69,7 +69,7 @@ fn found_count(arguments: &InboxFoundArgs, disk: &Arc<dyn Disk>, output: &Output
     let definition = cards.join("election");
     disk.create_dir_all(&definition).map_err(|error| write_error(&definition, error))?;
     for (name, text) in ledger::parallel_files(&inbox, settings).map_err(filing_failure)? {
-        write_file(disk, &definition.join(name), text.as_bytes())?;
+        replace_file(disk, &definition.join(name), text.as_bytes())?;
     }
     let plan = read_plan(NAME, &definition, &**disk, output)?;
     ledger::remember_definition(&inbox, plan.parts()).map_err(filing_failure)?;
@@ -93,7 +93,10 @@ struct ConnectionOutput {
 }
 
 /// Returns the connection that the arguments describe, and the ledger's title.
-fn read_connection(arguments: &InboxConnectionArgs, disk: &Arc<dyn Disk>) -> Result<(Connection, Title), Failure> {
+fn read_connection(
+    arguments: &InboxConnectionArgs,
+    disk: &Arc<dyn Disk>,
+) -> Result<(Connection, Title, ElectionMode), Failure> {
     let place = &arguments.place;
     let source = open_source(&place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
@@ -104,13 +107,13 @@ fn read_connection(arguments: &InboxConnectionArgs, disk: &Arc<dyn Disk>) -> Res
         batch_seconds: arguments.batch_seconds,
         has_own_sheets: arguments.own_sheets,
     };
-    Ok((connection, opened.trust.election().title.clone()))
+    Ok((connection, opened.trust.election().title.clone(), ElectionMode::from_trust(&opened.trust)))
 }
 
 fn connect(arguments: &InboxConnectArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let inbox = open_inbox(&arguments.connection.folder, disk)?;
-    let (connection, title) = read_connection(&arguments.connection, disk)?;
-    let record_key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
+    let (connection, title, mode) = read_connection(&arguments.connection, disk)?;
+    let record_key = load_record_key(disk, &arguments.key, mode, &arguments.passphrase, output)?;
     let connected = ledger::connect(&inbox, connection, record_key.signer(), arguments.replace_keys);
     let (key, held) = connected.map_err(filing_failure)?;
     let content = ConnectionOutput { key, held };
@@ -125,7 +128,7 @@ fn connect(arguments: &InboxConnectArgs, disk: &Arc<dyn Disk>, output: &Output) 
 
 fn join(arguments: &InboxJoinArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let inbox = open_inbox(&arguments.connection.folder, disk)?;
-    let (connection, _) = read_connection(&arguments.connection, disk)?;
+    let (connection, ..) = read_connection(&arguments.connection, disk)?;
     let (request, held) = ledger::join(&inbox, connection, &arguments.name).map_err(filing_failure)?;
     write_json(disk, &arguments.out, &request)?;
     let content = ConnectionOutput { key: request.key.id(), held };
@@ -147,7 +150,7 @@ fn admit(arguments: &InboxAdmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
     let bytes = read_file(disk, path, RECORD_BYTES_MAX as u64)?;
     let request: PartnerRequest =
         serde_json::from_slice(&bytes).map_err(|error| invalid_file(path, error.to_string()))?;
-    ledger::admit(&inbox, &request, load_record_key(disk, key, passphrase, output)?.signer())
+    ledger::admit(&inbox, &request, load_record_key(disk, key, ElectionMode::Unknown, passphrase, output)?.signer())
         .map_err(filing_failure)?;
     let PartnerRequest { organisation, key, .. } = &request;
     output.print(NAME, "written", &json!({ "organisation": organisation, "key": key.id() }), || {

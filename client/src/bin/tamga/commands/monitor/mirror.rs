@@ -53,6 +53,7 @@ pub(crate) fn run(arguments: &MirrorArgs, output: &Output) -> CliResult {
     if work.starts_with(&arguments.folder) {
         return Err(usage_error!("cli.work_inside_mirror", "--work is inside the mirror, so it would be published"));
     }
+    crate::support::outputs::check_site_folder(&*disk, &arguments.folder)?;
     let mirror = Mirror::new(Arc::clone(&disk), &arguments.folder, &work, arguments.pinned.genesis);
     let mut site =
         MirrorSite::new(disk, &work, arguments.address.as_deref()).with_other_round(arguments.other_round.clone());

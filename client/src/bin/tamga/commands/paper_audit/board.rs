@@ -5,6 +5,7 @@ use super::args::BoardArgs;
 use crate::support::args::{AuditCacheArgs, NodeArgs};
 use crate::support::audit_cache::audit_quietly;
 use crate::support::error::{CliResult, Failure, describe_failure, invalid_file, library_error, usage_error};
+use crate::support::keys::{ElectionMode, read_record_key};
 use crate::support::ledger::{record_builder, require_rules_4};
 use crate::support::output::Output;
 use crate::support::preview::number_draft;
@@ -18,7 +19,7 @@ use tamga_client::source::Source;
 use tamga_client::verify::VerifiedSource;
 use tamga_commission::audit_board::keys::KeyFolder;
 use tamga_commission::audit_board::{BoardLedger, BoardMember, board_pages, board_pages_with_folder};
-use tamga_keys::{Key, KeyFile, Purpose, check_mode};
+use tamga_keys::Key;
 use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::kinds::{AuditCount, Body, PileCount};
 use tamga_ledger::record::{Scope, UnitId};
@@ -169,10 +170,10 @@ fn check_kind_of_keys(arguments: &BoardArgs, state: &State) -> CliResult {
 
 /// Reads the board's key files, which must be the current record keys of at least two organisations.
 fn read_members(paths: &[PathBuf], state: &State, disk: &Arc<dyn Disk>) -> Result<Vec<BoardMember>, Failure> {
+    let mode = ElectionMode::from_flag(state.election().is_some_and(|election| election.real != 0));
     let mut members: Vec<BoardMember> = Vec::new();
     for path in paths {
-        let key = KeyFile::read_path(&**disk, path, Purpose::Record).map_err(library_error)?;
-        check_mode(path).map_err(library_error)?;
+        let key = read_record_key(&**disk, path, mode)?;
         let owner = state.nodes().organisations().find(|(_, known)| known.record_key == key.public_key());
         let (name, _) = owner.ok_or_else(|| {
             usage_error!(

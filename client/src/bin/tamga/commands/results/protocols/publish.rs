@@ -4,7 +4,7 @@ use super::publish_args::{CountName, ProtocolsPublishArgs, ResultsTableArgs};
 use crate::support::audit::require_audit;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::files::read_file;
-use crate::support::keys::load_record_key;
+use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::nodes::{NodeAddress, connect};
 use crate::support::output::{Output, advance};
 use crate::support::sender::find_nodes;
@@ -58,7 +58,8 @@ pub(super) fn run(arguments: &ProtocolsPublishArgs, disk: &Arc<dyn Disk>, output
             Some(checker.and_then(|checker| plan_import(request, &checker)).map_err(workflow_error)?.report);
         return content.print("shown", output);
     }
-    let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
+    let key =
+        load_record_key(disk, &arguments.key, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, output)?;
     let runtime = Runtime::new().map_err(library_error)?;
     let mut session = open_session(&opened, &arguments.nodes.nodes, &runtime, disk, output)?;
     content.table = request.map(|request| import_table(&mut session, &request, key.signer(), output)).transpose()?;
