@@ -1,5 +1,7 @@
 //! Tests mirrors: creating and updating them, crashing at every disk operation, and feeding them false data.
 
+mod retention;
+
 use crate::prelude::*;
 use common::copy::publish;
 use rayon::iter::{IntoParallelRefIterator as _, ParallelIterator as _};
@@ -11,6 +13,7 @@ use tamga_client::source::DirectorySource;
 use tamga_client::verify::{CertainView, FailureKind};
 use tamga_ledger::audit::Report;
 use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
+use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::{Disk, PublicDisk};
 use tamga_platform::failing_disk::FailingDisk;
 
@@ -51,11 +54,12 @@ fn days() -> LedgerSnapshots {
 struct TestMirror {
     root: TempDir,
     election: ElectionId,
+    clock: Arc<ManualClock>,
 }
 
 impl TestMirror {
     fn new(election: ElectionId) -> Self {
-        Self { root: tempfile::tempdir().unwrap(), election }
+        Self { root: tempfile::tempdir().unwrap(), election, clock: Arc::new(ManualClock::at(0)) }
     }
 
     fn folder(&self) -> PathBuf {
@@ -64,6 +68,7 @@ impl TestMirror {
 
     fn mirror(&self, disk: Arc<dyn Disk>) -> Mirror {
         Mirror::new(disk, &self.folder(), &self.root.path().join("work"), self.election)
+            .with_clock(Arc::clone(&self.clock) as _)
     }
 
     fn site(&self, disk: Arc<dyn Disk>) -> MirrorSite {

@@ -12,7 +12,7 @@ use tokio::process::Child;
 /// The main configuration. nginx runs as one process, so that killing it leaves nothing behind.
 const MAIN: &str = "daemon off; master_process off; pid nginx.pid; events {}
     http {
-        access_log access.log; gzip on; client_body_temp_path body; proxy_temp_path proxy;
+        access_log access.log; error_log error.log; gzip on; client_body_temp_path body; proxy_temp_path proxy;
         fastcgi_temp_path unused; uwsgi_temp_path unused; scgi_temp_path unused;
         include site.conf;
     }";
@@ -62,6 +62,12 @@ impl Nginx {
         })
         .await;
         Self { _process: process, folder, address, https_url: format!("https://{secure}"), _ports: ports }
+    }
+
+    fn assert_no_address_is_logged(&self) {
+        for log in ["access.log", "error.log"] {
+            assert_eq!(fs::read_to_string(self.folder.path().join(log)).unwrap(), "", "{log}");
+        }
     }
 
     async fn start_proxy(node: SocketAddr) -> Self {
@@ -176,6 +182,7 @@ async fn proxy_shares_responses_and_never_serves_a_stale_photograph() {
     }
     assert!(proxy.fetch_together(&kept).await.iter().all(|answer| answer.status == 502));
     proxy.wait_for("/ru/", |answer| answer.status == 200 && cache_status(answer) == "STALE").await;
+    proxy.assert_no_address_is_logged();
 }
 
 /// No reader gets a response that was meant for another, and redirects bypass the cache and its lock.
@@ -269,6 +276,7 @@ async fn mirror_passes_an_audit_and_has_the_documented_headers() {
     for (path, target) in [("/ru/records/4", "/ru/verify#4"), ("/p/1-AB", "/ky/p/1-AB")] {
         assert_eq!(mirror.fetch(path, &[]).await.header("location"), Some(target));
     }
+    mirror.assert_no_address_is_logged();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -309,5 +317,5 @@ async fn inbox_receives_the_largest_copy_and_nginx_keeps_no_trace_of_it() {
         let answer = send(nginx.address, ("POST", "/s"), &headers, form.as_bytes(), GENEROUS).await.unwrap();
         assert_eq!(answer.status, status, "{origin}");
     }
-    assert_eq!(fs::read_to_string(nginx.folder.path().join("access.log")).unwrap(), "");
+    nginx.assert_no_address_is_logged();
 }

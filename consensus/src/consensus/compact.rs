@@ -22,12 +22,31 @@ impl Consensus {
     /// Returns [`CompactError`] if the application is busy or has no snapshot, or if consensus has stopped. Nothing is
     /// purged in that case.
     pub async fn compact(&self, up_to_index: u64) -> Result<CompactionOutcome, CompactError> {
+        self.compact_keeping(up_to_index, self.0.config.log_entries_kept).await
+    }
+
+    /// Like [`compact`](Self::compact), but keeps no entry up to `up_to_index`, and removes their bytes from the log's
+    /// files.
+    ///
+    /// # Errors
+    /// The same as [`compact`](Self::compact). Also returns [`CompactError::Busy`] until the purge has finished, so
+    /// call this repeatedly.
+    pub async fn erase(&self, up_to_index: u64) -> Result<(), CompactError> {
+        self.compact_keeping(up_to_index, 0).await?;
+        let is_purged = self.0.wal.with_view(|view| view.purged.is_some_and(|purged| purged.index >= up_to_index));
+        if is_purged && self.0.wal.rewrite().await? {
+            return Ok(());
+        }
+        Err(CompactError::Busy("the log is not purged yet, or is being written".to_owned()))
+    }
+
+    async fn compact_keeping(&self, up_to_index: u64, entries_max: u64) -> Result<CompactionOutcome, CompactError> {
         let patience = Duration::from_millis(self.0.config.propose_timeout_ms);
-        let compacted = tokio::time::timeout(patience, self.compact_now(up_to_index)).await;
+        let compacted = tokio::time::timeout(patience, self.compact_now(up_to_index, entries_max)).await;
         compacted.unwrap_or_else(|_| Err(CompactError::Busy(format!("no snapshot within {patience:?}"))))
     }
 
-    async fn compact_now(&self, up_to_index: u64) -> Result<CompactionOutcome, CompactError> {
+    async fn compact_now(&self, up_to_index: u64, entries_max: u64) -> Result<CompactionOutcome, CompactError> {
         if let Some(fatal) = self.failure() {
             return Err(fatal.into());
         }
@@ -36,7 +55,6 @@ impl Consensus {
         }
         let snapshot = self.build_snapshot().await?;
         let status = self.status();
-        let entries_max = self.0.config.log_entries_kept;
         let bytes_max = self.0.config.log_bytes_kept;
         let upto = up_to_index.min(snapshot.index);
         let kept = self.0.wal.with_view(|view| view.entries_within(upto, entries_max, bytes_max));

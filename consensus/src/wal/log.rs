@@ -58,7 +58,14 @@ pub(super) enum Op {
     Committed(Option<LogPosition>),
     Truncate(Option<u64>),
     Purge { upto: LogPosition, done: Done },
+    Rewrite { live: LiveEntries, done: Done },
     Close { done: Done },
+}
+
+/// The entries that follow the purged index `after`.
+pub(super) struct LiveEntries {
+    pub(super) after: u64,
+    pub(super) entries: Vec<WalEntry>,
 }
 
 pub(super) struct QueuedStep {
@@ -255,6 +262,26 @@ impl Wal {
         self.wait(wait).await
     }
 
+    /// Copies the unpurged entries to a new segment and removes all older files, so that no file holds a purged entry.
+    /// Returns false, and does nothing, if those entries exceed one frame or the log changed while they were read.
+    pub(crate) async fn rewrite(&self) -> Result<bool, Fatal> {
+        let contents = |view: &View| (view.purged, view.last(), view.range());
+        let before = self.with_view(contents);
+        let (Some(purged), _, range) = before.clone() else { return Ok(true) };
+        let count = range.end - range.start;
+        let entries = self.read(range, STEP_BYTES_MAX).await?;
+        let (done, wait) = waiter();
+        {
+            let mut view = self.shared.view();
+            if contents(&view) != before || entries.len() as u64 != count {
+                return Ok(false);
+            }
+            let op = Op::Rewrite { live: LiveEntries { after: purged.index, entries }, done };
+            self.send(QueuedStep { step: view.next_step(), op, permits: 0 })?;
+        }
+        self.wait(wait).await.map(|()| true)
+    }
+
     /// Writes what is queued and stops the writer. Later operations fail.
     pub(crate) async fn close(&self) -> Result<(), Fatal> {
         let (done, wait) = waiter();
@@ -346,12 +373,16 @@ impl EntrySource {
     }
 
     /// Loads the entry. Returns `None` if the read fails because the entry has been purged since it was located, in
-    /// which case its segment may have been reused.
+    /// which case its segment may have been reused. Follows an entry that [`Wal::rewrite`] has moved.
     fn load_live(self, shared: &WalState) -> Result<Option<WalEntry>, WalError> {
-        let Self::Placed(index, _) = self else { return self.load(shared).map(Some) };
+        let Self::Placed(index, location) = self else { return self.load(shared).map(Some) };
         match self.load(shared) {
+            Ok(entry) => Ok(Some(entry)),
             Err(_) if shared.view().range().start > index => Ok(None),
-            loaded => loaded.map(Some),
+            Err(error) => {
+                let moved = shared.view().location(index).filter(|moved| *moved != location);
+                Self::Placed(index, moved.ok_or(error)?).load_live(shared)
+            }
         }
     }
 

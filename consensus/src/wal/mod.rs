@@ -42,6 +42,7 @@
 //! | while turning the reserve into a segment | `reserve-….wal` with a header | zero and keep |
 //! | after naming a segment, before its first frame | an empty segment | use it |
 //! | partway through a purge | a few extra segments | leave for the next purge |
+//! | partway through a rewrite, which erases purged entries | old segments, and perhaps the copy | keep both |
 //!
 //! An invalid frame is only discarded if it is the last data in the last segment **and** looks like an unfinished write
 //! over zeros, meaning that its end or one of its 512-byte sectors is still zero. Anything else is corruption and stops

@@ -53,6 +53,8 @@ pub(super) enum PoolRequest {
     Take { need: u64, reply: oneshot::Sender<Result<Spare, WalError>> },
     /// Remove or recycle these purged segments, which are listed oldest first.
     Retire(Vec<WalSegment>),
+    /// Remove these segments, which are listed oldest first, and all that wait to be recycled. Then reply.
+    Erase { segments: Vec<WalSegment>, reply: oneshot::Sender<()> },
     /// Reply once all earlier requests are done.
     Finish(oneshot::Sender<()>),
     /// Reply once all earlier requests are done. If disk space allows, also wait until the next segment's file and the
@@ -143,6 +145,13 @@ impl SegmentPool {
                 let _ = reply.send(taken);
             }
             PoolRequest::Retire(segments) => self.retire(segments).await?,
+            PoolRequest::Erase { segments, reply } => {
+                self.retire(segments).await?;
+                self.discard_retired().await?;
+                let (disk, folder, _) = self.place();
+                self.deps.blocking.run(move || disk.sync_dir(&folder).map_err(io("syncing", &folder))).await?;
+                let _ = reply.send(());
+            }
             PoolRequest::Finish(reply) => {
                 // Ignore send errors: they only mean that nobody is waiting.
                 let _ = reply.send(());
@@ -260,15 +269,20 @@ impl SegmentPool {
         self.deps.blocking.run(move || spare.discard(&*disk)).await
     }
 
+    async fn discard_retired(&mut self) -> Result<(), WalError> {
+        for retired in std::mem::take(&mut self.retired) {
+            self.discard(Spare::from(retired)).await?;
+        }
+        Ok(())
+    }
+
     async fn measure(&mut self) -> Result<(), WalError> {
         let (disk, folder, _) = self.place();
         let free = move || disk.free_bytes(&folder).map_err(io("measuring the free space of", &folder));
         self.free = self.deps.blocking.run(free).await?;
         if self.free < self.settings.disk_reserve_bytes {
             // Retired segments are only kept for speed, so free their space.
-            for retired in std::mem::take(&mut self.retired) {
-                self.discard(Spare::from(retired)).await?;
-            }
+            self.discard_retired().await?;
         }
         self.publish();
         Ok(())

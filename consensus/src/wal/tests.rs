@@ -6,6 +6,7 @@ mod disk_space;
 mod enumerate;
 mod life;
 mod repair;
+mod rewrite;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

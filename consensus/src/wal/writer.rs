@@ -14,7 +14,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::error::WalError;
 use super::frame::{self, FRAME_HEADER_BYTES, frame_bytes};
-use super::log::{Done, Op, QueuedStep, STEP_BYTES_MAX, Settings, WalDeps, WalState};
+use super::log::{Done, LiveEntries, Op, QueuedStep, STEP_BYTES_MAX, Settings, WalDeps, WalState};
 use super::record::{RaftVote, WalRecord};
 use super::segment::{self, SEGMENT_HEADER_BYTES, SegmentHeader, Spare, WalSegment, io};
 use super::segment_pool::PoolRequest;
@@ -58,6 +58,8 @@ struct WriteBatch {
     last_step: u64,
     permits: u32,
     purged: bool,
+    /// The entries to copy to a new segment, after `records` are written.
+    rewrite: Option<LiveEntries>,
     close: bool,
 }
 
@@ -136,7 +138,9 @@ impl WalWriter {
         };
         let mut kib = first.permits;
         let mut queued = vec![first];
-        while kib < STEP_BYTES_MAX as u32 / 1024 {
+        // A rewrite holds the log as it was when the step was queued, so no later step may be written before it.
+        let is_rewrite = |queued: &QueuedStep| matches!(queued.op, Op::Rewrite { .. });
+        while kib < STEP_BYTES_MAX as u32 / 1024 && !queued.last().is_some_and(is_rewrite) {
             let Ok(next) = self.steps.try_recv() else { break };
             kib += next.permits;
             queued.push(next);
@@ -179,7 +183,31 @@ impl WalWriter {
         if batch.purged {
             self.retire_purged();
         }
-        Ok(())
+        match batch.rewrite.take() {
+            Some(live) => self.rewrite(live, batch.last_step).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Starts a new segment with the live entries, and removes the older ones. The truncation and the entries share a
+    /// frame, so the log reads the same after a crash at any point.
+    async fn rewrite(&mut self, LiveEntries { after, entries }: LiveEntries, step: u64) -> Result<(), WalError> {
+        let mut records = vec![WalRecord::Truncate(Some(after))];
+        records.extend(entries.into_iter().map(WalRecord::Entry));
+        self.roll(records.iter().map(WalRecord::bytes_max).sum()).await?;
+        self.write_frame(records, step).await?;
+        let older = {
+            let mut segments = self.shared.segments();
+            let active = segments.split_off(&self.active);
+            std::mem::replace(&mut *segments, active)
+        };
+        let (reply, removed) = oneshot::channel();
+        // If the pool has stopped, it has failed, and the reply channel is dropped.
+        let _ = self.pool.send(PoolRequest::Erase { segments: older.into_values().collect(), reply });
+        removed.await.map_err(|_| {
+            let source = std::io::Error::other(self.shared.fail("the segment pool has stopped"));
+            WalError::Io { doing: "removing segments from", path: self.settings.folder.clone(), source }
+        })
     }
 
     fn segment(&self) -> Result<WalSegment, WalError> {
@@ -332,6 +360,10 @@ impl WriteBatch {
                 self.records.push(WalRecord::Purge(upto));
                 self.done.push(done);
                 self.purged = true;
+            }
+            Op::Rewrite { live, done } => {
+                self.rewrite = Some(live);
+                self.done.push(done);
             }
             Op::Close { done } => {
                 self.close = true;

@@ -125,6 +125,18 @@ pub fn instant(at: (u16, u16, u16, u16, u16, u16), offset_minutes: i64) -> Optio
     u64::try_from(utc_s).ok()?.checked_mul(1_000)
 }
 
+/// Adds calendar months to a time in UTC. A day that the month lacks becomes its last day. Returns `None` after the
+/// year 9999.
+#[must_use]
+pub fn add_months(ms: u64, months: u32) -> Option<u64> {
+    let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(ms) * 1_000_000).ok()?;
+    let since_january = months.checked_add(u32::from(u8::from(at.month())) - 1)?;
+    let year = at.year().checked_add(i32::try_from(since_january / 12).ok()?)?;
+    let month = Month::January.nth_next((since_january % 12) as u8);
+    let date = Date::from_calendar_date(year, month, at.day().min(month.length(year))).ok()?;
+    u64::try_from(at.replace_date(date).unix_timestamp_nanos() / 1_000_000).ok()
+}
+
 #[cfg(test)]
 mod tests {
     use super::{BishkekTime, iso_utc, parse_utc};

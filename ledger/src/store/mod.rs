@@ -9,6 +9,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `writer` | the write path: append, sync, segment rollover, erase |
+//! | `retention` | when confidential bodies are withheld and erased, for nodes and mirrors |
 //! | `recovery` | opening: truncating torn writes, rejecting damage, rebuilding derived files |
 //! | `reader`, `bodies` | all reads, and finding the log position for a size |
 //! | `fsck` | read-only verification of all files |
@@ -120,6 +121,7 @@ mod mark;
 mod reader;
 mod recovery;
 pub mod repair;
+mod retention;
 mod scan;
 mod segments;
 mod tiles;
@@ -146,6 +148,7 @@ pub use classes::stored_body;
 pub use error::StoreError;
 pub use fsck::fsck;
 pub use reader::StoredTree;
+pub use retention::{Retention, RetentionStage};
 pub use types::{
     ArchivedCheckpoint, CLASS_MAX, CONFIDENTIAL_BYTES_MAX, Confidential, DiskUsage, FAULTS_MAX, Fault, FsckReport,
     LogPosition, NOTE_BYTES_MAX, NewEntry, Options, Recovery, SEGMENT_BYTES, SEGMENT_BYTES_MAX,

@@ -64,6 +64,9 @@ fn read_ciphertexts(
     request: &VerifiedShareRequest,
     published: TreeSize,
 ) -> Result<Vec<Bytes>, StoreError> {
+    if core.has_retention_ended()? {
+        return Ok(vec![Bytes::new(); request.records().len()]);
+    }
     let mut bodies = core.store().bodies();
     let read = |id| {
         // Half an id is enough: any record yields only this holder's ciphertext, and the holder checks its digest.

@@ -16,6 +16,7 @@ use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind
 
 use super::problem::Problem;
 use super::{Site, SiteState, bundles};
+use crate::core::Core;
 use crate::server::Caller;
 
 /// The `Cache-Control` value for responses that never change.
@@ -36,9 +37,12 @@ pub(crate) async fn sha256(
         if !site.core.confidential_is_public() {
             return Err(Problem::confidential());
         }
-        let bundle = site.read(move |core| confidential_bundle(core.store(), &tile)).await;
+        let bundle = site.read(move |core| confidential_bundle(core, &tile)).await;
         site.budgets.charge_bytes(caller, bundle.as_ref().map_or(0, Vec::len))?;
-        return answer(&tile, bundle.map(Bytes::from), published);
+        let bundle = bundle.map_err(|error| store_problem(&tile, error, published))?;
+        // No cache may keep the bodies for long after the retention period.
+        let headers = [(header::CONTENT_TYPE, "application/octet-stream"), (header::CACHE_CONTROL, PARTIAL)];
+        return Ok((headers, bundle).into_response());
     }
     let tile = parse(&path, published)?;
     match tile.kind() {
@@ -103,8 +107,12 @@ pub(crate) fn cache_of(tile: &TilePath) -> &'static str {
 }
 
 /// Builds a bundle with the confidential bodies (class V: voters' tags) of a tile's entries. Each body has a length
-/// prefix, which is 0 if the entry has none.
-fn confidential_bundle(store: &Store, tile: &TilePath) -> Result<Vec<u8>, StoreError> {
+/// prefix, which is 0 if the entry has none or the retention period has ended.
+fn confidential_bundle(core: &Core, tile: &TilePath) -> Result<Vec<u8>, StoreError> {
+    if core.has_retention_ended()? {
+        return Ok(vec![0; 2 * tile.width().count()]);
+    }
+    let store = core.store();
     let first = tile.index() * TILE_WIDTH;
     let mut bundle = Vec::new();
     let mut bodies = store.bodies();

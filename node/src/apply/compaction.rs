@@ -173,7 +173,7 @@ impl Compactor {
 }
 
 /// Syncs the ledger to disk up to Raft log index `index`. Returns false if the ledger has not reached that index yet.
-fn sync_up_to(store: &Store, index: u64) -> Result<bool, StoreError> {
+pub(super) fn sync_up_to(store: &Store, index: u64) -> Result<bool, StoreError> {
     if store.position().is_none_or(|position| position.index < index) {
         return Ok(false);
     }

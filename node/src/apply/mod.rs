@@ -8,6 +8,7 @@
 //! | `state_cache`, `view_cache` | cache the judging state and the published view on disk for fast startup |
 //! | `disk_index` | moves old entries and whole rolls to the on-disk index to bound memory use |
 //! | `compaction` | purges the Raft log below a published checkpoint |
+//! | `retention` | withholds and erases the confidential bodies after the retention period |
 //! | `catchup` | fetches entries from peers whose Raft logs no longer go back far enough |
 //! | `damage_watch` | makes a damaged node give up leadership, and reports how to repair it |
 
@@ -20,5 +21,6 @@ pub(crate) mod observer;
 pub(crate) mod open;
 mod rejudge;
 mod replay;
+pub(crate) mod retention;
 pub(crate) mod state_cache;
 pub(crate) mod view_cache;

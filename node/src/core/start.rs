@@ -89,6 +89,11 @@ async fn open_folder(
     check_own_files(deps.disk.as_ref(), &setup.data_dir, setup.node)?;
     let kept = NewEpoch::read(deps.disk.as_ref(), &setup.data_dir, &trust)?;
     let opened = open_ledger(&setup, &deps, &trust).await?;
+    if opened.store.size().is_empty() {
+        // Only the operator of a folder from an earlier release has to confirm the erasure.
+        let confirmed = tamga_ledger::store::Retention::new(&*deps.disk, &setup.data_dir).confirm();
+        confirmed.map_err(|source| CoreError::Io { action: "write to", path: setup.data_dir.clone(), source })?;
+    }
     let (parts, background) = parts::assemble(setup, deps, supervisor, trust, opened, addresses, kept).await?;
     Ok((lock, parts, background))
 }

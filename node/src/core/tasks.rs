@@ -14,6 +14,7 @@ use tokio::time::sleep;
 
 use super::parts::{Background, Parts};
 use crate::apply::catchup::CatchUp;
+use crate::apply::retention::Eraser;
 use crate::apply::view_cache::keep_index;
 use crate::intake::admission::Intake;
 use crate::publish::Checkpoints;
@@ -82,6 +83,13 @@ pub(super) fn spawn(
     tasks.side("following voters", &parts.members, |members, consensus| members.follow_voters(consensus));
     tasks.side("free space", &parts.disk_space, |disk_space, _| disk_space.run());
     tasks.side("compaction", &compactor, |compactor, consensus| compactor.run(consensus));
+    let eraser = Arc::new(Eraser {
+        ledger: Arc::clone(&parts.ledger),
+        time: Arc::clone(&parts.time),
+        compaction: Arc::clone(&compactor.compaction),
+        outbox: Arc::clone(&parts.intake.outbox),
+    });
+    tasks.side("retention", &eraser, |eraser, consensus| eraser.run(consensus));
     if context.tuning.reconcile {
         tasks.side("members", &reconciler, |reconciler, consensus| reconciler.run(consensus));
     }

@@ -1,4 +1,4 @@
-//! Erases a node's confidential bodies once the law no longer allows them to be kept.
+//! Erases a stopped node's confidential bodies at once. A running node does so by itself after the retention period.
 //!
 //! Entries, both trees, proofs and checkpoints are unaffected, because the trees only hash digests of the bodies. The
 //! ledger can still be audited to the same extent as by an auditor who never had the bodies.
@@ -9,11 +9,12 @@ use std::sync::Arc;
 
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{ConfidentialClass, Stage};
-use tamga_ledger::store::{Options, Store, StoreError};
+use tamga_ledger::store::{Options, Retention, RetentionStage, Store, StoreError};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::Disk;
 
 use crate::apply::catchup::is_seal_of;
+use crate::apply::retention::{CLASSES, bodies_folder, has_bodies_in_log, request_log_erasure};
 
 /// The number of ledger entries read at a time.
 const STEP: u64 = 4_096;
@@ -38,18 +39,31 @@ pub enum EraseError {
         "the ledger has no Archive seal yet: until then courts, auditors and other nodes need the confidential bodies"
     )]
     NotArchived,
+    /// The operator has recorded a court's order to keep the bodies.
+    #[error(
+        "a court has ordered the confidential bodies kept ({0}); once it no longer applies, run `tamga-node retention --release`"
+    )]
+    Ordered(String),
+    /// A file in the data folder cannot be removed.
+    #[error("{path}: {source}")]
+    Io {
+        /// The data folder.
+        path: PathBuf,
+        /// The underlying I/O error.
+        source: io::Error,
+    },
     /// The ledger cannot be opened, or a write failed.
     #[error(transparent)]
     Store(#[from] StoreError),
 }
 
 /// Permanently erases the confidential bodies (class V: voters' tags) in a stopped node's data folder, and returns
-/// their size in bytes. The operator must ensure that the storage medium retains no copy, for example by using
-/// encrypted disks.
+/// their size in bytes. The node removes them from its Raft log when it next runs. The operator must ensure that the
+/// storage medium retains no copy, for example by using encrypted disks.
 ///
 /// # Errors
-/// Returns an [`EraseError`] if the folder cannot be locked, the ledger is not archived or the store fails. No files
-/// have been changed unless the error is [`EraseError::Store`].
+/// Returns an [`EraseError`] if the folder cannot be locked, a court's order is recorded, the ledger is not archived or
+/// the disk fails. No body has been erased unless the error is [`EraseError::Store`].
 pub fn erase(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseError> {
     erase_class(disk, data_dir, ConfidentialClass::UntilVotingSeal)
 }
@@ -65,7 +79,20 @@ pub fn erase_shares(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseEr
 /// Returns whether the ledger in a node's data folder may have files of encrypted shares. An unreadable folder may.
 #[must_use]
 pub fn holds_shares(disk: &dyn Disk, data_dir: &Path) -> bool {
-    let folder = data_dir.join("ledger").join("confidential").join((ConfidentialClass::Shares as u8).to_string());
+    holds_class(disk, data_dir, ConfidentialClass::Shares)
+}
+
+/// Returns what has become of the confidential bodies in a node's data folder. The node may be running.
+///
+/// # Errors
+/// Fails if the folder cannot be listed.
+pub fn read_retention(disk: &dyn Disk, data_dir: &Path, now_ms: u64) -> io::Result<RetentionStage> {
+    let is_in_ledger = CLASSES.into_iter().any(|class| holds_class(disk, data_dir, class));
+    Retention::new(disk, data_dir).stage(now_ms, is_in_ledger || has_bodies_in_log(disk, data_dir))
+}
+
+fn holds_class(disk: &dyn Disk, data_dir: &Path, class: ConfidentialClass) -> bool {
+    let folder = bodies_folder(data_dir).join((class as u8).to_string());
     disk.list(&folder).map_or_else(|error| error.kind() != io::ErrorKind::NotFound, |names| !names.is_empty())
 }
 
@@ -74,32 +101,31 @@ fn erase_class(disk: Arc<dyn Disk>, data_dir: &Path, class: ConfidentialClass) -
         io::ErrorKind::WouldBlock => EraseError::Running(data_dir.to_owned()),
         _ => EraseError::Lock { path: data_dir.to_owned(), source },
     })?;
-    let (store, _) = Store::open(disk, &data_dir.join("ledger"), Options::default())?;
-    erase_archived(&store, class)
+    if let Some(order) = Retention::new(&*disk, data_dir).order() {
+        return Err(EraseError::Ordered(order));
+    }
+    let (store, _) = Store::open(Arc::clone(&disk), &data_dir.join("ledger"), Options::default())?;
+    if !is_archived(&store)? {
+        return Err(EraseError::NotArchived);
+    }
+    request_log_erasure(&*disk, data_dir).map_err(|source| EraseError::Io { path: data_dir.to_owned(), source })?;
+    let before = store.disk_bytes().confidential;
+    store.erase_confidential(class as u8)?;
+    Ok(before.saturating_sub(store.disk_bytes().confidential))
 }
 
-/// Lists the folders that may still hold confidential bodies after [`erase`]. One of them may be the `evidence` folder,
-/// whose contents a court may need.
+/// Lists the folders that may hold confidential bodies and that a node never erases, because a court may need them.
 #[must_use]
 pub fn not_erased(disk: &dyn Disk, data_dir: &Path) -> Vec<PathBuf> {
     let names = match disk.list(data_dir) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return vec![data_dir.to_owned()],
         names => names.unwrap_or_default(),
     };
-    let holding = names.into_iter().filter(|name| {
-        matches!(name.as_str(), "evidence" | "outbox" | "quarantine" | "raft") || name.starts_with("before-epoch-")
-    });
+    let holding = names
+        .into_iter()
+        .filter(|name| matches!(name.as_str(), "evidence" | "quarantine") || name.starts_with("before-epoch-"));
     let is_empty = |folder: &PathBuf| disk.list(folder).is_ok_and(|names| names.is_empty());
     holding.map(|name| data_dir.join(name)).filter(|folder| !is_empty(folder)).collect()
-}
-
-fn erase_archived(store: &Store, class: ConfidentialClass) -> Result<u64, EraseError> {
-    if !is_archived(store)? {
-        return Err(EraseError::NotArchived);
-    }
-    let before = store.disk_bytes().confidential;
-    store.erase_confidential(class as u8)?;
-    Ok(before.saturating_sub(store.disk_bytes().confidential))
 }
 
 /// Returns whether the ledger contains the Archive seal. Searches backwards, since the seal is near the end: only
@@ -222,10 +248,10 @@ mod tests {
         for file in ["raft/wal/1.wal", "evidence/own.raw", "before-epoch-1/ledger/a", "index/db", "birth"] {
             disk.replace(&data.join(file), b"bytes").unwrap();
         }
-        disk.create_dir_all(&data.join("outbox")).unwrap();
+        disk.create_dir_all(&data.join("quarantine")).unwrap();
         let named = |names: &[&str]| names.iter().map(|name| data.join(name)).collect::<Vec<_>>();
-        assert_eq!(not_erased(&disk, data), named(&["before-epoch-1", "evidence", "raft"]));
-        disk.replace(&data.join("outbox/1.out"), b"a record with its body").unwrap();
-        assert_eq!(not_erased(&disk, data), named(&["before-epoch-1", "evidence", "outbox", "raft"]));
+        assert_eq!(not_erased(&disk, data), named(&["before-epoch-1", "evidence"]));
+        disk.replace(&data.join("quarantine/1.out"), b"a record with its body").unwrap();
+        assert_eq!(not_erased(&disk, data), named(&["before-epoch-1", "evidence", "quarantine"]));
     }
 }

@@ -151,6 +151,14 @@ impl TimeKeeper {
         self.corrected_ms(self.context.now_ms())
     }
 
+    /// Returns the cluster's time if at least two clocks agree on it. Do not call this while the judging state is
+    /// locked.
+    pub(crate) fn agreed_ms(&self) -> Option<u64> {
+        let time = self.cluster_time(self.context.now_ms());
+        // `recall` is off only where a node runs without peers.
+        (time.agreed || !self.context.tuning.recall).then_some(time.now_ms)
+    }
+
     /// Returns the time from which a promise's deadline is calculated. It is never earlier than the cluster's time. Do
     /// not call this while the judging state is locked.
     ///

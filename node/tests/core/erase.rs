@@ -17,12 +17,12 @@ fn unreadable_folders_may_still_hold_shares_and_bodies() {
     assert!(not_erased(&OsDisk, data).is_empty());
 
     let shares = confidential.join((ConfidentialClass::Shares as u8).to_string());
-    let outbox = data.join("outbox");
+    let quarantine = data.join("quarantine");
     // Permissions do not stop root, but nobody can open a link to itself.
     symlink(&shares, &shares).unwrap();
-    symlink(&outbox, &outbox).unwrap();
+    symlink(&quarantine, &quarantine).unwrap();
     assert!(holds_shares(&OsDisk, data));
-    assert_eq!(not_erased(&OsDisk, data), [outbox.as_path()]);
+    assert_eq!(not_erased(&OsDisk, data), [quarantine.as_path()]);
     // The same link stands in for a data folder that cannot be listed.
-    assert_eq!(not_erased(&OsDisk, &outbox), [outbox.as_path()]);
+    assert_eq!(not_erased(&OsDisk, &quarantine), [quarantine.as_path()]);
 }

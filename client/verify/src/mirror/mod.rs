@@ -10,6 +10,7 @@
 //! | `layered` | a view of the published files together with the newly downloaded ones |
 //! | `page_writer` | the interface through which a site writes its files |
 //! | `publish` | moves files into place and cleans up |
+//! | `retention` | withdraws and erases the confidential bodies after the retention period |
 //! | `site` | [`SiteGenerator`]: generates the HTML pages; `tamga` uses it to write the same site as nodes |
 //! | `tables` | writes the result tables |
 //!
@@ -31,6 +32,7 @@ mod documents;
 mod layered;
 mod page_writer;
 mod publish;
+mod retention;
 mod site;
 mod tables;
 
@@ -58,6 +60,7 @@ use tamga_ledger::kinds::Stage;
 use tamga_ledger::note::{SignedNote, VerifiedCheckpoint};
 use tamga_ledger::tree::{TILE_WIDTH, TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
+use tamga_platform::clock::{Clock, SystemClock};
 use tamga_platform::disk::Disk;
 
 /// The current stage of a mirror update.
@@ -184,7 +187,8 @@ pub struct Update {
     pub changed: bool,
     /// The number of files fetched, and their total size in bytes.
     pub fetched: (u64, u64),
-    /// Whether the update included confidential bodies. They are only included after the Voting seal.
+    /// Whether the update included confidential bodies. They are included from the Voting seal until the end of the
+    /// retention period.
     pub confidential: bool,
     /// The total number of pages and tables written.
     pub pages: u64,
@@ -197,6 +201,7 @@ pub struct Update {
 #[derive(Debug)]
 pub struct Mirror {
     disk: Arc<dyn Disk>,
+    clock: Arc<dyn Clock>,
     folder: PathBuf,
     work: PathBuf,
     pinned: ElectionId,
@@ -209,7 +214,14 @@ impl Mirror {
     /// prepared in `work`. Neither folder has to exist yet.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, folder: &Path, work: &Path, pinned: ElectionId) -> Self {
-        Self { disk, folder: folder.to_owned(), work: work.to_owned(), pinned, last_audit: Mutex::default() }
+        let clock = Arc::new(SystemClock);
+        Self { disk, clock, folder: folder.to_owned(), work: work.to_owned(), pinned, last_audit: Mutex::default() }
+    }
+
+    /// Replaces the system's clock, by which the retention period is kept.
+    #[must_use]
+    pub fn with_clock(self, clock: Arc<dyn Clock>) -> Self {
+        Self { clock, ..self }
     }
 
     /// Brings the mirror up to date with the source's checkpoint. `progress` is called with the current stage, the work
@@ -238,7 +250,9 @@ impl Mirror {
             held => held.ok(),
         };
         let published = DirectorySource::new(Arc::clone(&self.disk), &self.folder);
-        let before = self.open_published(&published)?.map(|ledger| (ledger.checkpoint, ledger.trust));
+        let before = self.open_published(&published)?;
+        self.check_published_bodies(before.as_ref())?;
+        let before = before.map(|ledger| (ledger.checkpoint, ledger.trust));
         let done = self.fetch_and_audit(source, &published, before, site, &mut progress);
         if let Err(error) = &done {
             site.forget();
@@ -246,7 +260,7 @@ impl Mirror {
                 self.discard_download()?;
             }
         }
-        done
+        done.and_then(|update| self.erase_or_restore(source).map(|()| update))
     }
 
     fn fetch_and_audit(
@@ -325,6 +339,9 @@ impl Mirror {
             let what = SourceDefect::BodiesMissing.to_string();
             return Err(SourceError::Malformed { place: ledger.files.place(&bodies), what }.into());
         }
+        if audited.state.seal(Stage::Archive).is_some() {
+            self.withdraw_if_ended(&ledger)?;
+        }
         let mut batch = FileBatch::new(&self.disk, &self.folder);
         // The tables need the processor, whereas moving the files mostly waits for the disk.
         let (tables, documents) = thread::scope(|scope| {
@@ -346,7 +363,7 @@ impl Mirror {
             before: here,
             changed: true,
             fetched: (downloaded.files + documents.written, downloaded.bytes + documents.bytes),
-            confidential: downloaded.confidential,
+            confidential: downloaded.confidential && !self.retention().is_withheld(),
             pages: made,
             memory_unused: audited.memory_unused,
         })

@@ -21,7 +21,10 @@ impl Mirror {
         ledger: &VerifiedSource<'_>,
         progress: &mut impl FnMut(u64, u64),
     ) -> Result<(), MirrorError> {
-        let resources = covered_resources(ledger.size());
+        let mut resources = covered_resources(ledger.size());
+        if self.retention().is_withheld() {
+            resources.retain(|resource| !matches!(resource, Resource::Confidential(_)));
+        }
         let archived = self.archived_sizes()?;
         let all = (resources.len() + archived.len()) as u64;
         let mut done = 0;
@@ -169,7 +172,7 @@ impl Mirror {
     }
 
     /// Removes all files below a folder.
-    fn clear(&self, folder: &Path) -> Result<(), MirrorError> {
+    pub(super) fn clear(&self, folder: &Path) -> Result<(), MirrorError> {
         let names = match self.disk.list(folder) {
             Ok(names) => names,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),

@@ -106,6 +106,8 @@ async fn story() -> (SimDisk, Vec<ExpectedState>) {
         story.append(2, index..index + 1).await;
     }
     story.purge(at(2, 33)).await;
+    // A rewrite changes nothing that can be read, so every crash within it must leave the state of the last step.
+    assert!(story.wal.rewrite().await.unwrap());
     story.append(2, 60..62).await;
     story.purge(at(2, 80)).await;
     story.vote(3).await;

@@ -183,6 +183,18 @@ pub(crate) enum Command {
         #[arg(long)]
         shares: bool,
     },
+    /// Show when the confidential bodies will be erased, or record a court's order to keep them. The node may be
+    /// running.
+    Retention {
+        /// The node's configuration file.
+        #[arg(long, value_name = "FILE")]
+        config: PathBuf,
+        #[command(flatten)]
+        decision: RetentionArguments,
+        /// Print one JSON object instead of lines of text.
+        #[arg(long)]
+        json: bool,
+    },
     /// Repair a stopped node's damaged files from the other nodes, which must be running. Only verified data is copied,
     /// and damaged files are moved aside, not deleted.
     Repair {
@@ -353,6 +365,21 @@ fn device_argument(text: &str) -> Result<(Purpose, TokenUri), String> {
     let found = Purpose::ALL.into_iter().find(|one| one.name() == name);
     let purpose = found.ok_or_else(|| format!("{name:?} is no purpose of a key"))?;
     Ok((purpose, uri.parse().map_err(|error: tamga_keys::UriError| error.to_string())?))
+}
+
+/// An operator's decision about the confidential bodies.
+#[derive(Debug, clap::Args)]
+#[group(multiple = false)]
+pub(crate) struct RetentionArguments {
+    /// Keep the confidential bodies under this court's order, such as its number and date.
+    #[arg(long, value_name = "ORDER", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub(crate) keep: Option<String>,
+    /// Record that the court's order no longer applies.
+    #[arg(long)]
+    pub(crate) release: bool,
+    /// Allow a folder from an earlier release to be erased after the retention period.
+    #[arg(long)]
+    pub(crate) confirm: bool,
 }
 
 #[cfg(test)]

@@ -174,6 +174,7 @@ fn main() -> ExitCode {
         Command::KeygenOrganisation { out, protection } => keygen_organisation(&out, &protection),
         Command::Fsck { dir } => check_ledger(&dir),
         Command::Erase { config, shares } => erase_bodies(&config, shares),
+        Command::Retention { config, decision, json } => commands::retention::run(&config, &decision, json),
         Command::Repair { config, dry_run, json, passphrase } => {
             repair_node(&config, dry_run, json, passphrase.source())
         }
@@ -555,15 +556,9 @@ fn erase_bodies(path: &Path, shares: bool) -> Result<(), Failure> {
     if holds_shares(&OsDisk, &config.data_dir) {
         println!("NOT erased: the encrypted shares of hidden cells; erase them with --shares");
     }
+    println!("the node removes them from its Raft log and outbox when it next runs");
     for path in not_erased(&OsDisk, &config.data_dir) {
-        if path.ends_with("evidence") {
-            println!("NOT erased, may contain some of them: {}; delete it once no court needs it", path.display());
-        } else {
-            println!(
-                "NOT erased, may contain some of them: {}; delete it once this node is permanently retired",
-                path.display()
-            );
-        }
+        println!("NOT erased, may contain some of them: {}; delete it once no court needs it", path.display());
     }
     Ok(())
 }

@@ -82,6 +82,8 @@ struct OutboxState {
     /// The number of unapplied records in each segment.
     segments: BTreeMap<u64, usize>,
     overdue: Overdue,
+    /// Whether the writer should leave its current segment.
+    is_closing_segment: bool,
 }
 
 #[derive(Debug)]
@@ -383,6 +385,12 @@ impl Outbox {
         OutboxUsage { records: inner.live.len() as u64, bytes: inner.bytes, oldest_ms }
     }
 
+    /// Makes the writer leave its current segment, so that the applied records in it are deleted.
+    pub(crate) fn close_segment(&self) {
+        self.inner.lock().is_closing_segment = true;
+        self.write.notify_one();
+    }
+
     /// Takes as many due records as fit into one disk write, or returns `None` if none is due. A record is due if its
     /// number is below `end` or a promise is waiting for it to be written.
     fn next_write(&self, end: u64) -> Option<PendingWrite> {
@@ -478,6 +486,10 @@ impl Outbox {
                         let more = due.more;
                         (outbox.write_due(writer, due), more)
                     }
+                    None if std::mem::take(&mut outbox.inner.lock().is_closing_segment) => {
+                        let number = writer.number + u64::from(writer.segment.is_some());
+                        (outbox.remove_dead(number).map(|()| OutboxWriter { segment: None, number }), true)
+                    }
                     // Allocate the first segment as soon as the first record arrives, because the disk may be full
                     // later.
                     None if writer.segment.is_none() && !outbox.inner.lock().unwritten.is_empty() => {
@@ -529,6 +541,7 @@ impl OutboxState {
             handed: VecDeque::new(),
             segments: BTreeMap::new(),
             overdue: Overdue::new(deadline_ms),
+            is_closing_segment: false,
         }
     }
 

@@ -200,8 +200,13 @@ pub(super) async fn start_on_clock(
 
 /// Starts a lone node with the proof of station 1 and one identification, and seals every stage up to `last`.
 pub(super) async fn start_lone_sealed(last: Stage) -> (Alone, AloneSetup) {
+    seal_lone(&SimDisk::new(1), last).await
+}
+
+/// Like [`start_lone_sealed`], but on the given disk.
+pub(super) async fn seal_lone(disk: &SimDisk, last: Stage) -> (Alone, AloneSetup) {
     let clock = Arc::new(ManualClock::at(kit::NOON_MS));
-    let (alone, setup) = start_on_clock(&SimDisk::new(1), &clock, Arc::new(Inline)).await;
+    let (alone, setup) = start_on_clock(disk, &clock, Arc::new(Inline)).await;
     submit_accepted(&alone, &EVENING.proofs[0]).await;
     submit_accepted(&alone, &EVENING.identification).await;
     let mut world = close_last_station(&alone, &clock).await;

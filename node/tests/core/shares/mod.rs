@@ -2,6 +2,7 @@
 
 mod admission;
 mod evening;
+mod retention;
 mod serving;
 mod storage;
 mod turned_away;

@@ -19,18 +19,18 @@ use tamga_test_election::remote::holder_key;
 use tamga_test_election::{member_key, record_key};
 use tonic::Code;
 
-fn serve(alone: &Alone) -> (Router, Stopper) {
+pub(super) fn serve(alone: &Alone) -> (Router, Stopper) {
     let (stopper, stop) = Stopper::new();
     let clock = Arc::new(ManualClock::at(CLOSES_MS));
     (api::router(&Site::new(Arc::clone(&alone.core), Arc::new(Inline), clock, Limits::default(), stop)), stopper)
 }
 
-fn sign(key: &SigningKey, node: u32, at_ms: u64, records: &[RecordId]) -> Vec<u8> {
+pub(super) fn sign(key: &SigningKey, node: u32, at_ms: u64, records: &[RecordId]) -> Vec<u8> {
     let election = ElectionId::of_genesis(&EVENING.genesis.signed.record);
     sign_share_request(key, election, node, at_ms, records.to_vec()).unwrap()
 }
 
-async fn fetch(router: &Router, request: Vec<u8>) -> Result<Vec<Bytes>, Code> {
+pub(super) async fn fetch(router: &Router, request: Vec<u8>) -> Result<Vec<Bytes>, Code> {
     let reply = SharesClient::new(router.clone()).get_shares(GetSharesRequest { request: request.into() }).await;
     reply.map(|reply| reply.into_inner().ciphertexts).map_err(|status| status.code())
 }

@@ -97,7 +97,7 @@ async fn submit_until_accepted(cluster: &Cluster, node: u32, record: &Bytes) {
 }
 
 /// Returns four stopped nodes that compact their logs as often as possible, and their shared clock.
-fn compacting_cluster(folder: &tempfile::TempDir) -> (Cluster, Arc<ManualClock>) {
+pub(super) fn compacting_cluster(folder: &tempfile::TempDir) -> (Cluster, Arc<ManualClock>) {
     let clock = Arc::new(ManualClock::at(NOON_MS));
     let mut cluster = Cluster::new(folder.path(), TestElection::new(4, 1, 1, NOON_MS));
     cluster.world = Some((EVENING.genesis.clone(), Arc::clone(&clock)));
@@ -110,7 +110,7 @@ fn compacting_cluster(folder: &tempfile::TempDir) -> (Cluster, Arc<ManualClock>)
 
 /// Records a proof, an identification and every seal, and waits until all nodes have purged their logs past the Voting
 /// seal.
-async fn archive(cluster: &Cluster, clock: &ManualClock) {
+pub(super) async fn archive(cluster: &Cluster, clock: &ManualClock) {
     for (time_ms, record) in history() {
         clock.set(time_ms);
         submit_until_accepted(cluster, 1, &record).await;

@@ -5,5 +5,6 @@ pub(crate) mod init;
 pub(crate) mod join;
 pub(crate) mod pages;
 pub(crate) mod protection;
+pub(crate) mod retention;
 pub(crate) mod rotate;
 pub(crate) mod several;

@@ -36,6 +36,15 @@ pub(crate) struct MirrorArgs {
     /// Keep running, and check for updates at this interval in seconds.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) every: Option<u64>,
+    /// Keep the confidential bodies under this court's order, such as its number and date.
+    #[arg(long, value_name = "ORDER", group = "retention", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub(crate) keep: Option<String>,
+    /// Record that the court's order no longer applies.
+    #[arg(long, group = "retention")]
+    pub(crate) release: bool,
+    /// Allow a folder from an earlier release to be erased after the retention period.
+    #[arg(long, group = "retention")]
+    pub(crate) confirm: bool,
 }
 
 /// Exit codes, with --once or --exit-on-alarm: 0 nothing is wrong, 1 somebody has shown something false, 2 not

@@ -7,6 +7,7 @@ mod bundle;
 mod checks;
 mod process;
 mod publication;
+mod retention;
 mod start;
 
 use std::path::Path;
@@ -124,6 +125,7 @@ pub(crate) fn run(
     };
     checks.extend(start::check_remarks(&remarks));
     checks.extend(checks::all(&config, running.as_ref(), public_name, passphrases));
+    checks.extend(retention::check(&config));
     let report = DoctorReport::new(config.node, running.is_some(), healthy, checks);
     if json {
         println!("{}", serde_json::to_string_pretty(&report).unwrap_or_default());
