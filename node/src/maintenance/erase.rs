@@ -41,7 +41,8 @@ pub enum EraseError {
     NotArchived,
     /// The operator has recorded a court's order to keep the bodies.
     #[error(
-        "a court has ordered the confidential bodies kept ({0}); once it no longer applies, run `tamga-node retention --release`"
+        "a court has ordered the confidential bodies kept ({0}); once it no longer applies, run \
+         `tamga-node retention --release`"
     )]
     Ordered(String),
     /// A file in the data folder cannot be removed.

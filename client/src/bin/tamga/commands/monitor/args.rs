@@ -37,7 +37,8 @@ pub(crate) struct MirrorArgs {
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) every: Option<u64>,
     /// Keep the confidential bodies under this court's order, such as its number and date.
-    #[arg(long, value_name = "ORDER", group = "retention", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    #[arg(long, value_name = "ORDER", group = "retention")]
+    #[arg(value_parser = clap::builder::NonEmptyStringValueParser::new())]
     pub(crate) keep: Option<String>,
     /// Record that the court's order no longer applies.
     #[arg(long, group = "retention")]
