@@ -116,9 +116,12 @@ await check(coordinator, "mark", "copy");
 await coordinator.click("text=Check photographs");
 await check(coordinator, "#check", "check");
 
+// A call for help names the station of the last copy, although the form has moved on to the volunteer's other one.
+await volunteer.reload();
 await volunteer.click("#help");
-await volunteer.waitForSelector("#help-status[data-status=delivered]");
-await coordinator.click("#alerts .request:has-text('Aigul') [value=seen]");
+assert.equal(await volunteer.inputValue("#station"), "1002");
+await volunteer.waitForSelector("#help-status[data-status=delivered]:has-text('Station 1003')");
+await coordinator.click("#alerts .request:has-text('Aigul'):has-text('1003') [value=seen]");
 await volunteer.setViewportSize({ width: 360, height: 640 });
 await check(volunteer, "#help-status[data-status=seen]", "phone");
 const messenger = await open(links[0], "body[data-link=active] #messenger", { userAgent: "Mozilla/5.0 (Linux; Android 13; wv) Chrome/120" });

@@ -211,6 +211,15 @@ async fn parallel_count_of_three_organisations_keeps_the_embargo_and_survives_an
     assert_eq!(rehearsal.tamga("results URL").await["parallel"]["sample"]["status"], "revealed");
 
     check_official_versions(&mut rehearsal).await;
+
+    // The inbox says that copies which contradict each other are not counted, so the public count must drop them too.
+    let count_stations = async |rehearsal: &mut Rehearsal| {
+        rehearsal.tamga("results URL").await["parallel"]["contests"][0]["stations"]["n"].as_u64().unwrap()
+    };
+    let counted = count_stations(&mut rehearsal).await;
+    rehearsal.confirm(1002, &[900, 600, 0, 600, 0, 600, 5, 595, 322, 211, 55, 7, 5]);
+    assert_eq!(rehearsal.tamga("inbox file inbox").await["filed"], 2);
+    assert_eq!(count_stations(&mut rehearsal).await, counted - 1);
     rehearsal.reader.stop_nodes().await;
 }
 

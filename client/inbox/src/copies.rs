@@ -144,6 +144,10 @@ pub(crate) enum Change {
         ledger: String,
         record: String,
     },
+    /// A later record of the organisation has withdrawn or replaced the one in which the copy was filed.
+    Withdrawn {
+        ledger: String,
+    },
 }
 
 /// A copy of a protocol, with the work that has been done on it.
@@ -159,6 +163,8 @@ pub struct ProtocolCopy {
     pub is_frozen: bool,
     /// The record in which the copy was filed, for each ledger.
     pub filed: BTreeMap<String, String>,
+    /// The ledgers among [`filed`](Self::filed) that no longer count the copy.
+    pub(crate) withdrawn: BTreeSet<String>,
     /// Whether the copy was made before its station opened.
     pub is_rehearsal: bool,
     pub(crate) is_secured: bool,
@@ -193,6 +199,7 @@ impl ProtocolCopy {
             images: sent.images.clone(),
             is_frozen: false,
             filed: BTreeMap::new(),
+            withdrawn: BTreeSet::new(),
             is_rehearsal: false,
             is_secured: false,
             checked_by: BTreeSet::new(),
@@ -250,7 +257,12 @@ impl ProtocolCopy {
         // Masking, checking and filing leave an open form valid.
         self.revision += u32::from(!matches!(
             change,
-            Change::Masked { .. } | Change::Checked { .. } | Change::Frozen | Change::Filed { .. } | Change::Secured
+            Change::Masked { .. }
+                | Change::Checked { .. }
+                | Change::Frozen
+                | Change::Filed { .. }
+                | Change::Withdrawn { .. }
+                | Change::Secured
         ));
         match change {
             Change::Typed { by, figures } => {
@@ -284,7 +296,11 @@ impl ProtocolCopy {
             Change::Checked { by } => _ = self.checked_by.insert(by),
             Change::Secured => self.is_secured = true,
             Change::Frozen => self.is_frozen = true,
-            Change::Filed { ledger, record } => drop(self.filed.insert(ledger, record)),
+            Change::Filed { ledger, record } => {
+                self.withdrawn.remove(&ledger);
+                self.filed.insert(ledger, record);
+            }
+            Change::Withdrawn { ledger } => _ = self.withdrawn.insert(ledger),
         }
     }
 }

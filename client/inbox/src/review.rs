@@ -5,6 +5,7 @@ use crate::inbox::State;
 use crate::{CopyStatus, Inbox, InboxError, ProtocolCopy, Role, SetAsideReason, Submission};
 use std::collections::BTreeSet;
 use tamga_ledger::ids::Digest;
+use tamga_ledger::record::UnitId;
 
 /// The maximum number of photographs in one copy.
 pub(crate) const IMAGES_MAX: usize = 4;
@@ -238,6 +239,22 @@ impl Inbox {
 
     pub(crate) fn mark_secured(&self, copies: &[u32]) -> Result<(), InboxError> {
         self.write(|transaction| copies.iter().try_for_each(|copy| transaction.change(*copy, Change::Secured)))
+    }
+
+    /// Notes that a ledger no longer counts the other copies of some units. `in_force` has the copy that it counts for
+    /// each of those units, if there is one.
+    pub(crate) fn mark_withdrawn(&self, ledger: &str, in_force: &[(UnitId, Option<u32>)]) -> Result<(), InboxError> {
+        self.write(|transaction| {
+            let mut outdated = Vec::new();
+            for (unit, counted) in in_force {
+                let copies = transaction.state.copies.for_unit(unit.station, unit.unit);
+                let filed = copies.filter(|copy| copy.filed.contains_key(ledger) && !copy.withdrawn.contains(ledger));
+                outdated.extend(filed.map(|copy| copy.id).filter(|id| Some(*id) != *counted));
+            }
+            outdated
+                .into_iter()
+                .try_for_each(|id| transaction.change(id, Change::Withdrawn { ledger: ledger.to_owned() }))
+        })
     }
 
     /// Notes the record in which each copy was filed on a ledger.

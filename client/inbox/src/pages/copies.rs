@@ -160,7 +160,8 @@ fn render_list(visit: &Visit, copies: &[(ProtocolCopy, CopyStatus)], contacts: &
                     td { (visit.describe_time(copy.received_ms)) }
                     td {
                         (describe_status(*status, language))
-                        @if !copy.filed.is_empty() { " · " (language.say("Filed on a ledger")) }
+                        @if copy.filed.len() > copy.withdrawn.len() { " · " (language.say("Filed on a ledger")) }
+                        @else if !copy.withdrawn.is_empty() { " · " (language.say("Withdrawn from the ledger")) }
                     }
                 }
             }

@@ -22,16 +22,13 @@ pub(super) fn render_form_id(visit: &Visit) -> Markup {
     html! { input type="hidden" name=(FORM_ID) value=(visit.inbox.now_ms()); }
 }
 
-/// Returns the links that this form has already made for these people, as when their page is reloaded.
-pub(super) fn find_repeated(
-    visit: &Visit,
-    form: &FormData,
-    invitees: &[Invitee],
-) -> Result<Option<Vec<Invitation>>, InboxError> {
+/// Returns the links that this form has already made, as when their page is reloaded.
+pub(super) fn find_repeated(visit: &Visit, form: &FormData) -> Result<Option<Arc<NewLinks>>, InboxError> {
     let links = visit.inbox.read(|state| state.new_links.get(&visit.person.id).cloned())?;
-    let links =
-        links.filter(|links| form.has(FORM_ID) && links.form_id == form.text(FORM_ID) && links.invitees == invitees);
-    Ok(links.map(|links| links.invitations.clone()))
+    let is_valid = |invitation: &Invitation| visit.inbox.find_link(&invitation.token).is_ok();
+    Ok(links.filter(|links| {
+        form.has(FORM_ID) && links.form_id == form.text(FORM_ID) && links.invitations.first().is_some_and(is_valid)
+    }))
 }
 
 pub(super) fn present(

@@ -105,6 +105,7 @@ fn render_list(visit: &Visit, query: &ListQuery<'_>, people: &[Row], contacts: &
     html! {
         (query.render_filter(&statuses))
         form method="post" action=(url(language, "/people")) data-confirm=(question) {
+            (links::render_form_id(visit))
             (query.render_position())
             table #people.list {
                 tr.head {
@@ -157,6 +158,10 @@ pub(super) fn change(visit: &Visit, form: &FormData) -> Page {
         visit.inbox.revoke(person)?;
     }
     if let Ok(person) = form.text("renew").parse() {
+        let made = links::find_repeated(visit, form)?;
+        if let Some(made) = made.filter(|made| matches!(&made.invitations[..], [only] if only.person == person)) {
+            return links::present(visit, form, made.invitees.clone(), made.invitations.clone(), &Markup::default());
+        }
         let (invitee, invitation) = visit.inbox.renew(person, Some(&visit.token))?;
         return links::present(visit, form, vec![invitee], vec![invitation], &Markup::default());
     }
@@ -170,8 +175,8 @@ pub(super) fn change(visit: &Visit, form: &FormData) -> Page {
         read_one(visit, &mut form)
     };
     let Some((invitees, reading)) = read else { return show(visit, &form) };
-    if let Some(invitations) = links::find_repeated(visit, &form, &invitees)? {
-        return links::present(visit, &form, invitees, invitations, &reading);
+    if let Some(made) = links::find_repeated(visit, &form)?.filter(|made| made.invitees == invitees) {
+        return links::present(visit, &form, invitees, made.invitations.clone(), &reading);
     }
     let invitations = match visit.inbox.invite(&invitees, Some(&visit.token)) {
         Err(error @ (InboxError::ContactTooLong | InboxError::Region { .. } | InboxError::TooManyPeople { .. })) => {

@@ -157,6 +157,8 @@ fn render_signals(language: Language) -> Markup {
     ];
     html! {
         section #signals hidden {
+            label for="signal-station" { (language.say("The station where you are now")) }
+            input #signal-station inputmode="numeric" autocomplete="off";
             @for (kind, title) in kinds {
                 button.quiet id=(kind) { (title) }
                 p id=(format!("{kind}-status")) role="status" {}

@@ -64,6 +64,7 @@
     byId("election").textContent = forms.title[LANGUAGE];
     form = new CopyForm(forms, link.stations, act, showQueued);
     await form.load();
+    await showSignalStation(forms, link.stations);
     shownForms = `${link.forms} ${stations}`;
     byId("copy").hidden = false;
     byId("signals").hidden = false;

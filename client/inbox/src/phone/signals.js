@@ -5,6 +5,31 @@
 /** @param {number} savedMs */
 const formatTime = (savedMs) => new Date(savedMs).toLocaleTimeString("ru", { hour: "2-digit", minute: "2-digit" });
 
+const findSignalField = () => /** @type {HTMLInputElement} */ (byId("signal-station"));
+
+/**
+ * Shows the station at which the volunteer last worked, or else their first own one.
+ * @param {Forms} forms @param {number[]} ownStations
+ */
+async function showSignalStation(forms, ownStations) {
+  const saved = await readValue("signal-station");
+  findSignalField().value = saved?.election === forms.election ? saved.typed : String(ownStations[0] ?? "");
+}
+
+/** @param {string} typed */
+async function saveSignalStation(typed) {
+  findSignalField().value = typed;
+  await writeValue("signal-station", { election: (await readValue("forms")).election, typed });
+}
+
+/** Returns the station that the coordinator will be told. Like the inbox, it replaces a mistyped one. */
+async function readSignalStation() {
+  const typed = Number(findSignalField().value);
+  /** @type {Forms} */
+  const forms = await readValue("forms");
+  return forms.ballots.some(({ stations }) => stations.includes(typed)) ? typed : ((await readValue("link")).stations[0] ?? 0);
+}
+
 /** @param {() => void} onQueued @param {(error: unknown) => void} onFailure */
 function startSignals(onQueued, onFailure) {
   const PENDING_MS = 5000;
@@ -18,7 +43,8 @@ function startSignals(onQueued, onFailure) {
       const signal = await readSignal(kind);
       const line = byId(`${kind}-status`);
       const day = signal && new Date(signal.savedMs).toLocaleDateString("ru", { day: "2-digit", month: "2-digit" });
-      const text = signal ? `${day} ${formatTime(signal.savedMs)} · ${say(kind === "help" ? HELP_TEXTS[signal.status] : signal.status)}` : "";
+      const station = signal?.station ? `${say("station", signal)} · ` : "";
+      const text = signal ? `${station}${day} ${formatTime(signal.savedMs)} · ${say(kind === "help" ? HELP_TEXTS[signal.status] : signal.status)}` : "";
       if (line.textContent !== text) line.textContent = text;
       line.dataset.status = signal?.status ?? "";
     }
@@ -32,8 +58,7 @@ function startSignals(onQueued, onFailure) {
 
   /** @param {string} kind */
   const queue = async (kind) => {
-    const typed = /** @type {HTMLInputElement} */ (byId("station")).value.trim();
-    const station = /^\d{1,9}$/.test(typed) ? Number(typed) : 0;
+    const station = await readSignalStation();
     const earlier = await readSignal(kind);
     // Pressing again must not move an unanswered request to the end of the coordinator's list.
     if (kind === "help" && earlier?.station === station && ["waiting", "delivered"].includes(earlier.status)) return;
@@ -42,6 +67,10 @@ function startSignals(onQueued, onFailure) {
   };
 
   for (const kind of SIGNAL_KINDS) byId(kind).onclick = () => queue(kind).then(send, onFailure);
+  // After a copy is sent, the form moves on to the next station, but the volunteer is only there once they fill it in.
+  const formStation = /** @type {HTMLInputElement} */ (byId("station"));
+  byId("copy").addEventListener("input", () => saveSignalStation(formStation.value).catch(onFailure));
+  findSignalField().oninput = () => saveSignalStation(findSignalField().value).catch(onFailure);
   addEventListener("online", send);
   document.addEventListener("visibilitychange", () => document.hidden || send());
   void send();

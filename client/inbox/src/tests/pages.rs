@@ -143,3 +143,31 @@ async fn links_never_travel_in_the_clear_outside_this_machine() {
         assert!(test.inbox.set_url(url).is_ok(), "{url}");
     }
 }
+
+#[tokio::test]
+async fn reloading_new_links_shows_the_same_link_and_makes_no_other() {
+    let test = TestInbox::new(&presidential_files());
+    let find_token = |page: String| page.split_once("/v/#").unwrap().1[..32].to_owned();
+    let people = test.get(COORDINATOR, "/en/people").await;
+    assert_eq!(people.matches("name=\"form-id\"").count(), 3, "{people}");
+    for action in ["step=invite&role=volunteer&name=Aigul", "renew=2"] {
+        let post = async |id: u32| test.post(COORDINATOR, "/en/people", &format!("form-id={id}&{action}")).await;
+        let first = find_token(post(1).await);
+        assert_eq!(find_token(post(1).await), first, "{action}");
+        assert!(test.inbox.find_link(&first).is_ok(), "{action}");
+        assert_ne!(find_token(post(2).await), first, "{action}");
+    }
+}
+
+#[tokio::test]
+async fn a_copy_is_listed_as_filed_only_while_the_ledger_counts_it() {
+    let test = TestInbox::new(&presidential_files());
+    let copy = test.send_and_confirm(101, protocol(5, 3));
+    let unit = tamga_ledger::record::UnitId { station: 101, unit: 1 };
+    for (counted, label) in [(Some(copy), "Filed on a"), (None, "Withdrawn from the"), (Some(copy), "Filed on a")] {
+        test.inbox.mark_filed("ledger", &[(copy, "record".to_owned())]).unwrap();
+        test.inbox.mark_withdrawn("ledger", &[(unit, counted)]).unwrap();
+        let page = test.get(COORDINATOR, "/en/copies").await;
+        assert!(page.contains(&format!("{label} ledger")), "{page}");
+    }
+}

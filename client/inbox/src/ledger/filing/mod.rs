@@ -238,11 +238,15 @@ impl FilingPass {
         Ok(())
     }
 
-    /// Finds the filed copies that the coordinator has taken back, and for which there is no other.
+    /// Finds the filed copies that the inbox no longer counts, and for which there is no other.
     fn plan_withdrawals(&self, plan: &mut FilingPlan) -> Result<(), FilingError> {
         let copies = self.session.inbox.copies()?;
-        let is_standing =
-            |status: &CopyStatus| matches!(status, CopyStatus::Confirmed | CopyStatus::Repeat | CopyStatus::Conflict);
+        let is_parallel = self.session.state.definition().is_parallel();
+        // An official ledger counts no copy, so a contradicted one can stay there until the coordinator has decided.
+        let is_standing = |status: &CopyStatus| {
+            matches!(status, CopyStatus::Confirmed | CopyStatus::Repeat)
+                || (*status == CopyStatus::Conflict && !is_parallel)
+        };
         let standing: BTreeMap<u32, UnitId> = copies
             .iter()
             .filter(|(_, status)| is_standing(status))
@@ -252,7 +256,7 @@ impl FilingPass {
             if plan.wanted.contains_key(&unit) || standing.get(&entry.copy) == Some(&unit) {
                 continue;
             }
-            if self.session.state.definition().is_parallel() {
+            if is_parallel {
                 plan.wanted.insert(unit, self.want(None, withdrawn_copy()));
             } else if self.session.state.leaf_of(&entry.record.id()).is_some() {
                 plan.note_not_withdrawn(unit);
@@ -342,6 +346,7 @@ impl FilingPass {
         let mut newly_filed = Vec::new();
         let mut newly_stored = Vec::new();
         let mut newly_secured = Vec::new();
+        let mut in_force = Vec::new();
         for (unit, wanted) in &plan.wanted {
             let Progress::Accepted(entry) = self.progress(*unit, wanted) else {
                 if plan.due.binary_search(unit).is_ok() {
@@ -352,6 +357,7 @@ impl FilingPass {
                 }
                 continue;
             };
+            in_force.push((*unit, wanted.copy.as_ref().map(|copy| copy.id)));
             let Some(copy) = &wanted.copy else { continue };
             report.filed += 1;
             let record = entry.record.id().to_string();
@@ -378,6 +384,7 @@ impl FilingPass {
         if !newly_filed.is_empty() {
             self.session.inbox.mark_filed(&ledger, &newly_filed)?;
         }
+        self.session.inbox.mark_withdrawn(&ledger, &in_force)?;
         if !newly_secured.is_empty() && self.session.connection.stores_elsewhere() {
             self.session.inbox.mark_secured(&newly_secured)?;
         }
