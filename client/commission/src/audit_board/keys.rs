@@ -143,6 +143,11 @@ impl KeyFolder {
         read_requests(&*self.disk, &self.path, &self.election)
     }
 
+    /// Returns the file that holds the counts which a node has accepted, but may not have published.
+    pub(super) fn signed_file(&self) -> StoredFile<'_> {
+        StoredFile::new(&*self.disk, self.path.join("signed.json"))
+    }
+
     pub(crate) fn members(&self) -> Result<Vec<BoardMember>, BoardKeyError> {
         self.requests()?.into_iter().map(|request| self.read_member(request)).collect()
     }
