@@ -12,7 +12,7 @@ use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tamga_author::table::{ColumnChoice, Encoding, Mapping, TableInput};
 use tamga_platform::disk::Disk;
-use tamga_web::FormData;
+use tamga_web::{FormData, remove_option_advice};
 use tamga_words::{Language, say};
 
 /// The most uploads that one field keeps. The oldest gives way.
@@ -40,19 +40,15 @@ pub fn is_check(form: &FormData) -> bool {
     form.has(CHECK)
 }
 
-/// Replaces the options that an error recommends with the labels of their fields.
-pub fn name_fields<'a>(error: &'a str, language: Language) -> String {
+/// Replaces the options that an error recommends with the labels of their fields, and removes the other options.
+pub fn name_fields(error: &str, language: Language) -> String {
     let labels = [
         ("--sheet", language.say("Sheet of the workbook")),
         ("--ignore-column", language.say("Columns to ignore, one per line")),
     ];
-    // A page has a list for each column instead of `--column`, so the clause that recommends it is dropped.
-    let without_advice = |line: &'a str| {
-        let problem = line.split_once("--column").and_then(|(start, _)| start.rsplit_once([':', ';', '.']));
-        problem.map_or(line, |(problem, _)| problem)
-    };
-    let error = error.lines().map(without_advice).collect::<Vec<_>>().join("\n");
-    labels.iter().fold(error, |text, (option, label)| text.replace(option, &format!("“{label}”")))
+    let named =
+        labels.iter().fold(error.to_owned(), |text, (option, label)| text.replace(option, &format!("“{label}”")));
+    remove_option_advice(&named)
 }
 
 impl TableField {

@@ -111,7 +111,9 @@ impl TableField {
                     legend { (language.say("The columns were read as follows:")) }
                     @for column in columns { (render(column)) }
                 }
-                @for line in input.reading().describe_notices(language) { p.hint { (line) } }
+                @for line in input.reading().describe_notices(language) {
+                    p.hint { (crate::name_fields(&line, language)) }
+                }
             }
         }
     }
@@ -131,6 +133,6 @@ pub fn render_reading(reading: &TableReading, language: Language) -> Markup {
                 tr { th scope="row" { (role) } td { (headings) } }
             }
         }
-        @for line in reading.describe_notices(language) { p { (line) } }
+        @for line in reading.describe_notices(language) { p { (crate::name_fields(&line, language)) } }
     }
 }

@@ -75,8 +75,9 @@ impl FormData {
     }
 
     /// Records an error in a field, unless it has one already. An empty `name` stands for the form as a whole.
+    /// Advice to add an option of the command line is left out.
     pub fn reject(&mut self, name: &str, error: impl Into<String>) {
-        self.errors.entry(name.to_owned()).or_insert_with(|| error.into());
+        self.errors.entry(name.to_owned()).or_insert_with(|| crate::remove_option_advice(&error.into()));
     }
 
     /// Returns the field's error.

@@ -16,6 +16,7 @@
 //! | `admin` | a service's `/healthz`, `/readyz` and `/metrics` |
 
 pub mod admin;
+mod advice;
 mod field;
 mod form;
 mod guard;
@@ -24,6 +25,7 @@ mod layout;
 mod server;
 pub mod tls;
 
+pub use advice::remove_option_advice;
 pub use field::FormField;
 pub use form::FormData;
 pub use guard::{hand_over, read_cookie, require_device};
