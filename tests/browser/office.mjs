@@ -94,12 +94,15 @@ await inspect(host, "", "setup");
 await host.post("", { commission: "cec", ...nextPorts() });
 for (const organisation of ORGANISATIONS.slice(1)) await host.post("", { invite: "organisation", organisation });
 await depict(host, "", "invite", "#invitations");
+let usedInvitation = "";
 /** Starts a machine's office, and types its invitation. @param {string} party */
 async function admit(party) {
   if (!/^(server|office)/.test(party)) await host.post("", { invite: "party", party });
   const [, invitation = ""] = await host.until("", new RegExp(`data-party="${party}"[^]*?<code class="large">([^<]*)`));
   const ports = /^(server|registry)/.test(party) ? nextPorts() : undefined;
   const office = await startOffice(party, ports?.port);
+  if (party === "registry") reads((await office.post("", { invitation: usedInvitation })).html, "already been enrolled");
+  if (party === "office-university") usedInvitation = invitation;
   const { html } = await office.post("", { invitation: carry("server-cec", "invitation", invitation), ...ports });
   expect(html.includes("First round"), `${party} has not joined: ${textOf(html)}`);
   return office;
@@ -151,6 +154,10 @@ async function found() {
   const id = String(ids.cec);
   expect(Object.values(ids).every((other) => other === id), "the organisations read out different ids");
   if (now.round === 1) await inspect(named(offices, "university"), "", "sign");
+  const { origin, headers } = named(offices, "university");
+  const kyrgyz = await (await fetch(`${origin}/ky`, { headers })).text();
+  reads(await named(offices, "university").get(), "checkpoints every");
+  expect(kyrgyz.includes(id) && !kyrgyz.includes("checkpoints every"), `the Kyrgyz draft is in English: ${textOf(kyrgyz)}`);
   await depict(named(offices, "university"), "", "found", "#sign-1");
   reads(await attempt(named(offices, "lawyers"), "sign", { id: "ab".repeat(32) }), "nothing was signed");
   await byName(ORGANISATIONS, (name) => take(named(offices, name), "sign", { id }));

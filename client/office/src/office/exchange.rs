@@ -1,7 +1,7 @@
 //! The exchange: a service on the commission's server through which offices pass public files to each other.
 //!
 //! A party can write only its own files, under fixed names and within fixed sizes. Every file is on disk before its
-//! upload is answered.
+//! upload is answered. An invitation belongs to the first machine that exchanges files with it.
 
 use super::files::{list_exchanged, read_checked};
 use super::party::{DEFINITION_BYTES_MAX, Host, Index, Invitation, Item, Role, digest_of};
@@ -42,7 +42,7 @@ const TIMEOUTS: TlsTimeouts = TlsTimeouts {
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Call {
-    /// Returns the caller's [`Role`].
+    /// Returns the caller's [`Role`]. It leaves the invitation unused, because the set-up may still fail.
     Join,
     /// Returns the [`Index`] as soon as its version differs from this one, or after a while.
     List(Option<Digest>),
@@ -60,6 +60,9 @@ struct Party {
     role: Role,
     /// `None` once the invitation has been withdrawn.
     code: Option<EnrolmentCode>,
+    /// The digest of the secret of the machine that has used the invitation.
+    #[serde(default)]
+    machine: Option<Digest>,
 }
 
 pub(super) struct Exchange {
@@ -121,7 +124,7 @@ impl Exchange {
             if !parties.iter().any(|party| party.code.is_some() && party.role.id() == role.id()) {
                 let number = parties.len() as u32 + 1;
                 let code = EnrolmentCode::new(random_bytes(&OsEntropy), number, &self.tls_key, &ElectionId([0; 32]));
-                parties.push(Party { role, code: Some(code) });
+                parties.push(Party { role, code: Some(code), machine: None });
             }
         })
     }
@@ -180,10 +183,24 @@ impl Exchange {
         Ok(())
     }
 
-    fn authenticate(&self, token: &str) -> Option<Role> {
-        let given = Invitation::parse(token)?;
+    /// Returns the role of a token's sender. With `is_claim`, an unused invitation becomes that machine's. Blocks.
+    fn authenticate(&self, token: &str, is_claim: bool) -> Result<Role, Rejection> {
+        let (line, secret) = token.split_once('+').unwrap_or((token, ""));
+        let given = Invitation::parse(line).ok_or(Rejection::CodeInvalid)?;
         let is_same = |own: &Invitation| own.number == given.number && own.code.verify(&[], &given.code.prove(&[]));
-        self.invitations().into_iter().find(|(_, own)| is_same(own)).map(|(role, _)| role)
+        let (role, _) = self.invitations().into_iter().find(|(_, own)| is_same(own)).ok_or(Rejection::CodeInvalid)?;
+        let machine = digest_of(secret.as_bytes());
+        let index = given.number as usize - 1;
+        let find_owner = || lock(&self.parties).get(index).and_then(|party| party.machine);
+        if is_claim && find_owner().is_none() {
+            let claim = |parties: &mut Vec<Party>| {
+                if let Some(party) = parties.get_mut(index) {
+                    party.machine.get_or_insert(machine);
+                }
+            };
+            self.change_parties(claim).map_err(|_| Rejection::StorageFailed)?;
+        }
+        if find_owner().is_some_and(|owner| owner != machine) { Err(Rejection::CodeUsed) } else { Ok(role) }
     }
 
     fn list_for(&self, caller: &Role) -> Index {
@@ -216,17 +233,28 @@ impl Exchange {
     }
 }
 
+/// Returns the token with which a machine authenticates its calls.
+pub(super) fn format_token(invitation: &Invitation, secret: &str) -> String {
+    if secret.is_empty() { invitation.to_string() } else { format!("{invitation}+{secret}") }
+}
+
 fn encode<T: Serialize>(result: &Result<T, Rejection>) -> Vec<u8> {
     serde_json::to_vec(result).unwrap_or_default()
 }
 
 async fn handle(State(exchange): State<Arc<Exchange>>, headers: HeaderMap, body: Body) -> Vec<u8> {
     let token = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
-    let Some(caller) = token.and_then(|token| exchange.authenticate(token)) else {
-        return encode::<()>(&Err(Rejection::CodeInvalid));
-    };
+    let authenticate = |is_claim| exchange.authenticate(token.unwrap_or_default(), is_claim);
+    if let Err(rejection) = authenticate(false) {
+        return encode::<()>(&Err(rejection));
+    }
     let body = to_bytes(body, 2 * DEFINITION_BYTES_MAX + 1_024).await.unwrap_or_default();
-    match serde_json::from_slice(&body) {
+    let call = serde_json::from_slice(&body);
+    let caller = match tokio::task::block_in_place(|| authenticate(!matches!(call, Ok(Call::Join) | Err(_)))) {
+        Ok(caller) => caller,
+        Err(rejection) => return encode::<()>(&Err(rejection)),
+    };
+    match call {
         Ok(Call::Join) => encode(&Ok(caller)),
         Ok(Call::List(known)) => {
             let mut changes = exchange.changed.subscribe();
@@ -278,13 +306,31 @@ mod tests {
     }
 
     #[test]
+    fn an_invitation_works_only_on_the_first_machine_that_uses_it_even_after_a_restart() {
+        // A machine that an earlier release has set up has no secret.
+        for secret in ["first", ""] {
+            let folder = tempfile::tempdir().unwrap();
+            let exchange = open(folder.path());
+            let (role, invitation) = exchange.invitations().remove(2);
+            let [first, second] = [secret, "second"].map(|secret| format_token(&invitation, secret));
+            assert!(exchange.authenticate(&second, false).is_ok(), "a set-up that is abandoned uses nothing up");
+            assert!(exchange.authenticate(&first, true).is_ok());
+            let exchange = open(folder.path());
+            for is_claim in [false, true] {
+                assert!(matches!(exchange.authenticate(&second, is_claim), Err(Rejection::CodeUsed)));
+                assert_eq!(exchange.authenticate(&first, is_claim).ok(), Some(role.clone()));
+            }
+        }
+    }
+
+    #[test]
     fn a_withdrawn_invitation_stops_working_and_its_successor_keeps_the_node_number() {
         let folder = tempfile::tempdir().unwrap();
         let exchange = open(folder.path());
         let (role, invitation) = exchange.invitations().remove(2);
-        assert_eq!(exchange.authenticate(&invitation.to_string()), Some(role.clone()));
+        assert_eq!(exchange.authenticate(&invitation.to_string(), true).ok(), Some(role.clone()));
         assert!(exchange.withdraw(invitation.number).is_ok() && exchange.invite_organisation("university").is_ok());
-        assert_eq!(exchange.authenticate(&invitation.to_string()), None);
+        assert_eq!(exchange.authenticate(&invitation.to_string(), true).ok(), None);
         let (successor, renewed) = exchange.invitations().pop().unwrap();
         assert_eq!((successor, renewed.number), (role, 5));
     }

@@ -15,7 +15,8 @@ use maud::{Markup, html};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tamga_web::{FormData, FormField, PageLanguage, language_code, redirect, url};
+use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_web::{FormData, FormField, PageLanguage, language_code, redirect, remove_option_advice, url};
 use tamga_words::Language;
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{Failure, describe_failure, library_error};
@@ -136,6 +137,7 @@ fn read_host(form: &mut FormData, language: Language) -> Option<Host> {
 /// Gives this machine its role. Returns `None` after rejecting a field.
 async fn set_up(app: &App, form: &mut FormData, language: Language) -> Result<Option<Arc<Office>>, Failure> {
     let mut exchange = None;
+    let secret = hex::encode(random_bytes::<16>(&OsEntropy));
     let (role, invitation, host) = if form.has("commission") {
         if !is_short_name(form.text("commission")) {
             form.reject("commission", language.say("Use lower-case Latin letters, digits and hyphens."));
@@ -153,7 +155,7 @@ async fn set_up(app: &App, form: &mut FormData, language: Language) -> Result<Op
             );
             return Ok(None);
         };
-        let role: Role = sync::call(&invitation, &Call::Join).await?;
+        let role: Role = sync::call(&invitation, &secret, &Call::Join).await?;
         if !role.is_valid() || role.hosts_exchange() {
             form.reject(
                 "invitation",
@@ -166,8 +168,10 @@ async fn set_up(app: &App, form: &mut FormData, language: Language) -> Result<Op
     if form.has_errors() {
         return Ok(None);
     }
-    let settings = Settings { role, invitation, host, language: language_code(language).to_owned() };
+    let settings = Settings { role, invitation, secret, host, language: language_code(language).to_owned() };
     stored(app.folder.join(SETTINGS_FILE)).write_json(&settings).map_err(library_error)?;
+    // This uses the invitation up before the page says so. If it fails, the first exchange of files does.
+    let _ = sync::call::<Index>(&settings.invitation, &settings.secret, &Call::List(None)).await;
     Ok(Some(Office::start(app.folder.clone(), settings, exchange, Index::default(), Arc::clone(&app.machine))))
 }
 
@@ -234,7 +238,7 @@ fn render_step(step: &ShownStep, language: Language) -> Markup {
                 }
             }
             @if has_errors { div.lines.failure { (form.render_errors(language)) } }
-            @if !step.notices.is_empty() { p.notice.lines { (step.notices) } }
+            @if !step.notices.is_empty() { p.notice.lines { (remove_option_advice(&step.notices)) } }
             (card.text)
             @match &card.fields {
                 Some(shown) if card.status == Status::Due => (fields(shown)),

@@ -277,6 +277,9 @@ impl Host {
 pub(super) struct Settings {
     pub(super) role: Role,
     pub(super) invitation: Invitation,
+    /// Tells this machine from another that types the same invitation. It is empty in a folder of an earlier release.
+    #[serde(default)]
+    pub(super) secret: String,
     /// Set for the roles that run services.
     pub(super) host: Option<Host>,
     /// The code of the language in which commands report when nobody has pressed a button.

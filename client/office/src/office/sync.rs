@@ -3,7 +3,7 @@
 //! Both follow from comparing digests, so nothing is lost if either side stops, and an office whose exchange is down
 //! still has everything that it downloaded before.
 
-use super::exchange::{Call, PATH};
+use super::exchange::{Call, PATH, format_token};
 use super::files::{LISTING_FILE, read_checked};
 use super::party::{Index, Invitation, Item, Role, digest_of};
 use super::{Office, stored, write};
@@ -19,10 +19,14 @@ use tamga_workflows::support::error::{CliResult, Failure, library_error};
 const RETRY_AFTER: Duration = Duration::from_secs(3);
 const PARTIES_MAX: usize = 1_024;
 
-pub(super) async fn call<R: DeserializeOwned>(invitation: &Invitation, call: &Call) -> Result<R, Failure> {
+pub(super) async fn call<R: DeserializeOwned>(
+    invitation: &Invitation,
+    secret: &str,
+    call: &Call,
+) -> Result<R, Failure> {
     let json = serde_json::to_string(call).map_err(|error| library_error(error.to_string()))?;
     let connection = ServiceConnection::with_code(&invitation.address, &invitation.code).map_err(library_error)?;
-    connection.call(PATH, Some(&invitation.to_string()), json).await.map_err(|error| match error {
+    connection.call(PATH, Some(&format_token(invitation, secret)), json).await.map_err(|error| match error {
         // The error's own text speaks of the enrolment service.
         EnrolmentError::Unreachable(cause) => library_error(cause),
         other => library_error(other),
@@ -34,7 +38,7 @@ pub(super) async fn keep_syncing(office: Arc<Office>) {
     loop {
         let request = Call::List(known);
         let listing = tokio::select! {
-            listing = call::<Index>(&office.settings.invitation, &request) => listing,
+            listing = call::<Index>(&office.settings.invitation, &office.settings.secret, &request) => listing,
             () = office.published.notified() => {
                 known = None;
                 continue;
@@ -61,13 +65,14 @@ pub(super) async fn keep_syncing(office: Arc<Office>) {
 
 async fn apply_listing(office: &Office, listing: &Index) -> CliResult {
     let invitation = &office.settings.invitation;
+    let secret = &office.settings.secret;
     let own = &office.settings.role;
     for (round, item) in [1, 2].into_iter().flat_map(|round| Item::PUBLIC.map(|item| (round, item))) {
         let name = item.file_name(own, round);
         let file = stored(office.folder.join("outbox").join(&name)).with_limit(item.bytes_max() as u64);
         let Some(bytes) = read_checked(&file).map_err(library_error)? else { continue };
         if listing.files.get(&name) != Some(&digest_of(&bytes)) {
-            call::<()>(invitation, &Call::Upload { round, item, bytes: HexBytes(bytes) }).await?;
+            call::<()>(invitation, secret, &Call::Upload { round, item, bytes: HexBytes(bytes) }).await?;
         }
     }
     let earlier = office.listing();
@@ -84,7 +89,7 @@ async fn apply_listing(office: &Office, listing: &Index) -> CliResult {
         let Some(mut digest) = listing.files.get(&name).copied() else { continue };
         let path = office.folder.join("shared").join(&name);
         if earlier.files.get(&name) != Some(&digest) || !path.is_file() {
-            let HexBytes(bytes) = call(invitation, &Call::Download(name.clone())).await?;
+            let HexBytes(bytes) = call(invitation, secret, &Call::Download(name.clone())).await?;
             if bytes.len() > item.bytes_max() {
                 continue;
             }
