@@ -105,5 +105,17 @@ const station = await browser.newPage();
 station.setDefaultTimeout(60000);
 await station.goto(await nextAddress());
 await station.waitForSelector("#code");
+
+// Pressing the button again must lead to the office that is running, and not start one that fails.
+const setUp = async () => {
+  await page.goto(home);
+  await page.click("#office");
+  await page.waitForURL(/result/);
+  return page.url();
+};
+const running = await setUp();
+await nextAddress();
+assert.equal(await setUp(), running);
+assert.equal(await page.locator("#output").count(), 0, "the page says that the office has stopped");
 await browser.close();
 process.exit(0);

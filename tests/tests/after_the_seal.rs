@@ -196,7 +196,8 @@ fn assert_says(text: &str, words: &str) {
 /// Has each holder open the totals once their page has this heading, and confirm what it then asks.
 async fn open_totals(holders: &[PageClient], heading: &str) {
     for holder in holders {
-        holder.wait_for_page("/en", heading).await;
+        let page = holder.wait_for_page("/en", heading).await;
+        assert!(!page.contains("Every total that can be opened is open"), "{page}");
     }
     let open = holders.iter().map(|holder| async move {
         holder.submit("/en", &[("order", "release")]).await;

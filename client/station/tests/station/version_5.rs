@@ -72,8 +72,7 @@ pub(crate) fn seal_voting(world: &mut World) {
     assert!(world.submit(world.scribe.seal_voting(&commission, &seal).unwrap()).is_accepted());
 }
 
-/// Seals the voting and the results, and then records a court's order to recount station 1.
-fn seal_results_and_order_recount(world: &mut World) {
+fn seal_results(world: &mut World) {
     let commission = key("cec/record");
     let university = key("university/record");
     seal_voting(world);
@@ -83,6 +82,11 @@ fn seal_results_and_order_recount(world: &mut World) {
     let draft = world.scribe.draft(Scope::Election, &signers.map(public_key), &seal).unwrap();
     let sealed = world.submit(draft.with_claim(&world.state, world.time_ms).unwrap().sign(&signers).unwrap());
     assert!(sealed.is_accepted(), "{sealed}");
+}
+
+/// Records a court's order to recount station 1.
+fn order_recount(world: &mut World) {
+    let commission = key("cec/record");
     let order = LegalAct {
         date: "2025-12-20".to_owned(),
         document: Digest([9; 32]),
@@ -108,7 +112,14 @@ async fn file_ordered_recount(rules: u32) {
     set_time(&town, EMBARGO_MS + 60_000);
     browser.protocol(FIGURES).await;
     wait_for(&browser, SWITCH_OFF).await;
-    seal_results_and_order_recount(&mut town.world.lock().unwrap());
+    let is_correction_offered = async || browser.get(PROTOCOL).await.contains("value=\"correct\"");
+    assert!(is_correction_offered().await);
+    seal_results(&mut town.world.lock().unwrap());
+    // The page that was open before the seal still has the button.
+    browser.post(PROTOCOL, "step=correct&reason=3").await;
+    let page = browser.get(PROTOCOL).await;
+    assert!(page.contains("id=\"sealed\"") && !is_correction_offered().await, "{page}");
+    order_recount(&mut town.world.lock().unwrap());
 
     let earlier = irregular(&town);
     let page = browser.post(PROTOCOL, "step=correct&reason=3").await;

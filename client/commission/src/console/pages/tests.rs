@@ -8,7 +8,9 @@ use super::{describe, result};
 use crate::service::Party;
 use tamga_author::drafting::draft_territorial_table;
 use tamga_ledger::definition::Territory;
-use tamga_ledger::kinds::{ActEffect, Basis, Body, HolderClass, Issuer, KeyRegistration, Kind, Stage, UnitClosure};
+use tamga_ledger::kinds::{
+    ActEffect, Basis, Body, HolderClass, Issuer, KeyRegistration, Kind, LegalAct, Stage, UnitClosure,
+};
 use tamga_ledger::record::Scope;
 pub(super) use tamga_test_election::doubts::counted;
 use tamga_test_election::version_4::{Plan4, legal_act, member_kinds};
@@ -200,4 +202,15 @@ fn the_signers_of_a_summary_table_see_a_contradicted_protocol_only_in_their_own_
     });
     assert_eq!(other, "");
     assert!(own.contains("second look") && own.contains(">3</td><td class=\"n\">10<"), "{own}");
+}
+
+#[test]
+fn signers_are_warned_of_an_act_that_is_dated_in_the_future() {
+    let world = counted(6, &[3, 9, 0, 0, 0]);
+    let today = tamga_platform::calendar::BishkekTime::new(world.time_ms);
+    for (date, is_warned) in [(today.date(), false), ("2031-01-01", true)] {
+        let act = legal_act("1", Issuer::Court, ActEffect::Annul);
+        let html = describe_to_cosigner(&world, Scope::Election, &LegalAct { date: date.to_owned(), ..act });
+        assert_eq!(html.contains("id=\"future-date\""), is_warned, "{html}");
+    }
 }

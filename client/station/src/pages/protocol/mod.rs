@@ -176,6 +176,8 @@ async fn post_step(
         "signers" => desk.choose_signers(),
         "keep" => desk.keep_protocol(),
         "again" => desk.type_again(),
+        // The page may have been opened before the Results seal, and will now say that it is too late.
+        "correct" if desk.context().are_corrections_closed() => Ok(()),
         "correct" => desk.correct(signing::correction_reason(&form)),
         _ => {
             form.reject("", language.say("This form did not come from these pages."));
