@@ -12,7 +12,10 @@ use tamga_test_support::files::flip_bit;
 use rustix::process::{Pid, Signal, kill_process};
 use sha2::{Digest as _, Sha256};
 use support::Cluster;
+use tamga_ledger::store::Retention;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::OsDisk;
 use tamga_test_support::http::get_blocking as get;
 use tamga_test_support::program::{Process, Program, ProgramOutput};
 use tamga_test_support::snapshot;
@@ -66,6 +69,36 @@ fn signals_shut_a_node_down_gracefully_and_leave_its_ledger_clean() {
 }
 
 #[test]
+fn doctor_reports_bodies_that_outlive_their_period_until_the_operator_decides() {
+    let cluster = Cluster::new(1);
+    let data = cluster.path(1).join("data");
+    // A folder of an earlier release, in which the node has just begun to withhold the bodies.
+    let bodies = data.join("ledger/confidential/1");
+    std::fs::create_dir_all(&bodies).unwrap();
+    std::fs::write(bodies.join("bodies"), b"a voter's tag").unwrap();
+    let retention = Retention::new(&OsDisk, &data);
+    retention.set_end(1).unwrap();
+    retention.record_time(SystemClock.now_ms()).unwrap();
+    let check = |options: &str, stage: &str, state: &str| {
+        let shown = run(&cluster, format!("retention --config node.toml --json {options}").trim()).ended_with(0).json();
+        assert_eq!(shown["stage"], stage);
+        let report = run(&cluster, "doctor --config node.toml --json").json();
+        let check = report["checks"].as_array().unwrap().iter().find(|check| check["check"] == "retention");
+        assert_eq!(check.unwrap()["state"], state, "{stage}");
+    };
+    check("", "unconfirmed", "to-do");
+    check("--keep 5/2027", "ordered", "well");
+    check("--release", "unconfirmed", "to-do");
+    check("--confirm", "withheld", "well");
+    retention.record_time(1).unwrap();
+    check("", "due", "to-do");
+    std::fs::remove_dir_all(bodies).unwrap();
+    check("", "erased", "well");
+    std::fs::create_dir_all(data.join("quarantine/1")).unwrap();
+    check("", "erased", "to-do");
+}
+
+#[test]
 fn two_processes_never_share_a_folder() {
     let _snapshot = snapshot!();
     let cluster = Cluster::new(1);
@@ -78,7 +111,7 @@ fn two_processes_never_share_a_folder() {
     config.genesis = cluster.folder.path().join("genesis.cbor");
     config.keys_dir = cluster.path(1).join("keys");
     let path = other.path(1).join("second.toml");
-    tamga_node::provision::write_config(&tamga_platform::disk::OsDisk, &path, &config).unwrap();
+    tamga_node::provision::write_config(&OsDisk, &path, &config).unwrap();
     run(&other, "run --config second.toml").snapshot(1);
     stop(child, Signal::TERM);
 }

@@ -277,6 +277,11 @@ impl Core {
         self.parts.ledger.published.borrow().as_ref().is_some_and(|published| published.view.voting_sealed)
     }
 
+    /// Returns whether the retention period has ended, so that no confidential body may be served. Blocks.
+    pub(crate) fn has_retention_ended(&self) -> Result<bool, StoreError> {
+        crate::apply::retention::has_period_ended(&self.parts.ledger, &self.parts.time)
+    }
+
     /// Returns the public list of admitted voters, or `None` if a read from the on-disk index has failed. The list is
     /// final after the Voting seal. This function blocks.
     pub(crate) fn admitted(&self) -> Option<Buckets> {

@@ -25,8 +25,8 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use keys::{BoardKeyError, KeyFolder};
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 use sheet::CountSheet;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use tamga_keys::{Key, KeyFile, Passphrases};
 use tamga_ledger::ids::PublicKey;
@@ -116,12 +116,25 @@ struct Board {
     view: Mutex<BoardView>,
 }
 
+/// The piles that a board has signed, kept so that a restart during a stalled publication does not ask for them again.
+#[derive(Default, Serialize, Deserialize)]
+struct SignedPiles {
+    /// The published size when they were saved. Once the ledger has grown, it says itself what was counted.
+    size: u64,
+    /// Each pile's plan, station, unit and constituency.
+    piles: Vec<(u64, u32, u32, u32)>,
+}
+
 impl Board {
     fn new(ledger: Box<dyn BoardLedger>, state: State, members: Vec<BoardMember>, folder: Option<KeyFolder>) -> Self {
+        // Without the file, the board can only be asked for a count that the ledger then rejects.
+        let saved = folder.as_ref().and_then(|folder| folder.signed_file().read_json::<SignedPiles>().ok()?);
+        let saved = saved.filter(|saved| saved.size >= state.size().get()).unwrap_or_default();
+        let to_pile = |(plan_leaf, station, unit, pile)| (Task { unit: UnitId { station, unit }, plan_leaf }, pile);
         let view = BoardView {
             audit: Arc::new(AuditView::new(state)),
             members: members.into_iter().map(Arc::new).collect(),
-            signed: BTreeSet::new(),
+            signed: saved.piles.into_iter().map(to_pile).collect(),
             has_key_folder: folder.is_some(),
         };
         Self { ledger, folder, view: Mutex::new(view) }
@@ -175,7 +188,17 @@ impl Board {
         }
         // If this fails, the pages show the earlier checkpoint, and the list offers to try again.
         let _ = self.refresh(language);
-        submitted
+        submitted?;
+        self.save_signed(language)
+    }
+
+    fn save_signed(&self, language: Language) -> Result<(), String> {
+        let view = self.view.lock();
+        let unpublished = view.signed.iter().filter(|(task, _)| view.awaits_publication(*task));
+        let piles = unpublished.map(|(task, pile)| (task.plan_leaf, task.unit.station, task.unit.unit, *pile));
+        let signed = SignedPiles { size: view.state().size().get(), piles: piles.collect() };
+        let Some(folder) = self.folder.as_ref().filter(|_| !signed.piles.is_empty()) else { return Ok(()) };
+        folder.signed_file().write_json(&signed).map_err(|error| language.translate_error(&error))
     }
 }
 

@@ -183,6 +183,48 @@ fn a_typing_error_is_questioned_without_revealing_the_sum() {
     assert!(board.review(task, &format!("{added_up}&recounted=yes&queried=1012-12")).contains("id=\"unbalanced\""));
 }
 
+/// A ledger that accepts counts, but publishes nothing after the given state.
+struct StalledLedger(TestLedger, Mutex<State>);
+
+impl BoardLedger for StalledLedger {
+    fn read(&self, _: Language) -> Result<State, String> {
+        Ok(self.1.lock().clone())
+    }
+
+    fn submit(&self, unit: UnitId, count: &AuditCount, keys: &[(PublicKey, Key)], _: Language) -> Result<(), String> {
+        self.0.record(unit, count, keys)
+    }
+
+    fn submit_piles(
+        &self,
+        unit: UnitId,
+        count: &PileCount,
+        keys: &[(PublicKey, Key)],
+        _: Language,
+    ) -> Result<(), String> {
+        self.0.record(unit, count, keys)
+    }
+}
+
+#[test]
+fn restarted_board_is_not_asked_again_for_a_count_that_awaits_publication() {
+    let ledger = TestLedger::new(presidential(6), &[1]);
+    let mut test = TestBoard::with_all_units(&ledger);
+    let task = test.tasks()[0];
+    let restart = |test: &mut TestBoard, published: &State| {
+        let folder = open_folder(&ledger, &test.folder);
+        let stalled = StalledLedger(ledger.clone(), Mutex::new(published.clone()));
+        test.board = Board::new(Box::new(stalled), published.clone(), folder.members().unwrap(), Some(folder));
+    };
+    let published = ledger.state();
+    restart(&mut test, &published);
+    assert!(test.sign(task, TRUE_COUNT).contains("waiting to be published"));
+    restart(&mut test, &published);
+    assert!(!test.tasks().contains(&task) && test.board.view().awaits_publication(task));
+    restart(&mut test, &ledger.state());
+    assert!(!test.tasks().contains(&task) && !test.board.view().awaits_publication(task));
+}
+
 #[test]
 fn another_boards_blind_count_replaces_an_impossible_one() {
     let ledger = TestLedger::new(presidential(6), &[1]);

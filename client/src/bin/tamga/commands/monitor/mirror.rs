@@ -13,6 +13,8 @@ use std::time::Duration;
 use tamga_client::mirror::{Mirror, MirrorError, Update, UpdateStep};
 use tamga_client::site::MirrorSite;
 use tamga_client::verify::Refutation;
+use tamga_ledger::store::RetentionStage;
+use tamga_platform::calendar::BishkekTime;
 use tamga_platform::disk::{Disk, PublicDisk};
 use tamga_words::{Language, say};
 use tamga_workflows::support::last_source::suggest_other_source;
@@ -29,6 +31,7 @@ struct MirrorOutput<'a> {
     bytes_fetched: u64,
     confidential: bool,
     pages: u64,
+    retention: Option<RetentionStage>,
     /// The reason the audit cache was not used, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     memory_unused: Option<String>,
@@ -44,7 +47,6 @@ struct MirrorFailureOutput {
 
 pub(crate) fn run(arguments: &MirrorArgs, output: &Output) -> CliResult {
     let disk: Arc<dyn Disk> = Arc::new(PublicDisk);
-    let source = open_source_without_waiting(&arguments.source, &disk)?;
     let work = arguments.work.clone().unwrap_or_else(|| {
         let mut name = arguments.folder.clone().into_os_string();
         name.push(".work");
@@ -54,14 +56,60 @@ pub(crate) fn run(arguments: &MirrorArgs, output: &Output) -> CliResult {
         return Err(usage_error!("cli.work_inside_mirror", "--work is inside the mirror, so it would be published"));
     }
     let mirror = Mirror::new(Arc::clone(&disk), &arguments.folder, &work, arguments.pinned.genesis);
+    record_decision(&mirror, &*disk, &work, arguments)
+        .map_err(|error| report_mirror_error(&MirrorError::Disk { path: work.clone(), error }, output))?;
+    let source = open_source_without_waiting(&arguments.source, &disk)?;
     let mut site =
         MirrorSite::new(disk, &work, arguments.address.as_deref()).with_other_round(arguments.other_round.clone());
     loop {
         let outcome = update_once(&mirror, &*source, &mut site, arguments, output);
+        let stage = mirror.retention_stage().ok();
+        if let Some(notice) = stage.and_then(|stage| describe_retention(&stage, &work, output.language())) {
+            output.print_notice(&notice);
+        }
         let Some(seconds) = arguments.every else { return outcome };
         // A dishonest or unreachable source may recover later. The published mirror stays unchanged meanwhile.
         std::thread::sleep(Duration::from_secs(seconds));
     }
+}
+
+/// Records the operator's decision about the confidential bodies, if the arguments have one.
+fn record_decision(mirror: &Mirror, disk: &dyn Disk, work: &Path, arguments: &MirrorArgs) -> std::io::Result<()> {
+    if arguments.keep.is_none() && !arguments.release && !arguments.confirm {
+        return Ok(());
+    }
+    disk.create_dir_all(work)?;
+    let retention = mirror.retention();
+    if arguments.confirm { retention.confirm() } else { retention.set_order(arguments.keep.as_deref()) }
+}
+
+/// Describes the stages that an operator should know about.
+fn describe_retention(stage: &RetentionStage, work: &Path, language: Language) -> Option<String> {
+    let folder = work.join("withheld");
+    let folder = folder.display();
+    Some(match stage {
+        RetentionStage::Kept { .. } | RetentionStage::Erased => return None,
+        RetentionStage::Ordered { order } => {
+            say!(language, "The confidential bodies are kept by a court's order: {order}", order)
+        }
+        RetentionStage::Withheld { erase_ms } => {
+            let time = BishkekTime::new(*erase_ms);
+            let date = time.date();
+            say!(language, "The confidential bodies are no longer published, and will be erased on {date}.", date)
+        }
+        RetentionStage::Unconfirmed => say!(
+            language,
+            "The retention period has ended, and the confidential bodies were moved to {folder}. Add --confirm to have \
+             them erased, or --keep to record a court's order.",
+            folder
+        ),
+        RetentionStage::Due { .. } => say!(
+            language,
+            "The confidential bodies are due for erasure, but the source has not confirmed that. Check this computer's \
+             date. If it is right, delete {folder}.",
+            folder
+        ),
+    })
 }
 
 fn update_once(
@@ -87,7 +135,7 @@ fn update_once(
     bars.iter().for_each(crate::support::output::ProgressBar::finish_and_clear);
     match updated {
         Ok(update) => {
-            let content = build_output(update, &arguments.folder);
+            let content = build_output(update, mirror.retention_stage().ok(), &arguments.folder);
             output.print_verified("mirror", &content, || format_update(&content, output.language()));
             Ok(())
         }
@@ -95,7 +143,7 @@ fn update_once(
     }
 }
 
-fn build_output(update: Update, folder: &Path) -> MirrorOutput<'_> {
+fn build_output(update: Update, retention: Option<RetentionStage>, folder: &Path) -> MirrorOutput<'_> {
     MirrorOutput {
         checkpoint: CheckpointView::new(&update.checkpoint, &update.trust),
         folder,
@@ -105,6 +153,7 @@ fn build_output(update: Update, folder: &Path) -> MirrorOutput<'_> {
         bytes_fetched: update.fetched.1,
         confidential: update.confidential,
         pages: update.pages,
+        retention,
         memory_unused: update.memory_unused,
     }
 }
@@ -125,8 +174,10 @@ fn format_update(content: &MirrorOutput<'_>, language: Language) -> String {
     };
     let fetched =
         say!(language, "fetched {files} files ({bytes} bytes); {pages} pages and tables", files, bytes, pages);
-    let bodies = describe_bodies(content.confidential, language);
-    let mut text = format!("{verified}  {result}\n  {line}\n  {fetched}\n  {bodies}");
+    let mut text = format!("{verified}  {result}\n  {line}\n  {fetched}");
+    if content.confidential || matches!(content.retention, None | Some(RetentionStage::Kept { .. })) {
+        text += &format!("\n  {}", describe_bodies(content.confidential, language));
+    }
     if let Some(why) = &content.memory_unused {
         text += &format!("\n  {}", language.translate_error(why));
     }
