@@ -6,5 +6,6 @@ pub(crate) mod join;
 pub(crate) mod outputs;
 pub(crate) mod pages;
 pub(crate) mod protection;
+pub(crate) mod retention;
 pub(crate) mod rotate;
 pub(crate) mod several;

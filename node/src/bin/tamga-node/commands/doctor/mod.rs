@@ -7,6 +7,7 @@ mod bundle;
 mod checks;
 mod process;
 mod publication;
+mod retention;
 mod start;
 mod witnesses;
 
@@ -126,6 +127,7 @@ pub(crate) fn run(
     checks.extend(start::check_remarks(&remarks));
     checks.extend(checks::all(&config, running.as_ref(), public_name, passphrases));
     checks.extend(witnesses::all(&config, running.as_ref()));
+    checks.extend(retention::check(&config));
     let report = DoctorReport::new(config.node, running.is_some(), healthy, checks);
     if json {
         println!("{}", serde_json::to_string_pretty(&report).unwrap_or_default());
