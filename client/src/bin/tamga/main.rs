@@ -25,8 +25,8 @@ use command_line::parse_command_line;
 use commands::args::{Arguments, Command};
 use std::process::ExitCode;
 use std::sync::Arc;
-use support::source::report_unknown_certificates;
-use support::source::waiting::set_first_checkpoint_wait;
+use std::time::Duration;
+use support::source::set_source_output;
 use support::terminal::open_terminal;
 use tamga_platform::disk::{Disk, OsDisk};
 
@@ -41,13 +41,11 @@ fn run() -> ExitCode {
     if matches!(command, Command::Mirror(_)) {
         tamga_platform::allocator::restart_with_limits();
     }
-    let output = open_terminal(json, lang).with_details(verbose);
-    set_first_checkpoint_wait(wait, output.clone());
+    let output = open_terminal(json, lang).with_details(verbose).with_wait(Duration::from_secs(wait));
+    set_source_output(output.clone());
     support::programs::follow_parent();
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);
-    let result = commands::run(&command, &disk, &output);
-    report_unknown_certificates(&output);
-    match result {
+    match commands::run(&command, &disk, &output) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => output.report_failure(command.name(), failure),
     }

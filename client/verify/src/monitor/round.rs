@@ -96,8 +96,21 @@ impl Monitor {
                 self.set(AlarmKind::Unreachable, source.name(), None, now_ms, &mut events);
             }
         }
+        self.end_alarms_of_former_sources(sources, now_ms, &mut events);
         self.save(&events)?;
         Ok(self.build_round(events, views, now_ms))
+    }
+
+    /// Ends the alarms about servers that are no longer watched, such as removed nodes. Nothing else could end them.
+    fn end_alarms_of_former_sources(&mut self, sources: &[Box<dyn Source>], now_ms: u64, events: &mut Vec<Event>) {
+        let is_former = |about: &&String| about.contains("://") && sources.iter().all(|source| source.name() != *about);
+        for kind in [AlarmKind::Unreachable, AlarmKind::Behind] {
+            let raised = self.timers.raised_ms.get(&kind).into_iter().flat_map(|raised| raised.keys());
+            for about in raised.filter(is_former).cloned().collect::<Vec<_>>() {
+                self.timers.measure(kind, &about, false, now_ms);
+                self.set(kind, &about, None, now_ms, events);
+            }
+        }
     }
 
     fn build_round(&self, events: Vec<Event>, sources: Vec<SourceView>, at_ms: u64) -> Round {

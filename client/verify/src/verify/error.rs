@@ -148,6 +148,25 @@ pub enum VerifyError {
         /// The size of the other checkpoint.
         known: TreeSize,
     },
+    /// The source shows an older state than an earlier audit saw.
+    #[error(
+        "{place} is out of date: its checkpoint has size {shown}, and this computer has already verified size {seen}. \
+         Use another source, or add --past to read the older state"
+    )]
+    Outdated {
+        /// The source's address or folder.
+        place: String,
+        /// The size of the source's checkpoint.
+        shown: TreeSize,
+        /// The size of the newest checkpoint seen.
+        seen: TreeSize,
+    },
+    /// The source is a node that no longer receives new entries.
+    #[error(
+        "{0} is a node that has been removed, so its data may be out of date. Use another source, or add --past to \
+         read its last state"
+    )]
+    RemovedNode(String),
     /// A checkpoint lacks a quorum, and those who did sign it have signed an entry that breaks the rules.
     #[error("too few organisations have signed the checkpoint, and {signers} signed a false entry with it: {finding}")]
     FalselySigned {

@@ -4,7 +4,6 @@ use super::args::AuditCacheArgs;
 use super::audit_cache::resume_audit;
 use super::checkpoint_view::CheckpointView;
 use super::error::Failure;
-use super::last_source::suggest_other_source;
 use super::output::{Output, headline};
 use serde::Serialize;
 use tamga_ledger::audit::{Check, Finding, Report};
@@ -23,17 +22,18 @@ pub fn audit_headline(report: &Report, language: Language) -> &'static str {
 }
 
 /// Formats the message that a command prints instead of its output when the ledger fails its audit.
-fn format_failed_audit(report: &Report, language: Language) -> String {
+fn format_failed_audit(report: &Report, language: Language, output: &Output) -> String {
     const LISTED: usize = 10;
     let what = language.say("nothing is shown: the audit found");
     let mut lines = vec![format!("{}  {what}", audit_headline(report, language))];
-    lines.extend(finding_lines(report, LISTED, language));
+    lines.extend(finding_lines(report, LISTED, output));
     lines.join("\n  ")
 }
 
 /// Formats an audit's findings, starting with the index of the first invalid entry. Each finding takes two lines: a
 /// plain-language summary and the technical detail.
-pub fn finding_lines(report: &Report, listed: usize, language: Language) -> Vec<String> {
+pub fn finding_lines(report: &Report, listed: usize, output: &Output) -> Vec<String> {
+    let language = output.language();
     let mut lines = Vec::new();
     // A finding about a checkpoint or a hash file does not point to a bad entry.
     let of_entry = |finding: &&Finding| {
@@ -42,7 +42,7 @@ pub fn finding_lines(report: &Report, listed: usize, language: Language) -> Vec<
     match Refutation::from_report(report) {
         Some(refutation) => lines.push(refutation.describe(language).to_owned()),
         None if report.is_ledger_sound() => {}
-        None => lines.extend(suggest_other_source(language)),
+        None => lines.extend(output.suggest_other_source()),
     }
     if let Some(leaf) = report.findings.iter().find(of_entry).and_then(|finding| finding.leaf) {
         lines.push(format!("{}: {leaf}", language.say("first invalid entry")));
@@ -107,7 +107,7 @@ pub fn report_failed_audit(
     output: &Output,
 ) -> Failure {
     let refutation = Refutation::from_report(&report);
-    let text = format_failed_audit(&report, language);
+    let text = format_failed_audit(&report, language, output);
     let content = FailedAuditOutput { checkpoint, audit: report };
     output.report_failed_check(command, refutation, &content, || text)
 }

@@ -4,13 +4,16 @@
 //! The cache is authenticated with a key stored next to the pinned digests and readable only by this user. Anyone who
 //! can change that folder could change the pinned digest too. If the key is missing or different, or the cache was
 //! modified, the whole ledger is read again.
+//!
+//! The cache also holds the newest checkpoint that was seen. An older state is an error unless the user asks for one.
 
 use super::args::AuditCacheArgs;
 use super::checkpoint_view::{CheckpointView, EarlierAudit};
 use super::output::{Output, advance};
 use super::pins::Pins;
+use super::source::is_removed_node;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -39,8 +42,7 @@ struct LockedCache {
 fn open_cache(cache: &AuditCacheArgs, opened: &VerifiedSource<'_>) -> Result<Option<LockedCache>, VerifyError> {
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);
     let election = opened.trust.election_id();
-    let own_folder = || Some(cache_folder()?.join("audits").join(election.to_string()));
-    let Some(folder) = cache.memory.clone().or_else(own_folder) else { return Ok(None) };
+    let Some(folder) = find_folder(cache, opened) else { return Ok(None) };
     let memory = AuditCache::new(Arc::clone(&disk), &folder).at(SystemClock.now_ms());
     let earlier = AuditCache::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER));
     if cache.memory.is_some() {
@@ -57,6 +59,22 @@ fn open_cache(cache: &AuditCacheArgs, opened: &VerifiedSource<'_>) -> Result<Opt
         memory.require_continuation(opened)?;
     }
     Ok(None)
+}
+
+fn find_folder(cache: &AuditCacheArgs, opened: &VerifiedSource<'_>) -> Option<PathBuf> {
+    let own_folder = || Some(cache_folder()?.join("audits").join(opened.trust.election_id().to_string()));
+    cache.memory.clone().or_else(own_folder)
+}
+
+/// Returns the reason why the source's state is known not to be the current one, if there is any.
+fn find_staleness(cache: &AuditCacheArgs, opened: &VerifiedSource<'_>) -> Result<Option<VerifyError>, VerifyError> {
+    let folder = find_folder(cache, opened).filter(|folder| folder.exists());
+    let seen = folder.map(|folder| AuditCache::new(Arc::new(OsDisk), &folder).seen_size(&opened.trust));
+    let place = opened.files.source().name().to_owned();
+    Ok(match seen.transpose()?.flatten().filter(|seen| *seen > opened.size()) {
+        Some(seen) => Some(VerifyError::Outdated { place, shown: opened.size(), seen }),
+        None => is_removed_node(opened).then_some(VerifyError::RemovedNode(place)),
+    })
 }
 
 fn lock_folder(disk: &dyn Disk, folder: &Path) -> io::Result<Option<LockGuard>> {
@@ -115,6 +133,8 @@ fn run_audit(
     output: &Output,
 ) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
     let locked = open_cache(cache, opened)?;
+    let wants_past = cache.past || earlier.is_some_and(|size| size <= opened.size());
+    let staleness = if wants_past { None } else { find_staleness(cache, opened)? };
     let bar = output.progress("auditing entries");
     let progress = |done, all| advance(&bar, done, all);
     let (audited, time_ms) = match locked {
@@ -134,6 +154,10 @@ fn run_audit(
     };
     bar.finish_and_clear();
     let audited = audited?;
+    // An older source is still audited, because it may contradict the newer one, and that matters more.
+    if let Some(staleness) = staleness.filter(|_| audited.report.is_ledger_sound()) {
+        return Err(staleness);
+    }
     let mut checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
     let entries = audited.report.entries_before;
     checkpoint.from_audit = (entries > 0).then_some(EarlierAudit { entries, time_ms });

@@ -1,6 +1,5 @@
 //! All failure handling: the [`Failure`] type, its translated messages, how it is printed, and the exit code.
 
-use super::last_source::{last_source_name, suggest_other_source};
 use super::output::{Output, headline};
 use serde::Serialize;
 use std::fmt::Display;
@@ -287,7 +286,7 @@ impl Output {
                     Some(refutation) => {
                         format!("{}: {cause}\n  {}", headline(false, language), refutation.describe(language))
                     }
-                    None => format!("{}: {cause}{}", language.say("could not check"), advise(&error, language)),
+                    None => format!("{}: {cause}{}", language.say("could not check"), advise(&error, self)),
                 };
                 (error.weight(), text, ErrorOutput::from_verify_error(&error))
             }
@@ -307,10 +306,11 @@ impl Output {
 }
 
 /// Returns a further line that says what to try, if the ledger's source has caused an error. Otherwise it is empty.
-pub fn advise(error: &VerifyError, language: Language) -> String {
+pub fn advise(error: &VerifyError, output: &Output) -> String {
     let is_of_source = match error {
         VerifyError::Source(error) | VerifyError::Download(DownloadError::Source(error)) => {
-            let is_named = last_source_name().is_some_and(|name| error.to_string().starts_with(&format!("{name}/")));
+            let is_named =
+                output.last_source_name().is_some_and(|name| error.to_string().starts_with(&format!("{name}/")));
             is_named && !matches!(error, SourceError::Moved { .. })
         }
         VerifyError::Checkpoint(CheckpointVerifyError::OtherOrigin { .. }) => false,
@@ -319,7 +319,7 @@ pub fn advise(error: &VerifyError, language: Language) -> String {
         }
         _ => false,
     };
-    let advice = suggest_other_source(language).filter(|_| is_of_source);
+    let advice = output.suggest_other_source().filter(|_| is_of_source);
     advice.map(|advice| format!("\n  {advice}")).unwrap_or_default()
 }
 

@@ -15,7 +15,6 @@ pub mod files;
 pub mod import_report;
 pub mod keys;
 pub mod labels;
-pub mod last_source;
 pub mod ledger;
 pub mod nodes;
 pub mod outcome;

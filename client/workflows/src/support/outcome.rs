@@ -3,7 +3,6 @@
 use super::concurrent::lock;
 use super::error::{Failure, library_error};
 use super::output::{Frontend, Output, ProgressBar, Question};
-use super::source::report_unknown_certificates;
 use std::io;
 use std::mem::take;
 use std::sync::{Arc, Mutex};
@@ -31,7 +30,6 @@ impl<T> Outcome<T> {
         let collector = Arc::new(Collector { confirmed: confirmed.map(str::to_owned), ..Collector::default() });
         let output = Output::new(false, language, Arc::<Collector>::clone(&collector));
         let result = workflow(&output);
-        report_unknown_certificates(&output);
         let report = lock(&collector.report).join("\n");
         let notices = take(&mut *lock(&collector.notices));
         let question = lock(&collector.question).take();

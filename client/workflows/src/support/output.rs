@@ -1,9 +1,11 @@
 //! Passes a workflow's report, notices, progress and questions to whoever runs it: a terminal or a page.
 
+use super::source::SourceLog;
 use crate::Progress;
 use serde::Serialize;
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 use tamga_words::Language;
 use zeroize::Zeroizing;
 
@@ -89,6 +91,8 @@ pub struct Output {
     is_verbose: bool,
     language: Language,
     frontend: Arc<dyn Frontend>,
+    pub(super) first_checkpoint_wait: Duration,
+    pub(super) sources: Arc<SourceLog>,
 }
 
 #[derive(Serialize)]
@@ -102,7 +106,20 @@ struct JsonEnvelope<'a, T> {
 
 impl Output {
     pub fn new(json: bool, language: Language, frontend: Arc<dyn Frontend>) -> Self {
-        Self { json, is_verbose: false, language, frontend }
+        Self {
+            json,
+            is_verbose: false,
+            language,
+            frontend,
+            first_checkpoint_wait: Duration::ZERO,
+            sources: Arc::default(),
+        }
+    }
+
+    /// Sets how long sources wait for a new ledger's first checkpoint.
+    #[must_use]
+    pub fn with_wait(self, first_checkpoint_wait: Duration) -> Self {
+        Self { first_checkpoint_wait, ..self }
     }
 
     /// Sets whether reports include the details that most readers do not need.

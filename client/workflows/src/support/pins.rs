@@ -1,7 +1,7 @@
 //! The elections that the user has pinned with `tamga trust`.
 //!
 //! A name stands for a genesis digest, and usually for the addresses of the election's nodes. Pins are stored per user
-//! in `trust.toml`, which can be edited by hand:
+//! in `trust.toml`, which follows added and removed nodes by itself, and can be edited by hand:
 //!
 //! | system | folder |
 //! |---|---|
@@ -160,12 +160,16 @@ pub fn resolve_site(place: &str, disk: &dyn Disk) -> Option<String> {
     resolve_address(place, disk).ok().filter(|address| address.starts_with("http://"))
 }
 
+/// Returns the pin that `place` names, if any.
+pub(super) fn find_pin(place: &str, disk: &dyn Disk) -> Option<Pin> {
+    let is_name = !place.contains("://") && Path::new(place).components().count() == 1 && !place.starts_with('.');
+    is_name.then(|| Pins::read(disk).ok()?.0.remove(place)).flatten()
+}
+
 /// If `place` is the name of a pinned election, returns that election's addresses and folders. Otherwise returns
 /// `place` unchanged. `./NAME` is always treated as a folder. Fails if the pinned election has no address.
 pub fn resolve_addresses(place: &str, disk: &dyn Disk) -> Result<Vec<String>, String> {
-    let is_name = !place.contains("://") && Path::new(place).components().count() == 1 && !place.starts_with('.');
-    let servers = is_name.then(|| Some(Pins::read(disk).ok()?.get(place)?.all_servers())).flatten();
-    match servers {
+    match find_pin(place, disk).map(|pin| pin.all_servers()) {
         None => Ok(vec![place.to_owned()]),
         Some(servers) if servers.is_empty() => {
             Err(format!("an address of {place} (tamga trust add {place} DIGEST URL)"))

@@ -131,6 +131,9 @@ pub struct AuditArgs {
     /// Never use a cache from someone else.
     #[arg(long, value_name = "DIR")]
     pub memory: Option<PathBuf>,
+    /// Accept a past state: a source that is older than what this computer has already verified, or a removed node.
+    #[arg(long)]
+    pub past: bool,
     /// Do not fetch and check the scans and other documents.
     #[arg(long)]
     pub no_documents: bool,

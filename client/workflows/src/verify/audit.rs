@@ -98,7 +98,8 @@ pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
     let source = open_source(&place.source, disk)?;
     let opened = open_for_audit(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     // An audit starts from the beginning unless it is given a cache. Later queries resume from its result.
-    let cache = AuditCacheArgs { afresh: arguments.memory.is_none(), memory: arguments.memory.clone() };
+    let cache =
+        AuditCacheArgs { afresh: arguments.memory.is_none(), memory: arguments.memory.clone(), past: arguments.past };
     let (mut audited, checkpoint) = audit_quietly(&opened, &cache, output)?;
     if audited.state.definition().is_protocols_only() {
         // Such a ledger has no devices, hidden counts or confidential bodies.
@@ -200,7 +201,7 @@ fn format_audit(
     let mut lines =
         vec![terms::qualify(&first, content.assessment.standing(), language), content.checkpoint.describe(language)];
     lines.extend(content.memory_unused.as_ref().map(|why| language.translate_error(why)));
-    lines.extend(finding_lines(report, listed, language));
+    lines.extend(finding_lines(report, listed, output));
     lines.extend(content.steps_back.iter().map(|step| step_back_sentence(step, language)));
     for (title, section) in sections.iter().filter(|(_, section)| !section.is_empty()) {
         lines.push(format!("{title}:"));

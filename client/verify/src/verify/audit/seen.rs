@@ -67,6 +67,11 @@ impl AuditCache {
         }
     }
 
+    /// Returns the size of the newest checkpoint that an earlier audit saw. It needs no key and no lock.
+    pub fn seen_size(&self, trust: &Trust) -> Result<Option<TreeSize>, VerifyError> {
+        Ok(self.read_seen(trust)?.map(|seen| seen.size))
+    }
+
     /// Returns the newest tree head seen by an earlier audit. Older caches have no saved checkpoint, so the head of
     /// their audited state is used instead.
     fn last_seen_head(&mut self, ledger: &VerifiedSource<'_>) -> Result<Option<TreeHead>, VerifyError> {

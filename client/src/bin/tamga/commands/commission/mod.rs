@@ -8,7 +8,7 @@ use crate::support::files::read_file;
 use crate::support::nodes::connect;
 use crate::support::output::Output;
 use crate::support::sender::find_nodes;
-use crate::support::source::{open_each_source, open_source_without_waiting};
+use crate::support::source::{CombinedSource, open_source_without_waiting};
 use args::CommissionArgs;
 use serde::Serialize;
 use std::path::Path;
@@ -30,6 +30,7 @@ use tokio::time::{sleep, timeout};
 
 /// How long the address is held back for the first audit. Forms cannot be submitted until that audit has finished.
 const FIRST_AUDIT_WITHIN: Duration = Duration::from_secs(5);
+const LIST_NODES_EVERY: Duration = Duration::from_secs(2);
 
 #[derive(Serialize)]
 struct ConsoleInfo {
@@ -41,10 +42,11 @@ struct ConsoleInfo {
 
 pub(crate) fn run(arguments: &CommissionArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let election = arguments.place.pinned.genesis;
+    let source: Arc<CombinedSource> = open_source_without_waiting(&arguments.place.source, disk)?.into();
     let plan = ConsolePlan {
         election,
-        source: open_source_without_waiting(&arguments.place.source, disk)?,
-        connect: node_connector(arguments, disk)?,
+        source: Box::new(Arc::clone(&source)),
+        connect: node_connector(arguments, Arc::clone(&source)),
         service: arguments.enrolment.as_deref().map(|path| read_access(path, &election, disk)).transpose()?,
         keys: arguments.keys.iter().map(|path| read_key(path, disk)).collect::<Result<_, _>>()?,
         folder: arguments.folder.clone(),
@@ -54,8 +56,9 @@ pub(crate) fn run(arguments: &CommissionArgs, disk: &Arc<dyn Disk>, output: &Out
         blocking: Arc::new(ThreadPool),
     };
     let console = Console::open(plan).map_err(|error| invalid_file(&arguments.folder, error))?;
-    console.watch_nodes(open_each_source(&arguments.place.source, disk)?);
+    console.watch_nodes(source.list_servers());
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
+    runtime.spawn(keep_listing_nodes(Arc::clone(&console), source));
     let served = runtime.block_on(serve(&console, arguments, output));
     // An audit may still be running, and it holds nothing that has to be saved.
     runtime.shutdown_background();
@@ -96,14 +99,21 @@ async fn wait_for_first_audit(console: &Console) {
     }
 }
 
-fn node_connector(arguments: &CommissionArgs, disk: &Arc<dyn Disk>) -> Result<ConnectToNodes, Failure> {
-    let source = open_source_without_waiting(&arguments.place.source, disk)?;
+/// Shows added nodes on the overview, and takes removed ones off it.
+async fn keep_listing_nodes(console: Arc<Console>, source: Arc<CombinedSource>) {
+    loop {
+        sleep(LIST_NODES_EVERY).await;
+        console.watch_nodes(source.list_servers());
+    }
+}
+
+fn node_connector(arguments: &CommissionArgs, source: Arc<CombinedSource>) -> ConnectToNodes {
     let named = arguments.nodes.nodes.clone();
-    Ok(Box::new(move |trust| {
+    Box::new(move |trust| {
         let nodes = tokio::task::block_in_place(|| find_nodes(trust, &named, &*source));
         let client = nodes.and_then(|nodes| connect(trust.clone(), &nodes, DeviceOptions::default()));
         client.map_err(|failure| Message::Text(describe_failure(&failure, Language::En)))
-    }))
+    })
 }
 
 fn read_key(path: &Path, disk: &Arc<dyn Disk>) -> Result<KeyFile, Failure> {

@@ -15,7 +15,6 @@ use tamga_client::site::MirrorSite;
 use tamga_client::verify::Refutation;
 use tamga_platform::disk::{Disk, PublicDisk};
 use tamga_words::{Language, say};
-use tamga_workflows::support::last_source::suggest_other_source;
 use tamga_workflows::verify::download::describe_bodies;
 
 #[derive(Serialize)]
@@ -142,8 +141,8 @@ fn report_mirror_error(error: &MirrorError, output: &Output) -> Failure {
     let refutation = Refutation::from_mirror_error(error);
     let advice = match (refutation, error) {
         (Some(refutation), _) => format!("\n  {}", refutation.describe(language)),
-        (None, MirrorError::Verify(error)) => advise(error, language),
-        (None, MirrorError::Incomplete(_)) => format!("\n  {}", suggest_other_source(language).unwrap_or_default()),
+        (None, MirrorError::Verify(error)) => advise(error, output),
+        (None, MirrorError::Incomplete(_)) => format!("\n  {}", output.suggest_other_source().unwrap_or_default()),
         (None, _) => String::new(),
     };
     let words = if refutation.is_some() { headline(false, language) } else { language.say("could not update") };

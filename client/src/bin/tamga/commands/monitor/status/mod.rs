@@ -10,7 +10,7 @@ use crate::support::error::{CliResult, Failure, library_error};
 use crate::support::nodes::{NodeAddress, connect};
 use crate::support::output::Output;
 use crate::support::sender::find_nodes;
-use crate::support::source::{open_source, report_unknown_certificates};
+use crate::support::source::open_source;
 use cluster::{Answers, Condition, NodeListing, NodeRow, Role};
 use serde::Serialize;
 use std::sync::Arc;
@@ -55,7 +55,9 @@ pub(crate) fn run(arguments: &StatusArgs, disk: &Arc<dyn Disk>, output: &Output)
         Condition::Healthy => Ok(()),
         Condition::NoLeader | Condition::NotPublishing => Err(Failure::Reported(FailureKind::Unchecked)),
         Condition::Degraded => {
-            report_unknown_certificates(output);
+            // Exiting runs no destructor, and a source prints its last notices when it is dropped.
+            drop(opened);
+            drop(source);
             std::process::exit(DEGRADED)
         }
     }

@@ -13,7 +13,7 @@ use super::args::WatchArgs;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error};
 use crate::support::files::read_text;
 use crate::support::output::Output;
-use crate::support::source::open_each_source;
+use crate::support::source::{CombinedSource, open_source_without_waiting};
 use hooks::{DeliveryFailure, Hooks};
 use screen::{Screen, format_event};
 use std::io::{IsTerminal as _, Write as _};
@@ -32,18 +32,15 @@ use tamga_words::Language;
 const POLICY_BYTES_MAX: u64 = 1 << 20;
 
 pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    // Each address of a pinned election is watched separately, so that an alarm names the right server.
-    let mut sources: Vec<Box<dyn Source>> = Vec::new();
-    for place in &arguments.sources {
-        sources.extend(open_each_source(place, disk)?.into_iter().map(|source| Box::new(source) as Box<dyn Source>));
-    }
+    let open = |place: &String| open_source_without_waiting(place, disk).map(|source| *source);
+    let places = arguments.sources.iter().map(open).collect::<Result<Vec<_>, _>>()?;
     let mut hooks = Hooks::open(arguments, disk)?;
     let options = MonitorOptions { queues: hooks.queues(), ..monitor_options(arguments, &**disk, output.language())? };
     let opened = Monitor::open(
         Arc::clone(disk),
         &arguments.state,
         &arguments.pinned.genesis,
-        &sources,
+        &list_sources(&places),
         options,
         SystemClock.now_ms(),
     );
@@ -57,6 +54,7 @@ pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) 
     let is_script = arguments.once || arguments.exit_on_alarm;
     let mut is_first_round = true;
     loop {
+        let mut sources = list_sources(&places);
         shuffle(&mut sources);
         let round = monitor.round(&sources, SystemClock.now_ms()).map_err(library_error)?;
         refutation = refutation.or_else(|| round.events.iter().find_map(find_refutation));
@@ -90,6 +88,13 @@ pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) 
         }
         reported = problems;
     }
+}
+
+/// Returns the current servers. Each address of a pinned election is watched separately, so that an alarm names the
+/// right server.
+fn list_sources(places: &[CombinedSource]) -> Vec<Box<dyn Source>> {
+    places.iter().for_each(CombinedSource::refresh_servers);
+    places.iter().flat_map(CombinedSource::list_servers).map(|source| Box::new(source) as _).collect()
 }
 
 /// Describes what is wrong apart from the alarms. A witness has some time to sign before an alarm is raised, but a run
