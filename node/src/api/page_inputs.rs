@@ -178,7 +178,7 @@ impl RecordingLedger {
     }
 }
 
-// The trust policy and the roll's deadline are not recorded here, because the cache checks them for every response.
+// The cache checks the trust policy, the roll's deadline and the warning for every response, so they are not recorded.
 impl Ledger for RecordingLedger {
     fn trust(&self) -> &Trust {
         self.core.trust()
@@ -190,6 +190,10 @@ impl Ledger for RecordingLedger {
 
     fn is_roll_due(&self) -> bool {
         Ledger::is_roll_due(&*self.core)
+    }
+
+    fn warning(&self) -> Option<tamga_site::NodeWarning> {
+        self.core.warning()
     }
 
     fn entry(&self, leaf: LeafIndex) -> Option<Vec<u8>> {

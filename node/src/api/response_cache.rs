@@ -82,6 +82,7 @@ pub(super) struct SiteVersion {
     moments: u64,
     /// Whether pages warn that the roll is not sealed. Nothing else on a cached page depends on the node's clock.
     is_roll_due: bool,
+    warning: Option<tamga_site::NodeWarning>,
 }
 
 impl SiteVersion {
@@ -94,6 +95,7 @@ impl SiteVersion {
             record_index: site.record_index.revision(),
             moments: site.moments.revision(),
             is_roll_due: published.view.is_roll_due(site.core.now_ms()),
+            warning: site.core.warning(),
         })
     }
 
@@ -110,6 +112,7 @@ impl PartialEq for SiteVersion {
             && self.record_index == other.record_index
             && self.moments == other.moments
             && self.is_roll_due == other.is_roll_due
+            && self.warning == other.warning
     }
 }
 

@@ -271,6 +271,10 @@ impl Ledger for Core {
         Self::documents(self).list(|state| state.select_documents(filter).into_iter().copied().collect())
     }
 
+    fn warning(&self) -> Option<tamga_site::NodeWarning> {
+        Self::warning(self)
+    }
+
     fn is_roll_due(&self) -> bool {
         self.published().borrow().as_ref().is_some_and(|latest| latest.view.is_roll_due(self.now_ms()))
     }

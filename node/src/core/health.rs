@@ -10,6 +10,8 @@
 //! A stalled node is not ready. Each sign is a complete lack of progress, so a node that is only slow or busy does not
 //! stall. A stalled leader keeps sequencing until a fit successor takes over, so the cluster still has a leader if
 //! every node stalls at once.
+//!
+//! Stalled publication is detected here too. It only puts a warning on the pages, because the node still takes records.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -19,10 +21,12 @@ use tamga_consensus::{Consensus, LogPosition, Status};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::Open;
 use tamga_platform::planted;
+use tamga_site::NodeWarning;
 use tokio::time::{sleep, timeout};
 
 use crate::roster::members::Members;
 use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
 use crate::shared::stall::Stall;
 
 /// How often the node checks whether it has stalled.
@@ -44,6 +48,20 @@ const RECENT_CALL: Duration = Duration::from_secs(3);
 /// How long this node tolerates one-way connectivity, in which most Raft voters answer its calls but never call it.
 /// After this time plus `RECENT_CALL`, the node assumes that it is unreachable.
 const ONE_SIDED_LIMIT: Duration = Duration::from_secs(2);
+/// How long entries may wait without any checkpoint being published. The alert `TamgaNothingPublished` uses the same.
+const PUBLICATION_LIMIT: Duration = Duration::from_secs(30);
+
+/// Returns why a node's pages may be out of date, if it knows a reason.
+pub(super) fn find_warning(ledger: &Ledger) -> Option<NodeWarning> {
+    let context = &ledger.context;
+    if context.removed.load(Ordering::Relaxed) {
+        Some(NodeWarning::Removed)
+    } else if context.stall().is_some() {
+        Some(NodeWarning::CutOff)
+    } else {
+        ledger.is_publication_stalled.load(Ordering::Relaxed).then_some(NodeWarning::NotPublishing)
+    }
+}
 
 /// Measures how long a value has stayed the same although it was expected to change.
 ///
@@ -143,8 +161,13 @@ impl HealthMonitor {
 
     async fn detect(&self, consensus: &Consensus) {
         let mut detector = Detector::default();
+        let mut publication = Standstill::default();
+        let ledger = &self.members.ledger;
         loop {
             sleep(TICK).await;
+            let published = ledger.published.borrow().as_ref().map_or(0, |latest| latest.checkpoint.size.get());
+            let waited = publication.tick(published, ledger.store.size().get() > published);
+            ledger.is_publication_stalled.store(waited >= PUBLICATION_LIMIT, Ordering::Relaxed);
             let stall = detector.tick(self.sample(&consensus.status())).filter(|_| !planted::is("stall-unnoticed"));
             if !self.context.stall.send_if_modified(|known| std::mem::replace(known, stall) != stall) {
                 continue;

@@ -314,6 +314,11 @@ impl Core {
         self.parts.context.stall()
     }
 
+    /// Returns why this node's pages may be out of date, if it knows a reason.
+    pub(crate) fn warning(&self) -> Option<tamga_site::NodeWarning> {
+        health::find_warning(&self.parts.ledger)
+    }
+
     /// Returns whether this node can serve requests: its [status](NodeStatus::is_ready) is ready and it is not stalled.
     /// `/readyz` reports this value.
     #[must_use]
@@ -493,6 +498,16 @@ impl Core {
     #[must_use]
     pub fn nodes(&self) -> watch::Receiver<Arc<Roster>> {
         self.parts.members.roster.subscribe()
+    }
+
+    /// Admits the nodes of a verified history that is ahead of this node's ledger.
+    pub(crate) fn adopt_nodes(&self, proven: &tamga_ledger::nodes::Nodes) {
+        self.parts.members.roster.adopt_nodes(proven);
+    }
+
+    /// Sets the URL that this node announces for readers.
+    pub(crate) fn set_own_url(&self, url: String) {
+        let _ = self.parts.members.addresses.own_url.set(url);
     }
 
     /// Returns whether connections from `node` are accepted. They are if it is a current member or is still being

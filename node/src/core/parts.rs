@@ -131,6 +131,7 @@ pub(super) async fn assemble(
     let ledger = Arc::new(Ledger {
         genesis_nodes: Nodes::of_genesis(context.trust.election()),
         keys: KeyCache::new(Arc::clone(&state), context.trust.election().rules_version, randomness),
+        is_publication_stalled: AtomicBool::new(false),
         last_batch_ms: AtomicU64::new(last_batch_ms),
         last_pending_size: AtomicU64::new(replayed.last_pending_size),
         replayed_entries: replayed.entries,

@@ -136,6 +136,8 @@ pub struct NodeLine {
     pub member: &'static str,
     /// The node's network address, if known.
     pub address: Option<String>,
+    /// The URL at which readers reach the node, if it has announced one.
+    pub url: Option<String>,
     /// The software version that the node last announced.
     pub software: Option<String>,
     /// The highest rules version that the node's software supports.
@@ -239,12 +241,14 @@ impl Parts {
         let line = |(id, node): (u32, &tamga_ledger::nodes::NodeEntry)| {
             let heard = self.members.peer_status.latest(id);
             let standing = heard.as_ref().map(|(_, standing)| standing);
+            let own_url = self.members.addresses.own_url.get().filter(|_| id == self.context.node);
             NodeLine {
                 id,
                 organisation: node.organisation.clone(),
                 decided: node.role,
                 member: member(id),
                 address: self.members.addresses.get(id),
+                url: own_url.or_else(|| Some(&standing?.url)).filter(|url| !url.is_empty()).cloned(),
                 software: standing.map(|standing| standing.software.clone()),
                 rules_version: standing.map(|standing| standing.rules_version),
                 applied_size: standing.map(|standing| standing.applied_size),

@@ -12,7 +12,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
@@ -26,6 +26,8 @@ const ADDRESS_BYTES_MAX: usize = 255;
 pub(crate) struct Addresses {
     configured: BTreeMap<NodeId, String>,
     inner: Mutex<LearnedAddresses>,
+    /// Where readers find this node.
+    pub(crate) own_url: OnceLock<String>,
 }
 
 #[derive(Debug, Default)]
@@ -40,7 +42,7 @@ struct LearnedAddresses {
 impl Addresses {
     pub(crate) fn new(configured: &[Member]) -> Self {
         let configured = configured.iter().map(|member| (member.id, member.address.clone()));
-        Self { configured: configured.collect(), inner: Mutex::default() }
+        Self { configured: configured.collect(), ..Self::default() }
     }
 
     /// Records the address that `node` announced for itself. Invalid addresses are ignored.

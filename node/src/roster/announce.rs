@@ -30,6 +30,8 @@ const EVERY: Duration = Duration::from_secs(2);
 const ADDRESSES_MAX: usize = 128;
 /// The length to which a peer's version string is truncated.
 const SOFTWARE_BYTES_MAX: usize = 64;
+/// The length of the longest host name with a scheme and a port.
+const URL_BYTES_MAX: usize = 270;
 
 /// Sends this node's status to the other nodes and records theirs.
 #[derive(Debug)]
@@ -110,6 +112,7 @@ impl Announcer {
                 || self.context.is_stopping()
                 || self.ledger.damage.is_known(),
             clock_ms: self.context.now_ms(),
+            url: self.members.addresses.own_url.get().cloned().unwrap_or_default(),
         }
     }
 
@@ -117,6 +120,9 @@ impl Announcer {
         let Some(mut standing) = standing else { return };
         self.members.addresses.announced(from, &standing.address);
         standing.address.clear();
+        if standing.url.len() > URL_BYTES_MAX || !standing.url.bytes().all(|byte| byte.is_ascii_graphic()) {
+            standing.url.clear();
+        }
         standing.software = standing.software.chars().filter(char::is_ascii_graphic).take(SOFTWARE_BYTES_MAX).collect();
         let software = standing.software.clone();
         let rules_version = standing.rules_version;

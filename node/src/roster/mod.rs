@@ -54,6 +54,8 @@ pub struct Roster {
     ledger: Arc<Nodes>,
     /// The nodes that are known only from records that peers have sent. They are not in `ledger`.
     shown: BTreeMap<u32, NodeEntry>,
+    /// The nodes of the newest verified history. While that is ahead of `ledger`, it has their newer TLS keys.
+    proven: Arc<Nodes>,
     /// Raft's voters, as known to this node. A removed node stays connected until it is no longer a voter, because its
     /// vote may be needed to commit its own removal.
     voters: BTreeSet<u32>,
@@ -113,8 +115,10 @@ impl Roster {
 
     /// Returns the certificate pins of all nodes that may connect.
     pub fn pins(&self) -> impl Iterator<Item = (Digest, NodeId)> {
+        let is_ahead = self.proven.last_leaf() > self.ledger.last_leaf();
         self.in_force()
             .chain(self.on_their_way_out())
+            .chain(self.proven.members().filter(move |(id, _)| is_ahead && self.get(*id).is_some()))
             .flat_map(|(id, node)| node.pins().map(move |pin| (pin, NodeId(u64::from(id)))))
     }
 
@@ -123,6 +127,17 @@ impl Roster {
     pub(crate) fn follow(&mut self, ledger: Arc<Nodes>) {
         self.shown.retain(|id, node| !(ledger.get(*id).is_some() || ledger.holds_spki(&node.keys.tls_spki_sha256)));
         self.ledger = ledger;
+    }
+
+    /// Admits the nodes of a verified history, unless this node already knows a newer one.
+    pub(crate) fn adopt_nodes(&mut self, proven: &Nodes) {
+        if proven.last_leaf() <= self.ledger.last_leaf().max(self.proven.last_leaf()) {
+            return;
+        }
+        for (id, node) in proven.members().filter(|(id, _)| self.ledger.get(*id).is_none()) {
+            self.shown.entry(id).or_insert_with(|| node.clone());
+        }
+        self.proven = Arc::new(proven.clone());
     }
 
     /// Applies a signed decision that is not in this node's ledger yet. Nodes that the ledger already lists are left
@@ -274,6 +289,11 @@ impl LiveRoster {
     /// Applies decisions received from peers.
     pub(crate) fn adopt_decisions(&self, decisions: &[SignedDecision]) {
         self.change(|roster| decisions.iter().for_each(|decision| roster.adopt_decisions(decision)));
+    }
+
+    /// Admits the nodes of a verified history.
+    pub(crate) fn adopt_nodes(&self, proven: &Nodes) {
+        self.change(|roster| roster.adopt_nodes(proven));
     }
 
     /// Updates the stored set of Raft voters.

@@ -7,6 +7,7 @@
 //!     ─► peer listener, admin ─► end
 //! ```
 
+mod joining;
 pub(crate) mod prepare;
 mod serve;
 mod sockets;
@@ -198,11 +199,15 @@ pub async fn run_with_address(
         () = &mut shutdown => return Ok(()),
         core = Core::start_under(supervisor.clone(), setup, core_deps) => core?,
     };
+    if let Some(url) = joining::find_own_url(&config, address.as_ref(), addresses.public) {
+        core.set_own_url(url);
+    }
     admin.set_core(&core);
     admin.set_certificates(&inputs.certificates);
     let (peer_stopper, peer_stop) = Stopper::new();
     let (public_stopper, public_stop) = Stopper::new();
-    let connections = follow_keys(&supervisor, &inputs, &core, &peer_stop);
+    let introduction = joining::meet_peers(&supervisor, (&config, &deps), &inputs, &core, &peer_stop);
+    let connections = follow_keys(&supervisor, &inputs, &core, &peer_stop).into_iter().chain([introduction]);
     let witnesses = ask_witnesses(&supervisor, &inputs, &core, &admin, &public_stop);
     let peer_task = serve_peers(&config, &inputs, &core, sockets.peer, peer_stop)?;
     let public_task = serve_public(&config, address, &deps, &inputs, &core, sockets.public, public_stop)?;

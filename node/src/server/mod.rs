@@ -3,11 +3,13 @@
 //! | file | contents |
 //! |---|---|
 //! | `handshakes` | limits unauthenticated connections on the peer port |
+//! | `introduction` | fetches the history from a peer whose key is not known yet |
 //! | `peer` | the listener for nodes: mutual TLS, the caller's node id in every request |
 //! | [`tls`], [`certificates`] | authentication of connections; certificates that change while the node runs |
 
 pub mod certificates;
 mod handshakes;
+pub(crate) mod introduction;
 mod peer;
 pub mod tls;
 

@@ -123,7 +123,8 @@ pub fn peer_server(certificate: &ReloadableCertificate, pins: &LivePins) -> Resu
 pub struct TlsDialer {
     transport: Arc<dyn Dialer>,
     certificate: ReloadableCertificate,
-    pins: LivePins,
+    /// `None` if any server is accepted.
+    pins: Option<LivePins>,
     timeout: Duration,
 }
 
@@ -144,16 +145,28 @@ impl TlsDialer {
         transport: Arc<dyn Dialer>,
         timeout: Duration,
     ) -> Result<Self, TlsError> {
-        let dialer = Self { transport, certificate: certificate.clone(), pins: pins.clone(), timeout };
+        let dialer = Self { transport, certificate: certificate.clone(), pins: Some(pins.clone()), timeout };
         // Build a connector once, so that a bad configuration fails at startup.
         dialer.connector(NodeId(0))?;
         Ok(dialer)
     }
 
+    /// Creates a dialer that accepts any server. Use it only to fetch data that is verified by its signatures.
+    pub(crate) fn without_pins(
+        certificate: &ReloadableCertificate,
+        transport: Arc<dyn Dialer>,
+        timeout: Duration,
+    ) -> Self {
+        Self { transport, certificate: certificate.clone(), pins: None, timeout }
+    }
+
     /// Builds a TLS connector for one connection. Connectors are not reused, because there are few connections and the
     /// set of allowed peers can change.
     fn connector(&self, wanted: NodeId) -> Result<TlsConnector, TlsError> {
-        let verifier = node_verifier(self.pins.clone(), Some(wanted));
+        let verifier = match &self.pins {
+            Some(pins) => node_verifier(pins.clone(), Some(wanted)),
+            None => PinVerifier::new(|_| Ok(())),
+        };
         let mut config = ClientConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?
             .dangerous()
@@ -169,7 +182,7 @@ impl TlsDialer {
 #[async_trait]
 impl Dialer for TlsDialer {
     async fn dial(&self, node: NodeId, address: &str) -> io::Result<Box<dyn Stream>> {
-        if !self.pins.holds(node) {
+        if self.pins.as_ref().is_some_and(|pins| !pins.holds(node)) {
             return Err(io::Error::new(io::ErrorKind::NotFound, format!("{node} is not a node of this election")));
         }
         let connector = self.connector(node).map_err(io::Error::other)?;

@@ -46,6 +46,8 @@ pub(crate) struct Ledger {
     pub(crate) published: watch::Sender<Option<Arc<PublishedState>>>,
     /// The number of entries that the latest pending checkpoint covers.
     pub(crate) last_pending_size: AtomicU64,
+    /// Whether entries have waited unusually long for a published checkpoint. Only the health monitor sets it.
+    pub(crate) is_publication_stalled: AtomicBool,
     /// The timestamp of the latest batch of records, even if that batch added no entries to the ledger.
     pub(crate) last_batch_ms: AtomicU64,
     /// The number of entries that were judged again at startup.

@@ -423,7 +423,14 @@ async fn page_that_needs_the_disk_is_not_rendered_from_memory() {
 }
 
 fn version(record_index: u64) -> SiteVersion {
-    SiteVersion { published: Weak::new(), trust: Weak::new(), record_index, moments: 0, is_roll_due: false }
+    SiteVersion {
+        published: Weak::new(),
+        trust: Weak::new(),
+        record_index,
+        moments: 0,
+        is_roll_due: false,
+        warning: None,
+    }
 }
 
 fn key(target: &str) -> Key {

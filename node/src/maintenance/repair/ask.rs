@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::join_all;
-use tamga_consensus::{Dialer, NodeId};
+use tamga_consensus::Dialer;
 use tamga_ledger::trust::Trust;
 use tokio::time::timeout;
 
 use super::discovery::KnownNodes;
-use super::source::{TIMEOUT, channel, describe_status};
+use super::source::describe_status;
 use crate::config::Config;
 use crate::keys::LoadedIdentity;
 use crate::proto::AnnounceRequest;
@@ -17,6 +17,7 @@ use crate::proto::peer_client::PeerClient;
 use crate::provision::read_genesis;
 use crate::roster::peers::ANNOUNCE_BYTES_MAX;
 use crate::run::{NodeDeps, RunError};
+use crate::server::introduction::{TIMEOUT, open_channel};
 use crate::server::tls::{LivePins, ReloadableCertificate, TlsDialer};
 
 /// The status that a peer reports.
@@ -41,15 +42,18 @@ pub async fn ask_peers(config: &Config, deps: &NodeDeps) -> Result<Vec<AskedPeer
     let trust = Trust::from_submission(read_genesis(disk, &config.genesis)?, None)
         .map_err(|source| RunError::Trust { path: config.genesis.clone(), source })?;
     let identity = LoadedIdentity::load(disk, &config.keys_dir, &deps.passphrases)?;
-    let known = KnownNodes::load_local(config, &trust, disk);
+    let mut known = KnownNodes::load_local(config, &trust, disk);
+    let certificate = ReloadableCertificate::new(&identity.tls)?;
+    known.meet_strangers(&trust, &certificate, deps).await;
+    known.addresses.retain(|id, _| !known.roster.is_removed(*id));
     let pins = LivePins::new(known.roster.pins().collect());
-    let dialer = TlsDialer::new(&ReloadableCertificate::new(&identity.tls)?, &pins, Arc::clone(&deps.dialer), TIMEOUT)?;
+    let dialer = TlsDialer::new(&certificate, &pins, Arc::clone(&deps.dialer), TIMEOUT)?;
     let dialer: Arc<dyn Dialer> = Arc::new(dialer);
     let asked = known.addresses.into_iter().map(|(node, address)| {
         let dialer = Arc::clone(&dialer);
         let clock = Arc::clone(&deps.clock);
         async move {
-            let channel = channel(NodeId(u64::from(node)), address.clone(), dialer);
+            let channel = open_channel(node, address.clone(), dialer);
             let mut client = PeerClient::new(channel).max_decoding_message_size(ANNOUNCE_BYTES_MAX);
             let call = client.announce(AnnounceRequest { standing: None, decided_leaf: 0, birth: Bytes::new() });
             let answer = match timeout(TIMEOUT, call).await {

@@ -2,16 +2,17 @@
 //!
 //! The ledger that would list them is damaged, so TLS pins and addresses come from three other sources:
 //! 1. the genesis record;
-//! 2. this node's saved state, which is private and checksummed;
+//! 2. this node's saved state and Raft membership, which are private and checksummed;
 //! 3. governance decisions that peers supply, each with the organisations' signatures.
 //!
 //! Known nodes are also asked for the others' addresses, since the configuration may list only one peer. If the saved
-//! state is damaged too, discovery still works as long as a genesis node, or another known node with an address,
-//! responds.
+//! state is damaged too, discovery still works as long as any current node with a known address responds.
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 
+use tamga_consensus::{Dialer, LogPlace, NodeId, members_beside};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::nodes::NodeEntry;
 use tamga_ledger::trust::Trust;
@@ -21,8 +22,10 @@ use crate::apply::state_cache;
 use crate::config::Config;
 use crate::keys::LoadedIdentity;
 use crate::proto::AnnounceReply;
-use crate::roster::{Roster, SignedDecision};
-use crate::run::RunError;
+use crate::roster::{Roster, SignedDecision, epoch};
+use crate::run::{NodeDeps, RunError};
+use crate::server::introduction::{TIMEOUT, fetch_newest_trust};
+use crate::server::tls::{ReloadableCertificate, TlsDialer};
 
 /// Maximum number of addresses taken from a peer's reply.
 const ADDRESSES_MAX: usize = 128;
@@ -44,9 +47,28 @@ impl KnownNodes {
         if let Some(nodes) = state_cache::nodes(disk, folder, election) {
             roster.follow(nodes);
         }
-        let others = config.peers.iter().filter(|peer| peer.id != config.node);
-        let addresses = others.map(|peer| (peer.id, peer.address.clone())).collect();
+        let cluster = epoch::cluster_id(trust, roster.ledger().cluster_epoch());
+        let log = LogPlace { folder: config.data_dir.join("raft"), cluster, node: NodeId(u64::from(config.node)) };
+        let members = members_beside(disk, &log).into_iter().filter(|member| !member.address.is_empty());
+        let members = members.filter_map(|member| Some((u32::try_from(member.id.0).ok()?, member.address)));
+        let configured = config.peers.iter().map(|peer| (peer.id, peer.address.clone()));
+        let addresses = members.chain(configured).filter(|(id, _)| *id != config.node).collect();
         Self { roster, addresses, own: config.node }
+    }
+
+    /// Learns the keys of the nodes that are known only by their address, from the history that they prove.
+    pub(super) async fn meet_strangers(
+        &mut self,
+        genesis: &Trust,
+        certificate: &ReloadableCertificate,
+        deps: &NodeDeps,
+    ) {
+        let is_stranger = |(id, _): &(u32, String)| self.roster.get(*id).is_none() && !self.roster.is_removed(*id);
+        let strangers = self.addresses.clone().into_iter().filter(is_stranger).collect();
+        let dialer: Arc<dyn Dialer> = Arc::new(TlsDialer::without_pins(certificate, Arc::clone(&deps.dialer), TIMEOUT));
+        if let Some(trust) = fetch_newest_trust(genesis, strangers, &dialer).await {
+            self.roster.adopt_nodes(trust.registry());
+        }
     }
 
     /// Returns whether peers must be asked for more information about the cluster's nodes. That is the case if the

@@ -5,19 +5,16 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::ops::Range;
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::join_all;
-use hyper_util::rt::TokioIo;
-use tamga_consensus::{Dialer, NodeId};
-use tamga_ledger::history::{HISTORY_BYTES_MAX, History};
+use tamga_consensus::Dialer;
 use tamga_ledger::store::NOTE_BYTES_MAX;
 use tamga_ledger::store::repair::{PeerEntry, Peers, TreeName};
 use tamga_ledger::tree::{LeafIndex, TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
 use tokio::runtime::Handle;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
 
 use super::discovery::KnownNodes;
 use super::serve::{CHECKPOINTS_MAX, REPLY_BYTES};
@@ -25,17 +22,13 @@ use crate::config::Config;
 use crate::keys::LoadedIdentity;
 use crate::proto::peer_client::PeerClient;
 use crate::proto::repair_client::RepairClient;
-use crate::proto::{
-    AnnounceReply, AnnounceRequest, GetHistoryRequest, RepairCheckpointsRequest, RepairEntriesRequest,
-    RepairTileRequest,
-};
+use crate::proto::{AnnounceReply, AnnounceRequest, RepairCheckpointsRequest, RepairEntriesRequest, RepairTileRequest};
 use crate::provision::read_genesis;
 use crate::roster::peers::ANNOUNCE_BYTES_MAX;
 use crate::run::{NodeDeps, RunError};
+use crate::server::introduction::{TIMEOUT, fetch_newest_trust, open_channel};
 use crate::server::tls::{LivePins, ReloadableCertificate, TlsDialer};
 
-/// Timeout for one request, including connecting.
-pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum reply size: the server's target size, plus one more entry with its body, plus framing.
 const REPLY_BYTES_MAX: usize = REPLY_BYTES + (1 << 20);
 
@@ -54,21 +47,25 @@ pub(super) async fn connect(config: &Config, deps: &NodeDeps, runtime: Handle) -
         .map_err(|source| RunError::Trust { path: config.genesis.clone(), source })?;
     let identity = LoadedIdentity::load(disk, &config.keys_dir, &deps.passphrases)?;
     let mut known = KnownNodes::load_local(config, &trust, disk);
+    let certificate = ReloadableCertificate::new(&identity.tls)?;
+    known.meet_strangers(&trust, &certificate, deps).await;
     let pins = LivePins::new(known.roster.pins().collect());
-    let dialer = TlsDialer::new(&ReloadableCertificate::new(&identity.tls)?, &pins, Arc::clone(&deps.dialer), TIMEOUT)?;
+    let dialer = TlsDialer::new(&certificate, &pins, Arc::clone(&deps.dialer), TIMEOUT)?;
     let dialer: Arc<dyn Dialer> = Arc::new(dialer);
     ask_around(&mut known, &trust, &pins, &dialer).await;
     known.check_own(config, &identity)?;
     let mut peers = Vec::new();
-    let mut history_clients = Vec::new();
+    let mut addresses = Vec::new();
     // Skip removed nodes. They no longer accept connections and would only be reported as failures.
     for (id, address) in known.addresses.iter().filter(|(id, _)| known.roster.get(**id).is_some()) {
-        let channel = channel(NodeId(u64::from(*id)), address.clone(), Arc::clone(&dialer));
-        history_clients.push(PeerClient::new(channel.clone()).max_decoding_message_size(HISTORY_BYTES_MAX + 1_024));
+        let channel = open_channel(*id, address.clone(), Arc::clone(&dialer));
+        addresses.push((*id, address.clone()));
         let client = RepairClient::new(channel).max_decoding_message_size(REPLY_BYTES_MAX);
         peers.push((format!("node {id} ({address})"), client));
     }
-    Ok((learn(trust, history_clients).await, GrpcPeers { runtime, peers }))
+    // Archived checkpoints are verified against the newest policy.
+    let newest = fetch_newest_trust(&trust, addresses, &dialer).await;
+    Ok((newest.unwrap_or(trust), GrpcPeers { runtime, peers }))
 }
 
 /// Asks the known nodes for governance decisions and addresses, until the list of nodes is complete or all of them have
@@ -97,7 +94,7 @@ async fn ask_around(known: &mut KnownNodes, trust: &Trust, pins: &LivePins, dial
 /// Asks a peer what it knows about the cluster's other nodes. The local node is stopped for repair, so the request does
 /// not include the local node's status.
 async fn announce(id: u32, address: String, dialer: Arc<dyn Dialer>) -> Option<AnnounceReply> {
-    let channel = channel(NodeId(u64::from(id)), address, dialer);
+    let channel = open_channel(id, address, dialer);
     let mut client = PeerClient::new(channel).max_decoding_message_size(ANNOUNCE_BYTES_MAX);
     let call = client.announce(AnnounceRequest { standing: None, decided_leaf: 0, birth: Bytes::new() });
     match tokio::time::timeout(TIMEOUT, call).await {
@@ -108,34 +105,6 @@ async fn announce(id: u32, address: String, dialer: Arc<dyn Dialer>) -> Option<A
         }
         Err(_) => None,
     }
-}
-
-/// Returns the newest trust policy for which some peer can provide a verifiable history back to the genesis record.
-/// Archived checkpoints are verified against this policy.
-async fn learn(genesis: Trust, peers: Vec<PeerClient<Channel>>) -> Trust {
-    let mut trust = genesis.clone();
-    for mut peer in peers {
-        let Ok(Ok(reply)) = tokio::time::timeout(TIMEOUT, peer.get_history(GetHistoryRequest {})).await else {
-            continue;
-        };
-        let proven = History::from_bytes(&reply.get_ref().history).and_then(|history| genesis.follow(&history));
-        match proven {
-            Ok(proven) if proven.registry().leaves().last() > trust.registry().leaves().last() => trust = proven,
-            Ok(_) => {}
-            Err(error) => tracing::warn!(%error, "a peer's history does not verify"),
-        }
-    }
-    trust
-}
-
-pub(super) fn channel(node: NodeId, address: String, dialer: Arc<dyn Dialer>) -> Channel {
-    // The dialer handles the real address; HTTP just needs a host name.
-    let endpoint = Endpoint::from_static("http://peer").connect_timeout(TIMEOUT).tcp_nodelay(true);
-    endpoint.connect_with_connector_lazy(tower::service_fn(move |_: http::Uri| {
-        let dialer = Arc::clone(&dialer);
-        let address = address.clone();
-        async move { dialer.dial(node, &address).await.map(TokioIo::new) }
-    }))
 }
 
 impl GrpcPeers {

@@ -64,8 +64,12 @@ pub(crate) fn run(arguments: &JoinArguments<'_>, passphrases: &Passphrases) -> R
     let listed = |id: u32| known.contains_key(&id) || config.peers.iter().any(|peer| peer.id == id);
     let unknown: Vec<u32> =
         trust.nodes().iter().map(|node| node.keys.id).filter(|id| *id != config.node && !listed(*id)).collect();
-    let lonely = registered.is_none() && !trust.nodes().iter().any(|node| listed(node.keys.id));
-    if (registered.is_some() && !unknown.is_empty()) || lonely {
+    let has_peer = known.keys().chain(config.peers.iter().map(|peer| &peer.id)).any(|id| *id != config.node);
+    if registered.is_none() && !has_peer {
+        let what = "no other node's address is known: add --peer ID=HOST:PORT, or --card FILE, for any current node";
+        return Err((MISUSED, what.to_owned()));
+    }
+    if registered.is_some() && !unknown.is_empty() {
         let ids: Vec<String> = unknown.iter().map(u32::to_string).collect();
         let what = format!(
             "the address of node {} is unknown: add its organisation's card (--card FILE), or --peer {}=HOST:PORT",
