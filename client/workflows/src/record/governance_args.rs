@@ -27,7 +27,7 @@ pub struct PolicyArgs {
 pub struct DecisionCommonArgs {
     #[command(flatten)]
     pub place: SourceArgs,
-    /// A signing organisation; the first is the record's author. The signers must form a quorum under the trust policy.
+    /// A signing organisation. The signers must form a quorum under the trust policy. --sequence counts for the first.
     #[arg(long, required = true, value_name = "ORGANISATION")]
     pub by: Vec<String>,
     #[command(flatten)]

@@ -2,7 +2,7 @@
 
 use super::{SOURCE_NODES, Tasks};
 use crate::record::change::submit::submit_change;
-use crate::record::change::{NodeChange, check_in_order, read_decision};
+use crate::record::change::{NodeChange, check_in_order, choose_author, read_decision};
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::keys::load_record_key;
 use crate::support::ledger::record_builder;
@@ -58,7 +58,7 @@ impl Tasks<'_> {
             if !opened.trust.policy().satisfied_by_organisations(signers.iter().map(String::as_str)) {
                 return Err(usage_error!("cli.too_few_signers", "these organisations are not a quorum: choose more"));
             }
-            let signers = organisation_record_keys(opened, signers)?;
+            let signers = choose_author(&opened.trust, organisation_record_keys(opened, signers)?);
             let builder = record_builder(opened);
             let drafts = decisions.iter().map(|decision| builder.governance(&signers, decision));
             let drafts: Vec<Draft> = drafts.collect::<Result<_, _>>().map_err(library_error)?;

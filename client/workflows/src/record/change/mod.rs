@@ -21,6 +21,7 @@ use crate::support::error::{CliResult, Failure, library_error, unknown_organisat
 use crate::support::output::Output;
 use policy::{can_publish, list_standby_keys_in_use, renew_policy};
 use tamga_author::author::{Draft, node_add, node_remove, node_rotate_keys, node_set_role};
+use tamga_ledger::ids::PublicKey;
 use tamga_ledger::judge::{check_epoch, invalid_decision_field, preview_decision};
 use tamga_ledger::kinds::{Body as _, Governance, Kind, NodeKeys, NodeRole, RemovalReason, RotationReason};
 use tamga_ledger::nodes::Nodes;
@@ -167,6 +168,16 @@ fn apply_all<'a>(registry: &Nodes, decisions: impl IntoIterator<Item = &'a Gover
         after.apply(decision, leaf);
     }
     after
+}
+
+/// Orders a decision's signers so that the commission is not its author, who comes first.
+///
+/// A record expires once its author has used 256 later sequence numbers. The commission's imports do that in minutes,
+/// while the signatures for a decision may take days.
+pub(crate) fn choose_author(trust: &Trust, mut signers: Vec<PublicKey>) -> Vec<PublicKey> {
+    let commission = trust.election().organisations.first().and_then(|one| trust.registry().organisation(&one.name));
+    signers.sort_by_key(|key| commission.is_some_and(|commission| commission.record_key == *key));
+    signers
 }
 
 /// Returns the decision in a record, if it has one.

@@ -8,7 +8,7 @@
 //! ```
 
 use crate::record::change::consequences::warn_of_consequences;
-use crate::record::change::{NodeChange, check_in_order, read_decision};
+use crate::record::change::{NodeChange, check_in_order, choose_author, read_decision};
 use crate::record::governance_args::{DecisionCommonArgs, DecisionKind, NodeChangeArgs, PolicyArgs};
 use crate::record::proposal::DraftKeys;
 use crate::record::propose::write_draft;
@@ -210,6 +210,9 @@ pub(crate) fn draft_decision(
         }
         other => {
             let decisions = build_decisions(other, &opened, disk, output)?;
+            // A given number belongs to the first signer, and nothing is imported before a cluster epoch.
+            let is_free = arguments.numbering.sequence.is_none() && !matches!(other, DecisionKind::ClusterEpoch { .. });
+            let signers = if is_free { choose_author(trust, signers) } else { signers };
             decisions.iter().map(|decision| builder.governance(&signers, decision)).collect()
         }
     };
