@@ -113,6 +113,8 @@ pub struct FilingSession<'a> {
     state: State,
     /// The record with the highest leaf among those that have been sent since the last audit.
     last: Option<(LeafIndex, RecordId)>,
+    /// Whether to wait for nodes that have lost their majority, however long that takes.
+    is_patient: bool,
     _lock: LockGuard,
 }
 
@@ -128,13 +130,26 @@ impl<'a> FilingSession<'a> {
     /// Finishes the round that an interrupted session left in `folder`, and audits the ledger.
     pub fn open(access: LedgerAccess<'a>, folder: &Path, progress: Progress<'_>) -> Result<Self, WorkflowError> {
         let lock = lock_folder(&*access.disk, folder)?;
-        let mut session = Self { access, folder: folder.to_owned(), state: State::empty(), last: None, _lock: lock };
+        let mut session = Self {
+            access,
+            folder: folder.to_owned(),
+            state: State::empty(),
+            last: None,
+            is_patient: false,
+            _lock: lock,
+        };
         if let Some(round) = session.read_journal()? {
             // A rejected row is drafted again from the table, and reported then.
             session.send(&round)?;
         }
         session.catch_up(progress)?;
         Ok(session)
+    }
+
+    /// Makes the session wait out an outage instead of failing. The nodes may publish records that they could not
+    /// confirm, so a page that gave up would show a failure for an import that succeeds.
+    pub const fn wait_out_outages(&mut self) {
+        self.is_patient = true;
     }
 
     #[must_use]
@@ -186,6 +201,7 @@ impl<'a> FilingSession<'a> {
         let mut next = self.state.next_number(&signer.public_key().id()).ok_or(WorkflowError::UnknownKey)?;
         let mut outcomes = Vec::new();
         let total = stages.iter().map(Vec::len).sum::<usize>();
+        progress(0, total as u64);
         for round in stages.iter().flat_map(|drafts| drafts.chunks(ROUND_SIZE)) {
             let first = self
                 .reserve_numbers(&opened, round, signer)
@@ -227,7 +243,12 @@ impl<'a> FilingSession<'a> {
     }
 
     fn send(&mut self, round: &SignedSet) -> Result<Vec<Result<(), Problem>>, WorkflowError> {
-        let outcomes = self.access.runtime.block_on(submit_round(&self.access.client, round))?;
+        let outcomes = loop {
+            match self.access.runtime.block_on(submit_round(&self.access.client, round)) {
+                Err(DeviceError::Deadline { .. }) if self.is_patient => std::thread::sleep(RETRY_PAUSE),
+                outcomes => break outcomes?,
+            }
+        };
         let judged = outcomes
             .iter()
             .zip(round.submissions())
@@ -243,7 +264,12 @@ impl<'a> FilingSession<'a> {
 
     /// Waits until everything that was sent is published, audits the new entries, and deletes the saved round.
     fn catch_up(&mut self, progress: Progress<'_>) -> Result<(), WorkflowError> {
-        let opened = self.wait_for_publication()?;
+        let opened = loop {
+            match self.wait_for_publication() {
+                Err(WorkflowError::Unpublished) if self.is_patient => std::thread::sleep(RETRY_PAUSE),
+                opened => break opened?,
+            }
+        };
         let disk = &self.access.disk;
         // The audit reads its own copy from the cache, and two would double the memory.
         self.state = State::empty();

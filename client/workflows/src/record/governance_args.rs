@@ -27,7 +27,7 @@ pub struct PolicyArgs {
 pub struct DecisionCommonArgs {
     #[command(flatten)]
     pub place: SourceArgs,
-    /// A signing organisation. The signers must form a quorum under the trust policy. --sequence counts for the first.
+    /// A signing organisation. The signers must form a quorum under the trust policy. --sequence is the first's.
     #[arg(long, required = true, value_name = "ORGANISATION")]
     pub by: Vec<String>,
     #[command(flatten)]

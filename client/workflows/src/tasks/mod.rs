@@ -315,7 +315,8 @@ impl<'a> Tasks<'a> {
     /// Audits the copy of this election at `source`. `html` receives a report for printing.
     pub fn audit(&self, source: String, html: Option<PathBuf>) -> CliResult {
         let place = SourceArgs { source, ..self.place()? };
-        let arguments = AuditArgs { place, findings: FINDINGS_LISTED, memory: None, no_documents: false, html };
+        let arguments =
+            AuditArgs { place, findings: FINDINGS_LISTED, memory: None, past: false, no_documents: false, html };
         verify::audit::run(&arguments, &self.disk, self.output)
     }
 

@@ -13,7 +13,7 @@ use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
 use tamga_platform::paths::config_folder;
 use tamga_verify::report::is_single_office;
-use tamga_verify::source::SourceError;
+use tamga_verify::source::{Source as _, SourceError};
 use tamga_verify::verify::{VerifiedSource, VerifyError, definition};
 use tamga_words::{Language, say};
 
