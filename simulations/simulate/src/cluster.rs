@@ -91,7 +91,7 @@ struct Inner {
     replies: Mutex<Vec<(u64, NodeReply)>>,
     genesis: Submission,
     keys: NodeSecrets,
-    members: Vec<Member>,
+    members: Mutex<Vec<Member>>,
     tuning: Tuning,
     seed: u64,
 }
@@ -130,7 +130,7 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
             replies: Mutex::default(),
             genesis: election.genesis().clone(),
             keys,
-            members,
+            members: Mutex::new(members),
             tuning: tuning(plan),
             seed,
         };
@@ -196,6 +196,11 @@ impl Node {
     #[must_use]
     pub fn blocking(&self) -> &SimBlocking {
         &self.0.blocking
+    }
+
+    /// Takes all other nodes out of the node's configuration, as if it had only named nodes that are gone.
+    pub(crate) fn forget_configured_peers(&self) {
+        lock(&self.0.members).retain(|member| member.id.0 == u64::from(self.0.id));
     }
 
     /// Makes the node's disk hang, or lets it continue.
@@ -298,7 +303,7 @@ impl Node {
             genesis: self.0.genesis.clone(),
             data_dir: PathBuf::from("/data"),
             keys: self.0.keys.clone().into(),
-            members: self.0.members.clone(),
+            members: lock(&self.0.members).clone(),
             tuning: self.0.tuning.clone(),
             cluster_epoch: None,
         }

@@ -26,12 +26,28 @@ impl World<'_> {
     pub(crate) fn finish(&mut self) -> Result<(), Failure> {
         self.wait(CONVERGE_MS, "converge", Self::has_converged, |_| ())?;
         self.trace.note("converged");
+        if !self.removed.is_empty() {
+            self.restart_all();
+            self.wait(CONVERGE_MS, "converge after a restart", Self::has_converged, |_| ())?;
+        }
         let mut wishes = self.create_final_records();
         // Like a real client, retry the requests that have no verdict yet.
         self.wait(SERVE_MS, "serve", |world| world.has_served(&world.last), |world| world.ask_again(&mut wishes))?;
         self.trace.note("served");
         self.wait(SERVE_MS, "read", Self::has_read, Self::read_everywhere)?;
         self.step()
+    }
+
+    /// Restarts every node at once after a replacement. No configuration connects the new nodes with the others, so
+    /// they must find each other from what they have stored.
+    fn restart_all(&mut self) {
+        self.trace.note("all nodes restart");
+        for node in self.alive() {
+            if self.newcomers.contains_key(&node) {
+                self.nodes[&node].forget_configured_peers();
+            }
+            self.crash(node, 0, None);
+        }
     }
 
     fn wait(
