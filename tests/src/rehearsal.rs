@@ -305,6 +305,28 @@ impl Rehearsal {
         }
     }
 
+    /// Cuts the power to every node, and restarts those in `ids`.
+    pub async fn restart_all(&mut self, ids: &[u32]) {
+        self.power_cut().await;
+        for id in ids {
+            self.node_mut(*id).restart().unwrap();
+        }
+        for id in ids {
+            self.serves(*id).await;
+        }
+    }
+
+    /// Ends the test of a procedure: the nodes in `ids` must publish one more record after a power cut. The first of
+    /// them must be a founding node.
+    pub async fn check_restart(&mut self, ids: &[u32]) {
+        self.restart_all(ids).await;
+        let record = self.world.identification(1, Voter { home: 1, number: 0 });
+        let judged = judged(&self.client_alone(ids[0]), &record).await;
+        for id in ids {
+            self.published(*id, judged.leaf.get() + 1).await;
+        }
+    }
+
     /// Returns the address of a node's public listener.
     #[must_use]
     pub fn public(&self, id: u32) -> SocketAddr {

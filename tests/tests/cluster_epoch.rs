@@ -232,6 +232,8 @@ async fn cluster_that_lost_its_majority_recovers_from_the_published_ledger() {
     let url = rehearsal.url(7);
     let genesis = Desk::new(&rehearsal).genesis;
     run(tamga(), &["--json", "audit", &url, "--genesis", &genesis]).await.ended_with(0);
+    let members: Vec<u32> = rehearsal.fetch_trust(7).await.unwrap().registry().members().map(|(id, _)| id).collect();
+    rehearsal.check_restart(&members).await;
 }
 
 /// Builds an identification at station 1 whose attestation is valid only until `expires_ms`.

@@ -104,10 +104,13 @@ async fn five_organisations_replace_a_node_one_decision_at_a_time() {
     is(&rehearsal, NEW, Some("learner")).await;
     rehearsal.serves(NEW).await;
     rehearsal.agreed(rehearsal.ids()).await;
-    // Another author, whose number nobody has to remember either.
-    let others = [4, 1, 2, 3];
+    // The draft stays valid while the commission uses up sequence numbers, as its imports do.
+    let desk = Desk::new(&rehearsal);
+    let others = [1, 4, 2, 3];
     let promote = format!("role --node {NEW} --role voter");
-    let promoted = decide(&Desk::new(&rehearsal), &others, &promote).await.ended_with(0).json();
+    let drafted = draft(&desk, &others, "promote.cbor", &promote).await.ended_with(0).json();
+    decide(&desk, &others, &format!("release 9.9 --program {public} --sequence 1000")).await.ended_with(0);
+    let promoted = sign_and_submit(&desk, &others, "promote.cbor", &drafted).await.ended_with(0).json();
     assert_eq!(promoted["accepted"], true, "{promoted:#}");
     // Resubmitting the record adds nothing and gets the same answer.
     let again = submit(&Desk::new(&rehearsal)).await.ended_with(0).json();
@@ -149,6 +152,7 @@ async fn five_organisations_replace_a_node_one_decision_at_a_time() {
     })
     .await;
     draft_the_manuals_other_decisions(&desk).await;
+    rehearsal.check_restart(&[1, 2, 3, 4, NEW]).await;
 }
 
 /// Runs the manual's commands for the decisions that are not about one node.
@@ -360,7 +364,9 @@ impl Operators {
         .await;
     }
 
-    async fn check_that_nothing_is_lost(self) {
+    async fn check_that_nothing_is_lost(mut self) {
+        self.folder = self.rehearsal.folder().join(format!("new-{}", self.node));
+        let run_new_node = self.command(REPLACE, "tamga-node run", &[]);
         let mut acknowledged = self.load.end().await;
         // What only the replaced node had promised is left to the devices, which send it again.
         acknowledged.retain(|one| one.promise.judged.is_some() || one.node != 3);
@@ -378,6 +384,13 @@ impl Operators {
         let trust = self.rehearsal.fetch_trust(1).await.unwrap();
         Copy::fetch(self.rehearsal.public(1), &trust).await.holds(&acknowledged);
         Desk::new(&self.rehearsal).query("audit").await.ended_with(0);
+
+        let (mut process, _port) = self.process.unwrap();
+        process.kill();
+        self.rehearsal.power_cut().await;
+        let _process = run_new_node.spawn();
+        let founders: Vec<u32> = self.rehearsal.ids().filter(|id| *id != 3).collect();
+        self.rehearsal.check_restart(&founders).await;
     }
 }
 

@@ -10,6 +10,7 @@ use tamga_ledger::inquiry::{Answer, Inquiry, VoterPresence};
 use tamga_ledger::kinds::{AttestedVoter, NodeRole, RemovalReason};
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::tree::LeafIndex;
+use tamga_node::config::Peer;
 use tamga_tests::files::change_file;
 use tamga_tests::world::unit;
 
@@ -186,6 +187,15 @@ async fn organisation_replaces_its_node_without_downtime() {
         if found > before { Ok(()) } else { Err(found) }
     })
     .await;
+    assert!(!get(rehearsal.public(1), "/en/").await.unwrap().text().contains("node-warning"));
+    for path in ["/en/", "/en/stations/1"] {
+        until("the removed node to warn its readers", async || {
+            let _ = rehearsal.node_mut(OLD).ready().await;
+            let page = get(rehearsal.public(OLD), path).await.map_err(|error| error.to_string())?;
+            if page.text().contains("Its figures may be out of date") { Ok(()) } else { Err(path.to_owned()) }
+        })
+        .await;
+    }
     rehearsal.node_mut(OLD).kill().await;
     let again = generate_node(&OsEntropy, OLD, "org-3/again").unwrap();
     let reuse = rehearsal.decision(&node_add(&organisation, NodeRole::Voter, again.public));
@@ -208,16 +218,8 @@ async fn organisation_replaces_its_node_without_downtime() {
     }
 
     // After a power cut, only Raft's membership has the addresses, if the new node was told of the removed one alone.
-    rehearsal.power_cut().await;
     rehearsal.node_mut(NEW).configure(|config| config.peers[0].id = OLD).unwrap();
-    for id in [1, 2, NEW] {
-        rehearsal.node_mut(id).restart().unwrap();
-    }
-    for id in [1, 2, NEW] {
-        rehearsal.serves(id).await;
-    }
-    let again = rehearsal.judged(&rehearsal.world.identification(1, voter)).await;
-    rehearsal.published(NEW, again.leaf.get() + 1).await;
+    rehearsal.check_restart(&[1, 2, NEW]).await;
 }
 
 /// A node loses its disk. Under its old id it exits and says why, whatever its role. The others continue, and a node
@@ -271,6 +273,46 @@ async fn a_node_whose_disk_is_lost_never_comes_back_under_its_id_and_is_replaced
         let receipt = rehearsal.client_alone(1).receipt(&one.promise.record, GENEROUS).await;
         assert!(receipt.is_ok(), "{one:?}: {receipt:?}");
     }
+    rehearsal.check_restart(&[1, 2, NEW]).await;
+}
+
+/// The genesis record does not have the key of the only node that the newest one is told of.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn node_joins_and_is_repaired_through_an_added_node_and_a_pin_learns_of_both() {
+    let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
+    let folder = rehearsal.folder().to_owned();
+    let client = |line: &str| Program::new(tamga()).at_home(&folder).line("--json").line(line);
+    client(&format!("trust add e {} {}", rehearsal.world.trust.election_id(), rehearsal.url(1))).check().await;
+    for (id, peer) in [(4, 1), (5, 4)] {
+        let node = generate_node(&OsEntropy, id, &format!("org-3/node-{id}")).unwrap();
+        let address = rehearsal.node(peer).config().unwrap().listen.peer.to_string();
+        rehearsal.cluster.join(&node, &folder, &tamga_node(), vec![Peer { id: peer, address }]).unwrap();
+        decide(&rehearsal, &node_add("org-3", NodeRole::Learner, node.public.clone())).await;
+        rehearsal.serves(id).await;
+        rehearsal.agreed(1..=id).await;
+    }
+    let expected = json!([1, 4, 5].map(|id| json!({ "address": rehearsal.url(id), "node": id })));
+    until("the pin to learn of the added nodes", async || {
+        client("checkpoint e").check().await;
+        let servers = client("trust list").run().await.json()["elections"]["e"]["servers"].take();
+        if servers == expected { Ok(()) } else { Err(servers) }
+    })
+    .await;
+
+    // The repair starts from the configured peer, or from Raft's membership if that peer is gone.
+    let config = rehearsal.config_file(5);
+    for is_peer_gone in [false, true] {
+        rehearsal.agreed([1, 5]).await;
+        rehearsal.node_mut(5).kill().await;
+        if is_peer_gone {
+            rehearsal.node_mut(4).kill().await;
+        }
+        change_file(&rehearsal.data(5).join("ledger/entries/00000000.seg"), |bytes| flip_middle(bytes));
+        let done = run(tamga_node(), &["repair", "--config", &config, "--json"]).await.ended_with(0).json();
+        assert_eq!(done["outcome"], "repaired", "{done:#}");
+        rehearsal.restart(5).await;
+    }
+    rehearsal.check_restart(&[1, 2, 3, 4, 5]).await;
 }
 
 /// A node that joined after genesis is repaired like any other. It learns the membership from its saved state, and from
@@ -319,4 +361,5 @@ async fn a_node_that_was_added_is_repaired_from_the_others() {
     }
     let agreed = rehearsal.agreed([1, 2, 3, 4, ADDED]).await;
     assert!(agreed.checkpoint().size.get() > 20);
+    rehearsal.check_restart(&[1, 2, 3, 4, ADDED]).await;
 }

@@ -41,6 +41,12 @@ async fn parliament_is_elected_as_on_paper_despite_every_fault() {
     println!("{}", run_drill(&schedule_every_fault()).await);
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/release stories: replaces four nodes, and measures every program for two minutes"]
+async fn every_node_is_replaced_during_voting_and_no_other_program_is_reconfigured() {
+    drill::unattended::run().await;
+}
+
 fn read_setting(name: &str, default: u64) -> u64 {
     std::env::var(name).map_or(default, |value| value.parse().unwrap_or_else(|_| panic!("{name} is not a number")))
 }

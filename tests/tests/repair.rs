@@ -152,6 +152,7 @@ async fn each_kind_of_corruption_is_repaired_from_the_running_nodes() {
         assert!(repair(&rehearsal, VICTIM, &[]).await.ended_with(0).out.contains("nothing is damaged"), "{what}");
         rejoins(&mut rehearsal, &mut voter).await;
     }
+    rehearsal.check_restart(&[1, 2, 3, 4]).await;
 }
 
 /// The node serves again, agrees with the others, and cosigns what is published next.

@@ -178,6 +178,7 @@ async fn a_rolling_restart_fails_no_request() {
     }
     let acknowledged = stations.end().await;
     nothing_is_lost(&rehearsal, &acknowledged).await;
+    rehearsal.check_restart(&[1, 2, 3]).await;
 }
 
 /// Returns each node's software version, according to node `told_by`.

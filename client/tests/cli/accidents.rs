@@ -141,7 +141,7 @@ fn identify(world: &mut World, number: &str) {
 }
 
 /// Returns two copies of one ledger, of which the second is longer. Both have confidential bodies.
-fn earlier_and_later() -> (World, MemoryCopy, MemoryCopy) {
+pub(super) fn earlier_and_later() -> (World, MemoryCopy, MemoryCopy) {
     let mut world = World::newest().opened();
     let mut published = CheckpointArchive::new();
     identify(&mut world, "10000000000001");

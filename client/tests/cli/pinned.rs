@@ -118,3 +118,35 @@ fn commands_fall_back_to_the_other_pinned_nodes() {
     std::fs::write(&file, format!("[kg]\ngenesis = \"{genesis}\"\nsource = \"{second}\"\n")).unwrap();
     assert_eq!(home.runs(&["checkpoint", "kg"], "").0, 0);
 }
+
+#[test]
+fn largest_verified_checkpoint_is_read_and_an_older_state_must_be_asked_for() {
+    let (_, earlier, later) = super::accidents::earlier_and_later();
+    let home = Home(tempfile::tempdir().unwrap());
+    let place = |name: &str| home.0.path().join(name).display().to_string();
+    for (name, copy) in [("earlier", &earlier), ("later", &later), ("forged", &later)] {
+        write(&copy.files, Path::new(&place(name))).unwrap();
+    }
+    let genesis = later.election.to_string();
+    let run = |line: &str| {
+        let program = program().env("XDG_CONFIG_HOME", place("config")).env("XDG_CACHE_HOME", place("cache"));
+        program.in_folder(home.0.path()).line("--json").line(line).run_blocking()
+    };
+    run(&format!("trust add kg {genesis} ./forged ./earlier ./later")).ended_with(0);
+    let note = std::fs::read_to_string(place("forged/checkpoint")).unwrap();
+    std::fs::write(place("forged/checkpoint"), note.replacen(&format!("\n{}\n", later.size), "\n9999\n", 1)).unwrap();
+
+    let audited = run("audit kg").ended_with(0);
+    assert_eq!(audited.json()["checkpoint"]["size"], later.size);
+    assert!(audited.err.contains("forged was not used") && audited.err.contains("earlier is behind"), "{audited:?}");
+
+    for command in ["results ./earlier", "audit ./earlier", "export ./earlier --out tables", "anomalies ./earlier"] {
+        assert_eq!(run(command).ended_with(2).json()["code"], "verify.outdated", "{command}");
+        assert!(!Path::new(&place("tables")).exists());
+    }
+    for command in
+        ["results ./earlier --past", "audit ./earlier --past", &format!("results ./earlier --size {}", earlier.size)]
+    {
+        run(command).ended_with(0);
+    }
+}

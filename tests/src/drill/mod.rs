@@ -19,6 +19,7 @@
 //! | `commission` | runs the commands of the organisations and the holders |
 //! | `night` | leads from the closing of the polls to the Results seal |
 //! | `audit` | reads the public site, and audits the ledger |
+//! | [`unattended`] | a story of its own on the same election, in which every node is replaced |
 //!
 //! A seed fixes the steps, but not the timing of the processes, so a failure may need several runs to recur. Set
 //! `TAMGA_DRILL_STORY` to print each step as it is taken.
@@ -37,6 +38,7 @@ mod outages;
 pub mod paper;
 pub mod schedule;
 mod service;
+pub mod unattended;
 
 use crate::wait::{GENEROUS, until};
 use crate::world::Voter;
