@@ -276,7 +276,7 @@ async fn a_node_whose_disk_is_lost_never_comes_back_under_its_id_and_is_replaced
     rehearsal.check_restart(&[1, 2, NEW]).await;
 }
 
-/// The genesis record does not have the key of the only node that the newest one is told of.
+/// The genesis record does not have the key of the only node that the newest one is configured with.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_joins_and_is_repaired_through_an_added_node_and_a_pin_learns_of_both() {
     let mut rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;

@@ -26,7 +26,7 @@ const COMPUTERS: [&str; 9] =
 /// A holder's locked page polls the ledger about this often, and every other program more often.
 const SAMPLE_EVERY: Duration = Duration::from_secs(9);
 const SAMPLES: usize = 12;
-/// What is measured of each process, and by how much it may rise from the first third of the samples to the last.
+/// The figures of each process, and by how much they may rise from the first third of the samples to the last.
 const GROWTH_MAX: [(&str, u64); 3] = [("open files", 2), ("threads", 2), ("resident KiB", 16 << 10)];
 
 struct Story {
@@ -161,7 +161,7 @@ impl Story {
         }
     }
 
-    /// Replaces an organisation's node while voters are admitted. The new node is only told of one other.
+    /// Replaces an organisation's node while voters are admitted. The new node is configured with one other.
     async fn replace_node(&mut self, organisation: usize, new: u32, voter: u32) {
         let old = std::mem::replace(&mut self.nodes[organisation], new);
         let id = self.nodes[(organisation + 1) % 3];

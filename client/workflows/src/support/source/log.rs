@@ -1,4 +1,4 @@
-//! What one command remembers about the sources that it has opened. It holds names, and never a connection.
+//! One command's memory of the sources that it has opened. It holds names, and never a connection.
 
 use crate::support::concurrent::lock;
 use crate::support::output::Output;

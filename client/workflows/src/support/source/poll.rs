@@ -38,7 +38,7 @@ impl Head {
     }
 }
 
-/// What is known about one server's checkpoint.
+/// The state of the requests for one server's checkpoint.
 #[derive(Clone, Default)]
 pub(super) struct Reply {
     /// When the request that is still in flight was sent.

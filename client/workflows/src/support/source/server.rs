@@ -18,7 +18,7 @@ pub(super) enum Server {
     Folder(Arc<DirectorySource>),
 }
 
-/// What a node says about itself and the other nodes. Nobody has signed it.
+/// A node's description of itself and the other nodes. Nobody has signed it.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct NodeListing {
