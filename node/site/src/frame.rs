@@ -248,6 +248,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                 a.skip href="#main" { (say("Skip to content")) }
                 @if election.real != 1 { p.rehearsal role="note" { (rehearsal_notice(lang.language())) } }
                 (parallel::banner(site, lang))
+                @if let Some(warning) = site.core.warning() { (warning.render(lang.language())) }
                 @if roll_due { p.rehearsal role="note" { (say("The voter roll has not been sealed yet. No polling station can open until it is.")) } }
                 (masthead(site, lang, path))
                 (publication::banner(site, lang))

@@ -173,7 +173,7 @@ impl HttpSource {
     }
 
     /// Asks a question that only nodes answer. Returns `None` if the server does not answer it with JSON.
-    fn query(&self, path: &str, max: u64) -> Result<Option<Vec<u8>>, SourceError> {
+    pub fn query(&self, path: &str, max: u64) -> Result<Option<Vec<u8>>, SourceError> {
         match self.fetch_path(path, max) {
             Ok(FetchOutcome::Found(body)) => Ok(body.trim_ascii_start().starts_with(b"{").then_some(body)),
             Err(error) if !error.may_mean_absence() => Err(error),

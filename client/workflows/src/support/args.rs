@@ -51,6 +51,9 @@ pub struct AuditCacheArgs {
     /// Resume from the audit cache written by `tamga audit --memory DIR`, and update it.
     #[arg(long, value_name = "DIR")]
     pub memory: Option<PathBuf>,
+    /// Accept a past state: a source that is older than what this computer has already verified, or a removed node.
+    #[arg(long)]
+    pub past: bool,
 }
 
 /// The option to write a command's output as a spreadsheet too.
