@@ -111,6 +111,7 @@ mod map;
 mod moment_files;
 pub mod moments;
 mod names;
+mod node_warning;
 mod overview;
 mod paper;
 mod paper_audit;
@@ -151,6 +152,7 @@ pub use assets::asset;
 pub use codes::{field_hint, flag_text, refusal_text};
 pub use frame::{damaged, lost, not_kept, nothing_yet};
 pub use lang::Lang;
+pub use node_warning::NodeWarning;
 pub use record::qr_svg;
 pub use rounds::RoundAddress;
 pub use shown_state::ShownState;
@@ -363,6 +365,10 @@ pub trait Ledger: Debug + Send + Sync {
     fn nodes(&self) -> Vec<SeenNode>;
     /// Returns whether the Roll seal is due but still missing.
     fn is_roll_due(&self) -> bool;
+    /// Returns why the pages may be out of date. Only a running node can know that.
+    fn warning(&self) -> Option<NodeWarning> {
+        None
+    }
     /// Returns the documents that records name, and which of their pages can be served. It may include records that
     /// are not published yet. May block on I/O.
     fn documents(&self, _filter: DocumentFilter) -> Vec<ListedDocument> {

@@ -28,6 +28,8 @@ use tokio::runtime::Handle;
 
 /// The codes of the reasons that a correction can have.
 const REASONS: [u32; 6] = [1, 2, 3, 4, 5, 7];
+/// How long an import may make no progress before the page says that it is waiting.
+const STALLED_AFTER_S: u64 = 10;
 
 static TABLE: TableField = TableField::new("table");
 static MAPPING: TableField = TableField::new("mapping");
@@ -39,6 +41,7 @@ pub(in crate::console) struct ImportState {
     reviewed: Option<(String, ImportRequest)>,
     /// The number of records that a running import has filed, and their total.
     progress: Option<(u64, u64)>,
+    progressed_at: Option<std::time::Instant>,
     outcome: Option<Result<ImportReport, Message>>,
 }
 
@@ -197,8 +200,13 @@ fn publish(
         entropy: Arc::clone(&plan.entropy),
     };
     let mut session = FilingSession::open(access, &session_folder(page), &|_, _| ())?;
+    session.wait_out_outages();
     let import = plan_import(request, &session.checker(key.signer().public_key())?)?;
-    import.file(&mut session, key.signer(), &|done, total| page.console.import.lock().progress = Some((done, total)))
+    import.file(&mut session, key.signer(), &|done, total| {
+        let mut state = page.console.import.lock();
+        state.progress = Some((done, total));
+        state.progressed_at = Some(std::time::Instant::now());
+    })
 }
 
 const fn name_basis(basis: Basis, language: Language) -> &'static str {
@@ -221,6 +229,12 @@ fn render_report(report: &ImportReport, language: Language) -> Markup {
 fn render_status(state: &ImportState, language: Language) -> Markup {
     match (state.progress, &state.outcome) {
         (Some((_, 0)), _) => notice(language.say("Comparing the table with the ledger.")),
+        (Some(_), _) if state.progressed_at.is_some_and(|at| at.elapsed().as_secs() >= STALLED_AFTER_S) => {
+            error_notice(language.say(
+                "Waiting for the nodes, which are not publishing at the moment. The import continues by itself, and \
+                 its outcome will appear here.",
+            ))
+        }
         (Some((done, total)), _) => notice(&say!(language, "Publishing: {done} of {total}.", done, total)),
         (None, Some(Ok(report))) => render_report(report, language),
         (None, Some(Err(error))) => error_notice(&language.translate_error(error)),

@@ -120,7 +120,7 @@ pub(super) fn serve(arguments: &BoardArgs, disk: &Arc<dyn Disk>, output: &Output
         source: open_source(&arguments.place.source, disk)?,
         election: arguments.place.pinned.genesis,
         nodes: NodeArgs { nodes: arguments.nodes.nodes.clone() },
-        cache: AuditCacheArgs { afresh: false, memory: arguments.memory.clone() },
+        cache: AuditCacheArgs { memory: arguments.memory.clone(), ..AuditCacheArgs::default() },
         disk: Arc::clone(disk),
         output: output.clone(),
     };
