@@ -5,7 +5,7 @@
 //! decides what it can change. When in doubt, choose [`Reach::Everything`], which is slow but always right.
 #![deny(clippy::wildcard_enum_match_arm)]
 
-use super::State;
+use super::{ExportNote, State};
 use crate::kinds::ENDORSEMENT_TOPIC;
 use crate::record::Scope;
 use crate::rules::Content;
@@ -89,6 +89,9 @@ impl State {
             | Content::AuditCount(_)
             | Content::PileCount(_) => own_station(),
             Content::Statement(statement) if statement.topic == ENDORSEMENT_TOPIC => Reach::Everything,
+            Content::Statement(body) if ExportNote::from_statement(body).is_some_and(|note| note.facts().count() > 0) => {
+                Reach::Everything
+            }
             // These are only read for a whole contest or election, which is computed again every time.
             Content::Statement(_)
             | Content::RemoteTotal(_)

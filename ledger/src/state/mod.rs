@@ -60,6 +60,7 @@ pub use crate::rules::statements::{RecordedRelease, RecordedStatement};
 pub use crate::rules::summary::{TableInForce, TerritorialTableInForce};
 pub use crate::tally::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
 pub use change_log::Changes;
+pub use claim_log::{ExportClaim, ExportFact, ExportNote, ExportPlace};
 pub(crate) use change_log::{ChangeMark, Reach};
 pub(crate) use claim_log::{Document, DocumentKind, ReportedSizes, UnitClaims};
 pub(crate) use records::RecordIndex;

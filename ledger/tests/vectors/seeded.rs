@@ -197,7 +197,7 @@ fn record_claim_or_answer(world: &mut World, dice: &mut Dice, station: u32) {
 fn play(seed: u64) -> Value {
     let mut dice = Dice(ChaCha8Rng::seed_from_u64(seed));
     let plan = draw_plan(&mut dice);
-    let mut world = plan.found();
+    let mut world = plan.try_found().unwrap();
     let mut snapshots = Vec::new();
     for step in 0..STATIONS + 9 {
         let station = if step < STATIONS { step + 1 } else { 1 + dice.below(STATIONS) };

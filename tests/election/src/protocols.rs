@@ -15,6 +15,7 @@ use tamga_ledger::definition::{
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
+use tamga_ledger::state::{ExportFact, ExportNote};
 use tamga_ledger::verdict::Verdict;
 
 /// Describes a ledger of protocols with four organisations. Line 1 of its form is the electorate, line 2 the voters who
@@ -100,12 +101,17 @@ impl ProtocolsPlan {
         election
     }
 
-    /// Records the genesis record and the definition, and moves the clock to the end of the embargo.
+    /// Records the genesis record and the definition, and moves the clock to the end of the embargo. On a ledger of
+    /// protocols, the commission then records that its list of stations is complete.
     pub fn found(&self) -> World {
-        self.try_found().expect("the definition is valid")
+        let mut world = self.try_found().expect("the definition is valid");
+        if world.state.definition().is_protocols_only() {
+            world.note_export(&[ExportFact::ListComplete]);
+        }
+        world
     }
 
-    /// Like [`found`](Self::found), but returns the kind of the first part that is refused.
+    /// Like [`found`](Self::found), but leaves the list open, and returns the kind of the first part that is refused.
     pub fn try_found(&self) -> Result<World, u8> {
         let mut world = World::empty();
         assert!(world.submit(&sign_genesis(&self.election())).is_accepted());
@@ -120,6 +126,13 @@ impl ProtocolsPlan {
 }
 
 impl World {
+    /// Has the commission state these facts about an export.
+    pub fn note_export(&mut self, facts: &[ExportFact]) {
+        for note in ExportNote::from_facts(ExportNote::HAND_TOPIC, Digest([7; 32]), facts) {
+            assert!(self.by_organisations(&[1], Scope::Election, &note.to_statement()).is_accepted());
+        }
+    }
+
     /// Returns the commission's protocol of a station at which `voters` took part.
     pub fn published_protocol(&self, station: u32, basis: Basis, voters: u64, counts: &[u64]) -> Protocol {
         let definition = self.state.definition();

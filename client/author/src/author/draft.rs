@@ -120,8 +120,12 @@ impl Draft {
     /// Any other draft is returned unchanged. `state` must be the audited state from which the outcome was taken.
     ///
     /// # Errors
-    /// Returns [`AuthorError::TooLong`] if the record no longer fits the size limit.
+    /// Returns [`AuthorError::TooLong`] if the record no longer fits the size limit, and
+    /// [`AuthorError::StationListOpen`] if it would seal or declare a result for which stations may be missing.
     pub fn with_claim(self, state: &State, now_ms: u64) -> Result<Self, AuthorError> {
+        if state.needs_complete_list(&self.record) {
+            return Err(AuthorError::StationListOpen);
+        }
         let draft = Self::new(state.with_claim(now_ms, self.record))?;
         Ok(Self { confidential: self.confidential, ..draft })
     }

@@ -16,6 +16,12 @@ pub enum AuthorError {
         /// The record's size in bytes.
         bytes: usize,
     },
+    /// On a ledger of protocols, a seal or a declaration would imply that the list of stations is complete.
+    #[error(
+        "the commission has not recorded that its list of stations is complete. Publish the last export with tamga \
+         protocols publish --complete, or tick that box under “Publish protocols” in the console"
+    )]
+    StationListOpen,
     /// The bytes are not a valid draft.
     #[error("this is not a record draft: {0}")]
     Malformed(String),

@@ -4,7 +4,12 @@
 //! The log never forgets a claim. Admissions and batches are the exception: the rules keep their sums, and the log only
 //! keeps the leaf of their last entry.
 
+mod export_note;
+mod exports;
 mod read;
+
+pub use export_note::{ExportFact, ExportNote, ExportPlace};
+pub use exports::ExportClaim;
 
 use super::State;
 use crate::commitment::Commitment;
@@ -20,7 +25,7 @@ use std::collections::BTreeMap;
 use tamga_proof::policy::Policy;
 
 /// Raise this whenever entries are read differently. A state with another version is replayed.
-const VERSION: u32 = 2;
+const VERSION: u32 = 3;
 
 /// The most closing reports, and the most machine protocols, that the log keeps from one unit's members. The rules do
 /// not limit their number.
@@ -47,9 +52,10 @@ pub(crate) struct ClaimLog {
     /// For the leaf of an endorsed record, the leaf of its endorsement.
     #[n(4)]
     endorsements: BTreeMap<u64, u64>,
-    /// The ballots that the commission's latest export has beyond the ledger, by constituency. 0 stands for any.
-    #[n(5)]
-    unfiled: BTreeMap<u32, u32>,
+    // Version 2 had another type at index 5.
+    /// Present once the commission has described an export.
+    #[n(6)]
+    exports: Option<exports::ExportLog>,
 }
 
 /// Decodes the log. Earlier releases saved a map in its place, which gives `None`.
@@ -169,7 +175,8 @@ pub(crate) enum Claim {
     },
     /// The signers vouch for the record at this leaf.
     Support(u64),
-    Unfiled(BTreeMap<u32, u32>),
+    /// The commission describes an export, in the record with this id.
+    Export(ExportNote, RecordId),
 }
 
 impl State {
@@ -187,12 +194,6 @@ impl State {
         self.claim_log.as_ref()?.endorsements.get(&leaf).copied()
     }
 
-    /// Returns how many ballots of the commission's export may belong to a constituency, and are outside its bound.
-    pub(crate) fn unfiled_ballots(&self, constituency: u32) -> u64 {
-        let stated = |number| self.claim_log.as_ref()?.unfiled.get(&number).copied();
-        [0, constituency].into_iter().filter_map(stated).map(u64::from).sum()
-    }
-
     /// Returns whether this state was saved by a release that logged less. Its verdicts are still right, but the ledger
     /// must be replayed before it is assessed.
     #[must_use]
@@ -202,11 +203,19 @@ impl State {
 
     /// Logs the claim of an accepted record. Call this after applying the record.
     pub(crate) fn log_claim(&mut self, claim: Claim, record: &Record, verdict: &Verdict, leaf: u64) {
+        if let Claim::Document(document) = &claim
+            && let DocumentKind::Original(basis) = document.kind
+            && let Some(exports) = self.claim_log.as_mut().and_then(|log| log.exports.as_mut())
+        {
+            exports.add_filing(basis.side(), record.scope);
+        }
         match (claim, record.scope) {
             (Claim::Nothing, _) => {}
             (Claim::Genesis, _) => self.claim_log = Some(ClaimLog { version: VERSION, ..ClaimLog::default() }),
             (Claim::Support(subject), _) => self.log_support(subject, &record.signers, leaf),
-            (Claim::Unfiled(ballots), _) => self.claim_log.get_or_insert_default().unfiled = ballots,
+            (Claim::Export(note, id), _) => {
+                self.claim_log.get_or_insert_default().exports.get_or_insert_default().add_note(note, id, leaf);
+            }
             (Claim::Visitors(units), _) => {
                 units.into_iter().for_each(|one| self.claims_mut(one).admissions_leaf = leaf)
             }

@@ -4,16 +4,13 @@
 //! somebody decides what it claims. A field that is bound to `_` claims nothing, for the reason given above it.
 #![deny(clippy::wildcard_enum_match_arm)]
 
-use super::{Claim, Document, DocumentKind};
+use super::{Claim, Document, DocumentKind, ExportNote};
 use crate::ids::RecordId;
 use crate::kinds::*;
 use crate::record::{Record, Scope};
 use crate::rules::Content;
 use crate::state::{CellSum, State};
 use std::collections::BTreeMap;
-
-/// The topic of a statement in which the commission describes its export of the stations' hand counts.
-const EXPORT_TOPIC: u8 = 7;
 
 impl State {
     /// Returns what the record at `leaf` claims. Call this before applying the record.
@@ -31,6 +28,10 @@ impl State {
             order: None,
         };
         let keep = |document: Document| Claim::Document(Box::new(document));
+        let keep_note = |note: Option<ExportNote>| {
+            let is_read = self.definition.is_protocols_only() && self.seal(Stage::Archive).is_none();
+            note.filter(|_| is_read && self.is_by_commission(record)).map_or(Claim::Nothing, |note| Claim::Export(note, id))
+        };
         match content {
             Content::Election(_) => Claim::Genesis,
             // The seals, the attendance, the reason and the scan describe the paper, and count no ballot.
@@ -126,16 +127,14 @@ impl State {
                 final_act: _,
                 document: _,
             }) => read_act(effect, leaf),
-            Content::Statement(Statement { topic, subject, text }) => match *topic {
+            Content::Statement(statement @ Statement { topic, subject, text: _ }) => match *topic {
                 _ if self.seal(Stage::Archive).is_some() => Claim::Nothing,
                 ENDORSEMENT_TOPIC => {
                     subject.0.and_then(|id| self.leaf_of(&RecordId(id.0))).map_or(Claim::Nothing, Claim::Support)
                 }
-                EXPORT_TOPIC if self.definition.is_protocols_only() && self.is_by_commission(record) => {
-                    read_unfiled(text).map_or(Claim::Nothing, Claim::Unfiled)
-                }
-                _ => Claim::Nothing,
+                _ => keep_note(ExportNote::from_statement(statement)),
             },
+            Content::Takedown(takedown @ Takedown { file: _, reason: _ }) => keep_note(ExportNote::from_takedown(takedown)),
             // The rules keep every version of these figures, with its leaf and its authors.
             Content::OfficialFigures(OfficialFigures { as_of_ms: _, source: _, counts: _ })
             | Content::OfficialCounts(OfficialCounts(OfficialFigures { as_of_ms: _, source: _, counts: _ }))
@@ -204,8 +203,7 @@ impl State {
             })
             | Content::RefusalSummary(RefusalSummary { node: _, from_ms: _, until_ms: _, rows: _ })
             | Content::ProtocolNotice(ProtocolNotice { protocol: _ })
-            | Content::ProtocolScan(ProtocolScan { protocol: _, scan: _ })
-            | Content::Takedown(Takedown { file: _, reason: _ }) => Claim::Nothing,
+            | Content::ProtocolScan(ProtocolScan { protocol: _, scan: _ }) => Claim::Nothing,
         }
     }
 
@@ -216,7 +214,7 @@ impl State {
         documents.any(|one| Some(one.id) == target && one.is_original(Basis::Machine))
     }
 
-    fn is_by_commission(&self, record: &Record) -> bool {
+    pub(super) fn is_by_commission(&self, record: &Record) -> bool {
         let commission = self.election.as_ref().and_then(|election| election.organisations.first());
         commission.is_some_and(|commission| self.list_organisations(&record.signers).contains(&commission.name))
     }
@@ -245,14 +243,3 @@ const fn read_act(effect: &ActEffect, leaf: u64) -> Claim {
     }
 }
 
-/// Reads `open=1:704,3:20` from the description of an export. Returns `None` if that field is malformed.
-fn read_unfiled(text: &str) -> Option<BTreeMap<u32, u32>> {
-    let Some(open) = text.split(' ').find_map(|field| field.strip_prefix("open=")) else {
-        return text.split(' ').any(|field| field.starts_with("rows=")).then(BTreeMap::new);
-    };
-    let read_pair = |pair: &str| {
-        let (constituency, ballots) = pair.split_once(':')?;
-        Some((constituency.parse().ok()?, ballots.parse::<u64>().ok()?.try_into().unwrap_or(u32::MAX)))
-    };
-    open.split(',').map(read_pair).collect()
-}

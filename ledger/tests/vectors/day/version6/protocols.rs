@@ -60,7 +60,7 @@ fn define() -> Day {
     presentation.links = vec![LinkedLedger::new(title("Referendum"), "https://referendum.example".into())];
     let mut day = Day::founded(plan.election());
     day.routine("the definition", |world| {
-        *world = plan.found();
+        *world = plan.try_found().unwrap();
         world.time_ms = NOON_MS;
     });
     day

@@ -1,0 +1,58 @@
+//! Weighs what the commission's exports say beyond its protocols (docs/reference/export-notes.md).
+
+use super::Source;
+use super::claim::{Figure, Subject};
+use super::objections::Objections;
+use super::unit::Question;
+use crate::kinds::Basis;
+use crate::state::{ExportPlace, State};
+use crate::tally::{CertainResult, Outcome, Reason, Scenarios};
+
+/// Returns whether a station that is on no list could still change a result.
+pub(super) fn awaits_complete_list(state: &State, scenarios: &Scenarios<'_>, result: &CertainResult) -> bool {
+    match result.outcome {
+        Outcome::Annulled | Outcome::NoVote => false,
+        _ if scenarios.nation().is_some() => !state.has_complete_lists(),
+        _ => !state.has_complete_list(result.constituency),
+    }
+}
+
+/// Iterates over the ballots that exports have claimed for either count of a place since its confirmation.
+fn list_claims(
+    state: &State,
+    place: impl Fn(Basis) -> ExportPlace,
+    confirmed_by: Option<u64>,
+) -> impl Iterator<Item = u64> {
+    let claims = [Basis::Hand, Basis::Machine].into_iter().filter_map(move |basis| state.export_claim(&place(basis)));
+    claims.filter(move |claim| confirmed_by < Some(claim.leaf)).map(|claim| claim.ballots)
+}
+
+impl Objections {
+    /// Sets aside a protocol from which an export differs. A note does not publish the row's counts, so they may be any.
+    pub(super) fn with_exports(mut self, subject: Subject<'_>, confirmed_by: Option<u64>) -> Self {
+        const REASON: Reason = Reason::AccountsDiffer;
+        let place = |basis| ExportPlace::Station(basis, subject.unit.station);
+        let Some(ballots) = list_claims(subject.state, place, confirmed_by).max() else { return self };
+        self.figures.push((subject.home, Figure::Unread(ballots), REASON));
+        if subject.protocol.is_some() {
+            self.figures.push((subject.home, Figure::SetAside, REASON));
+            self.reasons.push(REASON);
+            self.reasons.sort_unstable();
+        }
+        self
+    }
+}
+
+/// Returns the question that exports raise about a constituency's remote total.
+pub(super) fn ask_about_remote_total(state: &State, constituency: u32, confirmed_by: Option<u64>) -> Option<Question> {
+    let ballots = list_claims(state, |basis| ExportPlace::Remote(basis, constituency), confirmed_by).max()?;
+    Some(Question {
+        unit: None,
+        constituency,
+        figure: Figure::Unread(ballots).into(),
+        source: Source::Protocol,
+        reason: Reason::AccountsDiffer,
+        is_size_attested: false,
+        limit: None,
+    })
+}
