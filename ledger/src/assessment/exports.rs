@@ -24,7 +24,7 @@ fn list_claims(
     confirmed_by: Option<u64>,
 ) -> impl Iterator<Item = u64> {
     let claims = [Basis::Hand, Basis::Machine].into_iter().filter_map(move |basis| state.export_claim(&place(basis)));
-    claims.filter(move |claim| confirmed_by < Some(claim.leaf)).map(|claim| claim.ballots)
+    claims.filter(move |claim| confirmed_by <= Some(claim.leaf)).map(|claim| claim.ballots)
 }
 
 impl Objections {

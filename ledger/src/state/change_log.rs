@@ -89,7 +89,9 @@ impl State {
             | Content::AuditCount(_)
             | Content::PileCount(_) => own_station(),
             Content::Statement(statement) if statement.topic == ENDORSEMENT_TOPIC => Reach::Everything,
-            Content::Statement(body) if ExportNote::from_statement(body).is_some_and(|note| note.facts().count() > 0) => {
+            Content::Statement(body)
+                if ExportNote::from_statement(body).is_some_and(|note| note.facts().count() > 0) =>
+            {
                 Reach::Everything
             }
             // These are only read for a whole contest or election, which is computed again every time.

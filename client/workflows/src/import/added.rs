@@ -36,7 +36,7 @@ fn list_protocols(state: &State, station: u32) -> impl Iterator<Item = &Protocol
     [Basis::Hand, Basis::Machine].into_iter().filter_map(move |basis| state.unit(to_unit(station))?.protocol(basis))
 }
 
-pub(super) fn count_ballots(protocol: &ProtocolInForce) -> u64 {
+fn count_ballots(protocol: &ProtocolInForce) -> u64 {
     let withheld = protocol.cells.values().map(|(ballots, _)| u64::from(*ballots));
     protocol.counts.iter().copied().chain(withheld).fold(0, u64::saturating_add)
 }

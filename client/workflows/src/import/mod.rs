@@ -8,11 +8,15 @@
 //! | `places` | matches the rows with its stations or constituencies |
 //! | `added` | gives added stations a spare each |
 //! | `records` | decides what each row files |
-//! | `plan` | holds back the rows in doubt, and closes the unused spares |
+//! | `comparison` | compares the export with itself, the definition and the ledger's history |
+//! | `plan` | holds back the rows in doubt, and accounts for every row |
+//! | `claims` | works out which differences the ledger must be told of, and which the export answers |
 //! | `papers` | reads paper protocols in the same layout, without filing them |
 //! | `export`, `report` | the record of the export, and the fate of every row |
 
 mod added;
+mod claims;
+mod comparison;
 mod export;
 mod layout;
 mod papers;
@@ -27,7 +31,7 @@ pub use report::ImportReport;
 
 use crate::filing::FilingSession;
 use crate::table::{Mapping, TableInput};
-use crate::{Notice, Problem, Progress, WorkflowError};
+use crate::{Notice, Progress, WorkflowError};
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
 use tamga_ledger::kinds::Basis;
@@ -49,6 +53,18 @@ pub struct ImportRequest {
     pub recounted: Vec<String>,
     /// The stations to file under a spare, each as `NAME` or `NAME=SPARE`.
     pub added: Vec<String>,
+    pub completeness: Completeness,
+}
+
+/// What the user says about the stations that an export does not list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Completeness {
+    /// More stations may be added, so a candidate can only lead.
+    Unknown,
+    /// There are none. The ledger records that, and the unused spares are closed.
+    Complete,
+    /// The table is a rehearsal's whole election if it has results, whatever its dates say.
+    WholeRehearsal,
 }
 
 impl ImportRequest {
@@ -63,6 +79,7 @@ impl ImportRequest {
             confirms_zeros: false,
             recounted: Vec::new(),
             added: Vec::new(),
+            completeness: Completeness::Unknown,
         }
     }
 }
@@ -101,19 +118,6 @@ impl ImportPlan {
         self.drafts.push(draft);
     }
 
-    /// Drops every record, because the key cannot tell readers of the rows that are not filed.
-    fn hold_all_rows(&mut self) {
-        let count = self.rows.len();
-        let report = &mut self.report;
-        report.problems.extend(self.rows.first().map(|(row, _)| Problem::NeedsRecordKey { count }.in_row(*row)));
-        report.export.unfiled_rows += count;
-        report.new = 0;
-        [&mut report.corrected, &mut report.withheld, &mut report.added].into_iter().for_each(Vec::clear);
-        self.rows.clear();
-        self.drafts.clear();
-        self.after.clear();
-    }
-
     /// Saves the mapping, files the records, and waits for their publication.
     pub fn file(
         self,
@@ -141,6 +145,8 @@ impl ImportPlan {
         report.withheld.retain(|name| !rejected.contains(name));
         report.new = rows.len() - rejected.len() - report.corrected.len();
         report.problems.sort_by_key(|problem| problem.row);
+        report.is_list_complete = session.state().has_complete_lists();
+        report.list_record = session.state().list_completion();
         report.published = Some(session.state().size().get());
         Ok(report)
     }

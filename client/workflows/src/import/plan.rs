@@ -1,39 +1,44 @@
 //! Decides the fate of every row of an export, and orders the records.
 
-use super::added::{SpareStations, UnknownRow, count_ballots, to_unit};
-use super::export::{ANY_CONSTITUENCY, ExportAccount, ExportStatements, draft_station_name};
+use super::added::{SpareStations, UnknownRow, to_unit};
+use super::claims::{ANY_CONSTITUENCY, ExportClaims};
+use super::comparison::compare_export;
+use super::export::{ExportAccount, draft_note, draft_station_name};
 use super::layout::Layout;
 use super::places::{self, RowScopes};
 use super::records::{RowChange, RowDrafter};
-use super::{ImportPlan, ImportReport, ImportRequest};
+use super::{Completeness, ImportPlan, ImportReport, ImportRequest};
 use crate::filing::DraftChecker;
-use crate::table::{Grid, GridRow};
+use crate::table::{Doubt, Grid, GridRow};
 use crate::{Notice, Problem, WorkflowError};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::election::import::list_rows;
-use tamga_ledger::kinds::{Basis, Stage, Statement};
+use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::record::Scope;
-use tamga_ledger::state::State;
-use tamga_message::ToMessage as _;
+use tamga_ledger::state::{ExportFact, ExportNote, State};
 
 /// Works out what an export would file, without sending anything to a node.
 pub fn plan_import(request: &ImportRequest, checker: &DraftChecker<'_>) -> Result<ImportPlan, WorkflowError> {
     let definition = checker.state.definition();
     let mut grid = Grid::read(&request.table)?;
     let layout = Layout::recognise(&mut grid, definition, request)?;
+    grid.hold_reordered_rows(definition);
     let mut scopes = places::find_scopes(&grid, definition, request.is_remote)?;
     grid.remove_totals(|line| scopes.get(&line).is_some_and(Result::is_err));
-    grid.review_doubts(&layout.sums, &request.table);
-    grid.note_contradictions(&layout.sums);
     let constituencies = places::find_constituencies(&grid, definition);
     let mut spares = SpareStations::new(checker.state, &scopes, request.table.mapping.added.clone());
     spares.place_rows(&list_unknown_rows(&grid, &layout, &scopes, &constituencies), &request.added, &mut scopes);
+    let drafter = RowDrafter::new(request, checker, &layout)?;
+    let doubts = compare_export(request, checker.state, (&grid, &layout), &scopes, &drafter);
+    grid.doubts.extend(doubts);
+    grid.review_doubts(&layout.sums, &request.table);
+    grid.note_contradictions(&layout.sums);
 
     let export = ExportAccount::new(&request.table.bytes, grid.rows.len() + grid.problems.len());
+    let claims = ExportClaims::new(checker.state, request, export.digest);
     let mut plan =
         ImportPlan::new(ImportReport::new(grid.to_reading(), export), grid.to_mapping(&request.table.mapping));
     plan.mapping.added.clone_from(&spares.codes);
-    let drafter = RowDrafter::new(request, checker, &layout)?;
     let ceiling_max = definition.stations().keys().map(|station| definition.ceiling(*station)).max().unwrap_or(0);
     let mut planner = Planner {
         request,
@@ -42,13 +47,14 @@ pub fn plan_import(request: &ImportRequest, checker: &DraftChecker<'_>) -> Resul
         layout: &layout,
         drafter,
         plan,
-        drafted: BTreeSet::new(),
+        claims,
+        is_file_in_doubt: grid.doubts.iter().any(Doubt::concerns_file),
         ceiling_max,
     };
     planner.plan_rows(scopes, &constituencies);
     planner.hold_unread_ballots();
-    planner.close_spares(&spares);
-    planner.record_export();
+    // Readers must never get an export's protocols without its doubts.
+    planner.record_export(&spares).map_err(WorkflowError::from_other)?;
     planner.advise_on_added_stations(&spares);
     planner.plan.report.problems.sort_by_key(|problem| problem.row);
     Ok(planner.plan)
@@ -76,8 +82,9 @@ struct Planner<'a> {
     layout: &'a Layout<'a>,
     drafter: RowDrafter<'a>,
     plan: ImportPlan,
-    /// The places that get a record.
-    drafted: BTreeSet<Scope>,
+    claims: ExportClaims<'a>,
+    /// Whether the file may be another election's.
+    is_file_in_doubt: bool,
     /// The ceiling of the largest station, which is what a row of unknown size and place may hold.
     ceiling_max: u64,
 }
@@ -93,6 +100,20 @@ impl<'a> Planner<'a> {
 
     fn has_published_figures(&self, scope: Scope) -> bool {
         self.drafter.find_published(scope).is_some() && !self.is_unused_spare(scope)
+    }
+
+    fn find_constituency(&self, scope: Scope) -> u32 {
+        match scope {
+            Scope::Constituency(number) => number,
+            other => other.station().map_or(ANY_CONSTITUENCY, |one| self.state().definition().shown_constituency(one)),
+        }
+    }
+
+    /// Returns the name in the table of the added station that a spare holds.
+    fn find_added_name(&self, scope: Scope) -> Option<String> {
+        let definition = self.state().definition();
+        let code = definition.station_code(scope.station().filter(|station| definition.is_spare(*station))?);
+        self.plan.mapping.added.iter().find(|(_, spare)| **spare == code).map(|(name, _)| name.clone())
     }
 
     fn plan_rows(&mut self, mut scopes: RowScopes, constituencies: &[Option<u32>]) {
@@ -115,141 +136,205 @@ impl<'a> Planner<'a> {
                 }
                 (change, _) => change,
             };
-            match change {
+            let (scope, change) = match change {
+                Ok(change) => change,
                 Err(problem) => {
-                    self.count_unfiled(row, places.get(&row.line).copied(), constituency.unwrap_or(ANY_CONSTITUENCY));
+                    let constituency = constituency.unwrap_or(ANY_CONSTITUENCY);
+                    self.claim_unfiled_row(row, places.get(&row.line).copied(), constituency, &problem);
                     self.plan.report.problems.push(problem.in_row(row.line));
+                    continue;
                 }
-                Ok((scope, RowChange::Empty)) if self.has_published_figures(scope) => vanished.extend([scope]),
-                Ok((scope, RowChange::Empty)) => {
+            };
+            let name = places::name_scope(definition, scope);
+            match change {
+                RowChange::Empty if self.has_published_figures(scope) => vanished.extend([scope]),
+                RowChange::Empty => {
                     self.plan.report.waiting += 1;
-                    if let Some(closed) = scope.station().filter(|_| self.drafter.find_published(scope).is_some()) {
-                        self.plan
-                            .report
-                            .export
-                            .keep_open(definition.shown_constituency(closed), definition.ceiling(closed));
-                    }
+                    self.claim_added_station(row, scope);
                 }
-                Ok((_, RowChange::Unchanged)) => self.plan.report.unchanged += 1,
-                Ok((scope, RowChange::Drafted { draft, is_zero, is_withheld })) => {
+                RowChange::Unchanged => {
+                    self.plan.report.unchanged += 1;
+                    self.note_agreement(scope, name);
+                }
+                RowChange::AwaitsHandCount => {
+                    self.plan.report.awaiting_hand_count.push(name);
+                    self.claim_added_station(row, scope);
+                }
+                RowChange::CloseToHandCount => {
+                    self.plan.report.close_to_hand_count.push(name.clone());
+                    self.note_agreement(scope, name);
+                }
+                RowChange::Drafted { draft, is_zero, is_withheld } => {
                     zeros.extend(is_zero.then_some(row.line));
                     self.name_added_station(scope);
-                    self.drafted.insert(scope);
-                    self.plan.add(row.line, places::name_scope(definition, scope), *draft, is_withheld && !is_zero);
+                    self.plan.add(row.line, name, *draft, is_withheld && !is_zero);
                 }
             }
+        }
+        vanished.retain(|scope| !self.is_annulled(*scope));
+        // Without its scanner's count, a place only has less evidence.
+        for scope in vanished.iter().filter(|_| self.request.basis == Basis::Hand) {
+            self.claims.add_difference(*scope, 0);
         }
         let report = &mut self.plan.report;
         report.reading.notices.extend((!zeros.is_empty()).then(|| Notice::Zeros { rows: list_rows(&zeros) }));
         report.vanished = vanished.into_iter().map(|scope| places::name_scope(definition, scope)).collect();
     }
 
+    fn is_annulled(&self, scope: Scope) -> bool {
+        matches!(scope, Scope::Unit(unit) if self.drafter.legal.is_annulled(unit))
+    }
+
+    fn note_agreement(&mut self, scope: Scope, name: String) {
+        if let Some(added) = self.find_added_name(scope) {
+            self.claims.add_filed_name(&added);
+        }
+        if self.claims.add_agreement(scope, self.find_constituency(scope)) {
+            self.plan.report.differed_earlier.push(name);
+        }
+    }
+
     /// Accounts for a row that is not filed. `stated` is the constituency that the row itself names.
-    fn count_unfiled(&mut self, row: &GridRow, place: Option<Scope>, stated: u32) {
+    fn claim_unfiled_row(&mut self, row: &GridRow, place: Option<Scope>, stated: u32, problem: &Problem) {
         let state = self.state();
-        let definition = state.definition();
         let ballots = self.layout.ballots.add_up(self.grid, row);
-        let is_garbled = self.layout.ballots.is_garbled(self.grid, row);
-        let Some(station) = place.and_then(|place| place.station()) else {
-            // An added station that has not reported yet may hold its whole electorate.
-            let electorate = self.layout.sums.read_electorate(self.grid, row);
-            let open = match ballots {
-                _ if is_garbled => ballots.max(electorate).max(self.ceiling_max),
-                0 => electorate,
-                _ => ballots,
+        self.plan.report.export.add_unfiled_row(ballots);
+        let Some(scope) = place else {
+            let name = match problem {
+                Problem::UnknownStation { name } | Problem::NoSpare { name } | Problem::UnclaimedSpare { name, .. } => {
+                    name
+                }
+                _ => "",
             };
-            return self.plan.report.export.add_row(stated, ballots, open);
+            return self.claim_unknown_row(row, stated, name);
         };
-        let constituency = definition.shown_constituency(station);
+        if self.is_unused_spare(scope) && self.find_added_name(scope).is_some() {
+            return self.claim_added_station(row, scope);
+        }
+        let constituency = self.find_constituency(scope);
         let counts = self.layout.ballots.read_counts(self.grid, row, constituency).ok().flatten();
-        let open = match (state.unit(to_unit(station)).and_then(|unit| unit.protocol(self.request.basis)), counts) {
-            _ if self.drafter.legal.is_annulled(to_unit(station)) => 0,
-            (Some(published), _) if is_garbled => {
-                ballots.max(definition.ceiling(station)).saturating_add(count_ballots(published))
+        let hand = state.filed_counts(scope, Basis::Hand).last();
+        let differs = match (hand, self.request.basis) {
+            // A ceiling already covers a place that has no hand count.
+            (None, _) => {
+                let definition = state.definition();
+                ballots
+                    > scope.station().map_or(definition.remote_ballots_max(constituency), |one| definition.ceiling(one))
             }
-            _ if ballots == 0 => 0,
-            (None, _) => ballots.saturating_sub(definition.ceiling(station)),
-            (Some(published), Some(counts)) if counts.len() == published.counts.len() => {
-                counts.iter().zip(&published.counts).map(|(new, old)| new.abs_diff(*old)).fold(0, u64::saturating_add)
+            (Some(_), Basis::Hand) => {
+                !matches!(self.drafter.draft_row(self.grid, row, scope), Ok(RowChange::Unchanged))
             }
-            (Some(published), _) => ballots.saturating_add(count_ballots(published)),
+            (Some(hand), Basis::Machine) => ballots > 0 && counts.as_deref() != Some(hand),
         };
-        self.plan.report.export.add_row(constituency, ballots, open);
+        if differs && !self.is_annulled(scope) {
+            self.claims.add_difference(scope, ballots);
+        }
+    }
+
+    /// Accounts for a row that has a spare, as long as that spare has no ballots.
+    fn claim_added_station(&mut self, row: &GridRow, scope: Scope) {
+        if let Some(name) = self.find_added_name(scope).filter(|_| self.is_unused_spare(scope)) {
+            self.claim_unknown_row(row, self.find_constituency(scope), &name);
+        }
+    }
+
+    /// Accounts for a row that is no station of the ledger.
+    fn claim_unknown_row(&mut self, row: &GridRow, constituency: u32, name: &str) {
+        let ballots = self.layout.ballots.add_up(self.grid, row);
+        let electorate = self.layout.sums.read_electorate(self.grid, row);
+        let most = match ballots {
+            _ if self.layout.ballots.is_garbled(self.grid, row) => ballots.max(electorate).max(self.ceiling_max),
+            // An added station that has not reported yet may hold its whole electorate.
+            0 => electorate,
+            _ => ballots,
+        };
+        // A row without ballots, or of another election, must not need a confirmation once it is gone.
+        let is_lasting = ballots > 0 && !self.is_file_in_doubt;
+        self.claims.add_unknown(constituency, if is_lasting { name } else { "" }, most);
+        if !name.is_empty() {
+            self.claims.reopen_list(constituency);
+        }
     }
 
     /// Accounts for the rows that could not be split into cells, and for the ballots that only a total shows.
     fn hold_unread_ballots(&mut self) {
         let report = &mut self.plan.report;
         for problem in &self.grid.problems {
-            report.export.add_row(ANY_CONSTITUENCY, 0, self.ceiling_max);
+            report.export.add_unfiled_row(0);
+            self.claims.add_unknown(ANY_CONSTITUENCY, "", self.ceiling_max);
             report.problems.push(problem.clone());
         }
         for doubt in self.grid.doubts.iter().filter(|doubt| matches!(doubt.problem, Problem::WrongTotal { .. })) {
-            report.export.keep_open(ANY_CONSTITUENCY, doubt.ballots);
+            self.claims.add_unknown(ANY_CONSTITUENCY, "", doubt.ballots);
             report.problems.push(doubt.problem.clone().in_row(doubt.row));
         }
     }
 
-    /// Publishes the name of a station when it first fills a spare.
+    /// Publishes the name of a station when it first fills a spare. That also shows that the list was not complete.
     fn name_added_station(&mut self, scope: Scope) {
-        let code = places::name_scope(self.state().definition(), scope);
-        let found = self.plan.mapping.added.iter().find(|(_, spare)| **spare == code);
-        if let Some((name, _)) = found.filter(|_| self.is_unused_spare(scope)) {
-            self.plan.report.added.push(format!("{name} ({code})"));
-            self.plan.after.extend(draft_station_name(self.checker, scope, name));
+        let is_first = self.is_unused_spare(scope);
+        if is_first {
+            self.claims.reopen_list(self.find_constituency(scope));
+        }
+        let Some(name) = self.find_added_name(scope) else { return };
+        self.claims.add_filed_name(&name);
+        if is_first {
+            self.plan.report.added.push(format!("{name} ({})", places::name_scope(self.state().definition(), scope)));
+            self.plan.after.extend(draft_station_name(self.checker, scope, &name));
         }
     }
 
-    /// Files an empty protocol for each free spare of a constituency whose other stations are all counted.
+    /// Returns whether this export completes the list of stations.
+    fn completes_list(&self) -> bool {
+        let report = &self.plan.report;
+        let is_stated = match self.request.completeness {
+            Completeness::Unknown => false,
+            Completeness::Complete => true,
+            Completeness::WholeRehearsal => report.new + report.corrected.len() + report.unchanged > 0,
+        };
+        is_stated && self.request.is_hand_count() && !self.claims.has_unknown_rows() && !self.is_file_in_doubt
+    }
+
+    /// Files an empty protocol for each spare that no station has taken.
     fn close_spares(&mut self, spares: &SpareStations<'_>) {
-        if !self.request.is_hand_count() {
-            return;
-        }
-        let definition = self.state().definition();
-        let is_missing = |station: &u32| {
-            let unit = to_unit(*station);
-            self.drafter.find_published(Scope::Unit(unit)).is_none()
-                && !self.drafted.contains(&Scope::Unit(unit))
-                && !self.drafter.legal.is_annulled(unit)
-        };
-        let free: BTreeSet<u32> = spares.list_free().filter(is_missing).collect();
-        let missing = definition.stations().keys().filter(|station| !free.contains(station) && is_missing(station));
-        let unfinished: BTreeSet<u32> = missing.map(|station| definition.shown_constituency(*station)).collect();
-        for spare in free {
-            let constituency = definition.shown_constituency(spare);
-            if !unfinished.contains(&constituency) && !self.plan.report.export.is_open(constituency) {
-                self.plan.after.extend(self.drafter.draft_empty(to_unit(spare)));
+        for unit in spares.list_free().map(to_unit) {
+            let scope = Scope::Unit(unit);
+            if self.drafter.find_published(scope).is_none() && !self.is_annulled(scope) {
+                self.plan.after.extend(self.drafter.draft_empty(unit));
             }
         }
     }
 
-    fn record_export(&mut self) {
+    /// Drafts the notes about the export, and closes the spares if it completes the list.
+    fn record_export(&mut self, spares: &SpareStations<'_>) -> Result<(), Problem> {
         let state = self.state();
-        // The ledger takes none of these rows, and the number of ballots must not precede the end of the embargo.
-        let is_closed = state.is_embargoed(Scope::Election, self.checker.now_ms)
-            || (state.seal(Stage::Results).is_some() && self.drafted.is_empty());
-        if is_closed {
-            return;
+        self.plan.report.is_list_complete = state.has_complete_lists();
+        self.plan.report.list_record = state.list_completion();
+        // The number of ballots must not precede the end of the embargo, and an archived result cannot change.
+        if state.is_embargoed(Scope::Election, self.checker.now_ms) || state.seal(Stage::Archive).is_some() {
+            return Ok(());
         }
-        let is_hand = self.request.is_hand_count();
-        let ExportStatements { before, after } = self.plan.report.export.plan_statements(self.checker, is_hand);
-        let draft = |statement: Option<Statement>| {
-            statement.map(|one| self.checker.draft(Scope::Election, &one, None)).transpose()
-        };
-        let has_new_doubts = before.is_some();
-        match draft(before).and_then(|before| Ok((before, draft(after)?))) {
-            Ok((before, after)) => {
-                self.plan.before.extend(before);
-                self.plan.after.extend(after);
-            }
-            Err(problem) => {
-                self.plan.report.reading.notices.push(Notice::ExportNotRecorded(problem.to_message()));
-                // Readers would take a result for settled that the unfiled ballots could still change.
-                if has_new_doubts && is_hand {
-                    self.plan.hold_all_rows();
-                }
+        self.plan.report.unfiled_earlier = self.claims.answer_earlier_rows(self.plan.report.vanished.is_empty());
+        let doubts = self.claims.list_doubts();
+        let mut answers = self.claims.list_answers();
+        self.plan.report.is_list_complete &= !doubts.iter().any(|fact| matches!(fact, ExportFact::ListOpen(_)));
+        if self.completes_list() {
+            self.close_spares(spares);
+            if !std::mem::replace(&mut self.plan.report.is_list_complete, true) {
+                answers.push(ExportFact::ListComplete);
+                self.plan.report.list_record = None;
             }
         }
+        let topic = if self.request.is_hand_count() { ExportNote::HAND_TOPIC } else { ExportNote::OTHER_TOPIC };
+        let export = &self.plan.report.export;
+        let summary = Some(export.to_note(topic)).filter(|note| state.export_summary(topic) != Some(note));
+        for note in ExportNote::from_facts(topic, export.digest, &doubts) {
+            self.plan.before.push(draft_note(self.checker, &note)?);
+        }
+        for note in ExportNote::from_facts(topic, export.digest, &answers).into_iter().chain(summary) {
+            self.plan.after.push(draft_note(self.checker, &note)?);
+        }
+        Ok(())
     }
 
     fn advise_on_added_stations(&mut self, spares: &SpareStations<'_>) {
@@ -264,6 +349,10 @@ impl<'a> Planner<'a> {
 }
 
 impl ImportRequest {
+    pub(super) const fn publishes_scanner_counts_at_once(&self) -> bool {
+        false
+    }
+
     fn is_hand_count(&self) -> bool {
         self.basis == Basis::Hand && !self.is_remote
     }

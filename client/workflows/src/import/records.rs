@@ -21,6 +21,10 @@ pub(super) enum RowChange {
     /// The row has no figures yet.
     Empty,
     Unchanged,
+    /// The row has a scanner's counts, and the ledger has no hand count to compare them with.
+    AwaitsHandCount,
+    /// The row has a scanner's counts that would reveal a few ballots beside the hand count.
+    CloseToHandCount,
     Drafted {
         draft: Box<Draft>,
         is_zero: bool,
@@ -92,6 +96,9 @@ impl<'a> RowDrafter<'a> {
             if state.has_figures(unit, &body) && !answers_order {
                 return Ok(RowChange::Unchanged);
             }
+            if let Some(change) = self.hold_scanner_counts(scope, &body.counts) {
+                return Ok(change);
+            }
             let reason = state.is_unused_spare(unit.station).then_some(DECISION).or(self.request.reason);
             body.explanation = explain(if answers_order { Some(RECOUNT) } else { reason })?;
             (self.checker.draft(scope, &body, replaced)?, body.counts.is_empty())
@@ -103,10 +110,40 @@ impl<'a> RowDrafter<'a> {
             {
                 return Ok(RowChange::Unchanged);
             }
+            if let Some(change) = self.hold_scanner_counts(scope, &body.counts) {
+                return Ok(change);
+            }
             body.explanation = explain(self.request.reason)?;
             (self.checker.draft(scope, &body, replaced)?, body.counts.is_empty())
         };
         Ok(RowChange::Drafted { draft: Box::new(draft), is_zero, is_withheld })
+    }
+
+    /// Returns why a scanner's `counts` cannot be published yet, if they cannot. The hand count is the legal result and
+    /// must be shown, so it is the scanner's that gives way.
+    fn hold_scanner_counts(&self, scope: Scope, counts: &[u64]) -> Option<RowChange> {
+        let state = self.checker.state;
+        let ballots = add_up(counts);
+        let is_at_once = state.may_show(1) || self.request.publishes_scanner_counts_at_once();
+        if self.request.basis == Basis::Hand || is_at_once || ballots == 0 {
+            return None;
+        }
+        let is_unused = scope.station().is_some_and(|station| state.is_unused_spare(station));
+        if is_unused || state.filed_counts(scope, Basis::Hand).next().is_none() {
+            return Some(RowChange::AwaitsHandCount);
+        }
+        let adds_few = |more: &[u64], fewer: &[u64]| {
+            let added: Option<Vec<u64>> =
+                more.iter().zip(fewer).map(|(more, fewer)| more.checked_sub(*fewer)).collect();
+            added.is_some_and(|added| add_up(&added) > 0 && !state.may_show(add_up(&added)))
+        };
+        // A withheld hand count has too few ballots to show, so a count that is hardly larger would reveal it.
+        let is_close = |hand: &[u64]| match hand {
+            [] => !state.may_show(ballots / 2),
+            _ => adds_few(hand, counts) || adds_few(counts, hand),
+        };
+        let is_public = state.filed_counts(scope, Basis::Hand).any(|hand| hand == counts);
+        (!is_public && state.filed_counts(scope, Basis::Hand).any(is_close)).then_some(RowChange::CloseToHandCount)
     }
 
     /// Drafts the protocol of a spare at which nobody voted.
@@ -121,9 +158,13 @@ impl<'a> RowDrafter<'a> {
     }
 
     /// Returns whether the user has named the unit as recounted, and the order still awaits its protocol.
-    fn answers_recount_order(&self, unit: UnitId) -> bool {
+    pub(super) fn answers_recount_order(&self, unit: UnitId) -> bool {
         self.request.basis == Basis::Hand
             && self.recounted.contains(&unit.station)
             && self.checker.state.awaits_recount(unit, &self.legal)
     }
+}
+
+fn add_up(counts: &[u64]) -> u64 {
+    counts.iter().copied().fold(0, u64::saturating_add)
 }

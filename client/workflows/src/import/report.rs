@@ -4,6 +4,7 @@ use super::export::ExportAccount;
 use crate::RowProblem;
 use crate::table::TableReading;
 use serde::Serialize;
+use tamga_ledger::ids::RecordId;
 use tamga_tables::read::listed;
 use tamga_words::{Language, say};
 
@@ -24,6 +25,18 @@ pub struct ImportReport {
     pub vanished: Vec<String>,
     /// The added stations that this import publishes for the first time, each with its spare.
     pub added: Vec<String>,
+    /// The places whose scanner's counts are not filed, because they have no hand count yet.
+    pub awaiting_hand_count: Vec<String>,
+    /// The places whose scanner's counts are not filed, because the hand count has only a few ballots more or fewer.
+    pub close_to_hand_count: Vec<String>,
+    /// The places that agree with this table, but stay in doubt because an earlier export differed.
+    pub differed_earlier: Vec<String>,
+    /// The rows of earlier exports that are neither stations of the ledger nor in this table.
+    pub unfiled_earlier: Vec<String>,
+    /// Whether the ledger records that its list of stations is complete, or would after this import.
+    pub is_list_complete: bool,
+    /// The latest record that says so.
+    pub list_record: Option<RecordId>,
     pub export: ExportAccount,
     pub problems: Vec<RowProblem>,
     /// The size of the audited checkpoint that covers the import, or `None` for a preview.
@@ -41,6 +54,12 @@ impl ImportReport {
             withheld: Vec::new(),
             vanished: Vec::new(),
             added: Vec::new(),
+            awaiting_hand_count: Vec::new(),
+            close_to_hand_count: Vec::new(),
+            differed_earlier: Vec::new(),
+            unfiled_earlier: Vec::new(),
+            is_list_complete: false,
+            list_record: None,
             export,
             problems: Vec::new(),
             published: None,
@@ -62,6 +81,20 @@ impl ImportReport {
             (language.say("Corrections"), &self.corrected),
             (language.say("Withheld, because they have too few ballots"), &self.withheld),
             (language.say("Published earlier and still in force, but missing from this table"), &self.vanished),
+            (
+                language.say("Scanner counts that wait for the hand count; publish them again after it"),
+                &self.awaiting_hand_count,
+            ),
+            (
+                language
+                    .say("Scanner counts that are withheld, because the hand count would reveal a few voters' choices"),
+                &self.close_to_hand_count,
+            ),
+            (
+                language.say("In doubt, because an earlier export differed; if this one is right, give a --reason"),
+                &self.differed_earlier,
+            ),
+            (language.say("In an earlier export, but neither filed nor in this table"), &self.unfiled_earlier),
         ];
         for (title, places) in lists.into_iter().filter(|(_, places)| !places.is_empty()) {
             lines.push(format!("{title} ({}): {}", places.len(), listed(places)));
@@ -70,7 +103,33 @@ impl ImportReport {
         lines.extend(
             (ballots > 0).then(|| say!(language, "Ballots in the rows that were not filed: {ballots}", ballots)),
         );
+        lines.extend(self.describe_list(language));
         lines
+    }
+
+    /// Says whether the list of stations is complete, and what is left to do about it.
+    fn describe_list(&self, language: Language) -> Vec<String> {
+        if !self.is_list_complete {
+            let advice = language.say(
+                "Nobody wins until the list of stations is recorded as complete. Once no station is missing from it and \
+                 every row names a known station, publish the hand counts with --complete.",
+            );
+            return vec![advice.to_owned()];
+        }
+        let state = match self.published {
+            Some(_) => language.say("The list of stations is recorded as complete."),
+            None => language.say("After this import, the list of stations is complete."),
+        };
+        let record = self.list_record.filter(|_| !self.unfiled_earlier.is_empty());
+        let advice = record.map(|record| {
+            say!(
+                language,
+                "If the earlier rows were no stations, two organisations confirm the list: tamga record draft act confirm \
+                 --endorse {record}",
+                record
+            )
+        });
+        std::iter::once(state.to_owned()).chain(advice).collect()
     }
 
     /// Returns the number of rows of each kind, and says whether they are published.

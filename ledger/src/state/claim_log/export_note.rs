@@ -13,8 +13,6 @@ const TAKEDOWN_PREFIX: &str = "export ";
 /// The longest text that fits both kinds of record.
 const TEXT_BYTES_MAX: usize = STATEMENT_TEXT_BYTES_MAX - TAKEDOWN_PREFIX.len() - 2;
 const NAME_BYTES_MAX: usize = 128;
-/// A number in a note has at most nine digits.
-const NUMBER_MAX: u32 = 999_999_999;
 
 /// The part of an election about which an export can differ from the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
@@ -34,7 +32,8 @@ impl ExportPlace {
     /// Returns the name of a row as a note writes it.
     #[must_use]
     pub fn spell_name(name: &str) -> String {
-        let letters = name.chars().map(|letter| if letter.is_whitespace() || letter.is_control() { '_' } else { letter });
+        let letters =
+            name.chars().map(|letter| if letter.is_whitespace() || letter.is_control() { '_' } else { letter });
         let mut spelt = String::new();
         for letter in letters {
             if spelt.len() + letter.len_utf8() > NAME_BYTES_MAX {
@@ -87,6 +86,9 @@ pub enum ExportFact {
 }
 
 impl ExportFact {
+    /// The most ballots that a note can state, because its numbers have at most nine digits.
+    pub const BALLOTS_MAX: u64 = 999_999_999;
+
     fn parse(field: &str) -> Option<Self> {
         match field.rsplit_once('=')? {
             ("list", "complete") => Some(Self::ListComplete),
@@ -100,7 +102,7 @@ impl ExportFact {
 impl fmt::Display for ExportFact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Differs(place, ballots) => write!(f, "{place}={}", (*ballots).min(NUMBER_MAX.into())),
+            Self::Differs(place, ballots) => write!(f, "{place}={}", (*ballots).min(Self::BALLOTS_MAX)),
             Self::Agrees(place) => write!(f, "{place}=agrees"),
             Self::ListOpen(constituency) => write!(f, "list:{constituency}=open"),
             Self::ListComplete => f.write_str("list=complete"),

@@ -153,7 +153,8 @@ impl State {
     /// and name. Two organisations answer them by endorsing a later note that calls the list complete.
     pub fn unfiled_rows(&self) -> impl Iterator<Item = (u32, &str, ExportClaim)> {
         self.export_log().into_iter().flat_map(move |log| {
-            let confirmed = log.completions.iter().map(|(leaf, _)| *leaf).rfind(|leaf| self.endorsement(*leaf).is_some());
+            let confirmed =
+                log.completions.iter().map(|(leaf, _)| *leaf).rfind(|leaf| self.endorsement(*leaf).is_some());
             log.claims.range(ExportPlace::Row(0, String::new())..).filter_map(move |(place, claim)| match place {
                 ExportPlace::Row(number, name) if confirmed < Some(claim.leaf) => Some((*number, &**name, *claim)),
                 ExportPlace::Row(..) | ExportPlace::Station(..) | ExportPlace::Remote(..) => None,

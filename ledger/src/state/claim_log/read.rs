@@ -30,7 +30,8 @@ impl State {
         let keep = |document: Document| Claim::Document(Box::new(document));
         let keep_note = |note: Option<ExportNote>| {
             let is_read = self.definition.is_protocols_only() && self.seal(Stage::Archive).is_none();
-            note.filter(|_| is_read && self.is_by_commission(record)).map_or(Claim::Nothing, |note| Claim::Export(note, id))
+            note.filter(|_| is_read && self.is_by_commission(record))
+                .map_or(Claim::Nothing, |note| Claim::Export(note, id))
         };
         match content {
             Content::Election(_) => Claim::Genesis,
@@ -134,7 +135,9 @@ impl State {
                 }
                 _ => keep_note(ExportNote::from_statement(statement)),
             },
-            Content::Takedown(takedown @ Takedown { file: _, reason: _ }) => keep_note(ExportNote::from_takedown(takedown)),
+            Content::Takedown(takedown @ Takedown { file: _, reason: _ }) => {
+                keep_note(ExportNote::from_takedown(takedown))
+            }
             // The rules keep every version of these figures, with its leaf and its authors.
             Content::OfficialFigures(OfficialFigures { as_of_ms: _, source: _, counts: _ })
             | Content::OfficialCounts(OfficialCounts(OfficialFigures { as_of_ms: _, source: _, counts: _ }))
@@ -242,4 +245,3 @@ const fn read_act(effect: &ActEffect, leaf: u64) -> Claim {
         }
     }
 }
-
