@@ -79,10 +79,7 @@ pub enum Notice {
     TiesByLot,
     #[error("if these are stations that were added, file them with --add-stations \"{names}\"")]
     AddedStations { names: String },
-    #[error(
-        "the export was not recorded, so readers do not see which of its rows are unfiled. A daily key cannot record \
-         it: publish the same file again with the record key. The cause: {0}"
-    )]
+    #[error("the export was not recorded, so readers do not see which of its rows are unfiled. The cause: {0}")]
     ExportNotRecorded(Message),
 }
 
@@ -148,11 +145,8 @@ pub enum Problem {
          Otherwise name a free spare station in the same way"
     )]
     UnclaimedSpare { name: String, spare: String },
-    #[error(
-        "it waits with all new and changed rows ({count}), because a daily key cannot tell readers of unfiled ballots. \
-         Resolve the other listed rows, or sign with the record key"
-    )]
-    NeedsRecordKey { count: usize },
+    #[error("{accident}. The row waits: if it is right, use --accept-rows {row}")]
+    Suspected { row: u64, accident: Message },
     #[error("the ledger does not accept it: {0}")]
     Rejected(Message),
     #[error("{0}")]

@@ -6,8 +6,8 @@
 
 use super::template::list_line_headings;
 use super::{
-    BallotColumns, Grid, GridRow, Problem, Question, ReadingError, Role, RowProblem, RowSums, TableInput, TableReading,
-    is_named_by,
+    Accident, AccidentSearch, BallotColumns, Doubt, Grid, GridRow, Problem, Question, ReadingError, Role, RowProblem,
+    RowSums, TableInput, TableReading, is_named_by,
 };
 use crate::election::form_lines::{find_invalid_line, find_valid_line, is_titled};
 use sha2::{Digest as _, Sha256};
@@ -16,6 +16,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::forms::{Operand, holds, in_words, sides};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Form, FormLine};
+use tamga_ledger::state::State;
+use tamga_message::ToMessage as _;
 use tamga_tables::read::{Marks, Noun, TableError, places_of, vocabulary};
 
 /// The official counts in a table, and what is wrong with it.
@@ -37,9 +39,11 @@ pub struct OfficialTable {
     pub unknown_stations: Vec<String>,
     /// The rows that were left out.
     pub unreadable: Vec<RowProblem>,
-    /// The rows that were imported although they contradict themselves.
+    /// The rows that were imported although they contradict themselves, other rows or the election's definition.
     pub contradictions: Vec<RowProblem>,
     pub reading: TableReading,
+    /// The line of each station in `counts`.
+    lines: BTreeMap<u32, u64>,
 }
 
 impl OfficialTable {
@@ -48,6 +52,7 @@ impl OfficialTable {
         let mut grid = Grid::read(input)?;
         grid.reject_rows_below_other_headings();
         recognise_columns(&mut grid, input, definition, form)?;
+        grid.hold_reordered_rows(definition);
         let names: BTreeMap<u64, String> =
             grid.rows.iter().map(|row| row.line).zip(grid.list_texts(&[Role::Station])).collect();
         let find =
@@ -55,9 +60,22 @@ impl OfficialTable {
         grid.remove_totals(|line| find(line).is_none());
         let sums = RowSums::new(&grid);
         grid.doubts.retain(|doubt| !matches!(doubt.problem, Problem::WrongTotal { .. }));
+        let ballots = BallotColumns::new(&grid, definition, input.mapping.empty_is_zero);
+        let search = AccidentSearch {
+            grid: &grid,
+            definition,
+            ballots: &ballots,
+            sums: &sums,
+            stations: names.keys().filter_map(|line| Some((*line, find(*line)?))).collect(),
+            published: Vec::new(),
+            electorates: BTreeMap::new(),
+            is_rehearsal: false,
+        };
+        let about_file = search.doubt_file(true).and_then(to_remark);
+        let mut about_rows: BTreeMap<u64, RowProblem> =
+            search.doubt_rows().into_iter().rev().filter_map(to_remark).map(|remark| (remark.row, remark)).collect();
         grid.review_doubts(&sums, input);
         let doubts = grid.index_doubts();
-        let ballots = BallotColumns::new(&grid, definition, input.mapping.empty_is_zero);
         let piles = grid.select(Role::is_ballots);
         let mut table = Self {
             digest: Digest(Sha256::digest(&input.bytes).into()),
@@ -68,8 +86,9 @@ impl OfficialTable {
             has_nameless_rows: !grid.problems.is_empty() || !input.skipped_rows.is_empty(),
             unknown_stations: Vec::new(),
             unreadable: grid.problems.clone(),
-            contradictions: Vec::new(),
+            contradictions: Vec::from_iter(about_file),
             reading: grid.to_reading(),
+            lines: BTreeMap::new(),
         };
         let mut rows: BTreeMap<u32, Vec<&GridRow>> = BTreeMap::new();
         for row in &grid.rows {
@@ -104,6 +123,8 @@ impl OfficialTable {
             match read {
                 Ok(counts) => {
                     let found = find_contradictions(&grid, first, station, form, &sums);
+                    table.contradictions.extend(about_rows.remove(&first.line).filter(|_| found.is_empty()));
+                    table.lines.insert(station, first.line);
                     table.contradictions.extend(found.into_iter().map(|problem| problem.in_row(first.line)));
                     table.counts.extend(counts.map(|counts| (station, counts)));
                 }
@@ -113,6 +134,26 @@ impl OfficialTable {
         table.unreadable.sort_by_key(|problem| problem.row);
         require_no_stray_figures(&grid).map(|()| table)
     }
+
+    /// Remarks on the rows that return to counts which a later version of the official figures has replaced. Versions
+    /// after `as_of_ms` are not compared.
+    pub fn note_superseded_rows(&mut self, state: &State, as_of_ms: u64) {
+        let mut versions: Vec<_> = state.official_versions().iter().filter(|one| one.as_of_ms <= as_of_ms).collect();
+        versions.sort_by_key(|version| version.as_of_ms);
+        for (station, line) in &self.lines {
+            let rows = versions.iter().filter_map(|version| version.stations.get(station));
+            let matches: Vec<bool> = rows.map(|row| self.counts.get(station) == Some(&row.counts)).collect();
+            if matches.contains(&true) && matches.last() == Some(&false) {
+                self.contradictions.push(Problem::Other(Accident::SupersededRow.to_message()).in_row(*line));
+            }
+        }
+    }
+}
+
+/// Turns a doubt into a remark, because the commission's table is imported as it stands.
+fn to_remark(doubt: Doubt) -> Option<RowProblem> {
+    let Problem::Suspected { row, accident } = doubt.problem else { return None };
+    Some(Problem::Other(accident).in_row(row))
 }
 
 /// Parses `12`, `УИК № 12` or `12/1`.

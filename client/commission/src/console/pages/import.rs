@@ -22,7 +22,7 @@ use tamga_station::pages::kit::{FormData, FormField, error_notice, notice, redir
 use tamga_words::{Language, say};
 use tamga_workflows::WorkflowError;
 use tamga_workflows::filing::{DraftChecker, FilingSession, LedgerAccess};
-use tamga_workflows::import::{ImportReport, ImportRequest, plan_import};
+use tamga_workflows::import::{Completeness, ImportReport, ImportRequest, plan_import};
 use tamga_workflows::table::{MAPPING_FILE, Mapping, TableInput};
 use tokio::runtime::Handle;
 
@@ -80,7 +80,11 @@ fn reject(page: &Page, mut form: FormData, error: impl Into<String>) -> Response
 
 fn read_basis(form: &mut FormData, language: Language) -> Option<Basis> {
     let choices = [("scanner".to_owned(), Basis::Machine), ("hand".to_owned(), Basis::Hand)];
-    super::fields::read_choice(form, "count", choices, language).filter(|_| !form.has_errors())
+    let basis = super::fields::read_choice(form, "count", choices, language)?;
+    if form.has("complete") && (basis != Basis::Hand || form.has("remote")) {
+        form.reject("complete", language.say("Only the stations' hand counts can complete the list."));
+    }
+    (!form.has_errors()).then_some(basis)
 }
 
 fn read_request(mut table: TableInput, form: &mut FormData, basis: Basis) -> Result<ImportRequest, WorkflowError> {
@@ -100,6 +104,7 @@ fn read_request(mut table: TableInput, form: &mut FormData, basis: Basis) -> Res
         confirms_zeros: form.has("confirm-zeros"),
         recounted: list("recounted").map(str::to_owned).collect(),
         added: list("add-stations").map(str::to_owned).collect(),
+        completeness: if form.has("complete") { Completeness::Complete } else { Completeness::Unknown },
     })
 }
 
@@ -236,7 +241,12 @@ fn render_form(page: &Page, form: &FormData) -> Response {
     let status = render_status(&page.console.import.lock(), language);
     let main = html! {
         (form.render_errors(language))
-        div #import data-live=(page.url("/import")) { (status) }
+        div #import data-live=(page.url("/import")) {
+            (status)
+            @if !page.state().has_complete_lists() {
+                p #list-open { (language.say("The list of stations is not recorded as complete, so nobody wins yet.")) }
+            }
+        }
         p { (language.say("Upload the whole export as often as you like. Only new and changed rows are filed.")) }
         (render_upload(page, form))
     };
@@ -248,6 +258,7 @@ fn render_upload(page: &Page, form: &FormData) -> Markup {
     let counts = [("scanner", Basis::Machine), ("hand", Basis::Hand)];
     let counts = counts.map(|(value, basis)| (value.to_owned(), name_basis(basis, language).to_owned()));
     let mut reasons = vec![("0".to_owned(), language.say("none: only list the changed rows").to_owned())];
+    let complete = language.say("No station is missing from the list, and none will be added");
     reasons.extend(REASONS.map(|code| (code.to_string(), correction_reason(code, language).to_owned())));
     html! {
         form method="post" action=(page.url("/import")) enctype="multipart/form-data" {
@@ -257,6 +268,7 @@ fn render_upload(page: &Page, form: &FormData) -> Markup {
                 (FormField::checkbox("remote", language.say("Each row is a constituency's remote total")).state(form))
             }
             (FormField::select("reason", language.say("Reason for corrections"), reasons).hint("--reason").state(form))
+            (FormField::checkbox("complete", &format!("{complete} (--complete)")).state(form))
             details open[form.has_errors()] {
                 summary { (language.say("How to read the table")) }
                 (render_options(form, language))

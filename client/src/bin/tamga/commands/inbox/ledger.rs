@@ -218,7 +218,9 @@ fn import_official(arguments: &InboxOfficialArgs, disk: &Arc<dyn Disk>, output: 
     let mut session = LedgerSession::open_parallel(&inbox).map_err(filing_failure)?;
     let table =
         file.import(output, |input| OfficialTable::read(input, session.state().definition(), inbox.election().form()));
-    let table = table.map_err(|error| invalid_file(path, error))?;
+    let mut table = table.map_err(|error| invalid_file(path, error))?;
+    let as_of_ms = date.on_day_of(SystemClock.now_ms());
+    table.note_superseded_rows(session.state(), as_of_ms);
     let unused = table.reading.columns.iter().filter(|column| !column.role.is_figure() && column.role != Role::Station);
     let unused_columns: Vec<String> = unused.map(|column| column.heading.clone()).collect();
     let OfficialTable { counts, unknown_stations, .. } = &table;
@@ -243,7 +245,6 @@ fn import_official(arguments: &InboxOfficialArgs, disk: &Arc<dyn Disk>, output: 
     }
     let kept = inbox.keep_official_table(&table, &file.input.bytes).map_err(library_error)?;
     file.save(&**disk, output)?;
-    let as_of_ms = date.on_day_of(SystemClock.now_ms());
     let report = output
         .progress("submitting")
         .run(|progress| session.import_official(as_of_ms, source, &table, *partial, progress));

@@ -25,7 +25,7 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_platform::paths::config_folder;
 use tamga_words::{Language, say};
 use tamga_workflows::filing::{DraftChecker, FilingSession, LedgerAccess};
-use tamga_workflows::import::{ImportReport, ImportRequest, plan_import};
+use tamga_workflows::import::{Completeness, ImportReport, ImportRequest, plan_import};
 use tamga_workflows::scans::{ScanFolder, ScanReport};
 use tamga_workflows::table::{Mapping, TABLE_BYTES_MAX, TableInput, TableReading};
 use tamga_workflows::{Progress, WorkflowError};
@@ -46,6 +46,9 @@ pub(super) fn run(arguments: &ProtocolsPublishArgs, disk: &Arc<dyn Disk>, output
         CountName::Scanner => Basis::Machine,
         CountName::Hand => Basis::Hand,
     };
+    if arguments.complete && basis != Basis::Hand {
+        return Err(usage_error!("cli.complete_needs_hand_count", "--complete needs the table of hand counts"));
+    }
     let request = arguments.table.as_ref().map(|path| read_request(path, basis, arguments, disk)).transpose()?;
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
@@ -121,6 +124,7 @@ fn read_request(
         confirms_zeros: arguments.confirm_zeros,
         recounted: arguments.recounted.clone(),
         added: arguments.waiting.add_stations.clone(),
+        completeness: if arguments.complete { Completeness::Complete } else { Completeness::Unknown },
     })
 }
 

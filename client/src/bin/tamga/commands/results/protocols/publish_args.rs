@@ -162,6 +162,9 @@ pub(crate) struct ProtocolsPublishArgs {
     pub(crate) confirm_zeros: bool,
     #[command(flatten)]
     pub(crate) waiting: WaitingRowArgs,
+    /// Record that no station is missing from the list, and close the unused spares. Until then, nobody wins.
+    #[arg(long, requires = "table", conflicts_with = "remote")]
+    pub(crate) complete: bool,
     /// The table has a row for each constituency, with its total of remote ballots.
     #[arg(long, requires = "table")]
     pub(crate) remote: bool,

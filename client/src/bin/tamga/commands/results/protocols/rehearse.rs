@@ -26,7 +26,7 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_platform::process::stop_requested;
 use tamga_words::{Language, say};
 use tamga_workflows::filing::lock_folder;
-use tamga_workflows::import::{ImportReport, ImportRequest};
+use tamga_workflows::import::{Completeness, ImportReport, ImportRequest};
 use tamga_workflows::rehearsal::{ORGANISATIONS, RehearsalFolder, check_plan, submit_definition};
 use tamga_workflows::table::{Mapping, TableInput};
 use tokio::runtime::Runtime;
@@ -92,6 +92,7 @@ fn start(
     let accepted_rows = arguments.waiting.accept_rows.clone();
     let request = table.map(|table| ImportRequest {
         confirms_zeros: true,
+        completeness: Completeness::WholeRehearsal,
         added: arguments.waiting.add_stations.clone(),
         ..ImportRequest::new(TableInput { accepted_rows, ..table }, Basis::Hand)
     });
