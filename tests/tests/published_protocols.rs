@@ -146,7 +146,8 @@ async fn guide_leads_from_a_table_to_a_sealed_result_with_evidence() {
     let size = computer.read_size().await;
     let late = computer.publish(1, SAMPLE, "--count hand --reason other").await;
     assert_eq!(pluck(&late["problems"], "code"), json!(["workflow_problem.rejected"]));
-    assert_eq!(late["published"], size);
+    // The ledger takes no protocol any more, but records the export and its difference.
+    assert_eq!(late["published"], size + 2);
 }
 
 #[tokio::test]

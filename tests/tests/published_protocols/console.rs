@@ -50,4 +50,13 @@ async fn console_publishes_only_the_reviewed_table_and_remembers_its_columns() {
     console.sign(&console.review(&correct_sample().replace("Ulguev", "<U>"), ("reason", "1")).await).await;
     console.wait_for("New: 0; corrected: 1; unchanged: 11").await;
     assert_eq!(computer.read_results().await[0]["counts"], add_up(&correct_sample()));
+
+    let impossible =
+        console.review(&correct_sample().replace("Ulguev", "<U>").replace(",417,", ",4170,"), ("reason", "1")).await;
+    assert!(impossible.contains("--accept-rows 2") && impossible.contains("not filed: 1"), "{impossible}");
+
+    console.wait_for("nobody wins yet").await;
+    console.sign(&console.review(&correct_sample().replace("Ulguev", "<U>"), ("complete", "on")).await).await;
+    console.wait_for("The list of stations is recorded as complete.").await;
+    assert_eq!(computer.run(0, "results demo").await["assessment"]["contests"][0]["standing"], "settled");
 }

@@ -10,7 +10,7 @@ async fn publish(rows: &str, options: &str) -> Computer {
     let mut computer = Computer::new();
     let table = format!("{HEADINGS}{rows}");
     computer.start_rehearsal(&table, options).await;
-    computer.publish(0, &table, "--count hand").await;
+    computer.publish(0, &table, "--count hand --complete").await;
     computer
 }
 

@@ -17,7 +17,7 @@ async fn every_row_of_an_export_is_filed_or_accounted_for() {
     let size = computer.read_size().await;
     let preview = computer.publish(1, &format!("{HEADING}{rows}"), "--count hand --dry-run").await;
     let first = computer.publish(1, &format!("{HEADING}{rows}"), "--count hand").await;
-    assert_eq!(first["published"], size + 3);
+    assert_eq!(first["published"], size + 4);
     assert_eq!(first["problems"], preview["problems"]);
     let codes = ["unknown_station", "figure", "zeros"].map(|code| format!("workflow_problem.{code}"));
     assert_eq!(pluck(&first["problems"], "code"), json!(codes));
@@ -29,7 +29,7 @@ async fn every_row_of_an_export_is_filed_or_accounted_for() {
     let codes =
         ["needs_reason", "not_on_ballot", "repeated", "repeated"].map(|code| format!("workflow_problem.{code}"));
     assert_eq!(pluck(&second["problems"], "code"), json!(codes));
-    assert_eq!(json!([second["vanished"], second["waiting"], second["published"]]), json!([["07"], 1, size + 4]));
+    assert_eq!(json!([second["vanished"], second["waiting"], second["published"]]), json!([["07"], 1, size + 6]));
 
     assert_eq!(computer.publish(0, &table, "--count hand --confirm-zeros").await["new"], 3);
     assert_eq!(computer.publish(0, &table.replace("200", "260"), "--count scanner --confirm-zeros").await["new"], 5);
@@ -77,7 +77,7 @@ async fn killed_import_resumes_without_duplicates_and_leads_to_a_second_round() 
     let again = computer.serve("protocols rehearse demo stations.csv").await;
     assert_eq!(
         json!([again["address"], again["unchanged"], again["published"]]),
-        json!([served["address"], 400, size + 401])
+        json!([served["address"], 400, size + 402])
     );
     assert_eq!(computer.read_results().await[0]["counts"], add_up(&table));
 

@@ -110,7 +110,7 @@ async fn offices_found_a_ledger_of_protocols_on_which_the_console_publishes() {
     let link = offices[0].wait_for("console", "done").await;
     let console = ImportPage(PageClient::open(find_value(&link, "href=\"").unwrap()).await);
     console.wait_for("Table of results").await;
-    let review = console.review(EXPORT, ("reason", "0")).await;
+    let review = console.review(EXPORT, ("complete", "on")).await;
     let fields = [("review", find_field(&review, "review").expect(&review)), ("passphrase", PASSPHRASE)];
     console.0.submit("/en/import/sign", &fields).await;
     console.wait_for("New: 2; corrected: 0; unchanged: 0; no figures yet: 0; not filed: 0. Published").await;

@@ -56,8 +56,8 @@ async fn confirmed_recount_settles_a_dispute_until_its_order_is_cancelled() {
     let served = computer.start_rehearsal(&build_table(200), "--rule majority").await;
     let site = PublicSite(served["address"].as_str().unwrap().split('/').nth(2).unwrap().parse().unwrap());
     computer.write_pdf("act.pdf");
+    computer.publish(0, &build_table(300), "--count hand --complete").await;
     computer.publish(0, &build_table(200), "--count scanner").await;
-    computer.publish(0, &build_table(300), "--count hand").await;
     site.wait_for_result("disputed", 500).await;
     site.wait_for_page("", "Misalova wins according to the protocols (disputed result)</h1>").await;
 
@@ -95,8 +95,8 @@ async fn two_organisations_end_a_dispute_about_the_remote_total() {
     let served = computer.start_rehearsal(&build_table(260), "--rule plurality --remote-ceiling 1000").await;
     let site = PublicSite(served["address"].as_str().unwrap().split('/').nth(2).unwrap().parse().unwrap());
     computer.write_pdf("act.pdf");
-    computer.publish(0, &build_table(260), "--count hand").await;
-    for (count, votes) in [("scanner", "100,300"), ("hand", "300,100")] {
+    computer.publish(0, &build_table(260), "--count hand --complete").await;
+    for (count, votes) in [("hand", "300,100"), ("scanner", "100,300")] {
         let total = format!("Constituency,Invalid,Misalova,Ulguev\n1,0,{votes}\n");
         computer.publish(0, &total, &format!("--count {count} --remote")).await;
     }

@@ -7,11 +7,11 @@ use tamga_workflows::define::ElectionSettings;
 use tamga_workflows::import::ImportRequest;
 use tamga_workflows::table::Mapping;
 
-const HEADING: &str = "Station,Voters,Invalid,Misalova,Ulguev\n";
-const ROWS: &str = "1,900,5,380,320\n2,900,4,330,310\n3,900,3,270,290\n";
-const ADDED: &str = "Barracks,900,4,150,550\n";
+pub(super) const HEADING: &str = "Station,Voters,Invalid,Misalova,Ulguev\n";
+pub(super) const ROWS: &str = "1,900,5,380,320\n2,900,4,330,310\n3,900,3,270,290\n";
+pub(super) const ADDED: &str = "Barracks,900,4,150,550\n";
 
-fn found_ledger(rows: &str, spares: u16) -> Ledger {
+pub(super) fn found_ledger(rows: &str, spares: u16) -> Ledger {
     let settings = ElectionSettings { spares: Some(spares), ..settings("plurality") };
     Ledger::found(&define(&format!("{HEADING}{rows}"), &["candidate=Misalova..Ulguev"], &settings).unwrap())
 }
@@ -103,17 +103,13 @@ fn totals_of_a_long_table_are_compared_with_their_piles() {
 }
 
 #[test]
-fn daily_key_files_nothing_while_readers_cannot_be_told_of_unfiled_ballots() {
+fn daily_key_files_the_known_rows_after_telling_readers_of_the_others() {
     let mut ledger = found_ledger(ROWS, 1);
     ledger.sign_with_daily_key();
     let table = format!("{HEADING}{ROWS}{ADDED}");
-    let size = ledger.world.leaves.len();
-    assert_eq!(list_problems(&ledger.publish(&table)), [(2, "needs_record_key"), (5, "unknown_station")]);
-    assert_eq!(ledger.world.leaves.len(), size);
-
-    // A missing station's ceiling already covers its unfiled row.
-    let unfinished = ledger.publish(&add_column("Counted", ["yes", "yes", "no"]));
-    assert_eq!((unfinished.new, ledger.find_winner()), (2, None));
+    let report = ledger.file(&ledger.request(&table), |ledger| assert_eq!(ledger.list_unfiled(), [(1, 704)])).unwrap();
+    assert_eq!((report.new, list_problems(&report)), (3, vec![(5, "unknown_station")]));
+    assert_eq!(ledger.find_winner(), None);
 
     let request = ImportRequest { added: vec!["Barracks".to_owned()], ..ledger.request(&table) };
     assert!(ledger.file(&request, |_| ()).unwrap().is_complete());
@@ -129,9 +125,8 @@ fn doubt_that_moves_to_another_constituency_is_recorded_before_the_protocols() {
         Ledger::found(&define(&format!("{heading}{first}{second}"), &columns, &settings("plurality")).unwrap());
     assert!(!ledger.publish(&format!("{heading}{first}1,{ADDED}")).is_complete());
     let request = ledger.request(&format!("{heading}{first}{second}2,Ship,50,0,0,30\n"));
-    let is_in_doubt = |ledger: &Ledger| assert!(ledger.read_export().ends_with("2:30"), "{}", ledger.read_export());
+    let is_in_doubt = |ledger: &Ledger| assert_eq!(ledger.list_unfiled(), [(1, 704), (2, 30)]);
     assert_eq!(ledger.file(&request, is_in_doubt).unwrap().new, 1);
-    assert!(ledger.read_export().ends_with("open=2:30"));
 }
 
 #[test]
@@ -139,14 +134,14 @@ fn row_that_cannot_be_read_keeps_a_whole_station_open() {
     for row in ["Barracks,,4,1,55O\n", "Barracks,900,4,150,550,0,0\n"] {
         let mut ledger = found_ledger(ROWS, 0);
         assert_eq!(ledger.publish(&format!("{HEADING}{row}{ROWS}")).new, 3, "{row}");
-        assert!(ledger.read_export().ends_with(":900"), "{row}: {}", ledger.read_export());
+        assert!(matches!(ledger.list_unfiled()[..], [(_, 900)]), "{row}: {:?}", ledger.list_unfiled());
         assert_eq!(ledger.find_winner(), None, "{row}");
     }
 }
 
 #[test]
-fn row_that_contradicts_its_electorate_is_filed_with_a_remark() {
-    let report = found_ledger(ROWS, 0).publish(&format!("{HEADING}{}", ROWS.replace("2,900", "2,90")));
+fn row_that_slightly_exceeds_its_electorate_is_filed_with_a_remark() {
+    let report = found_ledger(ROWS, 0).publish(&format!("{HEADING}{}", ROWS.replace("2,900", "2,640")));
     assert_eq!(report.new, 3);
     assert_eq!(report.reading.notices.iter().map(error_code).collect::<Vec<_>>(), ["workflow_notice.contradictions"]);
 }
@@ -155,19 +150,17 @@ fn row_that_contradicts_its_electorate_is_filed_with_a_remark() {
 fn export_is_recorded_once_with_the_ballots_that_the_bound_lacks() {
     let mut ledger = found_ledger(ROWS, 0);
     let table = format!("{HEADING}{ROWS}{ADDED}");
-    let is_recorded_first =
-        |ledger: &Ledger| assert_eq!(ledger.read_export(), "rows=4 unfiled=1 ballots=704 open=1:704");
+    let is_recorded_first = |ledger: &Ledger| assert_eq!(ledger.list_unfiled(), [(1, 704)]);
     assert_eq!(ledger.file(&ledger.request(&table), is_recorded_first).unwrap().new, 3);
-    assert_eq!(ledger.find_winner(), None);
+    assert_eq!((ledger.read_export(), ledger.find_winner()), ("rows=4 unfiled=1 ballots=704", None));
     let size = ledger.world.leaves.len();
     assert_eq!(ledger.publish(&table).unchanged, 3);
     assert_eq!(ledger.world.leaves.len(), size);
 
     assert!(!ledger.publish(&format!("{HEADING}{}", ROWS.replace("380,320", "320,380"))).is_complete());
-    assert_eq!(ledger.read_export(), "rows=3 unfiled=1 ballots=705 open=1:120");
+    assert_eq!(ledger.read_export(), "rows=3 unfiled=1 ballots=705");
     assert!(ledger.publish(&format!("{HEADING}{ROWS}")).is_complete());
-    assert_eq!(ledger.read_export(), "rows=3 unfiled=0 ballots=0");
-    assert_eq!(ledger.find_winner().as_deref(), Some("Misalova"));
+    assert_eq!((ledger.read_export(), ledger.list_unfiled()), ("rows=3 unfiled=0 ballots=0", vec![(1, 704)]));
 }
 
 #[test]
@@ -221,7 +214,7 @@ fn added_station_keeps_the_result_open_and_never_counts_twice() {
 }
 
 #[test]
-fn unused_spares_close_once_the_listed_stations_are_counted() {
+fn unused_spares_stay_open_while_an_added_station_has_yet_to_report() {
     let mut ledger = found_ledger(ROWS, 2);
     assert_eq!(ledger.publish(&format!("{HEADING}{ROWS}Barracks,900,,,\n")).export.unfiled_rows, 1);
     assert_eq!(ledger.find_winner(), None);
@@ -257,6 +250,7 @@ fn night_of_thirty_exports_is_never_settled_for_the_loser_and_ends_exact() {
             let mut request = ledger.request(&table);
             if export % 3 == 0 {
                 request.reason = Some(1);
+                request.table.accepted_rows.push("1-99".parse().unwrap());
                 request.added = (LISTED..LISTED + 3).map(|index| (index + 1).to_string()).collect();
             }
             let inspect =

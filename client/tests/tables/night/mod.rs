@@ -1,5 +1,7 @@
 //! Defines elections from tables, and publishes exports on a ledger in memory.
 
+mod accidents;
+mod claims;
 mod exports;
 mod layouts;
 mod questions;
@@ -10,13 +12,14 @@ use tamga_client::author::GenesisDraft;
 use tamga_ledger::assessment::{Standing, assess};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::Scope;
+use tamga_ledger::state::ExportNote;
 use tamga_platform::entropy::{SeededEntropy, random_bytes};
 use tamga_test_election::{World, founding, key, public, record_key};
 use tamga_words::error_code;
 use tamga_workflows::WorkflowError;
 use tamga_workflows::define::{DefinedElection, ElectionSettings, define_election};
 use tamga_workflows::filing::DraftChecker;
-use tamga_workflows::import::{ImportReport, ImportRequest, plan_import};
+use tamga_workflows::import::{Completeness, ImportReport, ImportRequest, plan_import};
 use tamga_workflows::table::{MAPPING_FILE, Mapping, TableInput};
 
 /// A time long after the election's day.
@@ -86,8 +89,10 @@ impl Ledger {
         assert!(self.world.record(Scope::Election, &[&record_key(1)], &delegation).is_accepted());
     }
 
+    /// Returns a request that calls the list of stations complete, so that an open list hides no wrong winner.
     fn request(&self, table: &str) -> ImportRequest {
-        ImportRequest::new(TableInput { mapping: self.mapping.clone(), ..TableInput::new(table) }, Basis::Hand)
+        let table = TableInput { mapping: self.mapping.clone(), ..TableInput::new(table) };
+        ImportRequest { completeness: Completeness::Complete, ..ImportRequest::new(table, Basis::Hand) }
     }
 
     /// Files an export, and calls `inspect` after each record.
@@ -122,6 +127,11 @@ impl Ledger {
 
     /// Returns the text of the statement that records the latest export of hand counts.
     fn read_export(&self) -> &str {
-        &self.world.state.statements()[&(public(&record_key(1)).id(), 7)].statement.text
+        &self.world.state.export_summary(ExportNote::HAND_TOPIC).unwrap().text
+    }
+
+    /// Returns the constituency and the ballots of each unanswered claim about a row that is no station.
+    fn list_unfiled(&self) -> Vec<(u32, u64)> {
+        self.world.state.unfiled_rows().map(|(constituency, _, claim)| (constituency, claim.ballots)).collect()
     }
 }

@@ -1,0 +1,101 @@
+//! The notes about a commission's exports, as docs/reference/export-notes.md specifies them.
+
+use super::*;
+use tamga_ledger::kinds::{Stage, Takedown};
+use tamga_ledger::state::{ExportFact, ExportNote, ExportPlace};
+
+const AHEAD: [u64; 5] = [60, 40, 0, 0, 0];
+
+/// Publishes two stations that give candidate 1 a lead of 40, and leaves the list of stations open.
+fn publish() -> World {
+    let mut world = plan_with_rule("plurality", &[3], &[(1, 200); 2]).try_found().unwrap();
+    (1..=2).for_each(|station| accepted(world.publish(station, &AHEAD)));
+    world
+}
+
+fn note(world: &mut World, organisation: u32, text: &str) {
+    let statement = Statement { topic: 7, subject: Maybe(None), text: text.to_owned() };
+    accepted(world.by_organisations(&[organisation], Scope::Election, &statement));
+}
+
+#[test]
+fn only_the_commissions_latest_word_completes_the_list() {
+    let mut world = publish();
+    for (organisation, text, expected) in [
+        (1, "rows=2 unfiled=0 ballots=0", Standing::Incomplete),
+        (2, "list=complete", Standing::Incomplete),
+        (1, "list=complete", Standing::Settled),
+        (2, "list:1=open", Standing::Settled),
+        (1, "list:2=open list:x=open station:+1=5 station:1=1234567890", Standing::Settled),
+        (1, "list:0=open", Standing::Incomplete),
+        (1, "list=complete", Standing::Settled),
+        (1, "list:1=open", Standing::Incomplete),
+    ] {
+        note(&mut world, organisation, text);
+        assert_eq!(standing(&world), expected, "{text}");
+    }
+}
+
+#[test]
+fn stored_declaration_counts_as_a_complete_list_until_an_export_reopens_it() {
+    let mut world = publish();
+    accepted(world.seal_voting_4());
+    assert_eq!(standing(&world), Standing::Incomplete);
+    accepted(enact(&mut world, &[1], Scope::Constituency(1), ActEffect::Elect { positions: vec![1] }));
+    assert_eq!((standing(&world), world.state.seal(Stage::Results)), (Standing::Settled, None));
+    world.note_export(&[ExportFact::ListOpen(1)]);
+    assert_eq!(standing(&world), Standing::Incomplete);
+}
+
+#[test]
+fn claim_about_a_station_ends_with_its_filing_or_its_confirmation() {
+    let differs = [ExportFact::Differs(ExportPlace::Station(Basis::Hand, 1), 100)];
+    let answers: [fn(&mut World); 3] = [
+        |world| accepted(world.publish(1, &[61, 40, 0, 0, 0])),
+        |world| accepted(confirm(world, &[1, 2], unit(1))),
+        |world| note(world, 1, "station:1=agrees"),
+    ];
+    for answer in answers {
+        let mut world = publish();
+        world.note_export(&[ExportFact::ListComplete]);
+        world.note_export(&differs);
+        note(&mut world, 1, "rows=1 unfiled=0 ballots=0 station:2=agrees scanner:1=agrees list=complete");
+        assert_eq!((standing(&world), station(&world, 1).status), (Standing::Disputed, Agreement::Differs));
+        answer(&mut world);
+        assert_eq!(standing(&world), Standing::Settled);
+        world.note_export(&differs);
+        assert_eq!(standing(&world), Standing::Disputed);
+    }
+}
+
+#[test]
+fn two_organisations_answer_an_unknown_row_by_endorsing_a_later_complete_list() {
+    let mut world = publish();
+    note(&mut world, 1, "list=complete");
+    let early = last_id(&world);
+    note(&mut world, 1, "row:1:Barracks=500");
+    note(&mut world, 1, "row:1:Barracks=5 list=complete");
+    let late = last_id(&world);
+    for (organisation, record) in [(1, early), (2, early), (1, late)] {
+        endorse(&mut world, organisation, record);
+        assert_eq!(standing(&world), Standing::Disputed);
+    }
+    endorse(&mut world, 2, late);
+    assert_eq!(standing(&world), Standing::Settled);
+}
+
+#[test]
+fn any_number_of_rows_with_any_names_fits_a_daily_keys_notes() {
+    let mut world = publish();
+    let key = kit::key(900);
+    let delegation = world.daily_delegation(1, &key);
+    accepted(world.by_organisations(&[1], Scope::Election, &delegation));
+    let name = |index: usize| ExportPlace::spell_name(&format!("{index}=open: \n{}", "Ү".repeat(index)));
+    let facts = (0..200).map(|index| ExportFact::Differs(ExportPlace::Row(1, name(index)), u64::MAX)).collect_vec();
+    for note in ExportNote::from_facts(ExportNote::OTHER_TOPIC, Digest([7; 32]), &facts) {
+        accepted(world.record(Scope::Election, &[&key], &note.to_takedown()));
+    }
+    accepted(world.record(Scope::Election, &[&key], &Takedown::new(Digest([7; 32]), "row:1:other=5")));
+    let names = world.state.unfiled_rows().map(|(_, name, _)| name.to_owned()).collect_vec();
+    assert_eq!(names, (0..200).map(name).sorted().collect_vec());
+}

@@ -1,0 +1,71 @@
+"""The commission's notes about its exports (export-notes.md). No verdict reads them."""
+
+import re
+from collections import Counter
+from typing import NamedTuple
+
+HAND_TOPIC, OTHER_TOPIC = 7, 8
+NUMBER = "([0-9]{1,9})"
+PLACE = re.compile(f"(station|scanner|remote|remote-scanner):{NUMBER}()|(row):{NUMBER}:(.*)", re.DOTALL)
+
+
+class Place(NamedTuple):
+    kind: str
+    number: int
+    name: str = ""
+
+
+class Claim(NamedTuple):
+    leaf: int
+    ballots: int
+
+
+class ExportLog:
+    def __init__(self) -> None:
+        self.claims: dict[Place, Claim] = {}
+        # The leaf and the id of each note that calls the list of stations complete.
+        self.completions: list[tuple[int, bytes]] = []
+        # The leaf of the latest note that reopens each constituency's list. Constituency 0 stands for any.
+        self.reopenings: dict[int, int] = {}
+        # The leaf of the latest seal of the results or of the archive.
+        self.sealed = 0
+        # The ballots of the field `open`, by constituency.
+        self.unnamed: Counter[int] = Counter()
+
+    def add_note(self, topic: int, text: str, leaf: int, record: bytes) -> None:
+        fields = text.split(" ")
+        for field in fields:
+            self._add_field(field, leaf, record)
+        stated = next((field.removeprefix("open=") for field in fields if field.startswith("open=")), None)
+        if topic != HAND_TOPIC:
+            return
+        if stated is None and any(field.startswith("rows=") for field in fields):
+            self.unnamed = Counter()
+        elif stated is not None and re.fullmatch("[0-9]+:[0-9]+(,[0-9]+:[0-9]+)*", stated):
+            pairs = (pair.split(":") for pair in stated.split(","))
+            self.unnamed = Counter({int(number): int(ballots) for number, ballots in pairs})
+
+    def _add_field(self, field: str, leaf: int, record: bytes) -> None:
+        key, _, value = field.rpartition("=")
+        if field == "list=complete":
+            self.completions.append((leaf, record))
+        elif reopened := re.fullmatch(f"list:{NUMBER}=open", field):
+            self.reopenings[int(reopened[1])] = leaf
+        elif found := PLACE.fullmatch(key):
+            kind, number, name = (part for part in found.groups() if part is not None)
+            place = Place(kind, int(number), name)
+            if value == "agrees":
+                self.claims.pop(place, None)
+            elif re.fullmatch(NUMBER, value):
+                self.claims[place] = Claim(leaf, max(int(value), self.claims.get(place, Claim(0, 0)).ballots))
+
+    def find_ballots(self, kinds: tuple[str, str], number: int, confirmed_by: int) -> int | None:
+        """Returns the most ballots that exports claim for a place since its confirmation, or None without a claim."""
+        claims = (self.claims.get(Place(kind, number)) for kind in kinds)
+        return max((claim.ballots for claim in claims if claim and claim.leaf >= confirmed_by), default=None)
+
+
+def read_takedown(reason: str) -> tuple[int, str] | None:
+    """Returns the topic and the text of the note that a Takedown carries."""
+    found = re.fullmatch("export ([78]) (.*)", reason, re.DOTALL)
+    return (int(found[1]), found[2]) if found else None
