@@ -28,7 +28,7 @@ fn list_claims(
 }
 
 impl Objections {
-    /// Sets aside a protocol from which an export differs. A note does not publish the row's counts, so they may be any.
+    /// Sets aside a protocol from which an export differs. A note has no counts, so they may be any.
     pub(super) fn with_exports(mut self, subject: Subject<'_>, confirmed_by: Option<u64>) -> Self {
         const REASON: Reason = Reason::AccountsDiffer;
         let place = |basis| ExportPlace::Station(basis, subject.unit.station);

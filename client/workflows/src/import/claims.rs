@@ -1,4 +1,4 @@
-//! Works out what the ledger must be told about an export: its new differences, and the earlier ones that it answers.
+//! Lists the facts for an export's notes: its new differences, and the earlier ones that it answers.
 //!
 //! A difference is a claim about a named place, and outlives the export that made it. Ballots that no row names, such
 //! as those of an unreadable row, are claims of their kind of table. The next whole table of that kind replaces them.
@@ -72,7 +72,7 @@ impl<'a> ExportClaims<'a> {
     /// Notes that the export has the figures in force for a place. Returns whether an earlier claim stays unanswered.
     ///
     /// Once the list is complete, an answer can settle the result. An older file must not give it by accident, so the
-    /// user has to stand behind the export with a reason, or by calling it complete.
+    /// user has to give a reason, or call the list complete again.
     pub(super) fn add_agreement(&mut self, scope: Scope, constituency: u32) -> bool {
         let Some(place) = self.to_place(scope) else { return false };
         let Some(claim) = self.state.export_claim(&place) else { return false };

@@ -10,7 +10,7 @@
 //! | `records` | decides what each row files |
 //! | `comparison` | compares the export with itself, the definition and the ledger's history |
 //! | `plan` | holds back the rows in doubt, and accounts for every row |
-//! | `claims` | works out which differences the ledger must be told of, and which the export answers |
+//! | `claims` | lists the differences to record, and the earlier ones that the export answers |
 //! | `papers` | reads paper protocols in the same layout, without filing them |
 //! | `export`, `report` | the record of the export, and the fate of every row |
 
@@ -56,7 +56,7 @@ pub struct ImportRequest {
     pub completeness: Completeness,
 }
 
-/// What the user says about the stations that an export does not list.
+/// The user's statement about the stations that an export does not list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Completeness {
     /// More stations may be added, so a candidate can only lead.

@@ -14,7 +14,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{ExportFact, ExportNote, ExportPlace};
 use tamga_ledger::tally::Outcome;
 
-/// What one export has beyond the ledger.
+/// The difference between one export and the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Export {
     /// The unit's true row, which waits.
@@ -42,7 +42,7 @@ impl fmt::Display for Export {
     }
 }
 
-/// What the accepted notes say about one constituency.
+/// The facts of the accepted notes about one constituency.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ExportTruth {
     /// The protocol that was in force when each unit's true row waited.
