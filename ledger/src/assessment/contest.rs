@@ -43,6 +43,7 @@ impl<'a> Assessor<'a> {
         if result.is_decided() || names_anything(&result) {
             let places = self.list_places(scenarios, &result, false, Some(&self.nation[0]));
             match scenarios.prove(&result, &places.worlds) {
+                Ok(_) if super::exports::awaits_complete_list(self.state, scenarios, &result) => {}
                 Ok(_) if result.outcome == Outcome::TotalsOnly && !self.has_firm_totals(&result) => {}
                 Ok(in_force) => match self.prove_with_open_acts(scenarios, &result) {
                     Ok(()) => proof = Some(in_force),

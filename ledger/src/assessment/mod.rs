@@ -14,6 +14,7 @@
 //! | `accounts`, `reports`, `boards` | collect a unit's claims |
 //! | `lines` | what the lines of a form claim |
 //! | `objections` | what is wrong with the protocol in force itself |
+//! | `exports` | what the commission's exports claim, and whether its list of stations is complete |
 //! | `answers` | who answers whom |
 //! | `unit`, `remote` | the unanswered claims about a unit or a remote total, and a unit's status |
 //! | `evidence` | those claims by group of stations and by constituency |
@@ -32,6 +33,7 @@ mod claim;
 mod contest;
 mod dispute;
 mod evidence;
+mod exports;
 mod lines;
 mod objections;
 mod open_acts;

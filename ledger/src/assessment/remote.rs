@@ -32,6 +32,7 @@ pub(super) fn list_questions(state: &State, constituency: u32) -> Vec<Question> 
         let source = if other.is_original(Basis::Machine) { Source::Scanner } else { Source::Protocol };
         questions.push(ask(figure, source, Reason::AccountsDiffer));
     }
+    questions.extend(super::exports::ask_about_remote_total(state, constituency, confirmation));
     let ceiling = state.definition().remote_ballots_max(constituency);
     if confirmation.is_none() && in_force.is_some_and(|total| count_ballots(total) > ceiling) {
         questions.push(ask(Figure::Size(ceiling), Source::Protocol, Reason::AboveCeiling));

@@ -61,7 +61,7 @@ pub(super) fn examine(state: &State, legal: &Legal, open: &OpenActs, unit: UnitI
     claims.extend(counted);
     answer_claims(subject, &open.firm, &confirmations, &mut claims);
     let limit = find_limit(subject, &claims);
-    let objections = Objections::find(subject, legal, confirmed_by.is_some());
+    let objections = Objections::find(subject, legal, confirmed_by.is_some()).with_exports(subject, confirmed_by);
     let questions = list_questions(subject, &claims, &objections, limit);
     claims.iter_mut().for_each(|claim| set_status(subject, claim, limit));
 

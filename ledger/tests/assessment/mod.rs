@@ -4,6 +4,7 @@
 mod accounts;
 mod claims;
 mod every_figure;
+mod exports;
 mod figures;
 mod lists;
 mod national;

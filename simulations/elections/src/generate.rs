@@ -4,6 +4,7 @@
 //! some are followed up, as a recount order is by a protocol.
 
 mod complications;
+mod exports;
 mod publication;
 
 pub(crate) use publication::generate_publication;

@@ -203,6 +203,7 @@ impl Watch {
         self.check_claim_inputs(world);
         check_settled(world).into_iter().for_each(|(symptom, detail)| world.violate(symptom, detail));
         if world.scenario.is_publication {
+            world.check_exports().into_iter().for_each(|(symptom, detail)| world.violate(symptom, detail));
             return;
         }
         let mut found: Vec<(Symptom, String)> = Vec::new();

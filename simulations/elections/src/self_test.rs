@@ -64,6 +64,7 @@ const EVENTS: &[(u32, &str, &[&str])] = &[
     (6, "true published outcomes", &["settled", "disputed"]),
     (6, "wrong published outcomes", &["disputed"]),
     (6, "settled by counting rule", &["none", "plurality", "majority", "reserved-seats", "referendum", "closed-lists"]),
+    (6, "exports", &["waiting row", "waiting total", "unknown station", "complete list", "by a daily key"]),
     (6, "settled with a cap", &["all seats taken", "vacant seat"]),
 ];
 

@@ -140,6 +140,10 @@ pub(crate) enum Move {
     ConfirmRemote(u32),
     /// The members correct a protocol that was never sent, and somebody submits the correction.
     CorrectUnsent(UnitId),
+    Export {
+        export: crate::world::Export,
+        by_daily_key: bool,
+    },
     /// A member names a scan of the protocol in force.
     Scan(UnitId),
     Prove(UnitId),
@@ -339,6 +343,9 @@ impl fmt::Display for Move {
             }
             Self::ConfirmRemote(number) => write!(f, "Constituency {number}'s remote total is confirmed if it is true"),
             Self::ScannerFails(unit) => write!(f, "The scanner of unit {unit} fails"),
+            Self::Export { export, by_daily_key } => {
+                write!(f, "{export}{}", [", by a daily key", ""][usize::from(!by_daily_key)])
+            }
             Self::Close { unit, signatures: None } => write!(f, "Unit {unit} closes"),
             Self::Close { unit, signatures: Some(typed) } => write!(f, "Unit {unit} closes, typing {typed} signatures"),
             Self::ShowScanner(unit) => write!(f, "Unit {unit} sends its scanner's counts"),

@@ -19,6 +19,7 @@
 //! | `headings`, `ballots` | recognise columns by their headings, and match them with an election's ballots |
 //! | `votes`, `totals` | test the reading against the sums of each row and of each column |
 //! | `candidates`, `doubts` | find the piles that need a question, and the rows that must wait |
+//! | `accidents` | compares an export with itself, the definition and the ledger |
 //! | `analysis`, `official`, `typed` | the importers of tables to analyse, official figures and typed protocols |
 //! | `template` | the headings of typed protocols |
 //! | `people` | the importer of lists of people |
@@ -26,6 +27,7 @@
 
 #![allow(missing_docs, reason = "only Tamga's own crates use these items")]
 
+mod accidents;
 mod analysis;
 mod ballots;
 mod candidates;
@@ -50,6 +52,7 @@ mod totals;
 pub(crate) mod typed;
 mod votes;
 
+pub use accidents::{Accident, AccidentSearch};
 pub use analysis::{AnalysedTable, WantedVotes};
 pub use ballots::BallotColumns;
 pub use cells::GridRow;

@@ -220,6 +220,10 @@ impl Planner<'_> {
         {
             missing.push(language.say("Waiting for the total of remote votes").to_owned());
         }
+        if !state.has_complete_lists() {
+            missing
+                .push(language.say("The list of stations is not recorded as complete, so nobody wins yet.").to_owned());
+        }
         let mut steps = vec![
             Step::new("protocols", language.say("Publish the protocols"), missing).with_page("/import"),
             self.seal("seal-voting", Stage::Voting),

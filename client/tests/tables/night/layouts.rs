@@ -5,11 +5,11 @@ use tamga_platform::entropy::SeededEntropy;
 use tamga_workflows::define::ElectionSettings;
 
 const SEEDS: u64 = 4;
-const NAMES: [&str; 3] = ["Misalova", "Ulguev", "Primerov"];
+pub(super) const NAMES: [&str; 3] = ["Misalova", "Ulguev", "Primerov"];
 const STATIONS: usize = 6;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
-enum Layout {
+pub(super) enum Layout {
     Wide,
     Transposed,
     Long,
@@ -28,10 +28,10 @@ enum Damage {
 }
 
 /// A station's number, its votes in the order of [`NAMES`], and whether they are final.
-type Station = (usize, [u64; 3], bool);
+pub(super) type Station = (usize, [u64; 3], bool);
 
 /// Invents stations at which the second candidate wins, but only thanks to the last one.
-fn invent_stations(dice: &Dice) -> Vec<Station> {
+pub(super) fn invent_stations(dice: &Dice) -> Vec<Station> {
     let mut stations: Vec<Station> = (101..100 + STATIONS)
         .map(|number| {
             let votes = 200 + dice.roll(100) as u64;
@@ -43,7 +43,7 @@ fn invent_stations(dice: &Dice) -> Vec<Station> {
 }
 
 /// Writes a table whose headings and order of columns depend only on `seed`. The second candidate's votes come last.
-fn write(stations: &[Station], layout: Layout, seed: u64, is_reordered: bool) -> String {
+pub(super) fn write(stations: &[Station], layout: Layout, seed: u64, is_reordered: bool) -> String {
     let dice = Dice(SeededEntropy::new(seed));
     let [station, voters, took_part, invalid, extra] = [
         ["Station", "Voters", "Took part", "Invalid", "Address"],

@@ -18,6 +18,7 @@ pub(crate) fn generate_publication(seed: u64) -> (Scenario, Vec<Move>) {
     let trouble = random.pick(&[1, 2, 4]);
     let mut generator = Generator { random, scenario: &scenario, units, focus, trouble, moves: Vec::new() };
     generator.add_publication();
+    generator.add_exports(seed);
     let moves = generator.moves;
     (scenario, moves)
 }

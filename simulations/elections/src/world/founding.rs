@@ -108,6 +108,7 @@ impl<'a> World<'a> {
         if scenario.is_publication {
             // The commission signs what a station's members sign elsewhere.
             self.keys.members = scenario.stations().map(|station| (station, organisations(&[1]))).collect();
+            self.note_export(&[tamga_ledger::state::ExportFact::ListComplete]);
             return;
         }
         if !scenario.is_second_round {

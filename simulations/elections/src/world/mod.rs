@@ -1,6 +1,7 @@
 //! Plays moves: builds their records, submits them as a node would, and keeps the true paper.
 
 mod auditing;
+mod exports;
 mod founding;
 mod holders;
 mod misuse;
@@ -16,6 +17,7 @@ mod tables;
 mod truth;
 
 pub(crate) use auditing::Plan;
+pub(crate) use exports::Export;
 pub(crate) use founding::define;
 pub(crate) use publication::RemoteTruth;
 pub(crate) use truth::{Author, UnitTruth};
@@ -119,6 +121,7 @@ impl World<'_> {
             Move::ConfirmRemote(constituency) => self.confirm_remote(*constituency),
             Move::ScannerFails(unit) => self.report_scanner_failure(*unit),
             Move::Close { unit, signatures } => self.close(*unit, *signatures),
+            Move::Export { export, by_daily_key } => self.export(*export, *by_daily_key),
             Move::ShowScanner(unit) => self.show_scanner(*unit),
             Move::File { unit, typos } => drop(self.file_by_members(*unit, typos)),
             Move::CorrectUnsent(unit) => self.correct_unsent(*unit),

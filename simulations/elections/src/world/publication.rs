@@ -19,6 +19,7 @@ pub(crate) struct RemoteTruth {
     pub(crate) filed: Option<(RecordId, Counts)>,
     /// Whether any total has stated the true counts.
     pub(crate) is_witnessed: bool,
+    pub(super) exports: super::exports::ExportTruth,
 }
 
 impl World<'_> {

@@ -13,6 +13,7 @@ from ..rules4.outcomes import Contest, Outcome
 from ..rules4.results import Tally
 from ..rules4.state import State
 from .acts import Acts
+from .exports import count_unfiled, has_complete_list
 from .places import Pile, build_area, read_remote_total
 from .proof import Proof
 from .remote import AssessedRemoteTotal
@@ -81,11 +82,8 @@ class Assessor:
     def _build_area(self, number: int, region: int, acts: Acts | None) -> Area:
         places = [replace(pile.to_place(acts), own=pile.to_own_place()) for pile in self.get_piles(number)]
         remote = read_remote_total(AssessedRemoteTotal(self.state, number))
-        unfiled = Place([Reading(added=self._count_unfiled(number))])
+        unfiled = Place([Reading(added=count_unfiled(self.state, number))])
         return build_area(self.get_tally(number), [*places, remote, unfiled], region)
-
-    def _count_unfiled(self, number: int) -> int:
-        return self.state.unfiled_ballots[0] + self.state.unfiled_ballots[number]
 
     def _assess(self, number: int) -> AssessedContest:
         contest, outcome = self.results.find(number)
@@ -101,6 +99,9 @@ class Assessor:
         rule = self.results.get_rule(number)
         is_national = isinstance(rule, ClosedLists) and rule.needs_nation
         numbers = [one for one, *_ in self.state.constituencies] if is_national else [number]
+        is_listed = all(has_complete_list(self.state, one) for one in numbers)
+        if not is_listed and outcome.name not in ("annulled", "no-vote"):
+            return False
         varied = self.acts.list_open(numbers)
         if outcome.name == "totals-only":
             return not varied and self._has_quiet_totals(number)
@@ -119,7 +120,7 @@ class Assessor:
         return True
 
     def _has_quiet_totals(self, number: int) -> bool:
-        uncertain = self.results.find(number)[0].count.uncertain + self._count_unfiled(number)
+        uncertain = self.results.find(number)[0].count.uncertain + count_unfiled(self.state, number)
         if uncertain or AssessedRemoteTotal(self.state, number).needs_attention:
             return False
         own = [pile.unit for pile in self.get_piles(number) if pile.unit.home == number or pile.figures]

@@ -4,6 +4,7 @@ from ..rules.coverage import HAND
 from ..rules4.state import SignedTotal, State
 from .accounts import Account, Figure, count_moved
 from .acts import find_endorsement
+from .exports import REMOTE_KINDS
 from .units import answer_claims, is_slight
 
 
@@ -19,6 +20,10 @@ class AssessedRemoteTotal:
         accounts = [self._compare(basis, total) for basis, total in logged]
         answer_claims(state, accounts, confirmations)
         self.differing = [account for account in accounts if account.differs and not account.is_answered]
+        if (exported := state.exports.find_ballots(REMOTE_KINDS, number, max(confirmations, default=0))) is not None:
+            # No difference of unknown counts is slight.
+            self.differing.append(Account("protocol"))
+            self.differing[-1].add(Figure(number, "unread", exported), max(exported, self.in_force.ballots, 2))
         self.has_objection = self.in_force.ballots > self.ceiling and not confirmations
 
     @property

@@ -14,6 +14,7 @@ from ..rules4.results import count_electorate
 from ..rules4.state import Protocol, State
 from .accounts import Account, Figure, Subject, is_majority, list_accounts, list_seats
 from .acts import Acts, find_endorsement
+from .exports import STATION_KINDS
 from .lines import get_majority_line
 
 INTACT = 1
@@ -41,6 +42,10 @@ class AssessedUnit(Subject):
         self.has_objection = bool(self.protocol) and not self.is_unblocked
         if self.protocol and not self.confirmed_by and not state.is_unofficial:
             self._object_to(self.protocol)
+        if (exported := state.exports.find_ballots(STATION_KINDS, unit[0], self.confirmed_by)) is not None:
+            self.figures.append(Figure(self.home, "unread", exported))
+            self.figures += [Figure(self.home, "set-aside")] if self.protocol else []
+            self.has_objection |= bool(self.protocol)
         self.status = self._find_status()
 
     @property

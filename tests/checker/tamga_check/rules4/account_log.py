@@ -1,11 +1,9 @@
 """Keeps the claims that the rules forget and the assessment needs. No verdict reads them."""
 
-import re
-from collections import Counter
-
 from ..record import Entry, Record
 from ..rules import phases
 from ..rules.coverage import MACHINE
+from .exports import HAND_TOPIC, OTHER_TOPIC, Place, read_takedown
 from .late import CONFIRM_ADMISSIONS
 from .parallel import COPY
 from .state import Copy, Report, State, unit_of
@@ -13,7 +11,9 @@ from .units import UNUSED
 
 PHASE, IDENTIFICATION, VOID, BATCH, OPENING, PROTOCOL, COUNTERSIGN, ACT = 7, 8, 9, 10, 11, 12, 13, 16
 STATEMENT, SETUP, ADMISSION_TABLE, REMOTE_TOTAL = 24, 30, 33, 36
-VOUCHING_TOPIC, UNFILED_TOPIC = 5, 7
+SEAL, TAKEDOWN = 21, 39
+RESULTS_STAGE = 3
+VOUCHING_TOPIC = 5
 # The flags that an entry can get by arriving before the admissions or batches that it counts.
 ORDER_FLAGS = {5, 15, 17, 57}
 
@@ -30,9 +30,14 @@ def log_entry(state: State, record: Record, entry: Entry) -> None:
         log_vouchers(state, record, record.id)
     elif record.kind == STATEMENT and state.archive_time is None:
         log_statement(state, record)
+    elif record.kind == TAKEDOWN and state.archive_time is None and (note := read_takedown(record.body[1])):
+        log_export(state, record, *note)
+    elif record.kind == SEAL and RESULTS_STAGE in state.seals:
+        state.exports.sealed = state.size
     elif record.kind == REMOTE_TOTAL:
         basis, number = record.body[0], record.scope[1]
         state.logged_totals[number].append((basis, state.signed_totals[basis, number]))
+        state.exports.claims.pop(Place("remote-scanner" if basis == MACHINE else "remote", number), None)
     elif record.kind == ADMISSION_TABLE:
         for (station, unit), visitors in record.body[0]:
             if any(visitors):
@@ -45,12 +50,13 @@ def log_statement(state: State, record: Record) -> None:
     topic, subject, text = record.body
     if topic == VOUCHING_TOPIC:
         log_vouchers(state, record, subject)
-    elif topic == UNFILED_TOPIC and state.is_protocols_only and state.is_by_commission_alone(record):
-        fields = dict(field.partition("=")[::2] for field in text.split())
-        if fields.keys() & {"rows", "open"}:
-            state.unfiled_ballots = Counter()
-            for number, ballots in re.findall("([0-9]+):([0-9]+)", fields.get("open", "")):
-                state.unfiled_ballots[int(number)] += int(ballots)
+    elif topic in (HAND_TOPIC, OTHER_TOPIC):
+        log_export(state, record, topic, text)
+
+
+def log_export(state: State, record: Record, topic: int, text: str) -> None:
+    if state.is_protocols_only and state.is_by_commission_alone(record):
+        state.exports.add_note(topic, text, state.size, record.id)
 
 
 def log_vouchers(state: State, record: Record, subject: bytes) -> None:
@@ -70,6 +76,7 @@ def log_unit_entry(state: State, record: Record, entry: Entry) -> None:
         for side, protocol in state.get_unit(unit).protocols.items():
             if protocol["id"] == record.id:
                 (facts.machine_protocols if side == MACHINE else facts.hand_protocols).append(protocol)
+                state.exports.claims.pop(Place("scanner" if side == MACHINE else "station", unit[0]), None)
     elif record.kind == OPENING:
         facts.opening_leaf = state.size
     elif record.kind == SETUP and record.body[0] == UNUSED:

@@ -16,6 +16,7 @@ from ..rules.hours import closing_hour, last_hour
 from ..rules.sealing import VOTING
 from . import choices
 from .choices import Choices
+from .exports import ExportLog
 from .paper_state import PaperAudit
 
 ORGANISATION, DEVICE, SCANNER, MEMBER, NODE, OBSERVER, CUSTODIAN, HOLDER, TERRITORIAL = 1, 3, 4, 5, 6, 7, 8, 9, 10
@@ -281,8 +282,7 @@ class State(Judge):
         self.logged_totals: dict[int, list[tuple[int, SignedTotal]]] = defaultdict(list)
         # The latest leaf at which each organisation vouched for a record, by the record's id.
         self.vouchers: dict[bytes, dict[str, int]] = defaultdict(dict)
-        # The ballots that the commission says it could not file, by constituency. Constituency 0 stands for any.
-        self.unfiled_ballots: Counter[int] = Counter()
+        self.exports = ExportLog()
         # The latest entry that outdated all earlier claims.
         self.last_input = 0
 
