@@ -1,6 +1,7 @@
 //! Dry-runs a definition before anyone signs it, by creating the election in memory with dummy keys and judging it
 //! under the ledger's own rules.
 
+use super::ElectionPlan;
 use super::file::ElectionFile;
 use crate::author::{GenesisDraft, RecordBuilder};
 use ed25519_dalek::SigningKey;
@@ -18,10 +19,20 @@ use tamga_platform::entropy::OsEntropy;
 /// Returns why the ledger would reject the genesis record or one of the definition records, or `None` if it would
 /// accept them all.
 pub(super) fn refusal(file: &ElectionFile, parts: &[DefinitionPart], rules_version: u32) -> Option<String> {
-    dry_run(file, parts, rules_version).err()
+    dry_run(file, parts, rules_version, 1).err()
 }
 
-fn dry_run(file: &ElectionFile, parts: &[DefinitionPart], rules_version: u32) -> Result<(), String> {
+impl ElectionPlan {
+    /// Founds the election in memory with dummy keys, after its polls have closed, so that figures can be tallied.
+    ///
+    /// # Errors
+    /// Returns why the ledger rejects a record, which cannot happen to a plan that was read without problems.
+    pub fn found_in_memory(&self) -> Result<State, String> {
+        dry_run(self.file(), self.parts(), self.rules_version(), self.definition().last_closing_ms() + 1)
+    }
+}
+
+fn dry_run(file: &ElectionFile, parts: &[DefinitionPart], rules_version: u32, time_ms: u64) -> Result<State, String> {
     let record_key = SigningKey::from_bytes(&[1; 32]);
     let plan = file.genesis_plan(vec![organisation(&record_key)]);
     let draft = GenesisDraft::under(rules_version, plan, parts, &OsEntropy).map_err(|error| error.to_string())?;
@@ -29,19 +40,19 @@ fn dry_run(file: &ElectionFile, parts: &[DefinitionPart], rules_version: u32) ->
     let share = draft.share(&record_key).map_err(|error| error.to_string())?;
     let genesis = draft.merge(&[share]).map_err(|error| error.to_string())?;
     let mut state = State::empty();
-    judge(&mut state, &genesis).map_err(|what| format!("genesis record: {what}"))?;
+    judge(&mut state, &genesis, time_ms).map_err(|what| format!("genesis record: {what}"))?;
     for part in parts {
         let submission = builder.write(Scope::Election, &[&record_key], part).map_err(|error| error.to_string())?;
-        judge(&mut state, &submission).map_err(|what| format!("definition part {}: {what}", part.number))?;
+        judge(&mut state, &submission, time_ms).map_err(|what| format!("definition part {}: {what}", part.number))?;
     }
-    Ok(())
+    Ok(state)
 }
 
-fn judge(state: &mut State, submission: &Submission) -> Result<(), String> {
+fn judge(state: &mut State, submission: &Submission, time_ms: u64) -> Result<(), String> {
     let election = state.election_id();
     let authentic =
         authenticate(&submission.to_bytes(), &election, &*state).map_err(|rejection| rejection.to_string())?;
-    match state.integrate(1, authentic) {
+    match state.integrate(time_ms, authentic) {
         IntegrationOutcome::Leaf(leaf) if matches!(leaf.verdict, Verdict::Refused(_)) => Err(leaf.verdict.to_string()),
         _ => Ok(()),
     }

@@ -17,8 +17,10 @@ pub const TABLE_BYTES_MAX: u64 = 64 << 20;
 /// A table, and what the user has said about it. Clones share one log.
 #[derive(Debug, Clone, Default)]
 pub struct TableInput {
-    /// The file. It is empty if the importer streams the table.
+    /// The file, or several in a row. It is empty if the importer streams the table.
     pub bytes: Vec<u8>,
+    /// Where each file after the first starts in `bytes`.
+    pub file_starts: Vec<usize>,
     pub sheet: Option<String>,
     pub columns: Vec<ColumnChoice>,
     pub skipped_rows: Vec<u64>,
@@ -33,6 +35,18 @@ impl TableInput {
         Self { bytes: bytes.into(), ..Self::default() }
     }
 
+    /// Adds a file that continues a table of results, with more rows or more columns.
+    pub fn add_file(&mut self, bytes: &[u8]) {
+        self.file_starts.push(self.bytes.len());
+        self.bytes.extend_from_slice(bytes);
+    }
+
+    pub(super) fn list_files(&self) -> impl Iterator<Item = &[u8]> {
+        let starts = std::iter::once(0).chain(self.file_starts.iter().copied());
+        let ends = self.file_starts.iter().copied().chain([self.bytes.len()]);
+        starts.zip(ends).map(|(start, end)| self.bytes.get(start..end).unwrap_or_default())
+    }
+
     /// Leaves out these columns, if the table has them.
     #[must_use]
     pub fn ignoring(mut self, columns: &[String]) -> Self {
@@ -45,7 +59,9 @@ impl TableInput {
         if self.columns.is_empty() {
             return;
         }
-        let Ok(headings) = super::rows::open_table(self).map(|(_, heading)| heading.names) else { return };
+        let Ok(headings) = super::rows::open_table(self, self.first_file()).map(|(_, heading)| heading.names) else {
+            return;
+        };
         self.columns.retain(|choice| is_present(choice, &headings));
     }
 
@@ -63,7 +79,30 @@ impl TableInput {
 
     /// Opens the table for an importer, and starts a new log.
     pub fn open(&self) -> Result<Table<&[u8]>, TableError> {
-        self.open_stream(&self.bytes[..])
+        self.open_stream(self.first_file())
+    }
+
+    fn first_file(&self) -> &[u8] {
+        self.list_files().next().unwrap_or_default()
+    }
+
+    /// Returns the first few different values in each column of a table of results. It leaves the log alone.
+    pub fn list_samples(&self) -> Vec<Vec<String>> {
+        const ROWS_READ: usize = 50;
+        const VALUES_MAX: usize = 3;
+        let quiet = Self { sheet: self.sheet.clone(), mapping: self.mapping.clone(), ..Self::default() };
+        let Ok((mut table, heading)) = super::rows::open_table(&quiet, self.first_file()) else { return Vec::new() };
+        let mut samples = vec![Vec::new(); heading.names.len()];
+        for _ in 0..ROWS_READ {
+            let Ok(Some(row)) = table.next_unchecked_row() else { break };
+            for (column, values) in samples.iter_mut().enumerate() {
+                let text: String = row.text(column).chars().take(24).collect();
+                if !text.is_empty() && values.len() < VALUES_MAX && !values.contains(&text) {
+                    values.push(text);
+                }
+            }
+        }
+        samples
     }
 
     /// Like [`Self::open`], for a table that is not kept in memory.

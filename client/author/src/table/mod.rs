@@ -16,6 +16,7 @@
 //! | `role`, `mapping` | the roles, and the file that keeps them for the next import |
 //! | `scanner`, `cells` | what each row is, and what its cells hold; `protocols` streams through these too |
 //! | `grid`, `rows`, `piles` | a table of results in memory, with a row for each station and a column for each pile |
+//! | `files`, `derived` | join several files, and derive a column from two others |
 //! | `headings`, `ballots` | recognise columns by their headings, and match them with an election's ballots |
 //! | `votes`, `totals` | test the reading against the sums of each row and of each column |
 //! | `candidates`, `doubts` | find the piles that need a question, and the rows that must wait |
@@ -30,8 +31,10 @@ mod analysis;
 mod ballots;
 mod candidates;
 pub(crate) mod cells;
+mod derived;
 mod doubts;
 mod error;
+mod files;
 mod grid;
 mod headings;
 mod input;
@@ -59,7 +62,7 @@ pub use error::ReadingError;
 pub use grid::{Grid, PLACE_KEYS};
 pub use headings::{find_ballot_number, is_against_all, is_named_by, is_yes};
 pub use input::{TABLE_BYTES_MAX, TableInput};
-pub use mapping::{MAPPING_FILE, Mapping};
+pub use mapping::{MAPPING_FILE, Mapping, ScannerCounts, UNANSWERED};
 pub use notice::{Notice, Problem, RowProblem};
 pub use official::OfficialTable;
 pub use reading::{ColumnReading, TableReading};

@@ -278,6 +278,7 @@ impl Grid {
         if let Some(column) = self.unknown_columns().into_iter().find(may_name_contests) {
             let values: BTreeSet<String> = self.rows.iter().map(|row| row.text(column)).collect();
             let values = listed(&Vec::from_iter(values));
+            self.log_outline();
             return Err(ReadingError::SeveralContests { heading: self.label(column), values });
         }
         if stations.is_empty() {

@@ -3,7 +3,7 @@
 use super::cells::GridCell;
 use super::grid::CELLS_MAX;
 use super::scanner::{RowKind, RowScanner};
-use super::{Doubt, Grid, Problem, ReadingError, Role, TableInput};
+use super::{Doubt, Grid, GridRow, Problem, ReadingError, Role, TableInput};
 use crate::election::STATIONS_MAX;
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -23,9 +23,12 @@ pub(super) enum UnreadableRows {
 /// Each subheading, with the index of the first row below it.
 type Sections = Vec<(usize, String)>;
 
-pub(super) fn open_table(input: &TableInput) -> Result<(Table<&[u8]>, Heading), TableError> {
-    let mut table = input.open()?;
-    table.transpose_station_columns()?;
+pub(super) fn open_table<'a>(input: &TableInput, file: &'a [u8]) -> Result<(Table<&'a [u8]>, Heading), TableError> {
+    let mut table = input.open_stream(file)?;
+    match input.mapping.stations_row {
+        Some(line) => table.transpose_from_row(line)?,
+        None => drop(table.transpose_station_columns()?),
+    }
     // Most headings may be ballot numbers, so a row of figures can be the heading too.
     let heading = table.heading_unless(&[], |_| false)?;
     Ok((table, heading))
@@ -66,9 +69,31 @@ impl Grid {
         rows_max: usize,
         may_lack_stations: bool,
     ) -> Result<Self, ReadingError> {
-        let (mut table, heading) = open_table(input)?;
-        let mut grid = Self::new(heading.names.clone(), input)?;
+        let mut files = input.list_files();
+        let (mut grid, mut lines) = Self::read_file(input, files.next().unwrap_or_default(), rows_max)?;
+        for file in files {
+            let skipped_rows = input.skipped_rows.iter().filter_map(|row| row.checked_sub(lines)).collect();
+            let rest = TableInput {
+                sheet: input.sheet.clone(),
+                columns: input.columns.clone(),
+                skipped_rows,
+                mapping: input.mapping.clone(),
+                log: input.log.clone(),
+                ..TableInput::default()
+            };
+            let (other, length) = Self::read_file(&rest, file, rows_max)?;
+            grid.add_file(other, lines)?;
+            lines += length;
+        }
         grid.may_lack_stations = may_lack_stations;
+        grid.roles = input.find_present_roles(&grid.headings)?;
+        grid.arrange_rows(input).map(|()| grid)
+    }
+
+    /// Reads the rows of one file. Also returns the number of its last line.
+    fn read_file(input: &TableInput, file: &[u8], rows_max: usize) -> Result<(Self, u64), ReadingError> {
+        let (mut table, heading) = open_table(input, file)?;
+        let mut grid = Self::new(heading.names.clone(), input)?;
         let sections = grid.read_rows(&mut table, &heading, input, rows_max, UnreadableRows::Listed)?;
         // The rows below such a heading look like any others, and must not be filed.
         let removal = grid.problems.iter().find(|one| matches!(one.problem, Problem::Defect(Defect::RemovalHeading)));
@@ -77,12 +102,11 @@ impl Grid {
         }
         grid.require_rows()?;
         grid.add_subheading_columns(&sections);
-        grid.roles = input.find_present_roles(&grid.headings)?;
-        if table.separator().is_some() && lacks_last_line_end(&input.bytes) {
+        if table.separator().is_some() && lacks_last_line_end(file) {
             let last = grid.rows.last().filter(|row| row.line == table.line());
             grid.open_cell = last.map(|row| (row.line, heading.names.len().saturating_sub(1)));
         }
-        grid.arrange_rows(input).map(|()| grid)
+        Ok((grid, table.line()))
     }
 
     /// Reads the rows below `heading`. The columns that have no role yet are listed as unread.
@@ -173,6 +197,8 @@ impl Grid {
         self.select_contest()?;
         self.doubt_marked_rows();
         self.spread_piles()?;
+        self.merge_spellings(&input.mapping.spellings);
+        self.add_differences(input);
         if self.may_lack_stations && self.rows.len() == 1 && self.find_places(&Role::Station, "station").is_empty() {
             self.add_whole_station();
         }
@@ -190,6 +216,24 @@ impl Grid {
         self.add_column(WHOLE_HEADING.to_owned(), Marks::default());
         self.assign(&[self.key], &Role::Station);
         self.rows.iter_mut().for_each(|row| row.cells[self.key] = GridCell::from_text("all".to_owned()));
+    }
+
+    /// Numbers the rows in a new column of stations, so that the other columns can be examined while that one is unknown.
+    pub fn number_rows(&mut self) {
+        self.add_whole_station();
+        self.is_stated.push(true);
+        self.rows.iter_mut().for_each(|row| row.cells[self.key] = GridCell::from_text(format!("row {}", row.line)));
+    }
+
+    /// Returns the row that would name the stations, if the first column has the headings of a protocol's figures.
+    pub fn find_row_of_stations(&self) -> Option<u64> {
+        let is_line = |row: &GridRow| {
+            let meaning = recognise_heading(&row.text(0));
+            matches!(meaning, Some("roll" | "invalid" | "other/took-part" | "other/valid" | "other/issued"))
+        };
+        let first = self.rows.iter().position(is_line).filter(|first| *first < 3)?;
+        let line = self.rows[first].line.saturating_sub(1);
+        (self.rows.iter().filter(|row| is_line(row)).count() > 1).then_some(line)
     }
 
     /// Turns subheadings such as "Constituency 2" into a column, unless the table has one for such places.

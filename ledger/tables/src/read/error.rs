@@ -117,6 +117,12 @@ pub enum TableError {
         /// The encoding in which the file was read.
         encoding: &'static str,
     },
+    /// The text is in the right encoding, but has a zero byte.
+    #[error("line {line} has a zero byte, so the file is probably damaged: export or copy it again")]
+    ZeroByte {
+        /// The line that has the byte.
+        line: u64,
+    },
     /// The file is UTF-8, but another encoding was named.
     #[error("the file is UTF-8, not {encoding}: use --encoding utf-8, or save it as .xlsx")]
     Utf8 {

@@ -325,9 +325,13 @@ impl<R: Read> Table<R> {
         self.last_row = (number, may_be_cut);
         // In UTF-16 without a byte order mark, the first row looks like ASCII with zeros.
         if !self.is_encoding_confirmed && (!row.bytes.is_ascii() || number == 1) {
-            if row.undecodable().is_some() {
+            let zeros = row.bytes.iter().filter(|byte| **byte == 0).count();
+            if row.encoding.find_undecodable(row.bytes).is_some() || (zeros > 1 && zeros * 4 > row.bytes.len()) {
                 self.corrections.iter().for_each(|corrections| corrections.log.ask(Question::Encoding));
                 return Err(TableError::WrongEncoding { line: row.line, encoding: row.encoding.name() });
+            }
+            if zeros > 0 {
+                return Err(TableError::ZeroByte { line: row.line });
             }
             self.is_encoding_confirmed = !row.bytes.is_ascii();
         }

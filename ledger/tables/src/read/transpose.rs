@@ -30,6 +30,26 @@ impl<R: Read> Table<R> {
     /// [`TableError`] if the table cannot be read, is too large, or has a row that cannot be trusted.
     pub fn transpose_station_columns(&mut self) -> Result<bool, TableError> {
         let Some(stations) = self.find_station_row()? else { return Ok(false) };
+        self.transpose(stations, "УИК").map(|()| true)
+    }
+
+    /// Like [`Self::transpose_station_columns`], where the user has said that `line` names the stations.
+    ///
+    /// # Errors
+    /// Same as [`Self::transpose_station_columns`].
+    pub fn transpose_from_row(&mut self, line: u64) -> Result<(), TableError> {
+        // The labels end in the last column with letters, in the row where that is furthest to the left.
+        let mut last_labels = Vec::new();
+        self.peek_rows(|row| {
+            let last = (0..row.width()).rfind(|place| row.text(*place).contains(char::is_alphabetic));
+            last_labels.extend(last.filter(|_| row.line > line));
+            row.line < line.saturating_add(ROWS_SEARCHED_MAX as u64)
+        })?;
+        self.transpose(StationRow { line, label_column: last_labels.into_iter().min().unwrap_or(0) }, "Station")
+    }
+
+    /// Swaps rows and columns. The stations are headed `heading` unless their own label names them.
+    fn transpose(&mut self, stations: StationRow, heading: &str) -> Result<(), TableError> {
         let mut rows = Grid::default();
         let mut expected = None;
         let mut count = 0;
@@ -54,7 +74,7 @@ impl<R: Read> Table<R> {
             // A line's title is nearer to the figures than its number is.
             let label = (0..=stations.label_column).rev().map(|place| row.text(place)).find(|text| !text.is_empty());
             let label = label.filter(|label| count > 0 || mentions_station(label));
-            let label = label.unwrap_or_else(|| if count == 0 { "УИК".into() } else { "".into() });
+            let label = label.unwrap_or_else(|| if count == 0 { heading.into() } else { "".into() });
             rows.push(count, stations.label_column as u32, &label, Kind::Text)?;
             for place in stations.label_column + 1..cells {
                 rows.push(count, place as u32, &row.text(place), row.kind(place))?;
@@ -62,7 +82,7 @@ impl<R: Read> Table<R> {
             count += 1;
         }
         self.replace_rows(rows.transpose()?);
-        Ok(true)
+        Ok(())
     }
 
     fn find_station_row(&mut self) -> Result<Option<StationRow>, TableError> {

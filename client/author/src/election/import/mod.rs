@@ -29,7 +29,7 @@ pub use omitted::{OmittedView, format_skipped_totals, list_rows};
 pub use protocols::{TypedProtocol, TypedProtocols, copies, protocols, read_protocols};
 pub use protocols::{check_complete, read_confirmed_protocols};
 pub use scans::{ScanDigest, find_doubtful_rows, find_scans};
-pub use stations::{StationList, TerritoryImport, read_stations, read_stations_for};
+pub use stations::{StationList, TerritoryImport, normalise_offset, normalise_time, read_stations, read_stations_for};
 pub use target::ImportTarget;
 
 use super::lists::has_lost_letters;

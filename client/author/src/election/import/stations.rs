@@ -280,7 +280,8 @@ fn write_station(number: u32, row: &Record, implied: Option<u32>, faults: &mut R
 
 /// Normalises a time to `08:00`. Accepts `8:00`, `08.00`, `08:00:00`, a workbook's time with a date in front, and
 /// `PT08H00M00S` from an `.ods` file.
-fn normalise_time(text: &str) -> Option<String> {
+#[must_use]
+pub fn normalise_time(text: &str) -> Option<String> {
     let text = text.rsplit('T').next()?.replace(['.', 'H', 'M'], ":");
     let text = text.trim_end_matches('S');
     let text = text.strip_suffix(":00").filter(|rest| rest.contains(':')).unwrap_or(text);
@@ -289,7 +290,8 @@ fn normalise_time(text: &str) -> Option<String> {
 }
 
 /// Normalises `+06:00`, `UTC+6` or `+6` to `+06:00`. Russian zones are relative to Moscow time: `МСК+2` is `+05:00`.
-fn normalise_offset(text: &str) -> Option<String> {
+#[must_use]
+pub fn normalise_offset(text: &str) -> Option<String> {
     let text = text.to_uppercase().replace(' ', "").replace('−', "-");
     if let Some(ahead) = ["МСК", "MSK"].iter().find_map(|zone| text.strip_prefix(zone)) {
         const MOSCOW_HOURS: i8 = 3;

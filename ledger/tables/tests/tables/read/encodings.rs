@@ -31,6 +31,14 @@ fn legacy_text_is_refused_until_its_encoding_is_named() {
 }
 
 #[test]
+fn zero_byte_in_utf8_is_not_blamed_on_the_encoding() {
+    for (text, expected) in [("Station;Name\n1;Ү\0й\n", 2), ("Sta\0tion;Name\n1;School\n", 1)] {
+        let error = read_name(text.as_bytes(), "").unwrap_err();
+        assert!(matches!(error, TableError::ZeroByte { line } if line == expected), "{error}");
+    }
+}
+
+#[test]
 fn utf16_needs_a_byte_order_mark_or_a_name() {
     let text = "Station;Name\n1;Үй\n";
     assert!(matches!(read_name(&encode_utf16(text), ""), Err(TableError::WrongEncoding { line: 1, .. })));
