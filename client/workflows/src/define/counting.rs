@@ -2,6 +2,8 @@
 
 use super::ElectionSettings;
 use super::ballots::Ballot;
+use super::open::{OpenQuestion, OpenQuestions};
+use super::parameters::{drop_absent_parameters, list_unstated};
 use super::places::Places;
 use crate::table::{Grid, Role, is_named_by, is_yes};
 use crate::{Notice, WorkflowError};
@@ -20,22 +22,44 @@ pub(super) struct ChosenRules {
     pub(super) has_sex: bool,
 }
 
+/// Returns the stated parameters, with a stand-in for each that has no default and is still to be asked for.
+fn list_parameters(settings: &ElectionSettings) -> Parameters {
+    let stand_ins = list_unstated(&settings.rule, &settings.parameters).into_iter().filter_map(|one| one.to_stand_in());
+    stand_ins.chain(drop_absent_parameters(&settings.parameters)).collect()
+}
+
+/// Fails if the rule is unknown, or a stated parameter is wrong whatever the tables hold.
+pub(super) fn check_rule(settings: &ElectionSettings) -> Result<(), WorkflowError> {
+    let mut parameters = list_parameters(settings);
+    if settings.rule == "referendum" {
+        parameters.insert("proposal".to_owned(), "leading".to_owned());
+    }
+    let pairs = parameters.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    Rule::parse(&settings.rule, pairs).map(drop).map_err(WorkflowError::from_other)
+}
+
 pub(super) fn choose_rules(
-    grid: &mut Grid,
+    grid: &Grid,
     places: &Places,
     ballots: &[Ballot],
+    seats: &[u32],
     settings: &ElectionSettings,
+    open: &mut OpenQuestions,
 ) -> Result<ChosenRules, WorkflowError> {
     let rule = settings.rule.as_str();
     let has_sex = ballots.iter().flatten().all(|one| one.is_woman.is_some());
     if !has_sex && (rule == "reserved-seats" || settings.same_sex_max > 0) {
         return Err(WorkflowError::MissingSex);
     }
-    let stated: Parameters =
-        settings.parameters.iter().map(|(name, value)| (name.replace('_', "-"), value.clone())).collect();
+    let mut stated = list_parameters(settings);
+    stated.retain(|name, value| (name.as_str(), value.as_str()) != ("advancing", "2"));
+    let has_reserved = ballots.iter().flatten().any(|one| one.reserved.is_some());
+    if has_reserved && settings.parameters.iter().all(|(name, _)| name != "women") {
+        stated.remove("women");
+    }
     let mut parameters = Vec::new();
     for (ballot, title) in ballots.iter().zip(&places.constituencies) {
-        let own = complete_parameters(rule, stated.clone(), ballot, grid, &title.en)?;
+        let own = complete_parameters(rule, stated.clone(), ballot, grid, &title.en, open)?;
         Rule::parse(rule, own.iter().map(|(name, value)| (name.as_str(), value.as_str())))
             .map_err(WorkflowError::from_other)?;
         parameters.push(own);
@@ -45,26 +69,11 @@ pub(super) fn choose_rules(
         ("majority", 1, Some("all-ballots")) => Some("all-ballots"),
         _ => None,
     };
-    let seats = choose_seats(grid, places, ballots, settings)?;
     let fills_seats = seats.iter().zip(ballots).all(|(seats, ballot)| *seats as usize <= ballot.len());
     if (rule == "plurality" && fills_seats) || majority_base.is_some() {
         parameters.clear();
     }
-    Ok(ChosenRules { seats, parameters, majority_base, has_sex })
-}
-
-/// Returns what the rule assumes for each parameter that laws often set and the user has not, with the option for it.
-pub(super) fn list_assumptions(settings: &ElectionSettings) -> Vec<Notice> {
-    let lacks = |part: &str| settings.parameters.iter().all(|(name, _)| !name.replace('_', "-").contains(part));
-    let assumed = [
-        ("majority", "base", Notice::AssumedMajorityBase),
-        ("referendum", "majority", Notice::AssumedReferendumMajority),
-        ("referendum", "turnout", Notice::AssumedNoTurnout),
-        ("closed-lists", "threshold", Notice::AssumedNoThreshold),
-        ("closed-lists", "cap", Notice::AssumedNoCap),
-    ];
-    let applies = |rule: &str, part: &str| settings.law.is_none() && settings.rule == rule && lacks(part);
-    assumed.into_iter().filter_map(|(rule, part, notice)| applies(rule, part).then_some(notice)).collect()
+    Ok(ChosenRules { seats: seats.to_vec(), parameters, majority_base, has_sex })
 }
 
 /// Adds the parameters that come from the tables: the reserved seats, and the position of "yes".
@@ -74,6 +83,7 @@ fn complete_parameters(
     ballot: &Ballot,
     grid: &Grid,
     constituency: &str,
+    open: &mut OpenQuestions,
 ) -> Result<Parameters, WorkflowError> {
     let reserved: BTreeSet<u32> = ballot.iter().filter_map(|one| one.reserved).collect();
     let proposal = parameters.get("proposal").cloned();
@@ -93,21 +103,24 @@ fn complete_parameters(
                     || one.column.is_some_and(|column| is_proposal(&grid.headings[column]))
                     || one.number.is_some_and(|number| is_proposal(&number.to_string()))
             });
-            let (Some((_, position)), None) = (found.next(), found.next()) else {
-                return Err(WorkflowError::MissingProposal);
-            };
-            parameters.insert("proposal".to_owned(), position.to_string());
+            let position = found.next().filter(|_| found.next().is_none()).map(|(_, position)| position.to_string());
+            if position.is_none() {
+                let names: Vec<&str> = ballot.iter().map(|one| one.name.as_str()).chain(["leading"]).collect();
+                open.add(OpenQuestion::new(WorkflowError::MissingProposal, "proposal", &names.join(" | ")));
+            }
+            parameters.insert("proposal".to_owned(), position.unwrap_or_else(|| "leading".to_owned()));
         }
         _ => {}
     }
     Ok(parameters)
 }
 
-fn choose_seats(
+pub(super) fn choose_seats(
     grid: &mut Grid,
     places: &Places,
     ballots: &[Ballot],
     settings: &ElectionSettings,
+    open: &mut OpenQuestions,
 ) -> Result<Vec<u32>, WorkflowError> {
     let mut stated: Vec<BTreeSet<u32>> =
         ballots.iter().map(|ballot| ballot.iter().filter_map(|one| one.seats).collect()).collect();
@@ -130,10 +143,15 @@ fn choose_seats(
         grid.notices.extend((settings.rule == "plurality").then_some(Notice::OneSeat));
         return Ok(vec![1; ballots.len()]);
     }
+    let each: Vec<String> = places.constituencies.iter().map(|title| format!("{}=N", title.en)).collect();
     let mut chosen = Vec::new();
     for (seats, title) in stated.iter().zip(&places.constituencies) {
         let only = seats.first().filter(|_| seats.len() == 1);
-        chosen.push(*only.ok_or_else(|| WorkflowError::Seats { constituency: title.en.clone() })?);
+        if only.is_none() {
+            let error = WorkflowError::Seats { constituency: title.en.clone() };
+            open.add(OpenQuestion::new(error, "seats", &format!("N | {}", each.join(","))));
+        }
+        chosen.push(only.copied().unwrap_or(1));
     }
     Ok(chosen)
 }

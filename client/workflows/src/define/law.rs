@@ -1,6 +1,8 @@
 //! Chooses the legal choices: those of a built-in election, or else neutral ones.
 
 use super::ballots::Ballot;
+use super::facts::{Choices, Fact, parse_minutes};
+use super::open::{OpenQuestion, OpenQuestions};
 use super::{ElectionSettings, MAIN_FILE};
 use crate::table::{Grid, Role};
 use crate::{Notice, WorkflowError};
@@ -10,7 +12,6 @@ use toml::{Table, Value};
 
 /// The legal choices that add nothing to the counting rule. The command prints them, and the founders review them.
 const NEUTRAL_LAW: &str = r#"counts_wait_for = "last-station"
-against_all = "ignored"
 cancelled_votes_max = "none"
 ties = "lot"
 one_sex = "votes"
@@ -20,11 +21,18 @@ deadlines = { result = "none", publication = "none", complaint_filing = "none", 
 /// The choices about visitors and about stations that file their own protocols.
 const UNUSED_CHOICES: [&str; 4] = ["visitors", "visitor_counts", "wrong_ballots_max", "closing_grace"];
 
+/// The keys of `[rules]` that a ledger of protocols takes from an edited law.
+const KEPT_RULES: [&str; 4] = ["cell_papers_min", "ballot_design", "retention_months", "checkpoint_interval_ms"];
+
 /// The law of a built-in election.
 pub(super) struct ShippedLaw {
     choices: Table,
     sources: Table,
-    pub(super) same_sex_max: u32,
+    /// The main file, with the user's edits.
+    file: Table,
+    /// The edited values of [`KEPT_RULES`].
+    pub(super) rules: Table,
+    same_sex_max: u32,
 }
 
 fn read_main_file(election: &ShippedElection) -> Option<Table> {
@@ -35,10 +43,18 @@ fn read_main_file(election: &ShippedElection) -> Option<Table> {
 impl ShippedLaw {
     /// Reads the law of the built-in election `code`. Fails if the settings ask for another counting rule.
     pub(super) fn read(code: &str, settings: &ElectionSettings) -> Result<Self, WorkflowError> {
-        let Some(file) = shipped_election(code).as_ref().and_then(read_main_file) else {
+        let Some(mut file) = shipped_election(code).as_ref().and_then(read_main_file) else {
             let known = shipped_elections().iter().filter(|one| read_main_file(one).is_some());
             return Err(WorkflowError::UnknownLaw { codes: known.map(|one| one.code).collect::<Vec<_>>().join(", ") });
         };
+        let mut rules = Table::new();
+        if let Some(text) = &settings.edited_law {
+            let edited: Table = toml::from_str(text).map_err(|error| WorkflowError::from_other(error.message()))?;
+            reject_unused_edits(&file, &edited)?;
+            rules = edited.get("rules").and_then(Value::as_table).cloned().unwrap_or_default();
+            rules.retain(|key, _| KEPT_RULES.contains(&key));
+            file.extend(edited);
+        }
         let read_rule = |key: &str| file.get("rules")?.get(key);
         let rule = if read_rule("majority").and_then(Value::as_bool) == Some(true) { "majority" } else { "plurality" };
         let same_sex_max = read_rule("same_sex_max").and_then(Value::as_integer).unwrap_or(0) as u32;
@@ -54,7 +70,33 @@ impl ShippedLaw {
             choices.remove(key);
             sources.remove(key);
         }
-        Ok(Self { choices, sources, same_sex_max })
+        Ok(Self { choices, sources, file, rules, same_sex_max })
+    }
+
+    /// Adds what the law knows and the user has not stated.
+    pub(super) fn complete_settings(&self, settings: &mut ElectionSettings) {
+        let read = |key: &str| self.file.get(key).and_then(Value::as_str);
+        settings.same_sex_max = self.same_sex_max;
+        settings.hours = settings.hours.or_else(|| parse_minutes(read("opens")?).zip(parse_minutes(read("closes")?)));
+        if settings.utc_offset.is_empty() {
+            read("utc_offset").unwrap_or_default().clone_into(&mut settings.utc_offset);
+        }
+    }
+
+    /// Returns how visitors' ballots are counted, or `None` if the law admits no visitors.
+    fn find_visitor_counts(&self) -> Option<&str> {
+        let read = |key: &str| self.file.get("law")?.get(key)?.as_str();
+        read("visitor_counts").filter(|_| read("visitors") != Some("nobody"))
+    }
+
+    /// Returns whether a station's protocol includes voters who are not on its list.
+    pub(super) fn counts_visitors_at_station(&self) -> bool {
+        self.find_visitor_counts() == Some("joined")
+    }
+
+    /// Returns whether a constituency has ballots that are in none of its stations' protocols.
+    pub(super) fn has_remote_ballots(&self) -> bool {
+        self.find_visitor_counts().is_some_and(|counts| counts != "joined")
     }
 
     fn find_text(&self, key: &str) -> Option<&str> {
@@ -69,8 +111,15 @@ impl ShippedLaw {
         self.find_text("ties") == Some("earlier-registration")
     }
 
-    /// Replaces the choices that need figures which the tables lack, and says so.
-    pub(super) fn adapt(&mut self, grid: &mut Grid, ballots: &[Ballot], settings: &ElectionSettings) {
+    /// Replaces the choices that need figures which the tables lack, and asks for the user's consent.
+    pub(super) fn adapt(
+        &mut self,
+        grid: &mut Grid,
+        ballots: &[Ballot],
+        settings: &ElectionSettings,
+        choices: &Choices,
+        open: &mut OpenQuestions,
+    ) {
         // A built-in law only ever names the line of the voters who took part, by its code in another form.
         let line = match grid.columns(&Role::TookPart)[..] {
             [column] if ballots.len() == 1 && settings.remote_ceiling.is_none() => {
@@ -82,8 +131,15 @@ impl ShippedLaw {
         let mut bases = ["majority_base", "share_base", "turnout_base"].to_vec();
         bases.retain(|key| self.find_text(key).is_some_and(|text| text.starts_with("line ")));
         grid.notices.extend((line.is_none() && !bases.is_empty()).then_some(Notice::BallotsAsBase));
+        if line.is_none() && bases.contains(&"majority_base") && !choices.accepts_all_ballots {
+            open.add(OpenQuestion::new(Fact::LawBase, "law-base", "all-ballots"));
+        }
         self.choices.extend(bases.into_iter().map(|key| (key.to_owned(), Value::from(&*base))));
         if self.needs_registration() && ballots.iter().flatten().any(|one| one.registration.is_none()) {
+            // A tie that waits for a lot names no winner, so a rehearsal loses nothing.
+            if settings.real.is_some() && !choices.accepts_lot {
+                open.add(OpenQuestion::new(Fact::Ties, "ties", "lot"));
+            }
             grid.notices.push(Notice::TiesByLot);
             self.choices.insert("ties".to_owned(), "lot".into());
             self.sources.remove("ties");
@@ -97,13 +153,37 @@ impl ShippedLaw {
     }
 }
 
+/// Fails if the user has changed a setting that a ledger of protocols does not have.
+fn reject_unused_edits(shipped: &Table, edited: &Table) -> Result<(), WorkflowError> {
+    let is_used = |section: &str, key: &str| match section {
+        "rules" => KEPT_RULES.contains(&key) || ["majority", "same_sex_max"].contains(&key),
+        "law" => !["wrong_ballots_max", "closing_grace"].contains(&key),
+        _ => false,
+    };
+    for (section, entries) in edited {
+        let is_dropped = |(key, value): &(&String, &Value)| {
+            !is_used(section, key) && shipped.get(section).and_then(|known| known.get(key)) != Some(value)
+        };
+        let dropped = entries.as_table().map_or(Some(section), |all| all.iter().find(is_dropped).map(|(key, _)| key));
+        if let Some(key) = dropped {
+            return Err(WorkflowError::from_other(Fact::UnknownKey { key: key.clone() }));
+        }
+    }
+    Ok(())
+}
+
 /// Formats the choices of an election without a named law. `majority_base` is `None` unless it has two rounds.
-pub(super) fn format_neutral_law(majority_base: Option<&str>, has_took_part: bool, has_against_all: bool) -> String {
+pub(super) fn format_neutral_law(
+    majority_base: Option<&str>,
+    has_took_part: bool,
+    against_all: Option<&str>,
+) -> String {
     let turnout = if has_took_part { "identified-voters" } else { "all-ballots" };
-    let mut text = format!("{NEUTRAL_LAW}turnout_base = {turnout:?}\n");
+    let effect = against_all.unwrap_or("ignored");
+    let mut text = format!("{NEUTRAL_LAW}against_all = {effect:?}\nturnout_base = {turnout:?}\n");
     let _ = match majority_base {
         Some(base) => {
-            let option = if has_against_all { "on-ballot" } else { "not-on-ballot" };
+            let option = if against_all.is_some() { "on-ballot" } else { "not-on-ballot" };
             let second_round = format!("candidates = 2, winning_rule = \"most-votes\", against_all = {option:?}");
             writeln!(text, "majority_base = {base:?}\nsecond_round = {{ {second_round} }}")
         }

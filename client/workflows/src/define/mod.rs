@@ -3,8 +3,14 @@
 //! The votes only show who stands where. No ceiling or other setting is derived from them. A column that is empty
 //! throughout a constituency is not on its ballot, and ballot numbers that no table states follow the columns' order.
 //!
+//! A question does not end the work: it continues with a stand-in answer, so that one run finds every question. Files
+//! that rest on a stand-in are never returned.
+//!
 //! | module | purpose |
 //! |---|---|
+//! | `open` | the open questions, and the draft mapping |
+//! | `facts`, `parameters` | what no table states, and when it must be asked for |
+//! | `columns` | the role of each column |
 //! | `candidates` | the optional table of candidates |
 //! | `places` | stations, territories and constituencies |
 //! | `ballots` | each constituency's candidates |
@@ -15,39 +21,53 @@
 
 mod ballots;
 mod candidates;
+mod columns;
 mod counting;
+mod facts;
 mod law;
+mod open;
+mod parameters;
 mod places;
 mod preview;
 mod questions;
 mod write;
 
+pub use open::{OpenQuestion, OpenQuestions};
+pub(crate) use parameters::needs_invalid_ballots;
+pub use parameters::{ask_parameters, drop_absent_parameters};
 pub(crate) use places::index_constituencies;
 pub use preview::ContestPreview;
 
-use crate::table::{Grid, MAPPING_FILE, Role, RowSums, TableInput, TableReading};
+use crate::table::{Grid, MAPPING_FILE, ReadingError, Role, TableInput, TableReading};
 use crate::{Notice, WorkflowError};
 use candidates::CandidateList;
+use facts::{Choices, Fact, TableFacts};
 use law::ShippedLaw;
+use parameters::Parameter;
 use places::Places;
+use preview::TableCounts;
 use std::collections::BTreeMap;
-use tamga_author::election::import::RowFault;
-use tamga_author::election::{DefinitionSource, ElectionPlan, parse_utc_offset};
+use tamga_author::election::{DefinitionSource, ElectionPlan};
+use tamga_ledger::kinds::Title;
+use tamga_tables::read::vocabulary::recognise_heading;
+use write::ElectionOutline;
 
 /// The name of an election's main file.
 pub const MAIN_FILE: &str = "election.toml";
 /// The fewest ballots whose counts are published, unless the law publishes every station.
 const BALLOTS_MIN: u64 = 10;
 
-/// The facts about an election that no table states.
+/// The facts about an election that no table states. The mapping's answers supply those that are missing here.
 #[derive(Debug, Clone, Default)]
 pub struct ElectionSettings {
     pub title: String,
+    /// The title in each language, if it is not `title` in all three.
+    pub titles: Option<Title>,
     /// The day of voting, as `2027-01-24`.
     pub day: String,
-    /// The opening and closing time, in minutes after midnight. The default is 08:00 to 20:00.
+    /// The opening and closing time, in minutes after midnight. A rehearsal's default is 08:00 to 20:00.
     pub hours: Option<(usize, usize)>,
-    /// The zone, as `+06:00`.
+    /// The zone, as `+06:00`. It is empty if nobody has stated it.
     pub utc_offset: String,
     /// The name of the counting rule.
     pub rule: String,
@@ -66,6 +86,8 @@ pub struct ElectionSettings {
     pub spares: Option<u16>,
     /// The code of the built-in election whose law applies.
     pub law: Option<String>,
+    /// The sections `[rules]` and `[law]` of that election, if the user has edited them.
+    pub edited_law: Option<String>,
     /// The title and address of each other ballot on the same day.
     pub links: Vec<(String, String)>,
     /// `None` for a rehearsal.
@@ -108,106 +130,173 @@ pub struct DefinedElection {
     pub assumptions: Vec<Notice>,
 }
 
-/// Defines an election. It fails if a station cannot be read, or a guess could change the outcome.
+/// Like [`define_or_ask`], but fails with only the first question.
 pub fn define_election(
     table: &TableInput,
     candidates: Option<&TableInput>,
     settings: &ElectionSettings,
 ) -> Result<DefinedElection, WorkflowError> {
-    if parse_utc_offset(&settings.utc_offset).is_none() {
-        return Err(WorkflowError::from_other(RowFault::Offset { text: settings.utc_offset.clone() }));
+    define_or_ask(table, candidates, settings).map_err(|mut open| WorkflowError::Other(open.list.remove(0).message))
+}
+
+/// Defines an election, or returns everything that the user has to state or correct first.
+pub fn define_or_ask(
+    table: &TableInput,
+    candidates: Option<&TableInput>,
+    settings: &ElectionSettings,
+) -> Result<DefinedElection, Box<OpenQuestions>> {
+    let mut draft = match ElectionDraft::new(table, settings) {
+        Ok(draft) => draft,
+        Err(error) => {
+            let list = vec![OpenQuestion::from_error(error.into_message())];
+            return Err(Box::new(OpenQuestions { list, ..OpenQuestions::default() }));
+        }
+    };
+    let defined = draft.define(candidates).map_err(|error| draft.add_fatal_error(error));
+    let ElectionDraft { settings, choices, law, facts, unsettled, mut open, .. } = draft;
+    let is_needed = |one: &&Parameter| !(one.name == "women" && facts.has_reserved_seats);
+    unsettled.into_iter().filter(is_needed).for_each(|one| open.add(one.to_question()));
+    facts::ask_facts(&settings, &choices, law.as_ref(), &facts, &table.mapping, &mut open);
+    if let (Ok(defined), true) = (defined, open.list.is_empty()) {
+        return Ok(defined);
     }
-    let mut law = settings.law.as_ref().map(|code| ShippedLaw::read(code, settings)).transpose()?;
-    let same_sex_max = law.as_ref().map_or(settings.same_sex_max, |law| law.same_sex_max);
-    let settings = &ElectionSettings { same_sex_max, ..settings.clone() };
-    let listed = candidates.map(CandidateList::read).transpose();
-    let mut listed = listed.map_err(|error| WorkflowError::Candidates(error.into_message()))?.unwrap_or_default();
-    let mut grid = Grid::read_stations_or_totals(table)?;
-    listed.find_columns(&mut grid);
-    let guessed = recognise_columns(&mut grid, table, settings)?;
-    let mut places = Places::read(&mut grid, settings)?;
-    questions::confirm_undivided(&grid, &places)?;
-    let ballots = ballots::list_ballots(&mut grid, &places, &listed)?;
-    questions::confirm_constituencies(&grid, &ballots, settings)?;
-    let counting = counting::choose_rules(&mut grid, &places, &ballots, settings)?;
-    let counts = preview::add_up_contests(&mut grid, &places, &ballots);
-    if settings.ceiling.is_none() && settings.rule != "totals-only" {
-        let count_winners = |seats: &u32| if settings.rule == "closed-lists" { 1 } else { *seats as usize };
-        let leads =
-            counts.iter().zip(&counting.seats).map(|(one, seats)| preview::find_lead(one, count_winners(seats)));
-        questions::confirm_ceilings(&grid, &places, &leads.collect::<Vec<_>>())?;
+    if open.samples.is_empty() {
+        open.samples = table.list_samples();
     }
-    let has_results = grid.add_up(&grid.select(Role::is_ballots)) > 0;
-    if !has_results {
-        grid.keep_empty_lines();
+    table.log.lock().question.clone_from(&open.first_of_table);
+    Err(Box::new(open))
+}
+
+/// A definition in the making.
+struct ElectionDraft<'a> {
+    table: &'a TableInput,
+    settings: ElectionSettings,
+    choices: Choices,
+    law: Option<ShippedLaw>,
+    facts: TableFacts,
+    /// The parameters that are neither stated nor safe to assume.
+    unsettled: Vec<&'static Parameter>,
+    open: OpenQuestions,
+}
+
+impl<'a> ElectionDraft<'a> {
+    fn new(table: &'a TableInput, settings: &ElectionSettings) -> Result<Self, WorkflowError> {
+        let (mut settings, choices) = facts::apply_answers(settings, &table.mapping)?;
+        let law = settings.law.as_ref().map(|code| ShippedLaw::read(code, &settings)).transpose()?;
+        let unsettled = match &law {
+            Some(law) => {
+                law.complete_settings(&mut settings);
+                Vec::new()
+            }
+            None => parameters::list_unstated(&settings.rule, &settings.parameters),
+        };
+        counting::check_rule(&settings)?;
+        let open = OpenQuestions::default();
+        Ok(Self { table, settings, choices, law, facts: TableFacts::default(), unsettled, open })
     }
+
+    /// Adds an error after which the table cannot be examined further, with the questions that may still follow it.
+    fn add_fatal_error(&mut self, error: WorkflowError) {
+        let Self { table, open, facts, .. } = self;
+        // Only a row's own error is certain not to come from a stand-in.
+        if open.list.is_empty() || matches!(error, WorkflowError::Rows { .. } | WorkflowError::RowForEachCandidate) {
+            open.add_table_error(error, table);
+        }
+        if open.columns.is_empty() {
+            open.columns = table.list_keys().into_iter().map(|key| (key, None)).collect();
+            let has_invalid = open.columns.iter().any(|(key, _)| recognise_heading(key) == Some("invalid"));
+            if !open.columns.is_empty() && !has_invalid && !table.mapping.no_invalid {
+                open.add(OpenQuestion::new(ReadingError::MissingInvalid, "no_invalid", "true | false"));
+            }
+        } else if open.list.len() == 1 && open.first_of_table.is_none() {
+            facts.is_read = true;
+        }
+    }
+
+    fn define(&mut self, candidates: Option<&TableInput>) -> Result<DefinedElection, WorkflowError> {
+        let Self { table, settings, choices, law, facts, unsettled, open } = self;
+        let listed = candidates.map(CandidateList::read).transpose();
+        let mut listed = listed.map_err(|error| WorkflowError::Candidates(error.into_message()))?.unwrap_or_default();
+        facts.has_seats = listed.candidates.iter().any(|one| one.seats.is_some());
+        facts.has_reserved_seats = listed.candidates.iter().any(|one| one.reserved.is_some());
+        let mut grid = columns::read_grid(table, open)?;
+        listed.find_columns(&mut grid);
+        let guessed = columns::recognise_columns(&mut grid, table, settings, open)?;
+        facts.has_seats |= grid.add_up(&grid.columns(&Role::Seats)) > 0;
+        facts.has_results = grid.add_up(&grid.select(Role::is_ballots)) > 0;
+        facts.has_against_all = listed.has_against_all || !grid.columns(&Role::AgainstAll).is_empty();
+        let mut places = Places::read(&mut grid, settings)?;
+        match questions::confirm_undivided(&grid, &places) {
+            Ok(()) => questions::ask_about_spellings(&grid, &places, &table.mapping, open),
+            Err(error) => drop(open.add_table_error(error, table)),
+        }
+        let ballots = ballots::list_ballots(&mut grid, &places, &listed)?;
+        if let Err(error) = questions::confirm_constituencies(&grid, &ballots, settings) {
+            open.add_table_error(error, table);
+        }
+        facts.is_read = open.list.is_empty();
+        facts.has_own_ceilings = places.has_own_ceilings;
+        questions::confirm_ceilings(&grid, &places, settings, open);
+        let seats = counting::choose_seats(&mut grid, &places, &ballots, settings, open)?;
+        facts.has_several_seats = seats.iter().any(|seats| *seats > 1);
+        let counts = TableCounts::read(&mut grid, &places, &ballots);
+        facts.may_fail = counts.has_against_all_ahead();
+        if !facts.has_results {
+            grid.keep_empty_lines();
+        }
+        places.reserve_spares(choose_spares(settings, facts.has_results)?);
+        match law {
+            Some(law) => law.adapt(&mut grid, &ballots, settings, choices, open),
+            None => grid.notices.extend(settings.real.is_some().then_some(Notice::AssumedLaw)),
+        }
+        note_small_stations(&mut grid, settings);
+        let has_against_all = facts.has_against_all || law.as_ref().is_some_and(ShippedLaw::has_against_all);
+        let has_invalid = !grid.columns(&Role::Invalid).is_empty() || !table.mapping.no_invalid;
+        let write = |settings: &ElectionSettings, open: &mut OpenQuestions| {
+            let counting = counting::choose_rules(&grid, &places, &ballots, &seats, settings, open)?;
+            let outline = ElectionOutline {
+                settings,
+                places: &places,
+                ballots: &ballots,
+                counting: &counting,
+                law: law.as_ref(),
+                against_all: has_against_all.then(|| choices.against_all.as_deref().unwrap_or("ignored")),
+            };
+            let files = outline.write_files(&grid);
+            // The files have not been written, so their line numbers would mean nothing to the user.
+            let plan = ElectionPlan::read(&files, MAIN_FILE)
+                .map_err(|problems| WorkflowError::from_other(problems.list.first().map_or("", |first| &first.what)))?;
+            Ok::<_, WorkflowError>((files, plan))
+        };
+        open.totals = if facts.is_read { counts.add_up() } else { Vec::new() };
+        let (mut files, plan) = write(settings, open)?;
+        if !has_invalid && needs_invalid_ballots(plan.definition()) {
+            open.add(OpenQuestion::from_error(Fact::NeedsInvalid));
+        }
+        unsettled.retain(|one| !(one.name == "women" && facts.has_reserved_seats));
+        let assumptions = unsettled.iter().filter_map(|one| one.to_assumption()).collect();
+        let is_counted = facts.is_read && facts.has_results && !open.has_key(&["seats", "proposal"]);
+        if settings.real.is_none() && is_counted && unsettled.iter().all(|one| one.to_stand_in().is_none()) {
+            let tally =
+                |settings: &ElectionSettings| counts.tally_whole(&write(settings, &mut OpenQuestions::default())?.1);
+            *unsettled = parameters::find_deciding(unsettled, settings, plan.definition(), has_invalid, tally)?;
+        }
+        let contests = counts.preview(&plan, has_invalid)?;
+        let reading = grid.to_reading();
+        write::number_lines(&mut grid);
+        files.0.insert(MAPPING_FILE.to_owned(), grid.to_mapping(&table.mapping).to_toml().into_bytes());
+        Ok(DefinedElection { files, plan, reading, candidate_columns: listed.columns, guessed, contests, assumptions })
+    }
+}
+
+/// Returns the spares of each constituency, or `None` for the usual share.
+fn choose_spares(settings: &ElectionSettings, has_results: bool) -> Result<Option<u16>, WorkflowError> {
     // No list could pass a threshold in the spares' region.
-    let counts_regions = settings.parameters.iter().any(|(name, _)| name.contains("region"));
+    let counts_regions = drop_absent_parameters(&settings.parameters).iter().any(|(name, _)| name.contains("region"));
     if counts_regions && settings.spares.is_some_and(|count| count > 0) {
         return Err(WorkflowError::SparesWithoutRegion);
     }
-    places.reserve_spares(settings.spares.or((has_results || counts_regions).then_some(0)));
-    match &mut law {
-        Some(law) => law.adapt(&mut grid, &ballots, settings),
-        None => grid.notices.extend(settings.real.is_some().then_some(Notice::AssumedLaw)),
-    }
-    note_small_stations(&mut grid, settings);
-    let reading = grid.to_reading();
-    let law = law.as_ref();
-    let has_against_all = listed.has_against_all
-        || !grid.columns(&Role::AgainstAll).is_empty()
-        || law.is_some_and(ShippedLaw::has_against_all);
-    let outline = write::ElectionOutline {
-        settings,
-        places: &places,
-        ballots: &ballots,
-        counting: &counting,
-        law,
-        has_against_all,
-    };
-    let mut files = outline.write_files(&mut grid);
-    files.0.insert(MAPPING_FILE.to_owned(), grid.to_mapping(&table.mapping).to_toml().into_bytes());
-    drop(grid);
-    // The files have not been written, so their line numbers would mean nothing to the user.
-    let plan = ElectionPlan::read(&files, MAIN_FILE)
-        .map_err(|problems| WorkflowError::from_other(problems.list.first().map_or("", |first| &first.what)))?;
-    let contests = plan.definition().constituencies().iter().zip(counts);
-    let contests = contests.map(|(one, counts)| ContestPreview::new(plan.definition(), one, counts)).collect();
-    let assumptions = counting::list_assumptions(settings);
-    Ok(DefinedElection { files, plan, reading, candidate_columns: listed.columns, guessed, contests, assumptions })
-}
-
-/// Gives every column a role, and removes the totals. Returns the headings that only the sums show to be votes.
-fn recognise_columns(
-    grid: &mut Grid,
-    table: &TableInput,
-    settings: &ElectionSettings,
-) -> Result<Vec<String>, WorkflowError> {
-    grid.recognise_headings()?;
-    grid.recognise_blank_ballots();
-    grid.require(&Role::Station)?;
-    questions::confirm_one_row_each(grid)?;
-    // Unrecognised invalid ballots would complete the sums, and so pass for a candidate.
-    let has_votes = !grid.select(Role::is_votes).is_empty() || grid.unknown_columns().len() > 1;
-    if has_votes {
-        grid.require_invalid(&table.mapping)?;
-    }
-    let sizes = grid.select(|role| matches!(role, Role::Electorate | Role::Ceiling));
-    if settings.ceiling.is_none() && grid.add_up(&sizes) == 0 {
-        return Err(WorkflowError::MissingElectorate);
-    }
-    let mut guessed = grid.unknown_columns();
-    grid.recognise_votes()?;
-    guessed.retain(|column| grid.has_role(*column, Role::is_votes));
-    grid.remove_totals(|_| true);
-    grid.confirm_candidates(&guessed)?;
-    let sums = RowSums::new(grid);
-    grid.review_doubts(&sums, table);
-    grid.note_contradictions(&sums);
-    if settings.rule == "referendum" {
-        places::merge_constituencies(grid);
-    }
-    Ok(guessed.into_iter().map(|column| grid.label(column)).collect())
+    Ok(settings.spares.or((has_results || counts_regions).then_some(0)))
 }
 
 fn note_small_stations(grid: &mut Grid, settings: &ElectionSettings) {

@@ -1,12 +1,15 @@
 //! Numbers a table's stations, territories and constituencies.
 
 use super::ElectionSettings;
+use super::facts::parse_minutes;
 use crate::table::{Grid, GridRow, PLACE_KEYS, Role};
 use crate::{Notice, Problem, WorkflowError};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::election::STATIONS_MAX;
+use tamga_author::election::import::{RowFault, normalise_offset};
 use tamga_ledger::definition::{Definition, TERRITORIES_MAX};
 use tamga_ledger::kinds::Title;
+use tamga_message::ToMessage as _;
 use tamga_tables::read::{Marks, Noun, same};
 
 /// One territory is kept for the spares.
@@ -24,6 +27,29 @@ pub(super) struct ListedStation {
     pub(super) electorate: u64,
     /// The station's own ceiling, or 0 if it has the usual one.
     pub(super) ceiling: u64,
+    pub(super) clock: StationClock,
+}
+
+/// A station's own zone and hours. Whatever is `None` is the election's.
+#[derive(Default)]
+pub(super) struct StationClock {
+    pub(super) utc_offset: Option<String>,
+    /// The opening time, in minutes after midnight.
+    pub(super) opens: Option<usize>,
+    pub(super) closes: Option<usize>,
+}
+
+impl StationClock {
+    fn read(row: &GridRow, columns: &[Option<usize>; 3]) -> Result<Self, RowFault> {
+        let [zone, opens, closes] =
+            columns.map(|column| column.map(|one| row.text(one)).filter(|text| !text.is_empty()));
+        let read_time = |text: String| parse_minutes(&text).ok_or(RowFault::Time { text });
+        Ok(Self {
+            utc_offset: zone.map(|text| normalise_offset(&text).ok_or(RowFault::Offset { text })).transpose()?,
+            opens: opens.map(read_time).transpose()?,
+            closes: closes.map(read_time).transpose()?,
+        })
+    }
 }
 
 pub(super) struct Places {
@@ -32,6 +58,8 @@ pub(super) struct Places {
     pub(super) constituencies: Vec<Title>,
     /// Each territory's name, with the number of its region or 0.
     pub(super) territories: Vec<(String, usize)>,
+    /// Whether the table states a ceiling for every station.
+    pub(super) has_own_ceilings: bool,
 }
 
 pub(super) fn repeat_title(text: &str) -> Title {
@@ -74,7 +102,8 @@ impl Places {
         let count_repeats =
             |districts: &Vec<String>| codes.len() - districts.iter().zip(&codes).collect::<BTreeSet<_>>().len();
         let districts = keys.min_by_key(count_repeats).unwrap_or_default();
-        check_rows(grid, &districts, &codes)?;
+        let clocks = ["time-zone", "opens", "closes"].map(|name| grid.columns(&Role::from_field(name)).pop());
+        check_rows(grid, &districts, &codes, &clocks)?;
         let (constituencies, homes) = number_constituencies(grid, &settings.title);
         let (territories, areas) = number_territories(grid);
         let names = grid.list_texts(&[Role::StationName]);
@@ -97,10 +126,12 @@ impl Places {
                 territory: areas[index],
                 electorate,
                 ceiling: if stated == 0 && exceeds_usual { electorate } else { stated },
+                clock: StationClock::read(row, &clocks).unwrap_or_default(),
             }
         };
         let stations = grid.rows.iter().enumerate().map(read_station).collect();
-        Ok(Self { stations, constituencies, territories })
+        let has_own_ceilings = grid.rows.iter().all(|row| grid.sum(row, &ceiling) > 0);
+        Ok(Self { stations, constituencies, territories, has_own_ceilings })
     }
 
     /// Adds `count` spares to each constituency, or by default one for every ten of its stations. Nobody knows yet
@@ -128,8 +159,13 @@ impl Places {
     }
 }
 
-/// Fails unless every row is a different station with a readable size.
-fn check_rows(grid: &Grid, districts: &[String], codes: &[String]) -> Result<(), WorkflowError> {
+/// Fails unless every row is a different station with a readable size and clock.
+fn check_rows(
+    grid: &Grid,
+    districts: &[String],
+    codes: &[String],
+    clocks: &[Option<usize>; 3],
+) -> Result<(), WorkflowError> {
     let required = grid.select(|role| matches!(role, Role::Station | Role::Constituency));
     let sizes = grid.select(|role| matches!(role, Role::Electorate | Role::Ceiling | Role::Seats));
     let mut problems = grid.problems.clone();
@@ -141,6 +177,7 @@ fn check_rows(grid: &Grid, districts: &[String], codes: &[String]) -> Result<(),
             None if other != row.line => Some(Problem::RepeatedCode { name: place.1.clone(), other }),
             None => grid.read_sum(row, &sizes, true).err(),
         };
+        let problem = problem.or_else(|| Some(Problem::Other(StationClock::read(row, clocks).err()?.to_message())));
         problems.extend(problem.map(|problem| problem.in_row(row.line)));
     }
     let count = problems.len();

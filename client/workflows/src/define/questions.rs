@@ -1,11 +1,14 @@
-//! Stops where a guess about the contests or the stations' sizes could change the outcome.
+//! Stops where a guess about the contests, the names or the stations' sizes could change the outcome.
 
 use super::ElectionSettings;
 use super::ballots::Ballot;
+use super::facts::Fact;
+use super::open::{OpenQuestion, OpenQuestions};
 use super::places::Places;
 use crate::WorkflowError;
-use crate::table::{Grid, Question, Role, find_ballot_number};
+use crate::table::{Grid, GridRow, Mapping, Question, Role, find_ballot_number};
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_tables::read::{listed, same_heading};
 
 /// The fewest votes among which a candidate of the same contest would have some.
 const VOTES_MIN: u64 = 100;
@@ -78,25 +81,52 @@ fn ask_about_contests(grid: &Grid, column: usize, merged: String) -> WorkflowErr
     WorkflowError::UnclearContests { heading: grid.label(column), divided, merged }
 }
 
-/// Fails if stations have so many ballots above their electorate that a loser could seem certain to win while they are
-/// missing. `leads` has the narrowest deciding lead of each constituency.
-pub(super) fn confirm_ceilings(grid: &Grid, places: &Places, leads: &[u64]) -> Result<(), WorkflowError> {
+/// Asks about each name that never shares a station with another name of its contest. They may be one candidate.
+pub(super) fn ask_about_spellings(grid: &Grid, places: &Places, mapping: &Mapping, open: &mut OpenQuestions) {
+    let mut contests: Vec<Vec<&GridRow>> = vec![Vec::new(); places.constituencies.len()];
+    grid.rows.iter().zip(&places.stations).for_each(|(row, station)| contests[station.constituency].push(row));
+    let answered: BTreeSet<String> = mapping.spellings.keys().map(|name| same_heading(name)).collect();
+    let mut names = grid.select(Role::is_votes);
+    names.retain(|column| find_ballot_number(&grid.headings[*column]).is_none());
+    for rows in contests {
+        let list_stations = |column: usize| rows.iter().filter(move |row| !row.is_blank(column));
+        let mut standing: Vec<(usize, usize)> = names.iter().map(|one| (list_stations(*one).count(), *one)).collect();
+        standing.retain(|(stations, _)| (1..rows.len()).contains(stations));
+        standing.sort_by_key(|(stations, _)| std::cmp::Reverse(*stations));
+        for (index, (_, rare)) in standing.iter().enumerate() {
+            let is_apart = |other: &usize| list_stations(*rare).all(|row| row.is_blank(*other));
+            let others = standing[..index].iter().map(|(_, other)| *other).filter(is_apart);
+            let others: Vec<String> = others.map(|other| grid.label(other)).collect();
+            let name = grid.label(*rare);
+            if !others.is_empty() && !answered.contains(&same_heading(&name)) {
+                let key = format!("spellings.{name}");
+                let answers = format!("{} | {name}", others.join(" | "));
+                open.add(OpenQuestion::new(Fact::Spelling { name, others: listed(&others) }, &key, &answers));
+            }
+        }
+    }
+}
+
+/// Asks for a ceiling if a row has more ballots than the one that would be written for it, or would have none.
+pub(super) fn confirm_ceilings(grid: &Grid, places: &Places, settings: &ElectionSettings, open: &mut OpenQuestions) {
     let piles = grid.select(Role::is_ballots);
-    let mut excess = vec![0; leads.len()];
-    let mut above = Vec::new();
-    for (row, station) in grid.rows.iter().zip(&places.stations) {
-        let ballots = grid.sum(row, &piles);
-        if station.ceiling == 0 && (1..ballots).contains(&station.electorate) {
-            excess[station.constituency] += ballots - station.electorate;
-            above.push((ballots, row.line, station));
+    let rows =
+        || grid.rows.iter().zip(&places.stations).map(|(row, station)| (grid.sum(row, &piles), row.line, station));
+    let largest = rows().map(|(ballots, ..)| ballots).max().unwrap_or(0);
+    let is_whole = largest > 0 && settings.real.is_none();
+    let refuting = rows().filter_map(|(ballots, row, station)| {
+        let stated = Some(station.ceiling).filter(|own| *own > 0).or_else(|| settings.ceiling.map(u64::from));
+        let limit = stated.unwrap_or(station.electorate);
+        (ballots > limit || (limit == 0 && !is_whole)).then_some((ballots, row, limit, stated.is_some()))
+    });
+    let Some((ballots, row, limit, is_stated)) = refuting.max() else { return };
+    let ceiling = ballots.next_multiple_of(100);
+    let answers = if ballots == 0 { "N".to_owned() } else { format!("{ceiling} | N") };
+    open.add(match (is_stated, limit) {
+        (true, _) => OpenQuestion::new(Fact::RefutedCeiling { row, ballots, ceiling: limit }, "ceiling", &answers),
+        (false, 0) => OpenQuestion::new(Fact::NoVoterList { row, largest }, "ceiling", &answers),
+        (false, electorate) => {
+            OpenQuestion::new(WorkflowError::SmallElectorate { row, ballots, electorate, ceiling }, "ceiling", &answers)
         }
-    }
-    let ceiling = above.iter().map(|(ballots, ..)| ballots.next_multiple_of(100)).max().unwrap_or(0);
-    above.retain(|(.., station)| excess[station.constituency] >= leads[station.constituency]);
-    match above.into_iter().max_by_key(|(ballots, _, station)| ballots - station.electorate) {
-        Some((ballots, row, station)) => {
-            Err(WorkflowError::SmallElectorate { row, ballots, electorate: station.electorate, ceiling })
-        }
-        None => Ok(()),
-    }
+    });
 }

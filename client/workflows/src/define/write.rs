@@ -2,13 +2,16 @@
 
 use super::ballots::Ballot;
 use super::counting::{ChosenRules, Parameters};
+use super::facts::choose_zone;
 use super::law::{ShippedLaw, format_neutral_law};
 use super::places::{ListedStation, Places, repeat_title};
 use super::{BALLOTS_MIN, ElectionFiles, ElectionSettings, MAIN_FILE};
 use crate::table::{Grid, Role};
 use std::fmt::Write as _;
 use tamga_author::election::import::{CONSTITUENCIES_FILE, STATIONS_FILE};
-use tamga_author::election::{REHEARSAL_TITLES, format_toml_text as quote, format_toml_title as format_title};
+use tamga_author::election::{
+    REHEARSAL_TITLES, format_toml_text as quote, format_toml_title as format_title, parse_utc_offset,
+};
 use tamga_ledger::kinds::Title;
 use tamga_words::Language;
 
@@ -22,12 +25,23 @@ pub(super) struct ElectionOutline<'a> {
     pub(super) ballots: &'a [Ballot],
     pub(super) counting: &'a ChosenRules,
     pub(super) law: Option<&'a ShippedLaw>,
-    pub(super) has_against_all: bool,
+    /// The effect of "against all" in an election without a named law, or `None` if it is not on the ballot.
+    pub(super) against_all: Option<&'a str>,
+}
+
+/// Tells the grid which line of the form each column has become.
+pub(super) fn number_lines(grid: &mut Grid) {
+    for (column, code) in grid.select(Role::is_line).into_iter().zip(1_u32..) {
+        grid.roles[column] = Some(Role::Line(code.to_string()));
+    }
+}
+
+fn format_time(minutes: usize) -> String {
+    format!("{:02}:{:02}", minutes / 60, minutes % 60)
 }
 
 impl ElectionOutline<'_> {
-    /// Formats the files, and tells the grid which line of the form each column has become.
-    pub(super) fn write_files(&self, grid: &mut Grid) -> ElectionFiles {
+    pub(super) fn write_files(&self, grid: &Grid) -> ElectionFiles {
         let lines = grid.select(Role::is_line);
         let mut files = ElectionFiles::default();
         let main = self.format_head(&mut files) + &self.format_rules(grid, &lines);
@@ -38,18 +52,17 @@ impl ElectionOutline<'_> {
             (STATIONS_FILE, self.format_stations()),
         ];
         files.0.extend(texts.map(|(name, text)| (name.to_owned(), text.into_bytes())));
-        for (column, code) in lines.into_iter().zip(1_u32..) {
-            grid.roles[column] = Some(Role::Line(code.to_string()));
-        }
         files
     }
 
     /// Formats the main file up to the decree, and adds a real election's decree to `files`.
     fn format_head(&self, files: &mut ElectionFiles) -> String {
-        let ElectionSettings { title, day, utc_offset, real, .. } = self.settings;
+        let ElectionSettings { title, titles, day, real, .. } = self.settings;
+        let utc_offset = choose_zone(self.settings);
         let [ky, _, en] = REHEARSAL_TITLES;
         let [ky, ru, en] = [ky, "Тренировка:", en].map(|mark| format!("{mark} {title}"));
-        let title = if real.is_some() { repeat_title(title) } else { Title { ky, ru, en } };
+        let title =
+            if real.is_some() { titles.clone().unwrap_or_else(|| repeat_title(title)) } else { Title { ky, ru, en } };
         let origin = real.as_ref().map_or("rehearsal.protocols.example", |real| &real.origin);
         let mut text =
             "# Written by `tamga protocols define`. docs/guides/election-files.md explains each key.\n\n".to_owned();
@@ -62,9 +75,18 @@ impl ElectionOutline<'_> {
             format_title(&title)
         );
         let hours = <[usize; 2]>::from(self.settings.hours.unwrap_or((8 * 60, 20 * 60)));
-        let [opens, closes] = hours.map(|minutes| format!("{:02}:{:02}", minutes / 60, minutes % 60));
+        let [opens, closes] = hours.map(format_time);
         let _ =
             writeln!(text, "day = {day}\nutc_offset = {}\nopens = {opens:?}\ncloses = {closes:?}", quote(utc_offset));
+        let closings = self
+            .places
+            .stations
+            .iter()
+            .map(|station| &station.clock)
+            .map(|clock| (clock.closes.unwrap_or(hours[1]), clock.utc_offset.as_deref().unwrap_or(utc_offset)));
+        let last = closings.max_by_key(|(closes, zone)| *closes as i64 - parse_utc_offset(zone).unwrap_or(0));
+        let (closes, utc_offset) = last.unwrap_or((hours[1], utc_offset));
+        let closes = format_time(closes);
         let _ = writeln!(text, "embargo = {day}T{closes}:00{utc_offset}   # when the last station closes\n\n[decree]");
         let Some(real) = real else {
             return text
@@ -83,29 +105,35 @@ impl ElectionOutline<'_> {
     }
 
     fn format_rules(&self, grid: &Grid, lines: &[usize]) -> String {
-        let Self { settings, counting, has_against_all, .. } = self;
+        let Self { settings, counting, against_all, .. } = self;
         let list_codes = |role: Role| -> Vec<String> {
             let found = lines.iter().zip(1_u32..).filter(|(column, _)| grid.has_role(**column, |other| *other == role));
             found.map(|(_, code)| code.to_string()).collect()
         };
         let took_part = list_codes(Role::TookPart);
         let mut text = format!("\n[rules]\nversion = 6\nmajority = {}\n", counting.majority_base.is_some());
-        let _ = writeln!(text, "same_sex_max = {}\ncell_papers_min = {BALLOTS_MIN}", settings.same_sex_max);
-        text += "ballot_design = \"the commission's own ballot\"\nretention_months = 12\n";
-        text += "checkpoint_interval_ms = 1000\n";
+        let _ = writeln!(text, "same_sex_max = {}", settings.same_sex_max);
+        let mut rules = toml::toml! {
+            ballot_design = "the commission's own ballot"
+            retention_months = 12
+            checkpoint_interval_ms = 1000
+        };
+        rules.insert("cell_papers_min".to_owned(), (BALLOTS_MIN as i64).into());
+        rules.extend(self.law.map(|law| law.rules.clone()).unwrap_or_default());
+        text += &rules.to_string();
         if let Some(ceiling) = settings.ceiling {
             let _ = writeln!(text, "voters_max = {ceiling}");
         }
         let _ = writeln!(text, "\n[protocols]\npublish_small_stations = {}", settings.publishes_small_stations);
         let _ =
             writeln!(text, "electorate_lines = {:?}\ntook_part_lines = {took_part:?}", list_codes(Role::Electorate));
-        let _ = writeln!(text, "\n[ballot]\nsex = {}\nagainst_all = {has_against_all}", counting.has_sex);
+        let _ = writeln!(text, "\n[ballot]\nsex = {}\nagainst_all = {}", counting.has_sex, against_all.is_some());
         if let Some(parameters) = self.find_shared_parameters() {
             let _ = writeln!(text, "\n[counting]\n{}", self.format_rule(parameters, "\n"));
         }
         text += "\n# Check these against the law: docs/reference/legal-choices.md.\n[law]\n";
         text += &self.law.map_or_else(
-            || format_neutral_law(counting.majority_base, !took_part.is_empty(), *has_against_all),
+            || format_neutral_law(counting.majority_base, !took_part.is_empty(), *against_all),
             ShippedLaw::format,
         );
         for (title, address) in &settings.links {
@@ -178,13 +206,18 @@ impl ElectionOutline<'_> {
         }
         text += "]\n\nstations = [\n";
         for (station, number) in self.places.stations.iter().zip(1_u32..) {
-            let ListedStation { district, code, title, constituency, territory, electorate, ceiling } = station;
+            let ListedStation { district, code, title, constituency, territory, electorate, ceiling, clock } = station;
             let _ = write!(text, "  {{ number = {number}, code = {}", quote(code));
             if !district.is_empty() {
                 let _ = write!(text, ", district = {}", quote(district));
             }
             text += &format_if_set("electorate", *electorate);
             text += &format_if_set("voters_max", *ceiling);
+            let hours =
+                [("opens", clock.opens), ("closes", clock.closes)].map(|(key, time)| (key, time.map(format_time)));
+            for (key, value) in hours.into_iter().chain([("utc_offset", clock.utc_offset.clone())]) {
+                text.extend(value.map(|value| format!(", {key} = {value:?}")));
+            }
             text += &format_if_set("territory", *territory as u64);
             let _ = writeln!(
                 text,
