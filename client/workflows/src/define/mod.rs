@@ -261,6 +261,7 @@ impl<'a> ElectionDraft<'a> {
                 counting: &counting,
                 law: law.as_ref(),
                 against_all: has_against_all.then(|| choices.against_all.as_deref().unwrap_or("ignored")),
+                has_invalid,
             };
             let files = outline.write_files(&grid);
             // The files have not been written, so their line numbers would mean nothing to the user.
@@ -281,7 +282,7 @@ impl<'a> ElectionDraft<'a> {
                 |settings: &ElectionSettings| counts.tally_whole(&write(settings, &mut OpenQuestions::default())?.1);
             *unsettled = parameters::find_deciding(unsettled, settings, plan.definition(), has_invalid, tally)?;
         }
-        let contests = counts.preview(&plan, has_invalid)?;
+        let contests = counts.preview(&plan)?;
         let reading = grid.to_reading();
         write::number_lines(&mut grid);
         files.0.insert(MAPPING_FILE.to_owned(), grid.to_mapping(&table.mapping).to_toml().into_bytes());

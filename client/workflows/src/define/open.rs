@@ -155,8 +155,8 @@ impl OpenQuestions {
             text += &format_comment(&format!("{}\n", language.translate_error(&question.message)));
         }
         text += &format_comment(language.say(
-            "A line that starts with # shows what a column was taken for: remove the # to change it. A new line such \
-             as \"Took part - Valid\" = \"invalid\" derives a figure. The roles are:",
+            "A line that starts with # shows what a column was taken for: remove the # to change it. A new line for \
+             \"Took part - Valid\" derives a figure from those two columns. The roles are:",
         ));
         text += &format_comment(ROLES);
         for (index, (key, role)) in self.columns.iter().enumerate() {

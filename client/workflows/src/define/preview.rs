@@ -132,7 +132,8 @@ impl TableCounts {
         Ok(self.tally(plan, true)?.iter().map(read_decision).collect())
     }
 
-    pub(super) fn preview(&self, plan: &ElectionPlan, has_invalid: bool) -> Result<Vec<ContestPreview>, WorkflowError> {
+    pub(super) fn preview(&self, plan: &ElectionPlan) -> Result<Vec<ContestPreview>, WorkflowError> {
+        let has_invalid = !plan.definition().lacks_invalid_ballots();
         let preview = |(result, counts): (&CertainResult, Vec<u64>)| {
             let (outcome, named, seats) = read_decision(result);
             let outcome = counts.iter().any(|count| *count > 0).then_some(outcome);

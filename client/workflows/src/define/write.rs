@@ -12,6 +12,7 @@ use tamga_author::election::import::{CONSTITUENCIES_FILE, STATIONS_FILE};
 use tamga_author::election::{
     REHEARSAL_TITLES, format_toml_text as quote, format_toml_title as format_title, parse_utc_offset,
 };
+use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Title;
 use tamga_words::Language;
 
@@ -27,6 +28,7 @@ pub(super) struct ElectionOutline<'a> {
     pub(super) law: Option<&'a ShippedLaw>,
     /// The effect of "against all" in an election without a named law, or `None` if it is not on the ballot.
     pub(super) against_all: Option<&'a str>,
+    pub(super) has_invalid: bool,
 }
 
 /// Tells the grid which line of the form each column has become.
@@ -47,7 +49,7 @@ impl ElectionOutline<'_> {
         let main = self.format_head(&mut files) + &self.format_rules(grid, &lines);
         let texts = [
             (MAIN_FILE, main),
-            (FORM_FILE, format_form(grid, &lines)),
+            (FORM_FILE, format_form(grid, &lines, self.has_invalid)),
             (CONSTITUENCIES_FILE, self.format_constituencies()),
             (STATIONS_FILE, self.format_stations()),
         ];
@@ -232,8 +234,14 @@ impl ElectionOutline<'_> {
 
 /// Formats a form with one line for each of the columns `lines`. No relation is hard, because only the law can say
 /// that a protocol does not count.
-fn format_form(grid: &Grid, lines: &[usize]) -> String {
-    let mut text = "code = \"protocol\"\nversion = 1\nsource = \"the headings of the commission's table\"\n".to_owned();
+fn format_form(grid: &Grid, lines: &[usize], has_invalid: bool) -> String {
+    let code = if has_invalid { "protocol" } else { Definition::FORM_WITHOUT_INVALID };
+    let mut text = format!(
+        "code = {code:?}
+version = 1
+source = \"the headings of the commission's table\"
+"
+    );
     let mut add_line = |code: u32, role: &Role, heading: Option<String>| {
         let [ky, ru, en] = Language::ALL.map(|language| match (name_line(role, language), &heading) {
             (Some(name), Some(heading)) if heading.len() < HEADING_CHARS_MAX => format!("{name} ({heading})"),

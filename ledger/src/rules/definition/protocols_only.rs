@@ -56,6 +56,15 @@ impl ProtocolsOnly {
 }
 
 impl Definition {
+    /// The code of a form whose source does not report invalid ballots. No verdict or outcome reads it.
+    pub const FORM_WITHOUT_INVALID: &str = "protocol-without-invalid";
+
+    /// Returns whether the founders have said that the invalid ballots are unknown, so that a count of 0 means nothing.
+    #[must_use]
+    pub fn lacks_invalid_ballots(&self) -> bool {
+        self.is_protocols_only() && self.forms().values().any(|form| form.code == Self::FORM_WITHOUT_INVALID)
+    }
+
     /// Returns whether voters are identified elsewhere, and the commission only publishes its protocols here.
     #[must_use]
     pub const fn is_protocols_only(&self) -> bool {

@@ -28,7 +28,9 @@ impl LimitsAbroad {
             let is_abroad = station.get("kind").and_then(Item::as_str) == Some("abroad");
             for (key, limit) in [("desks", self.desks), ("voters_max", self.voters_max)] {
                 if let Some(limit) = limit.filter(|_| is_abroad) {
-                    station.insert(key, value(i64::from(limit)));
+                    // The station's electorate may already have raised its ceiling.
+                    let own = station.get(key).and_then(Item::as_integer).unwrap_or(0);
+                    station.insert(key, value(own.max(limit.into())));
                 }
             }
         })

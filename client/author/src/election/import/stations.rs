@@ -26,6 +26,8 @@ const MOBILE: usize = 8;
 const REGION: usize = 9;
 const DISTRICT: usize = 10;
 const SCANNER: usize = 11;
+/// This column is only read if the definition has a ceiling.
+const ELECTORATE: usize = 12;
 
 /// The columns of a table of stations, in the order of the column index constants.
 const COLUMNS: [Column<'static>; 12] = [
@@ -101,12 +103,15 @@ pub fn read_stations_for(
         return Err(ImportError::Rows(RowFaults { list: vec![(line, RowFault::Roll)] }));
     }
     let implied = target.implies_constituency(&mut table)?.then_some(1);
-    let columns = if target.has_rules_4 { &COLUMNS[..] } else { &COLUMNS[..REGION] };
+    let mut columns = if target.has_rules_4 { COLUMNS.to_vec() } else { COLUMNS[..REGION].to_vec() };
+    let headings = find_electorate_headings(&mut table)?;
+    let names: Vec<&str> = headings.iter().map(String::as_str).chain(["Число избирателей"]).collect();
+    columns.extend(target.voters_max.filter(|_| target.has_rules_4).map(|_| Column::optional("electorate", &names)));
     let is_important = |column: &UnreadColumn| column.looks_important(vocabulary::STATION_WORDS);
     // Only ordinary stations have a constituency.
     let needs_constituency = |row: &Record| implied.is_none() && kind_of(row) == Some("ordinary");
     let is_at_home = |row: &Record| kind_of(row) != Some("abroad");
-    let plan = ImportPlan::new(columns, STATIONS_MAX)
+    let plan = ImportPlan::new(&columns, STATIONS_MAX)
         .confirming(&is_important, ignored)
         .filling_down(CONSTITUENCY, &needs_constituency)
         .filling_places(&[REGION, DISTRICT], &is_at_home);
@@ -138,6 +143,15 @@ fn convert_stations(
         }
         write_station(number, row, implied, faults, &mut file);
         write_scanner(row, faults, &mut file);
+        match target.voters_max.map(|usual| (usual, row.figure(ELECTORATE))) {
+            Some((usual, Ok(voters))) if voters > usual => {
+                let _ = writeln!(file, "voters_max = {voters}");
+            }
+            Some((_, Err(why))) if !row.text(ELECTORATE).is_empty() => {
+                faults.add(row.line, RowFault::Figure { column: "electorate".to_owned(), why });
+            }
+            _ => {}
+        }
         if let Some(outermost) = outermost {
             write_territory_number(row, outermost, &mut territories, faults, &mut file);
         }
@@ -184,6 +198,18 @@ fn write_scanner(row: &Record, faults: &mut RowFaults, file: &mut String) {
     } else if text != "1" && !matches_phrase(text, &["", "да", "есть", "ооба", "бар", "yes"], &[]) {
         faults.add(row.line, RowFault::Scanner { text: text.to_owned() });
     }
+}
+
+/// Returns the cells at the top of the table that could head the stations' electorates.
+fn find_electorate_headings(table: &mut Table<impl Read>) -> Result<Vec<String>, ImportError> {
+    const LINES: u64 = 10;
+    let mut headings = Vec::new();
+    table.peek_rows(|row| {
+        let cells = (0..row.width()).map(|index| row.text(index).into_owned());
+        headings.extend(cells.filter(|text| vocabulary::recognise_heading(text) == Some("roll")));
+        headings.is_empty() && row.line < LINES
+    })?;
+    Ok(headings)
 }
 
 /// Detects a voter roll that was given instead of a table of stations. Returns the first line with a personal number,

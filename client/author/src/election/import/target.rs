@@ -21,6 +21,8 @@ pub struct ImportTarget {
     /// The territories that the definition already has. An import keeps their translations and their positions on the
     /// results map.
     pub(super) territories: Vec<Territory>,
+    /// The usual ceiling of a station, if the definition has one. A larger electorate raises it.
+    pub(super) voters_max: Option<u64>,
 }
 
 impl ImportTarget {
@@ -31,7 +33,9 @@ impl ImportTarget {
         let tables: Vec<toml::Table> = files.values().filter_map(|text| text.parse().ok()).collect();
         let version = tables.iter().find_map(|table| table.get("rules")?.get("version")?.as_integer());
         let territories = tables.iter().filter_map(|table| table.get("territory")?.as_array()).flatten();
+        let voters_max = tables.iter().find_map(|table| table.get("rules")?.get("voters_max")?.as_integer());
         Self {
+            voters_max: voters_max.and_then(|voters| u64::try_from(voters).ok()).filter(|voters| *voters > 0),
             has_rules_4: version.is_some_and(|version| version >= 4),
             lacks_sex: tables.iter().find_map(|table| table.get("ballot")?.get("sex")?.as_bool()) == Some(false),
             has_one_constituency: known_constituencies(files).into_keys().eq([1]),

@@ -1,8 +1,9 @@
 //! `tamga protocols define`: writes the files of a ledger of protocols from a table.
 
-use super::publish::{format_reading, read_table, workflow_error};
+use super::define_questions::{ask_in_terminal, locate_draft, report_questions};
+use super::publish::{format_reading, read_table};
 use super::publish_args::ProtocolsDefineArgs;
-use crate::support::error::{CliResult, Failure, usage_error, write_error};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error, write_error};
 use crate::support::files::{read_file, shell_quote, write_file};
 use crate::support::output::Output;
 use crate::support::table_file::answer_question;
@@ -17,7 +18,7 @@ use tamga_platform::disk::Disk;
 use tamga_tables::read::listed;
 use tamga_words::{Language, say};
 use tamga_workflows::define::{
-    ContestPreview, DefinedElection, ElectionSettings, MAIN_FILE, RealElection, define_election,
+    ContestPreview, DefinedElection, ElectionSettings, MAIN_FILE, RealElection, define_or_ask,
 };
 use tamga_workflows::table::{Mapping, TABLE_BYTES_MAX, TableInput};
 
@@ -25,7 +26,18 @@ const DAY_MS: u64 = 86_400_000;
 
 pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let out = &arguments.out;
-    let mut table = read_table(&arguments.table, &arguments.reading, Mapping::default(), disk)?;
+    let draft = locate_draft(out);
+    let kept = match &arguments.mapping {
+        Some(file) => {
+            Mapping::from_bytes(&read_file(disk, file, TABLE_BYTES_MAX)?).map_err(|error| invalid_file(file, error))?
+        }
+        None => Mapping::from_file(&**disk, &draft).map_err(library_error)?,
+    };
+    let has_read_draft = arguments.mapping.is_none() && kept != Mapping::default();
+    if has_read_draft && !output.is_json() {
+        output.print_notice(&say!(output.language(), "Reading the answers in {file}.", file = draft.display()));
+    }
+    let mut table = read_table(&arguments.table, &arguments.reading, add_answers(kept.clone(), arguments)?, disk)?;
     let candidates = arguments.candidates.as_ref().map(|path| read_file(disk, path, TABLE_BYTES_MAX)).transpose()?;
     let mut candidates = candidates.map(|bytes| TableInput {
         sheet: arguments.candidates_sheet.clone(),
@@ -34,10 +46,18 @@ pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output:
         ..TableInput::new(bytes)
     });
     let settings = read_settings(arguments, disk)?;
+    let given = table.mapping.clone();
     let defined = loop {
-        let defined = define_election(&table, candidates.as_ref(), &settings);
-        if defined.is_ok() || !candidates.iter_mut().chain([&mut table]).any(|input| answer_question(input, output)) {
-            break defined.map_err(workflow_error).inspect_err(|_| print_numbered_columns(&table, output))?;
+        let open = match define_or_ask(&table, candidates.as_ref(), &settings) {
+            Ok(defined) => break defined,
+            Err(open) => open,
+        };
+        let is_answered = candidates.as_mut().is_some_and(|input| answer_question(input, output));
+        if !is_answered && !ask_in_terminal(&open, &mut table, output) {
+            // What the user has typed is not lost, but an option lasts only for its own run.
+            let kept = if table.mapping == given { &kept } else { &table.mapping };
+            let is_named = arguments.mapping.as_ref().is_some_and(|file| *file != draft);
+            return Err(report_questions(&open, kept, &draft, is_named, &**disk, output));
         }
     };
     if disk.list(out).is_ok_and(|names| names.iter().any(|name| defined.files.0.contains_key(name))) {
@@ -54,6 +74,7 @@ pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output:
     let definition = defined.plan.definition();
     let mut content = json!(defined.reading);
     content["folder"] = json!(out.display().to_string());
+    content["draft"] = json!(has_read_draft.then(|| draft.display().to_string()));
     content["stations"] = json!(definition.stations().len() - count_spares(&defined));
     content["spare_stations"] = json!(count_spares(&defined));
     content["guessed"] = json!(defined.guessed);
@@ -67,11 +88,19 @@ pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output:
     Ok(())
 }
 
-/// Lists the columns that a question is about. Its message shortens their headings, and lacks their numbers.
-fn print_numbered_columns(table: &TableInput, output: &Output) {
-    if table.question().is_some() && !output.is_json() {
-        table.list_keys().iter().zip(1..).for_each(|(key, number)| output.print_notice(&format!("{number:>4}  {key}")));
+/// Adds the answers that were given as options.
+fn add_answers(mut mapping: Mapping, arguments: &ProtocolsDefineArgs) -> Result<Mapping, Failure> {
+    let options = [
+        ("ceiling", &arguments.ceiling),
+        ("remote-ceiling", &arguments.remote_ceiling),
+        ("same-sex-max", &arguments.same_sex_max),
+        ("utc-offset", &arguments.utc_offset),
+    ];
+    let options = options.into_iter().filter_map(|(key, answer)| Some((key, answer.as_ref()?)));
+    for (key, answer) in options.chain(arguments.answer.iter().map(|(key, answer)| (key.as_str(), answer))) {
+        mapping.set_answer(key, answer).map_err(library_error)?;
     }
+    Ok(mapping)
 }
 
 fn count_spares(defined: &DefinedElection) -> usize {
@@ -98,13 +127,9 @@ fn read_settings(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>) -> Resul
     Ok(ElectionSettings {
         title: arguments.title.clone().unwrap_or_else(|| name_folder(&arguments.out)),
         day: arguments.day.map_or_else(past_day, |day| day.to_string()),
-        utc_offset: arguments.utc_offset.clone(),
         rule: arguments.rule.clone(),
         parameters: arguments.parameter.clone(),
         seats: arguments.seats.clone(),
-        same_sex_max: arguments.same_sex_max.unwrap_or(0),
-        ceiling: arguments.ceiling,
-        remote_ceiling: arguments.remote_ceiling,
         publishes_small_stations: arguments.publish_small_stations,
         spares: arguments.spare_stations,
         law: arguments.law.clone(),
@@ -119,6 +144,7 @@ fn suggest_rehearsal(arguments: &ProtocolsDefineArgs) -> String {
     let mut words = vec![shell_quote(&arguments.out), shell_quote(&arguments.table)];
     words.extend(arguments.reading.input.sheet.iter().map(|sheet| format!("--sheet={}", shell_quote(sheet))));
     words.extend(arguments.reading.skip_rows.iter().map(|row| format!("--skip-rows={row}")));
+    words.extend(arguments.reading.with.iter().map(|file| format!("--with={}", shell_quote(file))));
     format!("tamga protocols rehearse {}", words.join(" "))
 }
 

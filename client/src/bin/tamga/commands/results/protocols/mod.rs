@@ -4,6 +4,7 @@ pub(crate) mod args;
 mod check;
 mod compare;
 mod define;
+mod define_questions;
 mod enter;
 mod exhibit;
 mod publish;
