@@ -69,6 +69,17 @@ fn parliamentary_inbox_needs_its_seats_and_its_definition_makes_another_inbox() 
 }
 
 #[test]
+fn large_electorate_raises_its_stations_ceiling() {
+    let folder = write_tables("ФИО;Пол\nАсанов;м\nБекова;ж\n", "УИК;Избиратели\n1;1500\n2;12000\n");
+    run(&folder, CREATE, 0);
+    let stations = fs::read_to_string(folder.path().join("inbox/election/stations.toml")).unwrap();
+    assert_eq!(
+        stations.lines().filter(|line| line.starts_with("voters_max")).collect::<Vec<_>>(),
+        ["voters_max = 12000"]
+    );
+}
+
+#[test]
 fn second_round_keeps_the_people_and_the_address_and_can_have_its_own_rule() {
     let folder = write_tables("ФИО;Пол\nАсанов;м\nБекова;ж\n", "УИК\n1001\n1002\n");
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
@@ -76,8 +87,13 @@ fn second_round_keeps_the_people_and_the_address_and_can_have_its_own_rule() {
     assert!(read("inbox/election/election.toml").contains("counts_wait_for = \"own-station\""));
     run(&folder, "inbox invite inbox --station 1001", 0);
     let next = CREATE.replace("create inbox", "create next --people-from inbox").replace("01-24", "02-14");
-    run(&folder, &format!("{next} --rule closed-lists"), 2);
-    assert!(run(&folder, &format!("{next} --rule plurality"), 0)["coordinator_link"].is_null());
+    let asked = run(&folder, &format!("{next} --rule closed-lists --parameter method=dhondt --parameter cap=none"), 2);
+    for (option, is_asked) in [("--ceiling", true), ("--utc-offset", true), (" threshold=", true), ("cap=", false)] {
+        assert_eq!(asked["message"].as_str().unwrap().contains(option), is_asked, "{option}: {asked}");
+    }
+    let stated = format!("{next} --rule plurality --ceiling 2000 --utc-offset +04:00");
+    assert!(run(&folder, &stated, 0)["coordinator_link"].is_null());
+    assert!(["voters_max = 2000", "+04:00"].iter().all(|fact| read("next/election/election.toml").contains(fact)));
     assert_eq!(read("next/people.json"), read("inbox/people.json"));
     run(&folder, "inbox invite next --phone 0555123456 --out links.csv", 0);
     assert!(["0555123456", "https://inbox.example/v/#"].iter().all(|text| read("links.csv").contains(text)));

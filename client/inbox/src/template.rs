@@ -4,6 +4,7 @@
 //! The rules and the law come from the built-in definition of such an election.
 
 use crate::InboxError;
+use crate::election::VOTERS_MAX_DEFAULT;
 use crate::inbox::{MAIN_FILE, read_plan};
 use std::io;
 use tamga_author::election::import::{
@@ -69,6 +70,18 @@ impl ElectionTemplate {
         Ok(())
     }
 
+    /// States the stations' usual ceiling and zone, or else takes those of the Kyrgyz law. Call this before importing
+    /// the stations.
+    pub fn set_limits(&mut self, ceiling: Option<u32>, utc_offset: Option<&str>) -> Result<(), InboxError> {
+        let mut main = parse(&self.files[MAIN_FILE])?;
+        main["rules"]["voters_max"] = value(i64::from(ceiling.unwrap_or(VOTERS_MAX_DEFAULT)));
+        if let Some(offset) = utc_offset {
+            main["utc_offset"] = value(offset);
+        }
+        self.files.insert(MAIN_FILE.to_owned(), main.to_string());
+        Ok(())
+    }
+
     /// Declares that the candidates have no sex, as lists and answers do not. Call this before importing them.
     pub fn omit_sex(&mut self) {
         self.files.entry(MAIN_FILE.to_owned()).or_default().push_str("\n[ballot]\nsex = false\n");
@@ -129,6 +142,7 @@ fn copy_law(code: &str, main: &mut DocumentMut) -> io::Result<()> {
             let Some(setting) = item.as_value() else { continue };
             main[section][key] = match (key, setting.as_str()) {
                 ("version" | "desks", _) => continue,
+                ("voters_max", _) if main[section].get(key).is_some() => continue,
                 ("ballot_design", _) => value("observers' count"),
                 // A copy is of a protocol that its station has already posted.
                 ("counts_wait_for", _) => value("own-station"),

@@ -161,7 +161,7 @@ fn corrections_override_the_mapping_of_protocols_to_check() {
 fn ballot_of_lists_needs_no_sex() {
     let folder = Folder::new("УИК\n1\n");
     folder.write("candidates", "Name\nRed\nGreen\n").run(CREATE, 2, &["Пол"]);
-    folder.run(&format!("{CREATE} --rule plurality"), 0, &["Ballot 1: Red; Green"]);
+    folder.run(&format!("{CREATE} --rule plurality --ceiling 3000 --utc-offset +06:00"), 0, &["Ballot 1: Red; Green"]);
 }
 
 #[test]

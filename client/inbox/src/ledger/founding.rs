@@ -65,7 +65,8 @@ pub fn parallel_files(inbox: &Inbox, settings: ParallelSettings) -> Result<Defin
     if is_generated {
         document["rules"]["checkpoint_interval_ms"] = value(1_000 * seconds as i64);
     }
-    if settings.voters_max.is_some() || document["rules"].get("voters_max").is_none() {
+    let is_bounded = document["rules"].get("voters_max").is_some() || inbox.election().definition().has_electorates();
+    if settings.voters_max.is_some() || !is_bounded {
         document["rules"]["voters_max"] = value(i64::from(settings.voters_max.unwrap_or(VOTERS_MAX_DEFAULT)));
     }
     make_unofficial(&mut document);

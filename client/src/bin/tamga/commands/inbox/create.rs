@@ -4,7 +4,7 @@ use super::args::InboxCreateArgs;
 use super::ledger::filing_failure;
 use super::{NAME, open_inbox, system_platform};
 use crate::support::definition::{MAIN_FILE, read_plan};
-use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, localized_error, usage_error};
 use crate::support::files::{read_file, read_text};
 use crate::support::import_report::report_import_error;
 use crate::support::labels::abbreviate_list;
@@ -29,6 +29,7 @@ use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
 use tamga_tables::read::vocabulary;
 use tamga_words::{Language, say};
+use tamga_workflows::define::{ask_parameters, drop_absent_parameters};
 use tamga_workflows::table;
 
 /// The address of an inbox that is created without one. It is where `tamga inbox start` listens by default.
@@ -90,9 +91,12 @@ pub(super) fn create(
     let files = match (arguments, &mut tables) {
         (InboxCreateArgs { election: Some(path), .. }, _) => copy_definition(path, &**disk, output)?,
         (InboxCreateArgs { day: Some(day), .. }, [Some(candidates), Some(stations)]) => {
+            require_facts(arguments)?;
             let mut template = import_tables(arguments, stations, candidates, &**disk, output)?;
             if let Some(rule) = &arguments.rule {
-                template.set_counting_rule(rule, &arguments.parameter).map_err(library_error)?;
+                template
+                    .set_counting_rule(rule, &drop_absent_parameters(&arguments.parameter))
+                    .map_err(library_error)?;
             }
             let files = template.finish(&day.to_string(), arguments.title.as_deref()).map_err(library_error)?;
             files.into_iter().map(|(name, text)| (name, text.into_bytes())).collect()
@@ -119,6 +123,12 @@ pub(super) fn create(
         table.save(&**disk, output)?;
     }
     report_ballots(&plan, output);
+    if arguments.stations.is_some() && arguments.rule.is_none() && !output.is_json() {
+        output.print_notice(output.language().say(
+            "The Kyrgyz law decides, with two changes: a tie is left open, and all ballots stand for the voters who \
+             took part.",
+        ));
+    }
     let sample = arguments.sample.map(|size| inbox.draw_sample(size)).transpose().map_err(library_error)?;
     given.iter().try_for_each(|sample| inbox.adopt_sample(sample)).map_err(library_error)?;
     let invitations = match &earlier {
@@ -143,6 +153,32 @@ pub(super) fn create(
         sample: sample.as_ref().map(SampleOutput::new),
     };
     Ok((inbox, created))
+}
+
+/// Fails with every fact that a counting rule leaves open. Without a rule, the Kyrgyz law supplies them.
+fn require_facts(arguments: &InboxCreateArgs) -> CliResult {
+    let Some(rule) = &arguments.rule else { return Ok(()) };
+    let questions = ask_parameters(rule, &arguments.parameter);
+    let options =
+        [("--ceiling N", arguments.ceiling.is_none()), ("--utc-offset +HH:MM", arguments.utc_offset.is_none())];
+    let options: Vec<&str> =
+        options.into_iter().filter_map(|(option, is_missing)| is_missing.then_some(option)).collect();
+    if questions.is_empty() && options.is_empty() {
+        return Ok(());
+    }
+    Err(localized_error("cli.inbox_needs_facts", |language| {
+        let mut lines = vec![language.say("a count under this rule must also state:").to_owned()];
+        lines.extend(options.iter().map(|option| format!("  {option}")));
+        for one in &questions {
+            let text = language.translate_error(&one.message);
+            lines.push(format!(
+                "  --parameter {}={}\n      {text}",
+                one.key.as_deref().unwrap_or_default(),
+                one.answers
+            ));
+        }
+        lines.join("\n")
+    }))
 }
 
 fn read_sample(path: &Path, plan: &ElectionPlan, disk: &Arc<dyn Disk>) -> Result<Sample, Failure> {
@@ -195,6 +231,7 @@ fn import_tables(
         None => read_text(disk, path, DOCUMENT_BYTES_MAX),
     };
     let mut template = ElectionTemplate::new(arguments.form.as_deref().map(read_form).transpose()?.as_deref());
+    template.set_limits(arguments.ceiling, arguments.utc_offset.as_deref()).map_err(library_error)?;
     let has_sex = candidates.input.open().and_then(|mut table| table.has_column(vocabulary::SEX)).unwrap_or(true);
     if !has_sex && arguments.rule.as_ref().is_some_and(|rule| rule != "reserved-seats") {
         template.omit_sex();
